@@ -40,6 +40,17 @@ let package = Package(
         "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost", "CKernels",
       ]),
     .target(
+      name: "WeirScience",
+      dependencies: ["WeirBuiltins", "WeirRuntime", "WeirAnalytics", "WeirLog", "WeirTables", "WeirHost", "CKernels"]),
+    .target(
+      name: "WeirAdmin",
+      dependencies: [
+        "WeirBuiltins", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirTables", "WeirHost",
+        "CKernels",
+      ]),
+    .target(name: "WeirDistributed", dependencies: ["WeirRuntime", "WeirSyntax", "WeirTables"]),
+    .target(name: "WeirPortability", dependencies: ["WeirSeries", "WeirRuntime", "WeirAnalytics", "WeirSyntax"]),
+    .target(
       name: "WeirStreams",
       dependencies: ["WeirRuntime", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost"]),
     .target(
@@ -77,7 +88,7 @@ let package = Package(
       dependencies: [
         "WeirSeries", "WeirCluster", "WeirStreams", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables",
         "WeirHost", "WeirWide", "WeirSearch", "WeirWire", "WeirArrow", "WeirEvents", "WeirBacktest", "WeirConnect",
-        "WeirStorage", "CWeir",
+        "WeirStorage", "CWeir", "WeirScience", "WeirAdmin", "WeirPortability",
       ]),
     .target(name: "WeirFoundation", dependencies: ["Weir"]),
     .target(name: "CTLS"),
@@ -114,7 +125,7 @@ let package = Package(
       name: "WeirC",
       dependencies: [
         "CWeir", "Weir", "WeirCommand", "WeirArrow", "WeirBuiltins", "WeirRuntime", "WeirTables", "WeirHost",
-        "WeirServer", "WeirSyntax", "WeirAnalytics",
+        "WeirServer", "WeirSyntax", "WeirAnalytics", "WeirDistributed",
       ]),
     .executableTarget(
       name: "WeirMain", dependencies: ["WeirCommand", "WeirHost"],
@@ -133,17 +144,19 @@ let package = Package(
     .testTarget(
       name: "WeirUnitTests",
       dependencies: [
-        "WeirAnalytics", "WeirLog", "WeirStorage", "WeirBuiltins", "WeirRuntime", "WeirTables", "WeirHost",
+        "WeirAnalytics", "WeirLog", "WeirStorage", "WeirBuiltins", "WeirAdmin", "WeirRuntime", "WeirTables", "WeirHost",
       ]),
     .testTarget(
       name: "WeirScriptTests",
       dependencies: ["Weir", "WeirStreams", "WeirSeries", "WeirRuntime", "WeirBuiltins", "WeirSyntax"]),
     .testTarget(
       name: "WeirGeneratedTests",
-      dependencies: ["WeirCommand", "Weir", "WeirTables", "WeirBuiltins", "WeirRuntime", "WeirHost"]),
+      dependencies: ["WeirCommand", "Weir", "WeirTables", "WeirBuiltins", "WeirScience", "WeirRuntime", "WeirHost"]),
     .testTarget(
       name: "WeirDocsTests",
-      dependencies: ["WeirCommand", "Weir", "WeirSeries", "WeirBuiltins", "WeirRuntime", "WeirHost"]),
+      dependencies: [
+        "WeirCommand", "Weir", "WeirSeries", "WeirPortability", "WeirBuiltins", "WeirRuntime", "WeirHost",
+      ]),
     .testTarget(
       name: "WeirWideTests", dependencies: ["Weir", "WeirWide", "WeirRuntime", "WeirLog", "WeirTables", "WeirHost"],
       exclude: ["Homes"]),
@@ -159,13 +172,13 @@ let package = Package(
 let hotModules: Set = [
   "WeirTables", "WeirStorage", "WeirAnalytics", "WeirRuntime", "WeirBuiltins", "WeirStreams", "WeirSeries", "WeirRaft",
   "WeirSearch", "WeirWide", "WeirWire", "WeirArrow", "WeirEvents", "WeirBacktest", "WeirSyntax", "WeirCluster",
-  "Weir",
+  "WeirScience", "WeirAdmin", "WeirPortability", "WeirDistributed", "Weir",
 ]
-// These modules and the tests spend their time in the engine or in waiting, so they compile without optimisation. Code
-// of theirs that runs for each row or byte belongs into WeirCommandIO or WeirFlinkInput. WeirTidyTests reads each
-// character of the repository, and stays optimised.
-let coldModules = Set(["WeirCommand", "WeirEditor", "WeirFlink"] + package.targets.filter(\.isTest).map(\.name))
-  .subtracting(["WeirTidyTests"])
+// These modules and the tests run once for a command or definition, or spend their time in the engine, so they compile
+// without optimisation. Code of theirs that runs for each row or byte belongs into an optimised module, such as
+// WeirCommandIO. WeirTidyTests reads each character of the repository, and stays optimised.
+let coldModules = Set(package.targets.filter(\.isTest).map(\.name)).subtracting(["WeirTidyTests"])
+  .union(["WeirCommand", "WeirEditor", "WeirFlink", "WeirAdmin"])
 for (modules, flag) in [(hotModules, "-enforce-exclusivity=unchecked"), (coldModules, "-Onone")] {
   for target in package.targets where modules.contains(target.name) {
     target.swiftSettings = (target.swiftSettings ?? []) + [.unsafeFlags([flag], .when(configuration: .release))]

@@ -1,43 +1,38 @@
+import WeirAdmin
 import WeirArrow
 import WeirBacktest
 import WeirBuiltins
 import WeirCluster
 import WeirConnect
 import WeirEvents
+import WeirPortability
 import WeirRuntime
+import WeirScience
 import WeirSearch
 import WeirSeries
 import WeirStreams
 import WeirWide
 import WeirWire
 
-/// All built-in functions of the language, from all modules.
+/// The language: the core and its extensions.
 package enum LanguageCatalog {
-  package static let declarations = StandardCatalog.declarations + topicsOfOtherModules.flatMap(\.functions)
+  /// The extensions of the library. To add one, add it here.
+  private static let extensions: [LanguageExtension] = [
+    ScienceCatalog.extension, AdminCatalog.extension, StreamCatalog.extension, SeriesCatalog.extension,
+    PortabilityRule.extension, ClusterCatalog.extension, WideCatalog.extension, SearchCatalog.extension,
+    WireCatalog.extension, ParquetCatalog.extension, EventCatalog.extension, BacktestCatalog.extension,
+    MQTTCatalog.extension, Extension(topics: [FunctionTopic("Streams", [streamTopology])]),
+  ]
+
+  package static let declarations = StandardCatalog.declarations + extensions.flatMap(\.topics).flatMap(\.functions)
 
   /// The declared functions under the headings of the reference.
-  package static var topics: [FunctionTopic] { StandardCatalog.topics + topicsOfOtherModules }
-
-  private static var topicsOfOtherModules: [FunctionTopic] {
-    [
-      FunctionTopic("Streams", StreamCatalog.declarations, [streamTopology]),
-      FunctionTopic("Time-series databases", SeriesCatalog.declarations),
-      FunctionTopic("Clusters", ClusterCatalog.declarations),
-      FunctionTopic("Wide tables", WideCatalog.declarations),
-      FunctionTopic("Search", SearchCatalog.declarations),
-      FunctionTopic("Servers and clients", WireCatalog.declarations),
-      FunctionTopic("Files", ParquetCatalog.declarations + FeatherCatalog.declarations),
-      FunctionTopic("Events", EventCatalog.declarations),
-      FunctionTopic("Backtests", BacktestCatalog.declarations),
-      FunctionTopic("MQTT and HTTP", MQTTCatalog.declarations + HTTPCatalog.declarations),
-    ]
-  }
+  package static var topics: [FunctionTopic] { StandardCatalog.topics + extensions.flatMap(\.topics) }
 
   package static let functions = FunctionCatalog(
     declarations, unbuilt: StandardCatalog.unbuilt, foreignNames: { StandardCatalog.foreignNames },
     isUnlisted: { ownNames.contains($0) || undocumentedNames.contains($0) },
     isWeirOnly: { ownNames.contains($0) && !clientNames.contains($0) },
-    files: { try FileSources.open($0, in: $1) },
-    timeSeries: { SeriesSite.of($0) }, wideFeed: { try WideSite.of($1).feed(named: $0) },
+    hooks: extensions.flatMap(\.hooks),
     helpText: { $0.help?.plainText(aliases: $0.aliases) ?? $0.signature })
 }

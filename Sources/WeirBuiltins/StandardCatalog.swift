@@ -1,17 +1,6 @@
 import WeirRuntime
 
-/// Families of functions under one heading of the reference.
-package struct FunctionTopic {
-  package let title: String
-  package let functions: [Builtin]
-
-  package init(_ title: String, _ families: [Builtin]...) {
-    self.title = title
-    functions = families.flatMap { $0 }
-  }
-}
-
-/// Every built-in function of the language, family by family; a family is a file of declarations. To add a function,
+/// The built-in functions of the core, family by family; a family is a file of declarations. To add a function,
 /// add an entry to its family's file, and its help to the file of its topic in `Sources/CWeir/Topics`.
 ///
 /// Functions that make several declarations are `@inline(never)`: the compiler would repeat them in each declaration.
@@ -35,20 +24,16 @@ package enum StandardCatalog {
       FunctionTopic("Dates, times and calendars", temporal),
       FunctionTopic("Files", files, binaryFiles, arrayFiles),
       FunctionTopic("Tables", tables),
-      FunctionTopic("Databases and data sources", databases, databaseBackups, catalogs, packedValues, dataSources),
+      FunctionTopic("Databases and data sources", databases, packedValues, dataSources),
       FunctionTopic("Joins and SQL", sqlFunctions, groupLists),
       FunctionTopic("Functions of functions, and metacode", higherOrder, metaprogramming),
       FunctionTopic("Random numbers, distributions and tests", random),
-      FunctionTopic("Regression and learning", regression, learning),
       FunctionTopic("Charts", charts),
-      FunctionTopic("Optimisation and interpolation", optimization, conicOptimization, minima, interpolation),
-      FunctionTopic("Finance", finance, bonds, options),
       FunctionTopic("Making vectors, matrices and dictionaries", copies),
-      FunctionTopic("Jobs", jobs, scheduledJobs),
-      FunctionTopic("Servers and clients", nodes, server, serverSettings),
-      FunctionTopic("Users and rights", users),
+      FunctionTopic("Jobs", jobs),
+      FunctionTopic("Servers and clients", logging),
       FunctionTopic("Tables", sharing),
-      FunctionTopic("Sessions, modules and classes", system, definitions, classes, modules, functionViews),
+      FunctionTopic("Sessions, modules and classes", system, definitions, classes, modules),
     ]
   }
 

@@ -1,5 +1,6 @@
 import CWeir
 import Weir
+import WeirDistributed
 import WeirRuntime
 import WeirSyntax
 import WeirTables

@@ -27,7 +27,7 @@ extension SeriesSite {
     let isExpired = withExtendedLifetime(column) {
       UnsafeBufferPointer(start: column.pointer(Int64.self), count: column.count).contains { $0 < first }
     }
-    if isExpired { throw PortabilityRule.expiredRow.refusal(at: .none) }
+    if isExpired { throw ServerLimit.expiredRow.refusal(at: .none) }
   }
 
   /// Lets queries see new rows that are too old for their database, and gives one notice for them.

@@ -48,7 +48,7 @@ extension SeriesSite: TimeSeriesStatements {
     let isInsert = if case .insert = statement.kind { true } else { false }
     return try withLock(on: scope(of: statement, in: session), reads: !isInsert) {
       if !statement.onlyReads { try requireNoCall() }
-      if session.isPortable { try PortabilityCheck(session, tablesOf: self).require(statement) }
+      if session.isPortable { try requirePortable(statement, in: session) }
       guard statement.changesDatabases else { return try StatementRun(self, session, variables).run(statement) }
       try journalForWriting()
       func run(_ variables: CapturedVariables) throws -> Cell {
@@ -122,7 +122,7 @@ extension SeriesSite: TimeSeriesStatements {
   ) throws -> (rows: SeriesResult, clock: SeriesClock) {
     let context = try withLock(on: scope(of: query.sourceNames, in: session)) {
       try awaitSourcesOfVirtualTables()
-      if session.isPortable { try PortabilityCheck(session, tablesOf: self).require(query.statement) }
+      if session.isPortable { try requirePortable(query.statement, in: session) }
       let isFine = (isInserted || !query.setOperations.isEmpty) && query.selectsFineTime(among: variables)
       var context = QueryContext(self, session, variables, isFine ? .nanoseconds : precision(of: query, in: session))
       context.sources = QuerySources(query, context)

@@ -29,7 +29,7 @@ package final class SeriesSite: @unchecked Sendable {
   }
   var lostStreams: [LostStream] = []
   /// In the order of their creation.
-  var topics: [SeriesTopic] = []
+  package var topics: [SeriesTopic] = []
   let connections = ClientConnections()
   let importLosses = ImportLosses()
   var tagFollowers = TagFollowers()
@@ -212,19 +212,19 @@ package final class SeriesSite: @unchecked Sendable {
   func isListed(_ name: String) -> Bool { listedDatabases.contains { $0.name == name } }
 
   /// Waits for the end of a claim on the database.
-  func database(_ name: String) -> SeriesDatabase? {
+  package func database(_ name: String) -> SeriesDatabase? {
     lock.wait(for: .databases([name]))
     return listedDatabases.first { $0.name == name }
   }
 
   /// The database that a statement means.
   /// - Throws: `.name` when there is none.
-  func database(of name: QualifiedName, in session: SessionContext) throws -> SeriesDatabase {
+  package func database(of name: QualifiedName, in session: SessionContext) throws -> SeriesDatabase {
     try database(of: name, in: session.timeSeriesDatabase)
   }
 
   /// - Parameter used: the name of the database in use.
-  func database(of name: QualifiedName, in used: String?) throws -> SeriesDatabase {
+  package func database(of name: QualifiedName, in used: String?) throws -> SeriesDatabase {
     guard name.parts.count < 3 else { throw KernelError(.name, "a table's name has a database at most before it") }
     guard name.parts.count == 2 else { return try databaseInUse(used) }
     guard let database = database(name.parts[0].seriesText) else {
@@ -246,7 +246,7 @@ package final class SeriesSite: @unchecked Sendable {
     return database
   }
 
-  enum Found {
+  package enum Found {
     case table(SeriesTable)
     case family(SuperTable)
 

@@ -2,6 +2,10 @@ import WeirRuntime
 
 /// The built-in functions of streams, family by family, as `StandardCatalog` has the others.
 package enum StreamCatalog {
+  package static var `extension`: LanguageExtension {
+    Extension(topics: [FunctionTopic("Streams", declarations)])
+  }
+
   package static let declarations: [Builtin] = [
     subscriptions,
     cachePurging,

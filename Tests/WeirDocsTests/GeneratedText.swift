@@ -1,5 +1,6 @@
 import Weir
 import WeirBuiltins
+import WeirPortability
 import WeirRuntime
 import WeirSeries
 
@@ -12,7 +13,7 @@ enum GeneratedText {
     case "not built": unbuiltFunctions()
     case "time-series functions": seriesFunctions()
     case "limits of TDengine":
-      ["| rule | limit |", "|---|---|"] + PortabilityRule.all.map { "| \($0.name) | \($0.limit) |" }
+      ["| rule | limit |", "|---|---|"] + PortabilityRule.all.map { "| \($0.limit.name) | \($0.limit.text) |" }
     case "settings": settings()
     case "fixed settings": fixedSettings()
     default: throw PageError(description: "there is no generated text `\(name)`")

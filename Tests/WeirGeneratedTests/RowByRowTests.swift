@@ -7,7 +7,7 @@ import WeirTables
 /// A function that is declared to go row by row gives for the parts of a column the parts of its result. Stream engines
 /// rely on it. Every built-in that does so is declared.
 @Suite struct RowByRowTests {
-  private static let examples = StandardCatalog.declarations.filter { $0.running == nil && !$0.isAggregate }
+  private static let examples = ComputingCatalog.declarations.filter { $0.running == nil && !$0.isAggregate }
     .compactMap { ExampleCall($0) }.filter(\.isWholeScript)
 
   /// Functions of functions, code, files and models, and those that engines know in another way.
@@ -86,12 +86,12 @@ private struct RowTrial {
 
   private static let rowCount = 24
   private let function: Function
-  private let session = SessionContext(host: .system, catalog: StandardCatalog.functions, output: Silence())
+  private let session = SessionContext(host: .system, catalog: ComputingCatalog.functions, output: Silence())
   private var random: SeededRandom
   private var arguments: [(value: EmbeddedValue, isColumn: Bool)] = []
 
   init(_ example: ExampleCall, columns: [Int], seed: UInt64) throws {
-    function = try #require(StandardCatalog.functions.function(example.function.name))
+    function = try #require(ComputingCatalog.functions.function(example.function.name))
     random = SeededRandom(seed: seed)
     for (index, text) in example.arguments.enumerated() {
       guard !text.isEmpty else {

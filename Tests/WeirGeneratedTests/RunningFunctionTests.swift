@@ -10,11 +10,11 @@ import WeirTables
 /// batches are random.
 @Suite struct RunningFunctionTests {
   /// Without `byColumn`, which goes along lists.
-  private static let functions = StandardCatalog.declarations.filter { $0.running != nil && $0.name != "byColumn" }
+  private static let functions = ComputingCatalog.declarations.filter { $0.running != nil && $0.name != "byColumn" }
 
   @Test(arguments: functions.map(\.name))
   func batchesGiveWhatWholeColumnsGive(name: String) throws {
-    let function = try #require(StandardCatalog.functions.function(name))
+    let function = try #require(ComputingCatalog.functions.function(name))
     let example = try #require(ExampleCall(function.declaration), "the example of \(name) must call it by its name")
     for round in 0..<UInt64(Scale.rounds(6)) {
       let seed = Scale.seed &* 1_000_003 &+ round
@@ -28,7 +28,7 @@ import WeirTables
   /// Sums are centred anew every 65,536 rows.
   @Test(arguments: ["msum", "mvar", "mcorr", "mmax", "cumsum", "cumvar", "tmsum", "ema"])
   func longColumnsGiveTheSame(name: String) throws {
-    let function = try #require(StandardCatalog.functions.function(name))
+    let function = try #require(ComputingCatalog.functions.function(name))
     let example = try #require(ExampleCall(function.declaration))
     var trial = try RunningTrial(function, example, seed: Scale.seed, rowCount: 140_000, groupCount: 1)
     if let fault = try trial.fault() { Issue.record("\(name), WEIR_TEST_SEED=\(Scale.seed): \(fault)") }
@@ -38,7 +38,7 @@ import WeirTables
 /// One function with random columns.
 private struct RunningTrial {
   private let function: BuiltinFunction
-  private let session = SessionContext(host: .system, catalog: StandardCatalog.functions, output: Silence())
+  private let session = SessionContext(host: .system, catalog: ComputingCatalog.functions, output: Silence())
   private var random: SeededRandom
   private let rowCount: Int
   private let groupCount: Int

@@ -12,6 +12,10 @@ enum ModuleBorders {
     "WeirRaft": ["WeirLog"],
     "WeirRuntime": ["WeirSyntax", "WeirStorage"],
     "WeirBuiltins": ["WeirRuntime", "WeirAnalytics"],
+    "WeirScience": ["WeirBuiltins"],
+    "WeirAdmin": ["WeirBuiltins"],
+    "WeirDistributed": ["WeirRuntime"],
+    "WeirPortability": ["WeirSeries"],
     "WeirStreams": ["WeirRuntime"],
     "WeirSeries": ["WeirRuntime", "WeirAnalytics"],
     "WeirWide": ["WeirRuntime", "WeirAnalytics"],
@@ -23,8 +27,8 @@ enum ModuleBorders {
     "WeirBacktest": ["WeirStreams"],
     "WeirConnect": ["WeirStreams", "WeirAnalytics"],
     "Weir": [
-      "WeirBuiltins", "WeirCluster", "WeirSeries", "WeirWide", "WeirSearch", "WeirEvents", "WeirBacktest", "WeirArrow",
-      "WeirConnect", "CWeir",
+      "WeirScience", "WeirAdmin", "WeirCluster", "WeirPortability", "WeirWide", "WeirSearch", "WeirEvents",
+      "WeirBacktest", "WeirArrow", "WeirConnect", "CWeir",
     ],
     "WeirServer": ["Weir", "NIOCore", "NIOPosix", "NIOHTTP1"],
     "WeirFoundation": ["Weir"],
@@ -34,7 +38,7 @@ enum ModuleBorders {
     "WeirCommandIO": ["WeirRuntime", "WeirAnalytics"],
     "WeirCommand": ["WeirFlink", "WeirEditor", "WeirCommandIO", "CEditLine", "CManual", "CConsole"],
     "WeirMain": ["WeirCommand"],
-    "WeirC": ["WeirCommand"],
+    "WeirC": ["WeirCommand", "WeirDistributed"],
     "WeirBench": ["Weir"],
   ]
 

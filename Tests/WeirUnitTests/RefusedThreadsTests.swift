@@ -1,4 +1,5 @@
 import Testing
+import WeirAdmin
 import WeirBuiltins
 import WeirHost
 import WeirRuntime
@@ -28,7 +29,8 @@ import WeirTables
     let system = Host.system
     let host = Host(clock: system.clock, disk: system.disk, entropy: system.entropy, threads: NoThreads())
     let printed = Printed()
-    let session = SessionContext(host: host, catalog: StandardCatalog.functions, output: printed)
+    let catalog = FunctionCatalog(StandardCatalog.declarations + AdminCatalog.extension.topics.flatMap(\.functions))
+    let session = SessionContext(host: host, catalog: catalog, output: printed)
     try session.run(
       """
       try { submitJob("a", "", sum, 1..3) } catch (ex) { print(ex[1] like "a job cannot be started%") }

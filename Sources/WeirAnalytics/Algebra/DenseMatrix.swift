@@ -1,11 +1,12 @@
 import WeirTables
 
 /// A matrix of doubles, the type of all algorithms of linear algebra here.
+@usableFromInline
 package struct DenseMatrix: Sendable, Equatable {
-  package let rows: Int
+  @usableFromInline package let rows: Int
   package let columns: Int
   /// `rows * columns` numbers, column by column.
-  package var values: [Double]
+  @usableFromInline package var values: [Double]
 
   package init(rows: Int, columns: Int, values: [Double]) {
     precondition(values.count == rows * columns, "\(values.count) values for \(rows) x \(columns)")
@@ -31,11 +32,13 @@ package struct DenseMatrix: Sendable, Equatable {
     return result
   }
 
+  @inlinable
   package subscript(row: Int, column: Int) -> Double {
     @inline(__always) get { values[column &* rows &+ row] }
     @inline(__always) set { values[column &* rows &+ row] = newValue }
   }
 
+  @inlinable
   package func column(_ index: Int) -> ArraySlice<Double> { values[(index * rows)..<((index + 1) * rows)] }
 
   package var transposed: DenseMatrix {

@@ -92,7 +92,7 @@ extension DenseMatrix {
   }
   /// The product of the transposed matrix and a vector.
   /// - Precondition: `vector` has an element per row.
-  func transposedProduct(_ vector: [Double]) -> [Double] {
+  package func transposedProduct(_ vector: [Double]) -> [Double] {
     values.withUnsafeBufferPointer { values in
       vector.withUnsafeBufferPointer { vector in
         (0..<columns).map { DenseMatrix.dot(values, from: $0 * rows, vector) }

@@ -3,14 +3,14 @@ import WeirHost
 import WeirTables
 
 /// Weighted columns less their means and divided by their lengths.
-struct ScaledColumns: Sendable {
-  private(set) var values: DenseMatrix
-  private(set) var means: [Double]
-  private(set) var scales: [Double]
+package struct ScaledColumns: Sendable {
+  package private(set) var values: DenseMatrix
+  package private(set) var means: [Double]
+  package private(set) var scales: [Double]
   /// The largest ratio of the length of a column before and after it was centred: by this, rounding errors grow.
-  private(set) var cancellation = 1.0
+  package private(set) var cancellation = 1.0
 
-  init(_ factors: DenseMatrix, roots: [Double]?, totalWeight: Double, isCentred: Bool) {
+  package init(_ factors: DenseMatrix, roots: [Double]?, totalWeight: Double, isCentred: Bool) {
     values = factors
     means = Array(repeating: 0, count: factors.columns)
     scales = Array(repeating: 1, count: factors.columns)
@@ -21,7 +21,7 @@ struct ScaledColumns: Sendable {
   }
 
   /// In a second pass, the mean of the differences removes the rounding errors of the first.
-  static func mean(_ numbers: ArraySlice<Double>, _ roots: [Double]?, _ totalWeight: Double) -> Double {
+  package static func mean(_ numbers: ArraySlice<Double>, _ roots: [Double]?, _ totalWeight: Double) -> Double {
     guard totalWeight > 0 else { return 0 }
     let first = sum(numbers, roots, less: 0) / totalWeight
     return first + sum(numbers, roots, less: first) / totalWeight

@@ -6,6 +6,12 @@ import WeirTables
 ///
 /// - Source: DolphinDB documentation, the plug-in Parquet.
 package enum ParquetCatalog {
+  package static var `extension`: LanguageExtension {
+    Extension(
+      topics: [FunctionTopic("Files", declarations, FeatherCatalog.declarations)],
+      hooks: [.files { try FileSources.open($0, in: $1) }])
+  }
+
   package static let declarations: [Builtin] = [
     Builtin("parquet::loadParquet(fileName, [schema], [columnsToLoad])") { call in
       try naming(call) {

@@ -7,6 +7,10 @@ import WeirTables
 ///
 /// - Source: DolphinDB documentation, the plug-in Backtest.
 package enum BacktestCatalog {
+  package static var `extension`: LanguageExtension {
+    Extension(topics: [FunctionTopic("Backtests", declarations)])
+  }
+
   package static let declarations: [Builtin] = runs + orders + results
 
   /// A function whose first argument is a backtest, which `body` gets under its lock.

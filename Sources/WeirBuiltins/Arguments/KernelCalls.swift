@@ -68,7 +68,7 @@ func inPieces(_ vector: Vector, _ call: borrowing Call, _ kernel: (Vector) throw
 }
 
 /// Applies a costly function to the numbers of an argument, on several threads; see `ElementMath.map`.
-func mappingNumbersInPieces(_ call: borrowing Call, _ index: Int, _ body: (Double) -> Double) throws -> Cell {
+package func mappingNumbersInPieces(_ call: borrowing Call, _ index: Int, _ body: (Double) -> Double) throws -> Cell {
   let name = call.name
   guard let numbers = call[index].vector as? FixedVector else { return try ElementMath.map(call[index], name, body) }
   return .vector(try inPieces(numbers, call) { try ElementMath.map(.vector($0), name, body).vector ?? $0 })

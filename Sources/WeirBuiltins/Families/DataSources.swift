@@ -113,7 +113,7 @@ extension StandardCatalog {
 }
 
 /// Data sources as arguments, and what they are made of.
-enum DataSourceArguments {
+package enum DataSourceArguments {
   static func tuple(_ sources: [DataSource]) -> AnyVector {
     let tuple = AnyVector(capacity: sources.count)
     for source in sources { tuple.push(.dataSource(source)) }
@@ -121,7 +121,7 @@ enum DataSourceArguments {
   }
 
   /// One data source, or a tuple of them.
-  static func sources(_ call: borrowing Call, _ index: Int) throws -> [DataSource] {
+  package static func sources(_ call: borrowing Call, _ index: Int) throws -> [DataSource] {
     if let source = call[index].dataSource { return [source] }
     guard let tuple = call[index].vector, tuple.storage == .any || tuple.count == 0 else {
       throw call.expected(index, "data sources, such as `sqlDS` makes")

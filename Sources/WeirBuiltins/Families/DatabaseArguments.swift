@@ -3,14 +3,14 @@ import WeirStorage
 import WeirTables
 
 /// An argument that names partitions: by paths such as `/20180801/Key0`, or by values that lie in them.
-struct PartitionArgument {
+package struct PartitionArgument {
   /// The values for each level, nil for all partitions of a level; nil if paths were given.
   let conditions: [Vector?]?
   /// The paths, without the slash at their beginning.
-  let paths: [String]
+  package let paths: [String]
 
   /// - Throws: `.value` for a path that lacks a level, and for a value that would be rounded to another partition.
-  init(_ call: borrowing Call, _ index: Int, of database: Database) throws {
+  package init(_ call: borrowing Call, _ index: Int, of database: Database) throws {
     let levels = database.levels.map(\.scheme)
     conditions = try PartitionArgument.conditions(call, index)
     guard let conditions else {
@@ -56,16 +56,16 @@ struct PartitionArgument {
 
 extension Call {
   /// Whether an argument was passed, and is not NULL.
-  func isGiven(_ index: Int) -> Bool { has(index) && !self[index].isVoid }
+  package func isGiven(_ index: Int) -> Bool { has(index) && !self[index].isVoid }
 
   /// Shows warnings about this call, each once in a session.
-  func warn(_ texts: [String]) {
+  package func warn(_ texts: [String]) {
     let function = name
     session.site.notifyOnce(texts.map { "\(function): \($0)" })
   }
 
   /// Shows a warning for each of the parameters that has an argument.
-  func warnOfIgnored(_ parameters: [String], _ reason: String) {
+  package func warnOfIgnored(_ parameters: [String], _ reason: String) {
     for parameter in parameters where isGiven(index(of: parameter)) {
       warn(["`\(parameter)` has no effect: \(reason)"])
     }

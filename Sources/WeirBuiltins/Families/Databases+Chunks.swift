@@ -58,7 +58,7 @@ extension StandardCatalog {
   }
 
   /// The same path always has the same id.
-  static func chunkIDs(_ paths: [String]) throws -> Vector {
+  package static func chunkIDs(_ paths: [String]) throws -> Vector {
     let column = try Vector.empty(.uuid, capacity: paths.count)
     for path in paths {
       var digest = MD5()
@@ -68,7 +68,7 @@ extension StandardCatalog {
     return column
   }
 
-  static func longs(_ values: [Int]) throws -> Vector {
+  package static func longs(_ values: [Int]) throws -> Vector {
     let column = try Vector.empty(.long, capacity: values.count)
     for value in values { try column.append(.long(value)) }
     return column

@@ -72,9 +72,9 @@ extension StandardCatalog {
 }
 
 /// Databases as arguments name them.
-enum DatabasePaths {
+package enum DatabasePaths {
   /// A database on disk: its handle, or its directory.
-  static func database(_ call: borrowing Call, _ index: Int) throws -> Database {
+  package static func database(_ call: borrowing Call, _ index: Int) throws -> Database {
     if let handle = call[index].databaseHandle {
       guard let database = handle.database else { throw call.expected(index, "a database on disk") }
       return database

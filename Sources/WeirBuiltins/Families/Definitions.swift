@@ -142,8 +142,8 @@ private struct ObjectListing {
 }
 
 /// Patterns where `%` stands for any text and `?` for one character.
-enum Wildcards {
-  static func match(_ pattern: [UInt8], _ text: [UInt8]) -> Bool {
+package enum Wildcards {
+  package static func match(_ pattern: [UInt8], _ text: [UInt8]) -> Bool {
     var (place, position) = (0, 0)
     // Where the last `%` stands and how much text it has taken, to go back to.
     var star: (place: Int, position: Int)?

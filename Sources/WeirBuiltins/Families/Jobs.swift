@@ -34,8 +34,6 @@ extension StandardCatalog {
       }
       return .table(table)
     },
-    Builtin("getConsoleJobs()") { call in .table(try ServerReport(call.session).consoleJobs()) },
-    Builtin("getRunningQueries()") { call in .table(try ServerReport(call.session).runningQueries()) }.givingWay,
     Builtin("getJobMessage(jobId)") { call in
       .string(try board(call).withJob(try call.string(0)) { $0.messages.joined(separator: "\n") })
     },
@@ -130,7 +128,7 @@ extension StandardCatalog {
     return ""
   }
 
-  static func localMilliseconds(_ nanoseconds: Int64, _ session: SessionContext) -> Int64 {
+  package static func localMilliseconds(_ nanoseconds: Int64, _ session: SessionContext) -> Int64 {
     let clock = session.host.clock
     return TemporalConversion.floorDivide(nanoseconds + clock.localNanoseconds() - clock.wallNanoseconds(), 1_000_000)
   }

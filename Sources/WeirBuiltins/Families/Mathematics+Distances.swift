@@ -6,14 +6,14 @@ import WeirTables
 // Norms and distances.
 extension StandardCatalog {
   /// The numbers of a vector, or of a scalar as one; nulls stay null.
-  static func numbers(_ call: borrowing Call, _ index: Int) throws -> [Double] {
+  package static func numbers(_ call: borrowing Call, _ index: Int) throws -> [Double] {
     let vector = try call.vectorOrScalar(index)
     guard vector.isNumericLike else { throw call.expected(index, "a vector of numbers") }
     return try doubles(vector)
   }
 
   /// Numbers, or moments as the integers that they are stored as.
-  static func doubles(_ vector: Vector) throws -> [Double] {
+  package static func doubles(_ vector: Vector) throws -> [Double] {
     let source = try vector.doubles()
     return withExtendedLifetime(source) {
       Array(UnsafeBufferPointer(start: source.pointer(Double.self), count: source.count))

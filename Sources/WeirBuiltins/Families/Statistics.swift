@@ -6,7 +6,7 @@ extension StandardCatalog {
   static let statistics: [Builtin] = [
     statisticsSums, statisticsSpread, statisticsExtremes, statisticsPlaces, statisticsQuantiles, statisticsPairs,
     statisticsDistances, statisticsHistograms,
-    statisticsSeries, statisticsExponential, timeSeries, seriesModels,
+    statisticsSeries, statisticsExponential,
   ].flatMap { $0 }
 
   static let statisticsSums: [Builtin] = [

@@ -7,12 +7,17 @@ import WeirTables
 /// Every value is an object of `name`, `form`, `type`, `size` and `value`. A vector's `value` is a list; that of a
 /// tuple, a table (its columns), a dictionary (keys, values) and a matrix (all values column after column, the labels
 /// of its rows, those of its columns) is a list of such objects.
-struct TypedJSON {
+package struct TypedJSON {
   /// Elements of a vector, set, dictionary or matrix that are written; of a table its rows.
-  var elementsMax = 300_000
-  var rowsMax = 100_000
+  var elementsMax: Int
+  var rowsMax: Int
 
-  func text(_ value: borrowing Cell, name: String) throws -> String {
+  package init(elementsMax: Int = 300_000, rowsMax: Int = 100_000) {
+    self.elementsMax = elementsMax
+    self.rowsMax = rowsMax
+  }
+
+  package func text(_ value: borrowing Cell, name: String) throws -> String {
     switch value.heapKind {
     case .vector: return try vector(value.unsafeObject(as: Vector.self), form: "vector", name)
     case .pair: return try vector(value.unsafeObject(as: PairObject.self).elements, form: "pair", name)
@@ -82,7 +87,7 @@ extension TypedJSON {
     KernelError(.value, "the JSON does not describe a value: \(what)", hint: hint)
   }
 
-  static func value(_ json: JSONValue) throws -> Cell {
+  package static func value(_ json: JSONValue) throws -> Cell {
     guard let form = json.member("form")?.text, let value = json.member("value") else {
       throw error("`form` and `value` are expected", hint: "`fromStdJson` reads JSON of any form")
     }

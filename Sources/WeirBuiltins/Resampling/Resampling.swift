@@ -3,13 +3,20 @@ import WeirRuntime
 import WeirTables
 
 /// The regular moments that `transFreq`, `resample` and the interpolations lay under a series.
-enum Resampling {
+package enum Resampling {
   /// Where the rule and what goes with it stand among the arguments; a `label` that no parameter gives is nil.
-  struct Places {
+  package struct Places {
     var rule: Int
     var closed: Int
     var label: Int?
     var origin: Int
+
+    package init(rule: Int, closed: Int, label: Int?, origin: Int) {
+      self.rule = rule
+      self.closed = closed
+      self.label = label
+      self.origin = origin
+    }
 
     /// All four, one behind the other.
     static func from(_ rule: Int) -> Places { Places(rule: rule, closed: rule + 1, label: rule + 2, origin: rule + 3) }
@@ -136,7 +143,7 @@ enum Resampling {
   }
 
   /// - Parameter endsInside: no calendar day behind the last value.
-  static func sequence(
+  package static func sequence(
     _ call: borrowing Call, _ type: ElementType, _ first: Int64, _ last: Int64, _ places: Places, endsInside: Bool
   ) throws -> Vector {
     let rule = try SamplingRule(try call.string(places.rule))

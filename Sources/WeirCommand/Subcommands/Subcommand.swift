@@ -1,3 +1,5 @@
+import WeirRuntime
+
 /// A word in the place of a script, such as `serve`, with arguments of its own.
 ///
 /// A regular file of that name still runs as a script, unless it begins with `#!/bin/sh`.
@@ -14,8 +16,13 @@ struct Subcommand: Sendable {
   /// Parses the words after the name, and does the work.
   let run: @Sendable (CommandLineTool, [String]) throws(UsageError) -> ExitCode
 
-  static let all: [Subcommand] =
-    [simulation, datax] + testing + editing + console + serving + backups + remote + flink + search + examples
+  /// The extensions of the command, in the order of `--help`. To add one, add it here.
+  private static var extensions: [Extension<Subcommand>] {
+    [[simulation], [datax], testing, editing, console, serving, backups, remote, flink, search, examples]
+      .map { Extension(subcommands: $0) }
+  }
+
+  static let all = extensions.flatMap(\.subcommands)
 
   static func named(_ word: String) -> Subcommand? { all.first { $0.word == word } }
 

@@ -7,6 +7,10 @@ import WeirTables
 ///
 /// - Source: DolphinDB documentation, the plug-in mqtt.
 package enum MQTTCatalog {
+  package static var `extension`: LanguageExtension {
+    Extension(topics: [FunctionTopic("MQTT and HTTP", declarations, HTTPCatalog.declarations)])
+  }
+
   package static let declarations: [Builtin] = [
     .connecting(
       "mqtt::connect(host, port, [qos=0], [formatter], [batchSize=0], [username], [password], [sendBufSize=40960], "

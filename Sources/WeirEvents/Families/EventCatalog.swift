@@ -7,6 +7,10 @@ import WeirTables
 ///
 /// - Source: DolphinDB documentation 3.00.5, "Complex Event Processing".
 package enum EventCatalog {
+  package static var `extension`: LanguageExtension {
+    Extension(topics: [FunctionTopic("Events", declarations)])
+  }
+
   package static let declarations: [Builtin] = engines + monitors + dataViews
 }
 

@@ -61,7 +61,7 @@ let returnSlot = 0
 extension SessionContext {
   /// A frame of `size` empty locals for what runs outside of functions.
   /// - Throws: `.depth` when the stack ends.
-  func withFrame<Result: ~Copyable>(size: Int = 1, _ body: (Frame) throws -> Result) throws -> Result {
+  package func withFrame<Result: ~Copyable>(size: Int = 1, _ body: (Frame) throws -> Result) throws -> Result {
     let frame = try state.pushFrame(size)
     defer { state.popFrame(frame, size) }
     return try principal.acting { try body(frame) }

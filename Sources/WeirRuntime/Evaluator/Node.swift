@@ -4,8 +4,8 @@ import WeirTables
 /// An executable expression: names are resolved to slots, constants are evaluated.
 ///
 /// `eval` throws `ScriptError`: a node adds its location to errors of kernels.
-class Node {
-  let span: SourceSpan
+package class Node {
+  package let span: SourceSpan
 
   init(span: SourceSpan) { self.span = span }
 

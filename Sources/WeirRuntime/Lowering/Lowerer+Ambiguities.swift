@@ -7,7 +7,7 @@ extension Lowerer {
   /// The statement as it reads with the names of `scope`.
   /// - Parameter isRunningCode: for metacode that runs. Its names got their shapes where it was written, but its tables
   ///   are found now.
-  func resolved(_ statement: Statement, _ scope: Scope, isRunningCode: Bool = false) -> Statement {
+  package func resolved(_ statement: Statement, _ scope: Scope, isRunningCode: Bool = false) -> Statement {
     guard let ambiguity = statement.ambiguity, let choices = corrections(of: ambiguity, scope, isRunningCode) else {
       return statement
     }

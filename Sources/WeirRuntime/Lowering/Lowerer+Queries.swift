@@ -261,7 +261,7 @@ extension Lowerer {
     return Set(found).sorted()
   }
 
-  func lowerSelect(_ written: SelectStatement, _ scope: Scope, outer: OuterRow?, at span: SourceSpan) -> Node {
+  package func lowerSelect(_ written: SelectStatement, _ scope: Scope, outer: OuterRow?, at span: SourceSpan) -> Node {
     var collector = NameCollector()
     collector.visit(written)
     if !isCorrelated(written, collector, outer), written.source?.renamesColumns != true {

@@ -5,7 +5,7 @@ import WeirTables
 /// becomes a look-up at run time.
 ///
 /// Errors are collected, so that a unit shows all of them, and a unit with errors does nothing.
-final class Lowerer {
+package final class Lowerer {
   let session: SessionContext
   /// The module that the unit defines, or that a function belongs to which came from another session; nil for a script.
   private(set) var module: Module?
@@ -34,7 +34,7 @@ final class Lowerer {
   var methodNames: Set<String>
   /// The classes that the unit defines anywhere.
   var classNames: Set<String> = []
-  private(set) var errors: [ScriptError] = []
+  package private(set) var errors: [ScriptError] = []
   /// Whether an unknown name is left to be found when the statement runs.
   var allowsLateNames = false
   /// Whether a join function among the sources of a query is left to the script language.
@@ -51,7 +51,7 @@ final class Lowerer {
   private(set) var isProbing = false
 
   /// - Parameter isReceived: whether the code was stored or sent by another session, which has checked it.
-  init(session: SessionContext, module: Module? = nil, isReceived: Bool = false) {
+  package init(session: SessionContext, module: Module? = nil, isReceived: Bool = false) {
     isPortable = session.isPortable && !isReceived
     self.session = session
     self.module = module
@@ -150,7 +150,7 @@ final class Lowerer {
   }
 
   /// The function called `name`: of the module that is defined, of one in use, of the unit, the session or the catalog.
-  func function(named name: String) -> Function? {
+  package func function(named name: String) -> Function? {
     functionOfModules(named: name) ?? rootFunction(named: name)
   }
 

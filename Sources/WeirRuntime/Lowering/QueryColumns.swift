@@ -1,10 +1,10 @@
 import WeirTables
 
 /// The columns that a query's expressions can name.
-final class QueryColumns {
+package final class QueryColumns {
   /// Column names in the order of their index; lookup is exact, then without regard to case.
   let names: [String]
-  let qualifiers: TableQualifiers
+  package let qualifiers: TableQualifiers
   /// The columns that are known to hold texts.
   let texts: [Int]
   /// The columns that are known to hold a list in each row.
@@ -30,7 +30,7 @@ final class QueryColumns {
   var outer: OuterRow?
   private var finder: ColumnFinder
 
-  init(
+  package init(
     names: [String], qualifiers: TableQualifiers = TableQualifiers(), renamedTables: [String: [String]] = [:],
     texts: [Int] = [], lists: [Int] = [], folderKeys: [Int] = [], keyLabels: [Int: ColumnLabel] = [:]
   ) {
@@ -55,5 +55,5 @@ final class QueryColumns {
     return joined
   }
 
-  func index(of name: String) -> Int? { finder.index(of: name) }
+  package func index(of name: String) -> Int? { finder.index(of: name) }
 }

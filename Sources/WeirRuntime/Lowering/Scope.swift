@@ -2,7 +2,7 @@ import WeirSyntax
 import WeirTables
 
 /// The names of a function, or of the script around all functions, and their slots.
-final class Scope {
+package final class Scope {
   /// The function whose text stands around this one's; nil for the script itself and for functions defined at its top.
   let enclosing: Scope?
   /// The script itself: its variables are the session's.
@@ -38,7 +38,7 @@ final class Scope {
   /// The parameters and variables, while a text is analysed.
   var symbols: [String: ScriptSymbol] = [:]
 
-  init(enclosing: Scope?, isTopLevel: Bool, module: Module? = nil) {
+  package init(enclosing: Scope?, isTopLevel: Bool, module: Module? = nil) {
     self.enclosing = enclosing
     self.isTopLevel = isTopLevel
     self.module = module ?? enclosing?.module

@@ -87,7 +87,7 @@ package final class CodeObject: HeapObject, TextRepresentable, @unchecked Sendab
 
 extension Statement {
   /// The expression that the statement is.
-  var expression: Expression? {
+  package var expression: Expression? {
     if case .expression(let expression) = kind { return expression }
     return nil
   }

@@ -3,7 +3,7 @@ import WeirSyntax
 import WeirTables
 
 /// Reads a text as a unit: its statements, with those of the files that it includes in place of each `#include`.
-struct UnitReader {
+package struct UnitReader {
   private let session: SessionContext
   /// Whether the text is a module: it sees the built-in functions and the modules that it uses, not the session's
   /// definitions.
@@ -12,7 +12,7 @@ struct UnitReader {
   /// A chain of files longer than this includes itself under ever new names.
   private static let includesMax = 32
 
-  init(_ session: SessionContext, isModule: Bool = false) {
+  package init(_ session: SessionContext, isModule: Bool = false) {
     self.session = session
     self.isModule = isModule
   }
@@ -35,7 +35,7 @@ struct UnitReader {
   }
 
   /// The statements without a syntax error, and the errors of the others.
-  func readSound(_ source: SourceText) -> (statements: [Statement], errors: [ScriptError]) {
+  package func readSound(_ source: SourceText) -> (statements: [Statement], errors: [ScriptError]) {
     let (statements, expansion) = expand(source, takesParameters: false)
     return (statements, expansion.errors)
   }

@@ -1,14 +1,14 @@
 import WeirTables
 
 /// The columns of a source that a step stores, and the way back from stored columns to a source.
-struct ColumnChoice {
+package struct ColumnChoice {
   /// Ascending, and at least one.
-  let kept: [Int]
+  package let kept: [Int]
   /// The columns without rows. Reading one is an error.
-  let layout: SourceRows
+  package let layout: SourceRows
 
   /// - Parameter isRead: is given the index and the name of each column.
-  init(_ source: SourceRows, isRead: (Int, String) -> Bool) {
+  package init(_ source: SourceRows, isRead: (Int, String) -> Bool) {
     let computed = source.columns.indices.filter { !source.columns[$0].isUncomputed }
     let read = computed.filter { isRead($0, source.names[$0]) }
     kept = read.isEmpty ? Array(computed.prefix(1)) : read
@@ -18,13 +18,13 @@ struct ColumnChoice {
     self.layout = layout
   }
 
-  func columns(of rows: SelectedRows) throws -> [Vector] {
+  package func columns(of rows: SelectedRows) throws -> [Vector] {
     try rows.prepare(kept)
     return try kept.map(rows.column)
   }
 
   /// - Parameter columns: those that `columns(of:)` gave, and perhaps others after them.
-  func rows(_ columns: [Vector]) -> SourceRows {
+  package func rows(_ columns: [Vector]) -> SourceRows {
     var rows = layout
     rows.parts = [nil]
     rows.rowCount = columns[0].count

@@ -131,7 +131,7 @@ package final class HashBuckets {
   // MARK: Hashes
 
   /// Whether values of two columns that are equal in a join have equal hashes.
-  static func hashAlike(_ left: Vector, _ right: Vector) -> Bool {
+  package static func hashAlike(_ left: Vector, _ right: Vector) -> Bool {
     JoinKeys.agreeWithEquality(left, right) && (!left.type.isTemporal || left.type == right.type)
   }
 
@@ -159,7 +159,7 @@ package final class HashBuckets {
   }
 
   /// Numbers count as doubles and symbols as strings, so that a wider type has the same hashes. Null counts as 0.
-  static func mix(_ key: Vector, rows: Range<Int>, into hashes: UnsafeMutablePointer<UInt64>) {
+  package static func mix(_ key: Vector, rows: Range<Int>, into hashes: UnsafeMutablePointer<UInt64>) {
     @inline(__always) func mix(_ value: (Int) -> UInt64) {
       for row in rows {
         let product = (hashes[row] ^ value(row)) &* 0x9E37_79B9_7F4A_7C15

@@ -22,7 +22,7 @@ package struct PartBudget {
   }
 
   /// A share of the memory that is free now, or `spillThreshold`.
-  init(_ session: SessionContext, bytesMax: Int) {
+  package init(_ session: SessionContext, bytesMax: Int) {
     self.session = session
     let share = max((Self.freeBytes + BufferPool.memory.idle) / 100 * Self.sharePercent, Self.bytesRange.lowerBound)
     bytes = min(session.site.settings.configuration.spillThreshold ?? share, bytesMax)

@@ -15,7 +15,7 @@ enum ResultReader {
 ///
 ///     let query = PartedQuery(shape, budget) { inOrder, take in for part in parts { try take(part) } }
 ///     try query.run(inOrder: true) { result in … }
-struct PartedQuery {
+package struct PartedQuery {
   /// Hands on at least one part: the query over it, with its conditions. The parts come in the order of the rows when
   /// that is asked for.
   typealias Scan = (_ inOrder: Bool, _ take: (QueryExecution) throws -> Void) throws -> Void
@@ -51,7 +51,7 @@ struct PartedQuery {
   }
 
   /// The names of the result's columns; nil when they depend on the rows.
-  static func names(_ shape: QueryExecution) throws -> [String]? {
+  package static func names(_ shape: QueryExecution) throws -> [String]? {
     let shown = { (names: [String]) in names.count > 1 ? names.filter { !$0.isEmpty } : names }
     guard let clause = shape.plan.grouping, clause.kind != .context else {
       return try shape.items().flatMap { shown($0.names) }

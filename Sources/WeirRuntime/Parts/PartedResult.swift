@@ -3,15 +3,19 @@ import WeirTables
 
 /// The order of the result of one part. A `QueryExecution` that has one records it here, and leaves `distinct`, the
 /// sort and `limit` to `PartedResult`.
-struct PartOrder {
+package struct PartOrder {
   /// Whether `groupKeys` and `rows` are wanted.
   let tracesRows: Bool
   /// The keys of `order by`.
-  var keys: [SortKey] = []
+  package var keys: [SortKey] = []
   /// The values that order the groups where `order by` does not.
-  var groupKeys: [Vector] = []
+  package var groupKeys: [Vector] = []
   /// For each row of the result the row of the part that orders it after `groupKeys`; nil for the same row.
-  var rows: [Int]?
+  package var rows: [Int]?
+
+  package init(tracesRows: Bool) {
+    self.tracesRows = tracesRows
+  }
 }
 
 /// `distinct`, `order by`, `top` and `limit` over the results of parts.

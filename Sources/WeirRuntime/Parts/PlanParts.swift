@@ -3,13 +3,13 @@ import WeirSyntax
 import WeirTables
 
 /// Runs a `LogicalPlan` in parts. `PlanExecution` does the work: it gets the plan with a part in place of a table.
-struct PlanParts {
+package struct PlanParts {
   let frame: Frame
   let budget: PartBudget
   /// The columns that the query may read; nil for all.
   private var reads: ColumnReads?
 
-  init(_ plan: LogicalPlan, reading reads: ColumnReads?, _ budget: PartBudget, _ frame: Frame) {
+  package init(_ plan: LogicalPlan, reading reads: ColumnReads?, _ budget: PartBudget, _ frame: Frame) {
     self.frame = frame
     self.budget = budget
     self.reads = reads
@@ -26,7 +26,7 @@ struct PlanParts {
     }
   }
 
-  /// The receiver of the parts. For a closure, the compiler would copy the scan, and all that it calls, for each caller.
+  /// The receiver of the parts. For a closure, the compiler would copy the whole scan for each caller.
   private final class PartSink {
     let take: (SourceRows) throws -> Void
 
@@ -68,14 +68,14 @@ struct PlanParts {
   }
 
   /// The columns of a plan's rows that later steps may read.
-  func choice(_ rows: SourceRows, of plan: LogicalPlan) -> ColumnChoice {
+  package func choice(_ rows: SourceRows, of plan: LogicalPlan) -> ColumnChoice {
     ColumnChoice(rows) { reads?.mayName(plan.columns.lowerBound + $0, $1) ?? true }
   }
 }
 
 extension LogicalPlan {
   /// A plan that gives these rows in place of the own ones.
-  func replaced(by rows: SourceRows) -> LogicalPlan {
+  package func replaced(by rows: SourceRows) -> LogicalPlan {
     var table = OpenSource(rows, name: layout.name, span: .none)
     if case .table(let source) = step { table = OpenSource(rows, name: source.name, span: source.span) }
     return LogicalPlan(step: .table(table), layout: layout, columns: columns)
@@ -97,7 +97,7 @@ extension LogicalPlan {
 
 extension SegmentSource {
   /// The chosen partitions, of which consecutive ones go together up to so many rows.
-  func units(rowsMax: Int) -> [[Int]] {
+  package func units(rowsMax: Int) -> [[Int]] {
     var units: [[Int]] = []
     var rows = 0
     // Partitions that go together are copied, and the size of strings and lists is not known before.

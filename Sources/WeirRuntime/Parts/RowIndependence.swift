@@ -8,7 +8,7 @@ import WeirTables
 ///
 /// The answer is about the items, the grouping, `having` and the values of the keys of `order by`. The conditions come
 /// before them. `distinct`, the sort and a `limit` of all rows come after them.
-enum RowIndependence {
+package enum RowIndependence {
   /// Each row is computed by itself.
   case rows
   /// Rows with equal keys must stay together, and in their order. Each key is computed row by row.
@@ -17,7 +17,7 @@ enum RowIndependence {
   case none
 
   /// - Parameter query: over the columns of the source, with or without rows.
-  init(_ query: QueryExecution) throws {
+  package init(_ query: QueryExecution) throws {
     self = .none
     let statement = query.statement
     var words = NameCollector()
@@ -76,7 +76,7 @@ extension QueryExecution {
   fileprivate func isOfEachRow(_ expression: Expression) throws -> Bool { try rowTerm(expression) != nil }
 
   /// Whether an expression reads a column, and is computed row by row.
-  func isColumnOfEachRow(_ expression: Expression) throws -> Bool {
+  package func isColumnOfEachRow(_ expression: Expression) throws -> Bool {
     try rowTerm(expression)?.bound.columns.isEmpty == false
   }
 

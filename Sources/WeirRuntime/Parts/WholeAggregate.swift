@@ -7,8 +7,8 @@ import WeirTables
 ///     let median = try WholeAggregate(plan, first, budget)
 ///     for part in parts { try median.add(part) }
 ///     let value = try median.finish()
-final class WholeAggregate {
-  struct Plan {
+package final class WholeAggregate {
+  package struct Plan {
     let text: String
     fileprivate let name: String
     fileprivate let call: PlannedExpression

@@ -3,9 +3,9 @@ import WeirTables
 
 /// A condition or value of a query, bound to the columns of its source, with the facts that the rules ask for. It is
 /// kept with the plan of the query, and holds nothing of a run.
-final class BoundTerm {
-  let expression: Expression
-  let bound: BoundExpression
+package final class BoundTerm {
+  package let expression: Expression
+  package let bound: BoundExpression
   /// The number of cells that it may look at. A subquery may ask for any column of the source while it runs.
   let cellCount: Int
   /// Equal for two terms that compute the same; the sides of an equality may be exchanged.
@@ -51,7 +51,7 @@ final class BoundTerm {
   var text: String { TreePrinter.metacode.text(expression) }
 
   /// The reason why the term looks at other rows in this run; nil when it does not. Runs its uncorrelated subqueries.
-  func obstacle(_ frame: Frame) throws -> String? {
+  package func obstacle(_ frame: Frame) throws -> String? {
     if let blocker { return "`\(TreePrinter.metacode.text(blocker))` may look at other rows" }
     for node in scalars where try !node.eval(frame).isScalar { return "a vector in `\(text)` compares by position" }
     for subquery in bound.subqueries where try !subquery.isOfOneRow(frame) {

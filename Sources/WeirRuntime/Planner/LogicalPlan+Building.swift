@@ -3,7 +3,7 @@ import WeirTables
 
 extension LogicalPlan {
   /// The plan of a source as it is written.
-  init(_ source: OpenSource, firstColumn: Int = 0, _ frame: Frame) throws {
+  package init(_ source: OpenSource, firstColumn: Int = 0, _ frame: Frame) throws {
     let columns = firstColumn..<firstColumn + source.layout.columns.count
     guard case .join(let written, let terms, let leftSource, let rightSource) = source.kind else {
       self.init(step: .table(source), layout: source.layout, columns: columns)
@@ -61,7 +61,7 @@ extension Frame {
   /// The result of a step that only saves work; nil when it throws an error that the query as it is written may not
   /// have. The caller takes the written way then, which reports the error if it is a real one.
   @discardableResult
-  func tolerating<Value>(_ body: () throws -> Value) throws -> Value? {
+  package func tolerating<Value>(_ body: () throws -> Value) throws -> Value? {
     do { return try body() } catch {
       let error = ScriptError(error, at: .none)
       guard error.kind != .interrupted, error.kind != .memory, !error.isPassing, !error.isMissingOuterRow else {

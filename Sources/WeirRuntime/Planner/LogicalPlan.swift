@@ -7,8 +7,8 @@ import WeirTables
 ///     let rows = try PlanExecution(frame).rows(plan)
 ///
 /// The columns of all tables are numbered in the order in which they are written, so each subtree has a range of them.
-struct LogicalPlan {
-  indirect enum Step {
+package struct LogicalPlan {
+  package indirect enum Step {
     /// A table in memory, partitions, or a subquery.
     case table(OpenSource)
     /// A join that runs as it is written.
@@ -17,33 +17,40 @@ struct LogicalPlan {
     case innerJoin([LogicalPlan], keys: [JoinKey])
   }
 
-  struct Join {
-    let source: JoinSource
+  package struct Join {
+    package let source: JoinSource
     let terms: JoinTerms
     /// The method whose rows the join gives; a rule may find a simpler one than the written method.
     var method: JoinMethod
-    var keys: [JoinKey] = []
+    package var keys: [JoinKey] = []
     /// The other conditions of the join; nil when one of its conditions looks at other rows.
-    var conditions: [Predicate]?
+    package var conditions: [Predicate]?
     var hasComputedKeys = false
     /// Whether a condition after the join may be applied to one side before it.
     var admitsLeftFilters = false
     var admitsRightFilters = false
   }
 
-  var step: Step
+  package var step: Step
   /// The names of the columns, without rows.
-  let layout: SourceRows
-  let columns: Range<Int>
+  package let layout: SourceRows
+  package let columns: Range<Int>
   /// Conditions on the rows of this step.
-  var filters: [Predicate] = []
+  package var filters: [Predicate] = []
   /// Conditions of joins that were moved away from this step. One that failed is applied here.
   var movedConditions: [Predicate] = []
   /// The columns of a subquery that nobody reads, from 0.
   var unreadColumns: Set<Int> = []
 
+  package init(step: Step, layout: SourceRows, columns: Range<Int>, filters: [Predicate] = []) {
+    self.step = step
+    self.layout = layout
+    self.columns = columns
+    self.filters = filters
+  }
+
   /// A copy of the plan with `transform` applied to the inputs of its step.
-  func mappingInputs(_ transform: (LogicalPlan) throws -> LogicalPlan) rethrows -> LogicalPlan {
+  package func mappingInputs(_ transform: (LogicalPlan) throws -> LogicalPlan) rethrows -> LogicalPlan {
     var plan = self
     switch step {
     case .table: break
@@ -65,7 +72,9 @@ struct LogicalPlan {
 
   /// The plan after all rules, in their order.
   /// - Parameter reads: the columns that the query may read; nil for all.
-  func rewritten(where predicates: [Predicate], reading reads: ColumnReads?, _ frame: Frame) throws -> LogicalPlan {
+  package func rewritten(
+    where predicates: [Predicate], reading reads: ColumnReads?, _ frame: Frame
+  ) throws -> LogicalPlan {
     var plan = self
     plan.filters += predicates
     guard frame.session.plansQueries else { return plan }

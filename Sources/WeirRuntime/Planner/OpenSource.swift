@@ -2,34 +2,34 @@ import WeirSyntax
 import WeirTables
 
 /// The source of a query after its tables were looked up, and before a partition is read or a join runs.
-final class OpenSource {
-  enum Kind {
+package final class OpenSource {
+  package enum Kind {
     case rows(SourceRows)
     case segments(any PartitionView)
     case subquery(DerivedTable)
     case join(JoinSource, JoinTerms, OpenSource, OpenSource)
   }
 
-  let kind: Kind
+  package let kind: Kind
   /// The columns, without rows.
-  let layout: SourceRows
+  package let layout: SourceRows
   /// The alias of a table, or the name of its variable.
-  let name: String?
-  let span: SourceSpan
+  package let name: String?
+  package let span: SourceSpan
 
-  init(_ kind: Kind, layout: SourceRows, name: String?, span: SourceSpan) {
+  package init(_ kind: Kind, layout: SourceRows, name: String?, span: SourceSpan) {
     self.kind = kind
     self.layout = layout
     self.name = name
     self.span = span
   }
 
-  convenience init(_ rows: SourceRows, name: String?, span: SourceSpan) {
+  package convenience init(_ rows: SourceRows, name: String?, span: SourceSpan) {
     self.init(.rows(rows), layout: rows.withoutRows, name: name, span: span)
   }
 
   /// - Parameter defersSubqueries: whether a subquery may wait for the conditions of the query around it.
-  static func open(_ source: QuerySource, defersSubqueries: Bool = true, _ frame: Frame) throws -> OpenSource {
+  package static func open(_ source: QuerySource, defersSubqueries: Bool = true, _ frame: Frame) throws -> OpenSource {
     try NestingLimit.checkStack("the joins are nested too deeply")
     switch source {
     case .table(let node, let name):

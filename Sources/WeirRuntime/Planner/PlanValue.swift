@@ -1,12 +1,12 @@
 /// A value for each row, computed from the columns of a plan. Columns are numbered across all tables of the query.
-indirect enum PlanValue {
+package indirect enum PlanValue {
   case column(Int)
   /// A bound expression, with the value of each cell that it reads.
   case computed(BoundTerm, [Input])
   /// Whether all conditions of one of the branches hold.
   case anyOf([[PlanValue]])
 
-  struct Input {
+  package struct Input {
     let cell: Int
     let value: PlanValue
   }
@@ -14,7 +14,7 @@ indirect enum PlanValue {
   var column: Int? { if case .column(let index) = self { index } else { nil } }
 
   /// The columns that it reads, perhaps with repetitions.
-  var columns: [Int] {
+  package var columns: [Int] {
     switch self {
     case .column(let index): [index]
     case .computed(_, let inputs): inputs.flatMap(\.value.columns)

@@ -2,7 +2,7 @@ import WeirSyntax
 import WeirTables
 
 /// A condition that looks at one row at a time, so that rules may move it.
-struct Predicate {
+package struct Predicate {
   enum Role {
     /// A conjunct of `where`.
     case filter
@@ -16,8 +16,8 @@ struct Predicate {
 
   /// Shared by the copies of a predicate. It has the error that the predicate threw, perhaps on a row that would not
   /// have reached it. The predicate is then skipped, and applied again where it was written.
-  final class Failure {
-    private(set) var error: ScriptError?
+  package final class Failure {
+    package private(set) var error: ScriptError?
 
     var isRaised: Bool { error != nil }
 
@@ -39,14 +39,14 @@ struct Predicate {
   private(set) var columns: [Int]
   var role: Role
   /// Nil for a predicate that nobody wrote.
-  let term: BoundTerm?
+  package let term: BoundTerm?
   /// The index in the plan of the first column that `term` was bound to.
   let firstColumn: Int
   /// When present, the predicate holds where `value` may be one of these keys.
   let keys: KeySet?
   /// Whether it runs a subquery for the values of each row.
   let isCorrelated: Bool
-  private(set) var failure = Failure()
+  package private(set) var failure = Failure()
 
   init(_ term: BoundTerm, role: Role, firstColumn: Int, correlated: [Int] = [], failure: Failure = Failure()) {
     self.failure = failure
@@ -69,9 +69,11 @@ struct Predicate {
     isCorrelated = false
   }
 
-  var isWritten: Bool { role == .filter || role == .joinCondition }
+  package var isWritten: Bool { role == .filter || role == .joinCondition }
   var span: SourceSpan { term?.expression.span ?? .none }
-  var text: String { term?.text ?? keys.map { "among the keys of \($0.label)" } ?? "a part of each branch of `or`" }
+  package var text: String {
+    term?.text ?? keys.map { "among the keys of \($0.label)" } ?? "a part of each branch of `or`"
+  }
 
   func reads(only range: Range<Int>) -> Bool { columns.allSatisfy(range.contains) }
 
@@ -88,13 +90,24 @@ struct Predicate {
 }
 
 /// An equality that a hash join can use.
-struct JoinKey {
-  let left: PlanValue
-  let right: PlanValue
+package struct JoinKey {
+  package let left: PlanValue
+  package let right: PlanValue
   /// Whether a null matches a null, as it does in `where`.
   let matchesNulls: Bool
   /// The condition that the key stands for. It is applied instead where a join would not find exactly its pairs.
   let condition: Predicate?
-  let text: String
+  package let text: String
   let span: SourceSpan
+
+  package init(
+    left: PlanValue, right: PlanValue, matchesNulls: Bool, condition: Predicate?, text: String, span: SourceSpan
+  ) {
+    self.left = left
+    self.right = right
+    self.matchesNulls = matchesNulls
+    self.condition = condition
+    self.text = text
+    self.span = span
+  }
 }

@@ -55,7 +55,7 @@ extension ColumnBound {
 extension PartitionView {
   /// Hands the tests to a source that can skip rows by them.
   /// - Parameter others: gives further bounds.
-  func narrowed(
+  package func narrowed(
     by tests: [PartitionPruning.Test], and others: () throws -> [ColumnBound] = { [] }
   ) throws -> any PartitionView {
     takesBounds ? try narrowed(to: try tests.compactMap { try ColumnBound.of($0, shape) } + others()) : self

@@ -94,9 +94,9 @@ struct KeyValues {
 }
 
 /// A comparison of a column with values that name no column.
-struct ColumnComparison {
+package struct ColumnComparison {
   /// A column that is compared, by itself or through a function whose values ascend with those of the column.
-  struct Target {
+  package struct Target {
     var column: Int
     var function: BuiltinFunction?
     /// Whether a number is accepted for a time: one that the script computes, as in `day = int(d)`.

@@ -2,8 +2,8 @@ import WeirSyntax
 import WeirTables
 
 /// The conditions of a query as tests of single columns, with the values that they have in this run.
-struct ColumnTests {
-  enum Test {
+package struct ColumnTests {
+  package enum Test {
     /// `c = x`
     case equal(Vector)
     /// `c in x`
@@ -16,7 +16,7 @@ struct ColumnTests {
     case sample(Vector)
   }
 
-  typealias Target = ColumnComparison.Target
+  package typealias Target = ColumnComparison.Target
 
   struct Conjunct {
     let condition: PlannedExpression

@@ -2,7 +2,7 @@ import WeirSyntax
 import WeirTables
 
 /// `context by`: every group gives as many rows as it has, groups in the order of their keys.
-final class ContextExecution {
+package final class ContextExecution {
   private let query: QueryExecution
   private let clause: GroupingClause
   private let plan: ContextPlan
@@ -56,7 +56,7 @@ final class ContextExecution {
   }
 
   /// With `limit` alone, or when the hint asks for it, the rows that are kept stay in the order of the table.
-  static func keepsSourceOrder(_ statement: SelectStatement, _ clause: GroupingClause) -> Bool {
+  package static func keepsSourceOrder(_ statement: SelectStatement, _ clause: GroupingClause) -> Bool {
     if statement.hasHint("HINT_KEEPORDER") { return true }
     return statement.limit != nil && clause.sort.isEmpty && statement.having == nil
   }

@@ -219,11 +219,11 @@ extension QueryBinder {
 }
 
 /// A call by name with positional arguments, however it is written: `f(x)`, `x.f()`, `f x`, `x f y`.
-struct PlainCall {
-  let name: String
-  let arguments: [Expression]
+package struct PlainCall {
+  package let name: String
+  package let arguments: [Expression]
 
-  init?(_ expression: Expression) {
+  package init?(_ expression: Expression) {
     switch expression.kind {
     case .call(let callee, let arguments): self.init(callee, arguments)
     case .methodCall(let target, let method, let arguments):

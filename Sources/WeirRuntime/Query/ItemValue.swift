@@ -112,14 +112,14 @@ struct ItemValue {
 }
 
 /// A column that is put together from the results of one group after the other.
-struct ColumnBuilder {
+package struct ColumnBuilder {
   private let capacity: Int
   private var vector: Vector?
 
   /// They copy many strings; nil for the caller alone.
   private var threads: (any Threads)?
 
-  init(capacity: Int, threads: (any Threads)? = nil) {
+  package init(capacity: Int, threads: (any Threads)? = nil) {
     self.capacity = capacity
     self.threads = threads
   }
@@ -132,7 +132,7 @@ struct ColumnBuilder {
 
   /// - Parameter count: the rows of the group; a scalar is repeated for each.
   /// - Throws: `.shape` when a vector has another number of rows.
-  mutating func add(_ value: borrowing Cell, count: Int) throws {
+  package mutating func add(_ value: borrowing Cell, count: Int) throws {
     if let rows = value.vector {
       guard rows.count == count || rows.count == 1 else {
         throw KernelError.shape("a group of \(count) rows gave \(rows.count) values")
@@ -175,5 +175,5 @@ struct ColumnBuilder {
     vector = widened
   }
 
-  func finish() throws -> Vector { try vector ?? GuessedColumn.make() }
+  package func finish() throws -> Vector { try vector ?? GuessedColumn.make() }
 }

@@ -29,7 +29,7 @@ package enum JoinMethod: String, CaseIterable, Sendable {
   }
 
   /// Takes a window and aggregates behind the tables.
-  var hasWindow: Bool { self == .window || self == .prevailingWindow }
+  package var hasWindow: Bool { self == .window || self == .prevailingWindow }
 
   /// The parameters of the function, in order.
   var parameters: [String] {
@@ -48,7 +48,7 @@ package struct TableJoin {
   let left: SourceRows
   let right: SourceRows
   /// Columns whose values must be equal, or for the last one of an as-of or window join in reach.
-  var keys: [(left: Int, right: Int)] = []
+  package var keys: [(left: Int, right: Int)] = []
   /// Further values that must be equal, one for each row.
   var computedKeys: [(left: Vector, right: Vector)] = []
   /// What must hold for a pair of rows beside equal keys.
@@ -58,9 +58,20 @@ package struct TableJoin {
   var rightMask: [Bool]?
   let session: SessionContext
 
+  package init(
+    method: JoinMethod, left: SourceRows, right: SourceRows, keys: [(left: Int, right: Int)] = [],
+    session: SessionContext
+  ) {
+    self.keys = keys
+    self.method = method
+    self.left = left
+    self.right = right
+    self.session = session
+  }
+
   /// The columns called `names` on the left and `rightNames` on the right.
   /// - Throws: `.name` for a column that is not there, `.arguments` for lists of different length or none.
-  mutating func match(_ names: [String], _ rightNames: [String]?) throws {
+  package mutating func match(_ names: [String], _ rightNames: [String]?) throws {
     let others = rightNames ?? names
     guard names.count == others.count, !names.isEmpty else {
       throw KernelError.arguments(

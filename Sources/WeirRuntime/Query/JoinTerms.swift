@@ -2,7 +2,7 @@ import WeirSyntax
 import WeirTables
 
 /// The conditions of a join by their part in it: keys, filters of one side, and conditions on pairs of rows.
-struct JoinTerms {
+package struct JoinTerms {
   /// Columns that must be equal, by their index in their side.
   private(set) var keys: [(left: Int, right: Int)] = []
   /// Equalities in which each side needs one table, as in `a.id + 1 = b.id`.
@@ -18,7 +18,7 @@ struct JoinTerms {
   /// - Parameters:
   ///   - leftRows: the columns of the left side, with or without rows.
   ///   - rightRows: those of the right side.
-  init(_ source: JoinSource, _ leftRows: SourceRows, _ rightRows: SourceRows, _ frame: Frame) throws {
+  package init(_ source: JoinSource, _ leftRows: SourceRows, _ rightRows: SourceRows, _ frame: Frame) throws {
     var join = TableJoin(method: source.method, left: leftRows, right: rightRows, session: frame.session)
     switch source.condition {
     case .none: return

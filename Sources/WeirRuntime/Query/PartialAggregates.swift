@@ -3,7 +3,7 @@ import WeirSyntax
 import WeirTables
 
 /// The aggregates of a query whose values for parts of the rows make those for all rows.
-struct MergePlan {
+package struct MergePlan {
   struct Aggregation {
     let text: String
     let call: PlannedExpression
@@ -12,13 +12,13 @@ struct MergePlan {
     let form: MergeForm
   }
 
-  let keys: [PlannedExpression]
+  package let keys: [PlannedExpression]
   private(set) var aggregations: [Aggregation] = []
   /// `count(1)`: an aggregate looks at no column, so that each partition gives the same value, and their number
   /// matters.
-  private(set) var hasConstants = false
+  package private(set) var hasConstants = false
   /// The aggregates that cannot be merged; only a `PartedQuery` without groups has any.
-  private(set) var wholes: [WholeAggregate.Plan] = []
+  package private(set) var wholes: [WholeAggregate.Plan] = []
   private let takesWholes: Bool
   /// Variables that have to hold scalars.
   private var scalars: [Node] = []
@@ -34,7 +34,7 @@ struct MergePlan {
   }
 
   /// The plan of a `PartedQuery`, which also merges the cells of a pivot, and may have `wholes`.
-  static func ofParts(_ query: QueryExecution) throws -> MergePlan? {
+  package static func ofParts(_ query: QueryExecution) throws -> MergePlan? {
     let made = try query.plan.mergingOfParts ?? MergePlan(query, isOfParts: true)
     query.plan.mergingOfParts = .some(made)
     guard try made?.scalars.allSatisfy({ try $0.eval(query.frame).isScalar }) == true,
@@ -131,7 +131,7 @@ struct MergePlan {
   ///   - columns: as `PartialAggregates.columns` gives them.
   ///   - otherwise: merges the values of an aggregate whose type the form does not take.
   /// - Returns: nil when the types of the columns have no merging.
-  func merged(
+  package func merged(
     _ columns: [Vector], rowCount: Int, _ session: SessionContext,
     otherwise: (MergeForm, [Vector]) throws -> Vector? = { _, _ in nil }
   ) throws -> MergedGroups? {
@@ -169,7 +169,7 @@ struct MergePlan {
 }
 
 /// Groups whose rows were read part by part.
-struct MergedGroups {
+package struct MergedGroups {
   /// One value per group.
   let keys: [Vector]
   /// For each group the first of the partial groups that it was merged from.
@@ -189,7 +189,7 @@ struct MergedGroups {
 }
 
 /// What parts of the rows gave, until it is merged.
-final class PartialAggregates {
+package final class PartialAggregates {
   private let plan: MergePlan
   private var keys: [ColumnBuilder]
   /// For each aggregate of the plan a column for each that its parts compute.
@@ -198,7 +198,7 @@ final class PartialAggregates {
   /// Whether means and spreads of decimals are merged too, which may change their last digits.
   private let takesDecimals: Bool
 
-  init(_ plan: MergePlan, takesDecimals: Bool = false, threads: (any Threads)? = nil) {
+  package init(_ plan: MergePlan, takesDecimals: Bool = false, threads: (any Threads)? = nil) {
     self.plan = plan
     self.takesDecimals = takesDecimals
     keys = plan.keys.map { _ in ColumnBuilder(capacity: 0, threads: threads) }
@@ -208,7 +208,7 @@ final class PartialAggregates {
   /// The groups of one part.
   /// - Parameter query: the rows that the conditions have left of it.
   /// - Returns: false when the types of the columns have no merging.
-  func add(_ query: QueryExecution) throws -> Bool {
+  package func add(_ query: QueryExecution) throws -> Bool {
     guard query.rows.rowCount > 0 else { return true }
     let columns = try plan.keys.map { try query.keyColumn($0) }
     let threads = query.session.host.threads
@@ -232,7 +232,7 @@ final class PartialAggregates {
   }
 
   /// Pieces of rows that are one group: for each part of each aggregate, in their order, a value of each piece.
-  func add(_ values: [[Vector]]) throws {
+  package func add(_ values: [[Vector]]) throws {
     var next = 0
     for index in self.values.indices {
       for place in self.values[index].indices {
@@ -249,7 +249,7 @@ final class PartialAggregates {
   }
 
   /// The keys, and then the values of each aggregate.
-  func columns() throws -> [Vector] { try (keys + values.joined()).map { try $0.finish() } }
+  package func columns() throws -> [Vector] { try (keys + values.joined()).map { try $0.finish() } }
 
   // MARK: One part
 

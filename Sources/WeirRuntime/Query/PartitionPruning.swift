@@ -2,8 +2,8 @@ import WeirSyntax
 import WeirTables
 
 /// Which partitions the conditions of a query leave.
-enum PartitionPruning {
-  typealias Test = (target: ColumnTests.Target, test: ColumnTests.Test)
+package enum PartitionPruning {
+  package typealias Test = (target: ColumnTests.Target, test: ColumnTests.Test)
 
   /// - Parameter query: over the columns of the view, without rows.
   /// - Returns: the partitions, ascending; all when the conditions say nothing.

@@ -2,13 +2,13 @@ import WeirSyntax
 import WeirTables
 
 /// A key of a grouping clause.
-struct PlannedKey {
-  let value: PlannedExpression
-  let name: String
+package struct PlannedKey {
+  package let value: PlannedExpression
+  package let name: String
 }
 
 extension QueryExecution {
-  func keys(of clause: GroupingClause) -> [PlannedKey] {
+  package func keys(of clause: GroupingClause) -> [PlannedKey] {
     if let known = plan.keys[clause.kind] { return known }
     let naming = binder.naming
     let made = clause.keys.map { item in
@@ -37,8 +37,8 @@ extension QueryExecution {
 
 /// An expression of a query, with what follows from the columns of its source and the meaning of its words. Each part
 /// is found once, by the first run that needs it.
-final class PlannedExpression {
-  let expression: Expression
+package final class PlannedExpression {
+  package let expression: Expression
   private var bound: BoundExpression?
   private var signature: String?
   private var rowDependence: RowDependence?

@@ -2,20 +2,20 @@ import WeirSyntax
 import WeirTables
 
 /// An expression of a query, lowered against the columns of its source.
-struct BoundExpression {
+package struct BoundExpression {
   let node: Node
   /// The columns that it reads, and those that its subqueries may read.
   let columns: [Int]
   /// The columns that it reads outside of its subqueries.
   var ownColumns: [Int] = []
-  var subqueries: [Subquery] = []
+  package var subqueries: [Subquery] = []
 }
 
 /// Lowers the expressions of one query against the columns of its source.
-final class QueryBinder {
-  let lowerer: Lowerer
+package final class QueryBinder {
+  package let lowerer: Lowerer
   let scope: Scope
-  let columns: QueryColumns
+  package let columns: QueryColumns
 
   /// - Parameter scope: of the function that the query stands in; it is lent, with the query's columns on top, for the
   ///   life of the binder.
@@ -68,7 +68,7 @@ final class QueryBinder {
 
 extension QueryColumns {
   /// The column that an expression is: `price`, `t.price`, `_"price"`.
-  func index(of expression: Expression) -> Int? {
+  package func index(of expression: Expression) -> Int? {
     switch expression.kind {
     case .name(let name) where !name.isQualified: return index(of: name.text)
     case .quotedColumn(let name): return index(of: name)

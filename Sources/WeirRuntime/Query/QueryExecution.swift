@@ -3,23 +3,23 @@ import WeirTables
 
 /// One run of a query by its plan. The clauses run in the order that the language lays down: where, grouping, having,
 /// select, distinct, top and limit (per group under `context by` before `order by`, else after it).
-final class QueryExecution {
-  let plan: QueryPlan
+package final class QueryExecution {
+  package let plan: QueryPlan
   let source: SourceRows
-  let frame: Frame
+  package let frame: Frame
   /// Lowers what no run has needed yet.
-  private(set) lazy var binder = QueryBinder(session: frame.session, scope: plan.scope, columns: plan.columns)
+  package private(set) lazy var binder = QueryBinder(session: frame.session, scope: plan.scope, columns: plan.columns)
   /// The rows that the conditions have left so far.
   var rows: SelectedRows
   /// The reason why the planner has not moved the conditions.
   var obstacle: String?
   /// Nil unless the rows are one part of the source.
-  var partOrder: PartOrder?
+  package var partOrder: PartOrder?
   /// The items by the column of the result where each begins; empty unless the query sorts.
   private var placed: [(item: PlannedItem, column: Int)] = []
 
   /// - Precondition: `plan` is one for the columns of `source`.
-  init(_ plan: QueryPlan, _ source: SourceRows, _ frame: Frame) {
+  package init(_ plan: QueryPlan, _ source: SourceRows, _ frame: Frame) {
     self.plan = plan
     self.source = source
     self.frame = frame
@@ -31,10 +31,10 @@ final class QueryExecution {
     self.init(try QueryPlan(statement, for: source, scope), source, frame)
   }
 
-  var session: SessionContext { frame.session }
-  var statement: SelectStatement { plan.statement }
+  package var session: SessionContext { frame.session }
+  package var statement: SelectStatement { plan.statement }
 
-  func run() throws -> QueryResult {
+  package func run() throws -> QueryResult {
     if let result = try aggregatesOfFilteredRows() { return result }
     try filterSource()
     guard let clause = plan.grouping else {
@@ -69,7 +69,7 @@ final class QueryExecution {
   }
 
   /// The rest of a query whose rows are in groups already.
-  func run(merged: MergedGroups) throws -> QueryResult {
+  package func run(merged: MergedGroups) throws -> QueryResult {
     guard let group = plan.grouping else { return try MergedValues(self, merged).run() }
     if group.kind == .pivot { return try PivotExecution(self, group, merged: merged).run() }
     return try GroupExecution(self, group, merged: merged).run()
@@ -148,7 +148,7 @@ final class QueryExecution {
   static let quotedColumnHint = "a column's name stands there without quotes"
 
   /// The column that a key of groups is.
-  func keyColumn(_ key: PlannedExpression) throws -> Vector {
+  package func keyColumn(_ key: PlannedExpression) throws -> Vector {
     let value = try value(of: key)
     if let vector = value.vector {
       guard vector.count == rows.rowCount else {
@@ -238,7 +238,7 @@ final class QueryExecution {
   }
 
   /// `top` and `limit` hold for each group.
-  var limitsGroups: Bool { plan.grouping?.kind == .context }
+  package var limitsGroups: Bool { plan.grouping?.kind == .context }
 
   private func removeRepetitions(_ result: inout QueryResult) throws {
     guard statement.isDistinct, !result.columns.isEmpty, partOrder == nil else { return }
@@ -253,7 +253,7 @@ final class QueryExecution {
   }
 
   /// The rows that `top` and `limit` leave of `count`.
-  func rowRange(_ count: Int) throws -> Range<Int> { try rowLimit().range(of: count) }
+  package func rowRange(_ count: Int) throws -> Range<Int> { try rowLimit().range(of: count) }
 
   private var knownLimit: RowLimit?
 

@@ -5,9 +5,9 @@ import WeirSyntax
 package struct NameCollector {
   package private(set) var names: Set<String> = []
   /// The names that stand alone as operands, so that they may be columns.
-  private(set) var operandNames: Set<String> = []
+  package private(set) var operandNames: Set<String> = []
   /// Names with a `.` between them: `t.price`.
-  private(set) var members: [(table: String, column: String)] = []
+  package private(set) var members: [(table: String, column: String)] = []
   /// An `over` occurs.
   private(set) var hasWindowFunction = false
   /// A range of columns occurs: `price1...price5`.
@@ -17,15 +17,15 @@ package struct NameCollector {
   private(set) var subqueries: [SelectStatement] = []
   var hasSubquery: Bool { !subqueries.isEmpty }
   /// A function with statements occurs, whose names are not collected.
-  private(set) var hasFunctionBody = false
+  package private(set) var hasFunctionBody = false
   /// A name with a module occurs.
-  private(set) var hasQualifiedName = false
+  package private(set) var hasQualifiedName = false
   /// A function is embedded as a value.
   private(set) var hasEmbeddedFunction = false
   /// A function with a higher-order suffix occurs, such as `f:E`.
   private(set) var hasTemplate = false
   /// The names that stand in the place of a function.
-  private(set) var calledNames: Set<String> = []
+  package private(set) var calledNames: Set<String> = []
   /// The functions of calls such as `abs -x`.
   private(set) var calledWithMinus: [Expression] = []
 
@@ -149,7 +149,7 @@ package struct NameCollector {
   }
 
   @inline(never)
-  mutating func visit(_ query: SelectStatement) {
+  package mutating func visit(_ query: SelectStatement) {
     query.commonTables.forEach { visit($0.query) }
     visit(query.top?.count)
     visitAll(query.items.map(\.expression) + query.conditions)
@@ -229,7 +229,7 @@ package struct NameCollector {
   private mutating func visitAll(_ statements: [Statement]) { statements.forEach { visit($0) } }
 
   @inline(never)
-  mutating func visit(_ source: TableSource?) {
+  package mutating func visit(_ source: TableSource?) {
     switch source?.kind {
     case nil: return
     case .table(let expression): visit(expression)

@@ -2,16 +2,16 @@ import WeirSyntax
 import WeirTables
 
 /// `select` and `exec`, run by a plan that is made for the columns of its source and kept while they stay the same.
-final class QueryNode: Node {
-  let statement: SelectStatement
+package final class QueryNode: Node {
+  package let statement: SelectStatement
   /// The tables after `from`.
-  let source: QuerySource?
+  package let source: QuerySource?
   let scope: Scope
   /// The tables of `with`, in their order.
   let commonTables: [CommonTableNode]
   /// The queries behind `union`, `except` and `intersect`, in the order of the text.
   let others: [Node]
-  let plans: QueryPlans
+  package let plans: QueryPlans
   /// Whether the query has a join, a subquery as its table, or a subquery in its conditions.
   let needsPlanner: Bool
   /// The plans of the same items, grouped by `ownerColumn`: for the aggregate of a decorrelated subquery.
@@ -80,7 +80,7 @@ final class QueryNode: Node {
 
   /// Does a part of the work of one run, in which uncorrelated subqueries are answered once.
   /// - Parameter tables: the tables of `with` around the query; nil for the present ones.
-  func running<Value: ~Copyable>(
+  package func running<Value: ~Copyable>(
     seeing tables: [String: CommonTableNode]? = nil, _ body: () throws -> Value
   ) throws -> Value {
     // Parts of a query may run on other threads than the statement.
@@ -203,9 +203,9 @@ final class QueryNode: Node {
 }
 
 /// A table of `with`, or a subquery with names for its columns. Its query runs once.
-final class CommonTableNode: Node {
+package final class CommonTableNode: Node {
   let name: String
-  let query: Node
+  package let query: Node
   /// How often it was lowered as a table.
   var uses = 0
   /// Whether its query runs where it is read, as a subquery after `from` does: for a table that is read in one place.
@@ -227,7 +227,7 @@ final class CommonTableNode: Node {
   }
 
   /// The names of the columns, given those of the query.
-  func names(for own: [String]) throws -> [String] {
+  package func names(for own: [String]) throws -> [String] {
     guard !columns.isEmpty else { return own }
     guard columns.count == own.count else {
       throw ScriptError(.shape, "\(columns.count) names for the \(own.count) columns of `\(name)`", at: span)

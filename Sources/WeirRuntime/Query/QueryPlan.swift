@@ -5,15 +5,15 @@ import WeirTables
 ///
 /// Holds nothing of a run, neither rows nor values of variables, so that a query that calls itself shares it. A clause
 /// is planned by the first run that comes to it: errors of names come in the order of the clauses.
-final class QueryPlan {
-  let statement: SelectStatement
+package final class QueryPlan {
+  package let statement: SelectStatement
   /// Of the function that the query stands in.
   let scope: Scope
   let columns: QueryColumns
   /// Conditions that choose partitions, and say nothing about single rows.
   let partitionChoices: [Expression]
   /// The clause that decides how the items are computed; nil when they are computed over all rows at once.
-  let grouping: GroupingClause?
+  package let grouping: GroupingClause?
   private(set) lazy var conditions = statement.conditions.map { PlannedExpression($0) }
   private(set) lazy var having = statement.having.map { PlannedExpression($0) }
   private(set) lazy var top = statement.top.map { PlannedExpression($0.count) }
@@ -36,7 +36,7 @@ final class QueryPlan {
   var sorting: SortPlan?
   var isRepeatable: Bool?
   /// The conjuncts of the conditions, for the planner.
-  private(set) lazy var terms = ConditionTerms(statement.conditions, scope, columns)
+  package private(set) lazy var terms = ConditionTerms(statement.conditions, scope, columns)
   /// The terms of a decorrelated subquery, where the columns of the query around follow the own ones.
   private(set) lazy var termsJoiningOuter = ConditionTerms(statement.conditions, scope, columns.joiningOuter)
   /// The only condition, in the plan of a `JoinFilter`.
@@ -172,7 +172,7 @@ final class QueryPlan {
 extension QueryExecution {
   /// The plan for rows that the first conditions have left.
   /// - Parameter items: the items to compute, by their index; nil for all.
-  func plan(conditionsFrom first: Int, items kept: [Int]?) throws -> QueryPlan {
+  package func plan(conditionsFrom first: Int, items kept: [Int]?) throws -> QueryPlan {
     if first == 0, kept == nil { return plan }
     let key = [first] + (kept ?? [-1])
     if let known = plan.remainders[key] { return known }
@@ -187,7 +187,7 @@ extension QueryExecution {
 }
 
 /// The plans of one statement, for the shapes that its source had last.
-final class QueryPlans {
+package final class QueryPlans {
   let statement: SelectStatement
   private let scope: Scope
   /// All words of the statement.
@@ -221,7 +221,9 @@ final class QueryPlans {
   }
 
   /// - Parameter isPartitioned: the source is read by partition.
-  func plan(for source: SourceRows, _ session: SessionContext, isPartitioned: Bool = false) throws -> QueryPlan {
+  package func plan(
+    for source: SourceRows, _ session: SessionContext, isPartitioned: Bool = false
+  ) throws -> QueryPlan {
     if let place = known.firstIndex(where: { $0.fits(source, isPartitioned: isPartitioned) }) {
       if known[place].isCurrent(in: session) { return known[place] }
       known.remove(at: place)

@@ -2,11 +2,11 @@ import WeirHost
 import WeirTables
 
 /// The result of a query.
-struct QueryResult {
-  var names: [String] = []
-  var columns: [Vector] = []
+package struct QueryResult {
+  package var names: [String] = []
+  package var columns: [Vector] = []
   /// Nothing but scalars were computed, from all rows.
-  var isScalar = false
+  package var isScalar = false
   /// What `exec … pivot by` gives in place of a table.
   var matrix: MatrixObject?
   /// For `ResultReader.writer`: the rows of a result that does not fit, in place of the columns.

@@ -2,7 +2,7 @@ import WeirSyntax
 import WeirTables
 
 /// The lowered source of a query: a table or a join.
-indirect enum QuerySource {
+package indirect enum QuerySource {
   /// - Parameter name: the alias, or the name of the variable: what may stand before a column's name.
   case table(Node, name: String?)
   case join(JoinSource)
@@ -103,7 +103,7 @@ indirect enum QuerySource {
   }
 
   /// - Throws: `.type` for what is no table.
-  static func snapshot(_ value: borrowing Cell, at span: SourceSpan) throws -> TableSnapshot {
+  package static func snapshot(_ value: borrowing Cell, at span: SourceSpan) throws -> TableSnapshot {
     do {
       if let table = value.table { return try table.snapshotForQuery() }
       if let rows = try value.readableRows() { return rows }
@@ -127,7 +127,7 @@ indirect enum QuerySource {
 }
 
 /// A join after `from`, or a call of a join's function.
-final class JoinSource {
+package final class JoinSource {
   /// How rows of the two sides are told to belong together.
   enum Condition {
     case none
@@ -140,11 +140,11 @@ final class JoinSource {
   }
 
   /// The additional arguments of a window join.
-  struct Window {
+  package struct Window {
     let range: Node
     let aggregates: Aggregates
-    let columns: Node
-    let rightColumns: Node?
+    package let columns: Node
+    package let rightColumns: Node?
     /// The scope of the function that the aggregates stand in.
     let scope: Scope
   }
@@ -155,13 +155,13 @@ final class JoinSource {
     case value(Node)
   }
 
-  let method: JoinMethod
-  let left: QuerySource
-  let right: QuerySource
+  package let method: JoinMethod
+  package let left: QuerySource
+  package let right: QuerySource
   let condition: Condition
-  let window: Window?
-  let alias: String?
-  let span: SourceSpan
+  package let window: Window?
+  package let alias: String?
+  package let span: SourceSpan
 
   init(
     _ method: JoinMethod, _ left: QuerySource, _ right: QuerySource, _ condition: Condition, window: Window? = nil,
@@ -183,13 +183,15 @@ final class JoinSource {
   }
 
   /// Whether the window of a left row begins at the left row before it, as `0:0` does.
-  func readsEarlierLeftRows(_ frame: Frame) throws -> Bool {
+  package func readsEarlierLeftRows(_ frame: Frame) throws -> Bool {
     guard let ends = try window?.range.eval(frame).pair?.elements, ends.type != .duration else { return false }
     return try ends.cell(at: 0).asInt64() == 0 && ends.cell(at: 1).asInt64() == 0
   }
 
   /// The columns of the join, from sides without rows.
-  func layout(_ left: SourceRows, _ right: SourceRows, _ terms: JoinTerms, _ frame: Frame) throws -> SourceRows {
+  package func layout(
+    _ left: SourceRows, _ right: SourceRows, _ terms: JoinTerms, _ frame: Frame
+  ) throws -> SourceRows {
     guard window == nil, !mergesKeys else { return try joined(left, right, terms, frame).withoutRows }
     var result = TableJoin(method: method, left: left, right: right, keys: terms.keys, session: frame.session)
       .rows(of: .none)
@@ -231,7 +233,7 @@ final class JoinSource {
   }
 
   /// A string or several; nil for NULL.
-  static func names(_ node: Node, _ frame: Frame) throws -> [String]? {
+  package static func names(_ node: Node, _ frame: Frame) throws -> [String]? {
     let value = try node.eval(frame)
     if value.isVoid || value.isMissing { return nil }
     guard let names = try value.texts() else {

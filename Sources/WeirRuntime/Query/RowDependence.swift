@@ -3,15 +3,15 @@ import WeirTables
 
 /// Tells whether the value of an expression in one row depends on that row alone. A function of a script may look at
 /// anything. A subquery counts as a value of the row.
-struct RowDependence {
+package struct RowDependence {
   /// The first part that looks at other rows, such as `deltas(x)`.
-  private(set) var blocker: Expression?
+  package private(set) var blocker: Expression?
   /// The operands that read no column. A vector among them is compared with the rows by position.
   private(set) var scalars: [Expression] = []
   /// The arguments that read no column and are taken as a whole, such as the list of `in`.
   private(set) var wholes: [Expression] = []
 
-  init(_ expression: Expression, _ binder: QueryBinder) throws {
+  package init(_ expression: Expression, _ binder: QueryBinder) throws {
     if try !readsRows(expression, binder) { scalars = [expression] }
   }
 

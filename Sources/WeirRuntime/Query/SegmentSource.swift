@@ -3,10 +3,10 @@ import WeirSyntax
 import WeirTables
 
 /// A table of partitions after `from`, and which of them the conditions of the query leave.
-struct SegmentSource {
+package struct SegmentSource {
   let view: any PartitionView
   /// Ascending.
-  let chosen: [Int]
+  package let chosen: [Int]
   let name: String?
 
   /// - Parameters:
@@ -32,7 +32,9 @@ struct SegmentSource {
   }
 
   /// One of several tables of a query.
-  init(_ view: any PartitionView, name: String?, _ tests: [PartitionPruning.Test], _ session: SessionContext) throws {
+  package init(
+    _ view: any PartitionView, name: String?, _ tests: [PartitionPruning.Test], _ session: SessionContext
+  ) throws {
     chosen = try PartitionPruning.partitions(view, tests, session)
     self.view = try view.narrowed(by: tests).expecting(chosen) { [] }
     self.name = name
@@ -46,7 +48,7 @@ struct SegmentSource {
     profile.note(share)
   }
 
-  var share: String { "\(chosen.count) of \(view.count) partitions" }
+  package var share: String { "\(chosen.count) of \(view.count) partitions" }
 
   /// All partitions.
   init(_ view: any PartitionView, name: String?) {
@@ -63,13 +65,13 @@ struct SegmentSource {
 
 /// The rows of several partitions, or the selected ones of them, concatenated. A column is concatenated when it is
 /// first read.
-struct SegmentRows: Sendable {
-  struct Piece: Sendable {
+package struct SegmentRows: Sendable {
+  package struct Piece: Sendable {
     let rows: any PartitionRows
     /// Ascending; nil for all rows.
     var positions: [Int]?
 
-    init(_ rows: any PartitionRows, at positions: [Int]? = nil) {
+    package init(_ rows: any PartitionRows, at positions: [Int]? = nil) {
       self.rows = rows
       self.positions = positions
     }
@@ -86,13 +88,13 @@ struct SegmentRows: Sendable {
   let pieces: [Piece]
   let rowCount: Int
 
-  init(_ shape: TableSnapshot, _ pieces: [Piece]) {
+  package init(_ shape: TableSnapshot, _ pieces: [Piece]) {
     self.shape = shape
     self.pieces = pieces.count == 1 ? pieces : pieces.filter { $0.rowCount > 0 }
     rowCount = pieces.reduce(0) { $0 + $1.rowCount }
   }
 
-  func column(_ index: Int) throws -> Vector {
+  package func column(_ index: Int) throws -> Vector {
     if pieces.count == 1 { return try pieces[0].column(index) }
     let all = try shape.columns[index].emptyLike(capacity: rowCount)
     for piece in pieces {
@@ -106,7 +108,7 @@ struct SegmentRows: Sendable {
   var hasBlocks: Bool { pieces.contains { $0.rows.blockCount > 0 } }
 
   /// The elements at a few positions, in any order; nil when reading the whole column costs no more.
-  func column(_ index: Int, at positions: [Int]) throws -> Vector? {
+  package func column(_ index: Int, at positions: [Int]) throws -> Vector? {
     guard positions.count * 64 <= rowCount, positions.allSatisfy({ $0 >= 0 }), hasBlocks else { return nil }
     let sorted = positions.sorted()
     let values = try SegmentRows(shape, SegmentRows.split(sorted, pieces)).column(index)
@@ -138,7 +140,7 @@ struct SegmentRows: Sendable {
 }
 
 extension SourceRows {
-  init(_ rows: SegmentRows, name: String?) {
+  package init(_ rows: SegmentRows, name: String?) {
     let columns = rows.shape.columns.enumerated().map { index, column in
       SourceColumn(DeferredColumn(index, of: rows), column.type, part: 0)
     }

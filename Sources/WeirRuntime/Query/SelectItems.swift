@@ -2,10 +2,10 @@ import WeirSyntax
 import WeirTables
 
 /// An item of the select list after `*`, `t.*` and ranges of columns have been written out.
-struct PlannedItem {
-  let value: PlannedExpression
+package struct PlannedItem {
+  package let value: PlannedExpression
   /// The names of the columns that it makes.
-  let names: [String]
+  package let names: [String]
   /// The names were written, and not made of the expression.
   let isNamed: Bool
   /// The column that the item is, when `*` named it: several columns may have its name.
@@ -31,7 +31,7 @@ struct PlannedItem {
 }
 
 extension QueryExecution {
-  func items() throws -> [PlannedItem] {
+  package func items() throws -> [PlannedItem] {
     if let known = plan.items { return known }
     let made = try expand(statement.items)
     plan.items = made

@@ -3,7 +3,7 @@ import WeirTables
 
 /// The rows that a query works on: the columns of its source, and which rows are left after filtering. Columns are
 /// gathered when an expression needs them, once.
-final class SelectedRows {
+package final class SelectedRows {
   let columns: [SourceColumn]
   private(set) var parts: [[Int]?]
   private(set) var rowCount: Int
@@ -20,7 +20,7 @@ final class SelectedRows {
     for index in columns.indices { (cells + index).initialize(to: .missing) }
   }
 
-  convenience init(_ source: SourceRows, _ threads: any Threads) {
+  package convenience init(_ source: SourceRows, _ threads: any Threads) {
     self.init(source.columns, parts: source.parts, rowCount: source.rowCount, threads)
   }
 

@@ -119,13 +119,13 @@ final class DeferredColumn: Sendable {
 }
 
 /// The rows that a query starts from. Columns of joined tables are not put together before an expression needs them.
-struct SourceRows {
+package struct SourceRows {
   /// In the order of the columns; a name can occur twice, and then means the first.
-  var names: [String]
+  package var names: [String]
   var columns: [SourceColumn]
   /// For each part the rows of its table, -1 for a row of nulls; nil for all rows in order.
-  var parts: [[Int]?]
-  var rowCount: Int
+  package var parts: [[Int]?]
+  package var rowCount: Int
   /// Columns that `*` leaves out: keys that a join shows once.
   var hidden: Set<Int> = []
   var qualifiers = TableQualifiers()
@@ -150,7 +150,7 @@ struct SourceRows {
   }
 
   /// All rows of a table.
-  init(_ snapshot: TableSnapshot, name: String?) {
+  package init(_ snapshot: TableSnapshot, name: String?) {
     self.init(
       names: snapshot.names, columns: snapshot.columns.map { SourceColumn(vector: $0, part: 0) }, parts: [nil],
       rowCount: snapshot.rowCount)
@@ -176,7 +176,7 @@ struct SourceRows {
   var visible: [Int] { names.indices.filter { !hidden.contains($0) } }
 
   /// One column with all its rows.
-  func column(_ index: Int) throws -> Vector {
+  package func column(_ index: Int) throws -> Vector {
     let vector = try columns[index].vector()
     return try parts[columns[index].part].map { try vector.gather($0) } ?? vector.sharingHeader()
   }
@@ -203,7 +203,7 @@ extension SourceRows {
   /// - Parameters:
   ///   - hiddenLeft: columns of `left` that `*` leaves out.
   ///   - hiddenRight: likewise.
-  static func joined(
+  package static func joined(
     _ left: SourceRows, _ right: SourceRows, _ pairs: JoinedRows, hiddenLeft: Set<Int> = [], hiddenRight: Set<Int> = []
   ) -> SourceRows {
     let shift = left.columns.count

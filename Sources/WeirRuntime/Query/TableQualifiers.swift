@@ -1,9 +1,9 @@
 /// The tables of a query by name or alias, with the columns that each contributes: what `t.price` means.
 ///
 /// Tables and columns are found by their exact name, or else without regard to case.
-struct TableQualifiers: Equatable {
+package struct TableQualifiers: Equatable {
   /// The columns of one table, in the order of their index in the query.
-  struct Columns: Equatable {
+  package struct Columns: Equatable {
     let names: [String]
     /// The index of each column, before `shift` is added; nil when they count up from 0.
     let indices: [Int]?
@@ -40,7 +40,7 @@ struct TableQualifiers: Equatable {
   func hasTable(named name: String) -> Bool { entries.contains { $0.table == name } }
 
   /// The columns of a table; nil where there is no such table.
-  func columns(of table: String) -> Columns? {
+  package func columns(of table: String) -> Columns? {
     if let exact = entries.first(where: { $0.table == table }) { return exact.columns }
     let lowered = table.lowercased()
     return entries.filter { $0.table.lowercased() == lowered }.min { $0.table < $1.table }?.columns

@@ -1,4 +1,5 @@
 import Synchronization
+import WeirSyntax
 import WeirTables
 
 /// The built-in functions by name. The creator of a session passes it in; the evaluator itself knows no built-in.
@@ -10,14 +11,13 @@ package final class FunctionCatalog: Sendable {
   package let declarations: [Builtin]
   /// Documented functions without a declaration.
   package let unbuilt: UnbuiltNames
-  /// The statements on time-series databases of a session's site; nil where there are none.
+  // The hooks of the extensions, each nil where none has it: see `ExtensionHook`.
   package let timeSeries: (@Sendable (SessionContext) -> any TimeSeriesStatements)?
-  /// Finds the stream table with the changes of a wide table, by its `publishedName`.
   package let wideFeed: (@Sendable (String, SessionContext) throws -> Table?)?
+  package let refusals: (@Sendable (Statement, SessionContext, _ readsTables: Bool) -> [ScriptError])?
+  let files: (@Sendable (String, SessionContext) throws -> Cell)?
   /// Returns the text of `help` for a declaration; nil where the catalog has no texts.
   package let helpText: (@Sendable (Builtin) -> String)?
-  /// Opens the files that a string after `from` names, as a table.
-  let files: (@Sendable (String, SessionContext) throws -> Cell)?
   /// What other languages call the functions; asked for by errors and `.search` only.
   private let foreign: @Sendable () -> [ForeignName]
   /// Whether DolphinDB's manual lacks a built-in; asked only when a script defines a function of its name.
@@ -36,16 +36,15 @@ package final class FunctionCatalog: Sendable {
     foreignNames: @escaping @Sendable () -> [ForeignName] = { [] },
     isUnlisted: @escaping @Sendable (String) -> Bool = { _ in false },
     isWeirOnly: @escaping @Sendable (String) -> Bool = { _ in false },
-    files: (@Sendable (String, SessionContext) throws -> Cell)? = nil,
-    timeSeries: (@Sendable (SessionContext) -> any TimeSeriesStatements)? = nil,
-    wideFeed: (@Sendable (String, SessionContext) throws -> Table?)? = nil,
+    hooks: [ExtensionHook] = [],
     helpText: (@Sendable (Builtin) -> String)? = nil
   ) {
     self.declarations = declarations
     self.unbuilt = unbuilt
-    self.files = files
-    self.timeSeries = timeSeries
-    self.wideFeed = wideFeed
+    files = hooks.compactMap { if case .files(let open) = $0 { open } else { nil } }.first
+    timeSeries = hooks.compactMap { if case .timeSeries(let site) = $0 { site } else { nil } }.first
+    wideFeed = hooks.compactMap { if case .wideFeed(let find) = $0 { find } else { nil } }.first
+    refusals = hooks.compactMap { if case .refusals(let check) = $0 { check } else { nil } }.first
     self.helpText = helpText
     self.isUnlisted = isUnlisted
     self.isWeirOnly = isWeirOnly

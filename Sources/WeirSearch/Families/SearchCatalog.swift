@@ -4,6 +4,10 @@ import WeirTables
 
 /// The built-in functions of the search cluster. Scripts may define functions with the same names.
 package enum SearchCatalog {
+  package static var `extension`: LanguageExtension {
+    Extension(topics: [FunctionTopic("Search", declarations)])
+  }
+
   package static let declarations: [Builtin] = [hape, searchSql] + tables
 
   private static let hape = Builtin("hape(command, [config])") { call in

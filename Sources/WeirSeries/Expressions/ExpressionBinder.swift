@@ -421,7 +421,7 @@ struct ExpressionBinder {
 
 extension Expression {
   /// `10s`, `1h`
-  var isDuration: Bool {
+  package var isDuration: Bool {
     switch kind {
     case .constant(.duration): true
     case .constant(.number(let literal)): literal.bigint == nil && literal.duration != nil
@@ -430,7 +430,7 @@ extension Expression {
   }
 
   /// The word that an expression is, quoted or not.
-  var seriesName: Identifier? {
+  package var seriesName: Identifier? {
     switch kind {
     case .name(let name) where name.modulePath.isEmpty: Identifier(name.text, span: span)
     case .quotedColumn(let name): Identifier(name, span: span, isQuoted: true)
@@ -441,7 +441,7 @@ extension Expression {
   }
 
   /// The members of `(a, b)`; a single value is a list of one.
-  var listed: [Expression] {
+  package var listed: [Expression] {
     switch kind {
     case .tuple(let elements), .vector(let elements): elements.compactMap { $0 }
     case .constants(let constants): constants.map { Expression(.constant($0.inRow), span: span) }

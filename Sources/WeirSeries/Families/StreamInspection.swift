@@ -4,6 +4,12 @@ import WeirTables
 
 /// The built-in functions of time-series databases.
 package enum SeriesCatalog {
+  package static var `extension`: LanguageExtension {
+    Extension(
+      topics: [FunctionTopic("Time-series databases", declarations)],
+      hooks: [.timeSeries { SeriesSite.of($0) }])
+  }
+
   package static let declarations = streamInspection
 
   private static let streamInspection: [Builtin] = [

@@ -3,10 +3,10 @@ import WeirSyntax
 import WeirTables
 
 /// The tables that say which databases, tables and streams there are.
-struct InformationSchema {
+package struct InformationSchema {
   static let name = "information_schema"
   /// `information_schema`, and the one about what runs at present.
-  static let names: Set<String> = [name, "performance_schema"]
+  package static let names: Set<String> = [name, "performance_schema"]
 
   let context: QueryContext
   var site: SeriesSite { context.site }

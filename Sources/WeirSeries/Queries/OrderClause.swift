@@ -57,7 +57,7 @@ struct OrderClause {
 
 extension Expression {
   /// A number as it is written, without a point.
-  var wholeNumber: Int? {
+  package var wholeNumber: Int? {
     guard case .constant(.number(let literal)) = kind else { return nil }
     return literal.bigint.flatMap { Int(exactly: $0) }
   }

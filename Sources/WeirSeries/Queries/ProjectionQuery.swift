@@ -132,7 +132,7 @@ struct ProjectionQuery {
     return try FixedVector(words: (0..<rows.count).map { Word($0) })
   }
 
-  /// Applies `PortabilityRule.equalTimestamps` to the partitions of tables. TDengine 3.4 takes any rows of a subquery.
+  /// Applies `ServerLimit.equalTimestamps` to the partitions of tables. TDengine 3.4 takes any rows of a subquery.
   private func requireDistinctTimes(_ rows: SeriesSource.Rows, _ ranges: [Range<Int>]) throws {
     guard binding.context.owner.isPortable, sequences.contains(where: \.function.needsDistinctTimes),
       !binding.source.hasSecondKey, let source = binding.statement.source,
@@ -145,7 +145,7 @@ struct ProjectionQuery {
       for range in ranges {
         let read = range.filter { values?.isNull(at: $0) != true }
         if zip(read, read.dropFirst()).contains(where: { ticks[$0] == ticks[$1] }) {
-          throw PortabilityRule.equalTimestamps.refusal(at: source.span)
+          throw ServerLimit.equalTimestamps.refusal(at: source.span)
         }
       }
     }

@@ -77,20 +77,20 @@ final class QueryBinding {
 
 extension SelectStatement {
   /// The expressions over the rows that the conditions leave.
-  var computedExpressions: [Expression] {
+  package var computedExpressions: [Expression] {
     items.map(\.expression) + [having].compactMap { $0 } + order.map(\.expression)
   }
 
   /// The computed expressions, the conditions and the keys.
-  var rowExpressions: [Expression] {
+  package var rowExpressions: [Expression] {
     conditions + computedExpressions + (partition + grouping.flatMap(\.keys)).map(\.expression)
   }
 
   /// Whether an item calls a function.
-  func calls(_ function: String) -> Bool { items.contains { $0.expression.calledFunctions.contains(function) } }
+  package func calls(_ function: String) -> Bool { items.contains { $0.expression.calledFunctions.contains(function) } }
 
   /// The items that have an alias, by it.
-  var aliases: [String: Expression] {
+  package var aliases: [String: Expression] {
     items.reduce(into: [:]) { known, item in
       if let alias = item.aliases.first { known[alias.seriesText] = item.expression }
     }
@@ -123,7 +123,7 @@ extension Expression {
   var isRepeatable: Bool { isOwn && !calledFunctions.contains("rand") }
 
   /// The name of the function in small letters and the arguments, where it is a call.
-  var call: (name: String, arguments: [Argument])? {
+  package var call: (name: String, arguments: [Argument])? {
     guard case .call(let function, let arguments) = kind else { return nil }
     return function.seriesName.map { ($0.text.lowercased(), arguments) }
   }

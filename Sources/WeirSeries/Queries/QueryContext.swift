@@ -152,7 +152,7 @@ extension Character {
 
 extension SelectItem {
   /// The column that the item is called after: `a` for `a` and for `t.a`; nil for any other item.
-  var columnName: Identifier? {
+  package var columnName: Identifier? {
     guard case .member(_, let member) = expression.kind, !keepsQualifier else { return expression.seriesName }
     return member.identifier(at: expression.span)
   }

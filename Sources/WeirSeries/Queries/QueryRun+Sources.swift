@@ -124,7 +124,7 @@ extension QueryRun {
 
 extension Expression {
   /// `t`, `db.t`
-  var tableName: QualifiedName? {
+  package var tableName: QualifiedName? {
     if let name = seriesName { return QualifiedName(parts: [name]) }
     guard case .member(let database, let member) = kind, let first = database.seriesName,
       let last = member.identifier(at: span)

@@ -34,7 +34,7 @@ extension SelectStatement {
     return query
   }
 
-  var callsSequenceFunction: Bool {
+  package var callsSequenceFunction: Bool {
     items.contains { !$0.expression.calledFunctions.isDisjoint(with: SequenceFunction.names) }
   }
 }

@@ -2,13 +2,13 @@ import WeirSyntax
 import WeirTables
 
 /// Functions that look at the rows of a partition in their order, and may choose some of them.
-enum SequenceFunction: String, CaseIterable {
+package enum SequenceFunction: String, CaseIterable {
   case diff, csum, mavg, derivative, statecount, stateduration, lag, lead
   case fillForward = "fill_forward"
   // Those that choose rows
   case tail, unique, sample
 
-  static let names = Set(allCases.map(\.rawValue))
+  package static let names = Set(allCases.map(\.rawValue))
 
   var argumentCounts: ClosedRange<Int> {
     switch self {

@@ -290,9 +290,9 @@ struct SeriesJoin {
 }
 
 extension JoinKind {
-  var isByNearness: Bool { [.leftAsof, .rightAsof, .leftWindow, .rightWindow].contains(self) }
+  package var isByNearness: Bool { [.leftAsof, .rightAsof, .leftWindow, .rightWindow].contains(self) }
   /// Whether the join gives a group of rows for each row of one table.
-  var isByWindow: Bool { self == .leftWindow || self == .rightWindow }
+  package var isByWindow: Bool { self == .leftWindow || self == .rightWindow }
   /// Whether the right table decides which rows the join has.
   var keepsRight: Bool { [.right, .rightSemi, .rightAnti, .rightAsof, .rightWindow].contains(self) }
 }

@@ -2,12 +2,12 @@ import WeirHost
 import WeirTables
 
 /// What the rows of a query come from: a table, a super table, or rows that another query has made.
-struct SeriesSource {
-  struct Column {
-    var name: String
+package struct SeriesSource {
+  package struct Column {
+    package var name: String
     /// The alias or name of its table.
-    var table: String?
-    var type: DataType
+    package var table: String?
+    package var type: DataType
     /// `*` gives it.
     var isListed = true
     var isTag = false
@@ -23,7 +23,7 @@ struct SeriesSource {
   }
 
   private(set) var kind: Kind
-  var columns: [Column]
+  package var columns: [Column]
   /// The precision in which its times are read.
   private(set) var precision: TimePrecision
   /// Whether the rows come from an ordinary table of the session.
@@ -52,15 +52,15 @@ struct SeriesSource {
   /// The columns by which rows are ordered: the time, and the second column of the key.
   var orderingColumns: [Int] { hasSecondKey ? [0, 1] : timeColumn.map { [$0] } ?? [] }
 
-  static let tableName = "tbname"
+  package static let tableName = "tbname"
   /// How many of the columns are stored; tags and `tbname` follow.
-  private(set) var valueCount = 0
+  package private(set) var valueCount = 0
 
   /// The columns of a table, then its tags, then `tbname`.
   /// - Parameters:
   ///   - columns: for the source of a stream, those that the table had when the stream was made.
   ///   - tags: likewise.
-  init(_ table: SeriesTable, _ columns: [SeriesColumn]? = nil, _ tags: [SeriesColumn]? = nil, name: String?) {
+  package init(_ table: SeriesTable, _ columns: [SeriesColumn]? = nil, _ tags: [SeriesColumn]? = nil, name: String?) {
     kind = .table(table)
     precision = table.database.precision
     self.columns = Self.columns(
@@ -68,7 +68,7 @@ struct SeriesSource {
     valueCount = (columns ?? table.columns).count
   }
 
-  init(_ family: SuperTable, _ columns: [SeriesColumn]? = nil, _ tags: [SeriesColumn]? = nil, name: String?) {
+  package init(_ family: SuperTable, _ columns: [SeriesColumn]? = nil, _ tags: [SeriesColumn]? = nil, name: String?) {
     kind = .family(family)
     precision = family.database.precision
     self.columns = Self.columns(columns ?? family.columns, tags ?? family.tags, name ?? family.name, listsTags: true)

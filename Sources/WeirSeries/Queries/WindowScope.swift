@@ -295,7 +295,7 @@ extension AggregateFunction {
 
 extension Expression {
   /// The same text for the same expression, however it is written. Names without quotes are in small letters.
-  var canonicalText: String {
+  package var canonicalText: String {
     switch kind {
     case .quotedColumn(let name): name
     case .constant(.string(let literal)) where literal.style == .closedWord || literal.style == .word: literal.text

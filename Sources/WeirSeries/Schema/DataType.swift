@@ -2,8 +2,8 @@ import WeirSyntax
 import WeirTables
 
 /// The type of a column or of an expression, as `describe` names it.
-struct DataType: Sendable, Hashable {
-  enum Kind: Sendable, Hashable {
+package struct DataType: Sendable, Hashable {
+  package enum Kind: Sendable, Hashable {
     case timestamp, bool, float, double, varchar, nchar, json, varbinary, geometry
     /// The digits before and behind the point are the length of the type.
     case decimal(scale: Int)
@@ -12,30 +12,30 @@ struct DataType: Sendable, Hashable {
     case session(ElementType)
   }
 
-  var kind: Kind
+  package var kind: Kind
   /// Letters that a text may have, bytes, or digits of a decimal; 0 for every other type.
-  var length = 0
+  package var length = 0
 
   init(_ kind: Kind, length: Int = 0) {
     self.kind = kind
     self.length = length
   }
 
-  static let timestamp = DataType(.timestamp)
-  static let bool = DataType(.bool)
+  package static let timestamp = DataType(.timestamp)
+  package static let bool = DataType(.bool)
   static let int = DataType(.integer(bytes: 4, isSigned: true))
-  static let bigint = DataType(.integer(bytes: 8, isSigned: true))
+  package static let bigint = DataType(.integer(bytes: 8, isSigned: true))
   static let bigintUnsigned = DataType(.integer(bytes: 8, isSigned: false))
   static let groupNumber = bigintUnsigned
-  static let double = DataType(.double)
+  package static let double = DataType(.double)
   /// A text of any length, as functions give it.
-  static let text = DataType(.varchar, length: lengthMax)
+  package static let text = DataType(.varchar, length: lengthMax)
 
   /// Letters of the longest text.
-  static let lengthMax = 65_517
+  package static let lengthMax = 65_517
 
   /// How values of the type are computed with.
-  var form: ValueForm {
+  package var form: ValueForm {
     switch kind {
     case .timestamp: .time
     case .bool: .boolean
@@ -49,12 +49,12 @@ struct DataType: Sendable, Hashable {
 
   var isDecimal: Bool { if case .decimal = kind { true } else { false } }
 
-  var isNumeric: Bool { form.isInteger || form == .boolean || form.isFractional }
+  package var isNumeric: Bool { form.isInteger || form == .boolean || form.isFractional }
 }
 
 /// How the values of an expression lie in a vector: LONG for all but reals, decimals, texts and BIGINT UNSIGNED. Times
 /// count ticks of the database.
-enum ValueForm: Sendable, Hashable {
+package enum ValueForm: Sendable, Hashable {
   case boolean, integer, time, real, text
   /// DECIMAL128 with as many digits behind the point.
   case decimal(scale: Int)
@@ -78,14 +78,14 @@ enum ValueForm: Sendable, Hashable {
 
   var isDecimal: Bool { if case .decimal = self { true } else { false } }
   var isFractional: Bool { self == .real || isDecimal }
-  var isInteger: Bool { self == .integer || self == .unsigned }
+  package var isInteger: Bool { self == .integer || self == .unsigned }
   /// Whether the values lie in a vector of DECIMAL128.
   var isWide: Bool { self == .unsigned || isDecimal }
 }
 
 extension DataType {
   /// - Throws: `.type` when there is no such type.
-  init(_ name: TypeName) throws {
+  package init(_ name: TypeName) throws {
     let words = name.words.map { $0.uppercased() }
     let isSigned = words.count < 2 || words[1] != "UNSIGNED"
     guard words.count == 1 || (words.count == 2 && !isSigned), !name.isArray else { throw DataType.unknown(name) }

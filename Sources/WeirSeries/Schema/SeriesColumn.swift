@@ -2,9 +2,9 @@ import WeirSyntax
 import WeirTables
 
 /// A column or tag as it was declared.
-struct SeriesColumn: Sendable, Hashable {
-  var name: String
-  var type: DataType
+package struct SeriesColumn: Sendable, Hashable {
+  package var name: String
+  package var type: DataType
 
   /// What a column of a table holds, in the form in which values are computed with.
   func values(of stored: Vector, _ precision: TimePrecision) throws -> Vector {
@@ -34,11 +34,11 @@ struct SeriesColumn: Sendable, Hashable {
 
 extension Identifier {
   /// The name as it is kept: in small letters unless it is quoted.
-  var seriesText: String { isQuoted ? text : text.lowercased() }
+  package var seriesText: String { isQuoted ? text : text.lowercased() }
 }
 
 extension [SeriesColumn] {
-  func index(of name: Identifier) -> Int? { firstIndex { $0.name == name.seriesText } }
+  package func index(of name: Identifier) -> Int? { firstIndex { $0.name == name.seriesText } }
 
   func index(of name: String) -> Int? { firstIndex { $0.name == name } }
 }

@@ -2,18 +2,18 @@ import WeirSyntax
 import WeirTables
 
 /// A length of time, as `10s` or `1n` write it.
-struct TickSpan: Sendable, Hashable {
+package struct TickSpan: Sendable, Hashable {
   /// 0 where the length is one of the calendar.
-  var ticks: Int64 = 0
+  package var ticks: Int64 = 0
   /// Calendar months; 0 for a length that is always the same.
   var months: Int64 = 0
 
-  var isCalendar: Bool { months != 0 }
+  package var isCalendar: Bool { months != 0 }
 
   init(ticks: Int64) { self.ticks = ticks }
 
   /// - Throws: `.value` for what is no length of time or longer than the clock reaches.
-  init(_ expression: Expression, _ precision: TimePrecision) throws {
+  package init(_ expression: Expression, _ precision: TimePrecision) throws {
     guard case .constant(let constant) = expression.kind, let span = try TickSpan(constant, precision) else {
       throw KernelError.value("a length of time is expected, such as 10s")
     }

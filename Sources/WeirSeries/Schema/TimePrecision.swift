@@ -2,7 +2,7 @@ import WeirHost
 import WeirTables
 
 /// The tick of every timestamp in a database.
-enum TimePrecision: String, Sendable, Comparable {
+package enum TimePrecision: String, Sendable, Comparable {
   case milliseconds = "ms"
   case microseconds = "us"
   case nanoseconds = "ns"
@@ -16,7 +16,9 @@ enum TimePrecision: String, Sendable, Comparable {
   }
 
   /// A finer precision is the greater one.
-  static func < (left: TimePrecision, right: TimePrecision) -> Bool { left.ticksPerSecond < right.ticksPerSecond }
+  package static func < (left: TimePrecision, right: TimePrecision) -> Bool {
+    left.ticksPerSecond < right.ticksPerSecond
+  }
 
   var nanosecondsPerTick: Int64 { 1_000_000_000 / ticksPerSecond }
   var ticksPerDay: Int64 { 86_400 * ticksPerSecond }

@@ -211,7 +211,7 @@ private final class ScriptParts {
 
 extension [Argument] {
   /// The arguments of a function of this dialect, which has no names for them: `f(a = 1)` is given a comparison.
-  var operands: [Expression] {
+  package var operands: [Expression] {
     compactMap { argument in
       guard let value = argument.value, let name = argument.keyword else { return argument.value }
       let left = Expression(.name(Name(name.text)), span: name.span)
@@ -237,7 +237,7 @@ extension Expression {
   }
 
   /// Whether it is an operation that only the script language has.
-  var isScript: Bool {
+  package var isScript: Bool {
     switch kind {
     case .constant, .constants, .name, .quotedColumn, .member, .star, .starOf, .tuple, .embedded: false
     case .lambda(let function): function.jsonMember == nil

@@ -147,7 +147,7 @@ extension StatementRun {
     }
     for (setting, (tag, _)) in zip(settings, values) where session.isPortable {
       guard site.network.streams.contains(where: { $0.partitions(table, by: family.tags[tag].name) }) else { continue }
-      throw PortabilityRule.streamTag.refusal(at: setting.column.span)
+      throw ServerLimit.streamTag.refusal(at: setting.column.span)
     }
     var tags = table.tags
     for (tag, value) in values { tags[tag] = value }
@@ -253,7 +253,18 @@ protocol AlteredTable {
 
 extension SuperTable: AlteredTable {}
 
+/// The columns and tags of a table.
+package struct TableShape {
+  package let columns: [SeriesColumn]
+  package let tags: [SeriesColumn]
+  package let hasSecondKey: Bool
+}
+
 extension SeriesSite.Found {
+  package var shape: TableShape {
+    TableShape(columns: altered.columns, tags: altered.tags, hasSecondKey: altered.hasSecondKey)
+  }
+
   var altered: any AlteredTable {
     switch self {
     case .table(let table): NormalTable(table)

@@ -5,10 +5,10 @@ import WeirTables
 
 /// `create topic`: a name for the new rows of a table or database, or for some of their values. `subscribeTable` and
 /// `TopicConsumer` read it.
-struct SeriesTopic {
+package struct SeriesTopic {
   let name: String
   /// The database of its table.
-  let database: String
+  package let database: String
   let definition: JournalStatement
 }
 

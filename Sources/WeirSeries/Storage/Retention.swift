@@ -3,10 +3,10 @@ import WeirSyntax
 import WeirTables
 
 /// How long a database keeps its rows, and which span of time a segment has: `keep` and `duration`.
-struct Retention: Equatable {
+package struct Retention: Equatable {
   /// Nil keeps all rows.
   var keepMilliseconds: Int64?
-  var spanMilliseconds: Int64 = 10 * dayMilliseconds
+  package var spanMilliseconds: Int64 = 10 * dayMilliseconds
 
   private static let dayMilliseconds: Int64 = 86_400_000
   private static let daysMax: Int64 = 365_000

@@ -2,14 +2,14 @@ import WeirSyntax
 import WeirTables
 
 /// A time-series database: tables and super tables, whose names differ.
-final class SeriesDatabase {
+package final class SeriesDatabase {
   let name: String
-  let precision: TimePrecision
+  package let precision: TimePrecision
   let created: Int64
   /// Nanoseconds after which a statement has to be on the disk, whatever happens to the machine; nil where it only has
   /// to outlive the process.
   var syncDelay: Int64?
-  var retention = Retention()
+  package var retention = Retention()
   /// The site in which its virtual tables find their sources.
   weak var site: SeriesSite?
   /// Whether one of its virtual tables has had a source in another database.
@@ -62,9 +62,9 @@ final class SeriesDatabase {
 
   private func index(of name: String) -> Int? { slots.number(Self.hash(name)) { order[$0]?.name == name } }
 
-  func table(_ name: String) -> SeriesTable? { index(of: name).flatMap(table(at:)) }
+  package func table(_ name: String) -> SeriesTable? { index(of: name).flatMap(table(at:)) }
 
-  func superTable(_ name: String) -> SuperTable? {
+  package func superTable(_ name: String) -> SuperTable? {
     if let index = index(of: name), case .family(let family)? = order[index] { family } else { nil }
   }
 

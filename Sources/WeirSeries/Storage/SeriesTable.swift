@@ -4,7 +4,7 @@ import WeirTables
 /// is the first column, or the first two.
 ///
 /// Used under the lock of the site only.
-final class SeriesTable {
+package final class SeriesTable {
   let name: String
   let database: SeriesDatabase
   /// Nanoseconds since 1970.

@@ -1,12 +1,12 @@
 import WeirTables
 
 /// A super table: the columns and tags that its children share, and the rows of all children.
-final class SuperTable {
+package final class SuperTable {
   let name: String
   let database: SeriesDatabase
   let created: Int64
   private(set) var columns: [SeriesColumn]
-  private(set) var tags: [SeriesColumn]
+  package private(set) var tags: [SeriesColumn]
   let store: RowStore
   var options = TableOptions()
   var hasSecondKey: Bool { store.hasSecondKey }

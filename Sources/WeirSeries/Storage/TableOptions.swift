@@ -33,7 +33,7 @@ extension SeriesTable {
   var isVirtual: Bool { store.isVirtual }
 
   /// The tags of its super table, or the own ones of a virtual table.
-  var tagColumns: [SeriesColumn] { family?.tags ?? options.ownTags }
+  package var tagColumns: [SeriesColumn] { family?.tags ?? options.ownTags }
 }
 
 extension SeriesSite.Found {

@@ -183,7 +183,7 @@ final class TargetBuilder {
 
   /// Reports a difference between a stream of the newer form and its target, for which TDengine refuses the stream.
   private func reportDifference(_ text: String) throws {
-    if context.owner.isPortable { throw PortabilityRule.streamTarget.refusal(at: create.target?.span ?? create.span) }
+    if context.owner.isPortable { throw ServerLimit.streamTarget.refusal(at: create.target?.span ?? create.span) }
     context.site.site.notifyOnce(["the target `\(name)` \(text); TDengine refuses such a stream"])
   }
 

@@ -7,7 +7,7 @@ enum AggregateKind: BitwiseCopyable {
 }
 
 /// A function that gives one value for the rows of a window. Null does not count, except for `countRows` and `lastRow`.
-enum AggregateFunction: Hashable {
+package enum AggregateFunction: Hashable {
   case countRows, count, sum, average, spread
   case deviation, sampleDeviation, variance, sampleVariance
   // Those that pick a row
@@ -33,7 +33,7 @@ enum AggregateFunction: Hashable {
     "spread": .spread, "min": .least, "max": .greatest, "first": .first, "last": .last, "last_row": .lastRow,
   ]
 
-  static let names = WholeFunction.names.union(plain.keys)
+  package static let names = WholeFunction.names.union(plain.keys)
 
   /// Whether the result is the value of one row, which plain columns beside it are taken from.
   var picksRow: Bool {

@@ -1,7 +1,7 @@
 import WeirTables
 
 /// An aggregate that is computed from all rows of a window at once. Not allowed in streams, but for a few.
-struct WholeFunction: Hashable {
+package struct WholeFunction: Hashable {
   enum Kind: String, Hashable, CaseIterable {
     case percentile, apercentile, hyperloglog, mode, twa, elapsed, leastsquares, irate, median, histogram
     case groupConcat = "group_concat"

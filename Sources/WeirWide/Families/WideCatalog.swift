@@ -4,6 +4,12 @@ import WeirTables
 
 /// The built-in functions of wide tables and DataX jobs. Scripts may define functions with the same names.
 package enum WideCatalog {
+  package static var `extension`: LanguageExtension {
+    Extension(
+      topics: [FunctionTopic("Wide tables", declarations)],
+      hooks: [.wideFeed { try WideSite.of($1).feed(named: $0) }])
+  }
+
   package static let declarations: [Builtin] = tables + writes + changes
 
   private static let tables: [Builtin] = [

@@ -127,8 +127,8 @@ extension KernelError {
 
 /// A name that is found when the statement runs: a shared object, or a variable that an earlier statement made in a way
 /// that the text does not show.
-final class LateNameNode: Node {
-  let name: String
+package final class LateNameNode: Node {
+  package let name: String
   /// That of the session's variable, had when the name is first looked up.
   private var slot: Int?
   private var originChanges = 0

@@ -2,12 +2,12 @@ import WeirSyntax
 import WeirTables
 
 /// Runs a `LogicalPlan`.
-struct PlanExecution {
+package struct PlanExecution {
   let frame: Frame
   /// The number of rows above which an inner join is a memory error.
   let pairsMax: Int
 
-  init(_ frame: Frame, pairsMax: Int = .max) {
+  package init(_ frame: Frame, pairsMax: Int = .max) {
     self.frame = frame
     self.pairsMax = pairsMax
   }
@@ -17,7 +17,7 @@ struct PlanExecution {
 
   private var session: SessionContext { frame.session }
 
-  func rows(_ plan: LogicalPlan) throws -> RowSet {
+  package func rows(_ plan: LogicalPlan) throws -> RowSet {
     try session.step(stepName(plan)) {
       let rows: RowSet
       switch plan.step {
@@ -45,7 +45,7 @@ struct PlanExecution {
   }
 
   /// The rows of a plan that has further conditions.
-  func rows(_ plan: LogicalPlan, where predicates: [Predicate]) throws -> RowSet {
+  package func rows(_ plan: LogicalPlan, where predicates: [Predicate]) throws -> RowSet {
     guard !predicates.isEmpty else { return try rows(plan) }
     var plan = plan
     plan.filters += predicates
@@ -114,7 +114,7 @@ struct PlanExecution {
 extension PartitionPruning {
   /// The tests that follow from predicates over the columns of a view.
   /// - Parameter firstColumn: the index in the plan of the view's first column.
-  static func tests(
+  package static func tests(
     _ predicates: [Predicate], _ view: any PartitionView, firstColumn: Int, _ frame: Frame
   ) throws -> [Test] {
     try predicates.filter { !$0.failure.isRaised }.compactMap { predicate -> Test? in

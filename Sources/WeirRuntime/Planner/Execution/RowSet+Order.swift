@@ -20,7 +20,7 @@ extension RowSet {
 
   /// The rows as the source of the other clauses.
   /// - Parameter layout: the names of the columns. Members after its columns are left out.
-  func sourceRows(_ layout: SourceRows, in order: NeededOrder, _ frame: Frame) throws -> SourceRows {
+  package func sourceRows(_ layout: SourceRows, in order: NeededOrder, _ frame: Frame) throws -> SourceRows {
     if order == .rows { return try inWrittenOrder(frame).sourceRows(layout, in: .none, frame) }
     var result = layout
     result.columns = []

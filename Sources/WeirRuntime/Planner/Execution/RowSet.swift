@@ -2,7 +2,7 @@ import WeirHost
 import WeirTables
 
 /// The rows of a step of a plan, as row numbers of its tables. A column is gathered when a value needs it.
-final class RowSet {
+package final class RowSet {
   struct Member {
     let source: SourceRows
     /// The index in the plan of its first column.
@@ -30,7 +30,7 @@ final class RowSet {
   }
 
   /// All rows of a source.
-  convenience init(_ source: SourceRows, firstColumn: Int, label: String, _ threads: any Threads) {
+  package convenience init(_ source: SourceRows, firstColumn: Int, label: String, _ threads: any Threads) {
     let member = Member(source: source, firstColumn: firstColumn, rows: nil, label: label)
     self.init([member], rowCount: source.rowCount, isOrdered: true, threads)
   }
@@ -120,7 +120,7 @@ final class RowSet {
   }
 
   /// The value as a vector with one element for each row.
-  func vector(_ value: PlanValue, _ frame: Frame) throws -> Vector {
+  package func vector(_ value: PlanValue, _ frame: Frame) throws -> Vector {
     let cell = try self.value(value, frame)
     if cell.isScalar { return try Vector.repeating(cell, count: rowCount) }
     guard let vector = cell.vector, vector.count == rowCount else {

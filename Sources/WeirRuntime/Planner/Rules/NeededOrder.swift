@@ -3,7 +3,7 @@ import WeirTables
 
 /// The part of the written order of rows that the result of a query can show. Joins run in any order, and only this
 /// part is restored.
-enum NeededOrder {
+package enum NeededOrder {
   /// The order of all rows.
   case rows
   /// The order of the first rows of groups, whose aggregates do not depend on the order.
@@ -12,7 +12,7 @@ enum NeededOrder {
   case none
 
   /// - Parameter query: over the columns of the source.
-  init(_ query: QueryExecution) throws {
+  package init(_ query: QueryExecution) throws {
     // A query that cannot be bound reports that when it runs.
     let isFree = try query.frame.tolerating {
       guard let use = try AggregateUse.of(query), use.names.isSubset(of: NeededOrder.orderFree) else { return false }

@@ -24,13 +24,13 @@ enum PruneColumns {
 }
 
 /// The columns that a query may read: those that `*` stands for, and all that one of its words may name.
-struct ColumnReads {
+package struct ColumnReads {
   var columns: Set<Int>
   private let words: Set<String>
 
   /// Nil when the words cannot be told.
   /// - Parameter items: the items that are computed.
-  init?(_ statement: SelectStatement, items: [PlannedItem]) {
+  package init?(_ statement: SelectStatement, items: [PlannedItem]) {
     var rest = statement
     rest.items = []
     rest.commonTables = []
@@ -52,7 +52,7 @@ struct ColumnReads {
 
   /// Whether the query may read a column of a table or of a join.
   /// - Parameter name: the name there, which a join may have prefixed.
-  func mayName(_ column: Int, _ name: String) -> Bool {
+  package func mayName(_ column: Int, _ name: String) -> Bool {
     let name = name.lowercased()
     return columns.contains(column)
       || words.contains { $0 == name || $0.hasSuffix("_" + name) || name.hasSuffix("_" + $0) }

@@ -5,14 +5,14 @@ import WeirTables
 ///
 /// Conditions between commas apply one after another, so none moves across that condition. All parts of an `and` see
 /// the same rows, so no part of that condition moves either.
-struct SplitConditions {
-  private(set) var predicates: [Predicate] = []
+package struct SplitConditions {
+  package private(set) var predicates: [Predicate] = []
   /// The number of conditions that the predicates replace.
-  private(set) var movedCount = 0
+  package private(set) var movedCount = 0
   /// The reason why the next condition stays.
-  private(set) var obstacle: String?
+  package private(set) var obstacle: String?
 
-  init(_ conditions: ConditionTerms, _ frame: Frame) throws {
+  package init(_ conditions: ConditionTerms, _ frame: Frame) throws {
     guard frame.session.plansQueries else { return }
     while movedCount < conditions.count {
       var found: [Predicate] = []
@@ -27,7 +27,7 @@ struct SplitConditions {
 
   /// Whether a predicate threw. All conditions then have to be applied as they are written.
   var hasFailed: Bool { firstError != nil }
-  var firstError: ScriptError? { predicates.lazy.compactMap(\.failure.error).first }
+  package var firstError: ScriptError? { predicates.lazy.compactMap(\.failure.error).first }
 
   private mutating func predicate(_ term: BoundTerm, _ frame: Frame) throws -> Predicate? {
     var correlated: [Int] = []
@@ -42,7 +42,7 @@ struct SplitConditions {
 }
 
 /// The conjuncts of each condition of a query, bound when they are first needed.
-final class ConditionTerms {
+package final class ConditionTerms {
   private let conditions: [Expression]
   private let scope: Scope
   private let columns: QueryColumns

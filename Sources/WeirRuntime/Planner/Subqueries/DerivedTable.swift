@@ -5,7 +5,7 @@ import WeirTables
 /// columns that this query reads.
 ///
 /// The query around applies its conditions again, so a subquery may leave out fewer rows than they do.
-final class DerivedTable {
+package final class DerivedTable {
   private let query: OpenQuery
   private var columns: [ResultColumns.Column]
   /// Whether the subquery was given up in memory.

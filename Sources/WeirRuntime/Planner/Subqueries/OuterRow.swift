@@ -5,7 +5,7 @@ import WeirTables
 ///
 /// Whether a name without a table is a column of the outer query is known only when the subquery has opened its own
 /// tables. So a subquery first runs without an outer row, and runs again with the columns that it has missed.
-final class OuterRow {
+package final class OuterRow {
   let columns: QueryColumns
   /// The columns that expressions of the subquery have named so far.
   var named: Set<Int> = []

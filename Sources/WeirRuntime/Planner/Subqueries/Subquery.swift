@@ -2,7 +2,7 @@ import WeirSyntax
 import WeirTables
 
 /// A query inside an expression. An uncorrelated one runs once in each run of the query around it.
-final class Subquery {
+package final class Subquery {
   /// The answer of a subquery for the present run of the query around it.
   enum Resolution {
     case constant(EmbeddedValue)

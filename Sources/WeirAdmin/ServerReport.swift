@@ -1,0 +1,156 @@
+import WeirBuiltins
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+/// Facts about this process for functions that list the nodes and sessions of a server.
+struct ServerReport {
+  let session: SessionContext
+  let jobs: (running: Int, waiting: Int)
+
+  init(_ session: SessionContext) throws {
+    self.session = session
+    jobs = try session.site.jobs.withLastJobs(.max) { jobs in
+      (
+        jobs.count { if case .running = $0.state { true } else { false } },
+        jobs.count { if case .waiting = $0.state { true } else { false } }
+      )
+    }
+  }
+
+  /// The keys of `getPerf`.
+  static let processMeasures = words(
+    """
+    runningJobs jobLoad avgLoad queuedJobs lastMinuteNetworkSend lastMinuteNetworkRecv lastMinuteReadVolume
+    lastMinuteWriteVolume lastMsgLatency cumMsgLatency maxLast10QueryTime maxLast100QueryTime medLast10QueryTime
+    medLast100QueryTime maxRunningQueryTime diskFreeSpaceRatio diskReadRate diskWriteRate diskFreeSpace diskCapacity
+    cpuUsage memoryAlloc memoryUsed networkSendRate networkRecvRate connectionNum
+    """)
+
+  /// The columns of `getClusterPerf`.
+  static let nodeColumns = words(
+    """
+    host port site mode state agentSite maxConnections maxMemSize workerNum executorNum connectionNum name memoryUsed
+    memoryAlloc cpuUsage avgLoad medLast10QueryTime maxLast10QueryTime medLast100QueryTime maxLast100QueryTime
+    maxRunningQueryTime runningJobs queuedJobs runningTasks queuedTasks jobLoad diskCapacity diskFreeSpace
+    diskFreeSpaceRatio diskWriteRate diskReadRate lastMinuteWriteVolume lastMinuteReadVolume networkSendRate
+    networkRecvRate lastMinuteNetworkSend lastMinuteNetworkRecv publicName lastMsgLatency cumMsgLatency isLeader
+    """)
+
+  private static func words(_ text: String) -> [String] { text.split(whereSeparator: \.isWhitespace).map(String.init) }
+
+  /// One measure by its documented name; null if it is not measured.
+  func measure(_ name: String) -> Cell {
+    let site = session.site
+    // Clients reconnect to this address.
+    let address = session.peer.map { (host: $0.localAddress, port: $0.localPort) } ?? site.address
+    switch name {
+    case "host", "publicName": return .string(address.host)
+    case "port": return .int(address.port)
+    case "site": return .string("\(address.host):\(address.port):\(site.alias)")
+    case "name": return .string(site.alias)
+    case "agentSite": return .string("")
+    case "mode": return .int(3)
+    case "state": return .int(1)
+    case "workerNum", "executorNum": return .int(session.host.threads.parallelism)
+    case "connectionNum": return .int(session.peer?.connections().open ?? 0)
+    case "maxConnections": return .int(min(session.peer?.connections().limit ?? 0, Int(Int32.max)))
+    case "runningTasks", "queuedTasks": return .int(0)
+    case "runningJobs": return .int(jobs.running)
+    case "queuedJobs": return .int(jobs.waiting)
+    case "memoryUsed": return .long(BufferPool.memory.used)
+    case "memoryAlloc": return .long(BufferPool.memory.used + BufferPool.memory.idle)
+    case "maxMemSize":
+      let available = Double(SystemMemory.usedBytes) + Double(SystemMemory.freeBytes)
+      return .double((MemoryLimit.bytes < .max ? Double(MemoryLimit.bytes) : available) / 1_073_741_824)
+    case "avgLoad": return .double(Double(jobs.running) / Double(session.host.threads.parallelism))
+    case "isLeader": return .bool(true)
+    case "jobLoad", "cpuUsage", "diskFreeSpaceRatio": return .null(.double)
+    default: return .null(.long)
+    }
+  }
+
+  /// A row for all shared objects, and one for this session.
+  func sessions() throws -> Table {
+    let shared = try session.shared.names.reduce(0) { try $0 + bytes(session.shared.value($1)) }
+    let own = try session.globals.definedNames.reduce(0) { try $0 + bytes(session.globals.value($1)) }
+    let now = TemporalConversion.floorDivide(session.host.clock.localNanoseconds(), 1_000_000)
+    return try Table(
+      names: ["userId", "sessionId", "memSize", "remoteIP", "remotePort", "createTime", "lastActiveTime"],
+      columns: [
+        try StringVector(["__SharedTable__", session.user]), try column(.long, .null(.long), .long(session.number)),
+        try column(.long, .long(shared), .long(own)),
+        try column(.ipAddress, .null(.ipAddress), .null(.ipAddress)), try column(.int, .null(.int), .int(0)),
+        try column(.timestamp, .null(.timestamp), .null(.timestamp)),
+        try column(.timestamp, .null(.timestamp), .integer(now, .timestamp)),
+      ])
+  }
+
+  /// A row for each running request of a client.
+  func consoleJobs() throws -> Table {
+    let jobs = ConsoleJobs.of(session.site).list(for: session)
+    let toLocal = session.host.clock.localNanoseconds() - session.host.clock.monotonicNanoseconds()
+    var (names, columns) = ([String](), [Vector]())
+    func add(_ name: String, _ type: ElementType, _ value: (ConsoleJob) -> Cell) throws {
+      let column = try Vector.empty(type, capacity: jobs.count)
+      for job in jobs { try column.append(value(job)) }
+      names.append(name)
+      columns.append(column)
+    }
+    func start(_ job: ConsoleJob) -> Cell { .integer((job.startNanoseconds + toLocal) / 1_000_000, .timestamp) }
+    try add("node", .string) { _ in .string(session.site.alias) }
+    try add("userID", .string) { .string($0.user) }
+    // The JDBC driver casts this column to strings when a statement times out.
+    try add("rootJobId", .string) { .string($0.idText) }
+    try add("jobType", .string) { _ in .string("unknown") }
+    try add("desc", .string) { .string(String($0.text.prefix(200))) }
+    try add("priority", .int) { .int($0.priority) }
+    try add("parallelism", .int) { .int($0.parallelism) }
+    try add("receiveTime", .timestamp, start)
+    try add("sessionId", .long) { .long($0.client.id) }
+    try add("remoteIP", .ipAddress) { .wide(WideParser.parse($0.client.address, as: .ipAddress) ?? .null, .ipAddress) }
+    try add("remotePort", .int) { .int($0.client.port) }
+    for (name, count) in [("totalTasks", 1), ("finishedTasks", 0), ("runningTask", 1)] {
+      try add(name, .int) { _ in .int(count) }
+    }
+    try add("firstTaskStartTime", .timestamp, start)
+    try add("latestTaskStartTime", .timestamp, start)
+    try add("queue", .string) { _ in .string("normal") }
+    return try Table(names: names, columns: columns)
+  }
+
+  /// The running requests of clients, with the columns of `getRunningQueries`.
+  func runningQueries() throws -> Table {
+    let jobs = ConsoleJobs.of(session.site).list(for: session)
+    let toLocal = session.host.clock.localNanoseconds() - session.host.clock.monotonicNanoseconds()
+    var (names, columns) = ([String](), [Vector]())
+    func add(_ name: String, _ type: ElementType, _ value: (ConsoleJob) -> Cell) throws {
+      let column = try Vector.empty(type, capacity: jobs.count)
+      for job in jobs { try column.append(value(job)) }
+      names.append(name)
+      columns.append(column)
+    }
+    try add("userID", .string) { .string($0.user) }
+    try add("sessionID", .long) { .long($0.client.id) }
+    for name in ["jobID", "rootID"] { try add(name, .uuid) { .wide($0.id, .uuid) } }
+    try add("level", .int) { _ in .int(0) }
+    try add("startTime", .nanotimestamp) { .integer($0.startNanoseconds + toLocal, .nanotimestamp) }
+    try add("endTime", .nanotimestamp) { _ in .null(.nanotimestamp) }
+    try add("jobDesc", .string) { .string($0.text) }
+    try add("errorMsg", .string) { _ in .string("") }
+    try add("remoteIP", .ipAddress) { .wide(WideParser.parse($0.client.address, as: .ipAddress) ?? .null, .ipAddress) }
+    return try Table(names: names, columns: columns)
+  }
+
+  private func bytes(_ value: consuming Cell?) throws -> Int {
+    guard let value else { return 0 }
+    return try MemorySize.bytes(value)
+  }
+
+  private func column(_ type: ElementType, _ first: borrowing Cell, _ second: borrowing Cell) throws -> Vector {
+    let column = try Vector.empty(type, capacity: 2)
+    try column.append(first)
+    try column.append(second)
+    return column
+  }
+}

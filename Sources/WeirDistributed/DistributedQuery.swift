@@ -1,0 +1,332 @@
+import WeirRuntime
+import WeirSyntax
+import WeirTables
+
+/// Makes the steps of one `select`. `RowIndependence` and `MergePlan` decide which rows stay together, and
+/// `QueryExecution` computes each partition.
+final class DistributedQuery {
+  typealias Planned = DistributedPlan.Planned
+  typealias Tables = [String: DistributedPlan.Large]
+
+  let node: QueryNode
+  let tables: Tables
+  unowned let owner: DistributedPlan
+  let subqueries: [LiftedSubquery]
+
+  private init(_ node: QueryNode, _ tables: Tables, _ subqueries: [LiftedSubquery], _ owner: DistributedPlan) {
+    self.node = node
+    self.tables = tables
+    self.subqueries = subqueries
+    self.owner = owner
+  }
+
+  /// - Parameter isInner: whether another query reads the result.
+  static func plan(
+    _ written: SelectStatement, _ around: Tables, _ owner: DistributedPlan, isInner: Bool = false, _ frame: Frame
+  ) throws -> Planned {
+    try NestingLimit.checkStack("the subqueries are nested too deeply")
+    var (statement, tables) = (written, around)
+    for table in written.commonTables {
+      let planned = try plan(table.query, tables, owner, isInner: true, frame)
+      let renamed = table.columns.map(\.text)
+      guard frame.session.globals.value(table.name.text) == nil, [0, planned.names.count].contains(renamed.count) else {
+        throw ScriptError(.name, "this table needs a name of its own, and one for each column", at: table.name.span)
+      }
+      tables[table.name.text] = .query(Planned(step: planned.step, names: renamed.isEmpty ? planned.names : renamed))
+    }
+    statement.commonTables = []
+    statement.setOperations = []
+    let subqueries = try LiftedSubquery.lift(from: &statement, tables, owner, frame)
+    let lowerer = Lowerer(session: frame.session)
+    let lowered = lowerer.lowerSelect(statement, Scope(enclosing: nil, isTopLevel: true), outer: nil, at: written.span)
+    if let error = lowerer.errors.first { throw error }
+    guard let node = lowered as? QueryNode, !statement.isMap, !statement.hasHint("HINT_EXPLAIN") else {
+      throw ScriptError.undistributable("this is no plain query of the script language", at: written.span)
+    }
+    let query = DistributedQuery(node, tables, subqueries, owner)
+    var result = try query.running([], frame) { try query.plan(written.conditions, isInner, frame) }
+    for operation in written.setOperations {
+      result = try union(result, operation, try plan(operation.query, tables, owner, isInner: true, frame), frame)
+    }
+    return result
+  }
+
+  /// Runs `body` as one run of the query, with the results of its subqueries.
+  func running<Value>(_ results: ArraySlice<PartitionTable>, _ frame: Frame, _ body: () throws -> Value) throws -> Value
+  {
+    for (subquery, rows) in zip(subqueries, results) { try subquery.assign(rows, frame) }
+    return try node.running(body)
+  }
+
+  /// A step that evaluates expressions of the query.
+  private func computing(
+    _ text: String, _ input: DistributedStep, isOrdered: Bool? = nil, _ frame: Frame,
+    _ body: @escaping DistributedStep.Body
+  ) throws -> DistributedStep {
+    let results = input.isWhole || subqueries.contains(where: \.isValue) ? subqueries.map(\.result.step) : []
+    return try DistributedStep(.map, text, [input] + results, isOrdered: isOrdered, frame) { [self] run in
+      try running(run.inputs.dropFirst(), run.frame) { try body(run) }
+    }
+  }
+
+  private static func union(
+    _ own: Planned, _ operation: SetOperation, _ other: Planned, _ frame: Frame
+  ) throws -> Planned {
+    guard operation.kind == .union, !own.names.isEmpty else {
+      throw ScriptError.undistributable("`\(operation.kind)` needs all rows at once", at: operation.query.span)
+    }
+    let (names, shape) = (own.names, own.step.shape)
+    let converted = try DistributedStep(.map, "convert the columns", [other.step.ordered(frame)], frame) { run in
+      let all = try Table(names: names, columns: shape.columns.map { try $0.emptyLike(capacity: 0) })
+      do { try all.append(run.inputs[0].columns) } catch { throw ScriptError(error, at: operation.query.span) }
+      return PartitionTable(columns: all.snapshot.columns)
+    }
+    // The first query gives the types. That of a script's function is a guess until there are rows.
+    let checked = try DistributedStep(.map, "", [own.step.ordered(frame)], frame) { run in
+      for (column, planned) in zip(run.inputs[0].columns, shape.columns)
+      where !column.isEmpty && column.type != planned.type && [.double, .any, .void].contains(planned.type) {
+        throw ScriptError(.type, changedTypes, at: operation.query.span)
+      }
+      return run.inputs[0]
+    }
+    let both = try DistributedStep(.append, "union all", [checked, converted], frame) { $0.inputs[0] }
+    return Planned(step: operation.isAll ? both : try both.distinct(keyCount: 0, frame), names: names)
+  }
+
+  private static let changedTypes = "the partitions have other types than the plan; convert their columns"
+
+  // MARK: Clauses
+
+  /// The clauses after the conditions, over the rows that these leave.
+  private struct Clauses {
+    let plan: QueryPlan
+    let choice: ColumnChoice
+
+    func query(_ rows: PartitionTable, _ frame: Frame) -> QueryExecution {
+      QueryExecution(plan, choice.rows(rows.columns), frame)
+    }
+  }
+
+  /// - Parameter conditions: as they are written, with their subqueries.
+  private func plan(_ conditions: [Expression], _ isInner: Bool, _ frame: Frame) throws -> Planned {
+    let statement = node.statement
+    var words = NameCollector()
+    words.visit(statement)
+    let lowerer = Lowerer(session: frame.session)
+    let callsScript =
+      words.hasQualifiedName || words.hasFunctionBody
+      || words.names.contains { lowerer.function(named: $0) is ScriptFunction }
+    if callsScript { owner.knowsColumns = false }
+    guard let written = node.source else {
+      throw ScriptError.undistributable("this query has no table", at: statement.span)
+    }
+    let source = try DistributedSource(self, written, frame)
+    let shape = source.shape
+    for subquery in subqueries { try subquery.checkIndependence(of: shape.binder.columns) }
+    let isPivot = shape.plan.grouping?.kind == .pivot
+    if isPivot {
+      owner.knowsColumns = false
+      guard !isInner else { throw ScriptError.undistributable("a subquery has `pivot by`", at: statement.span) }
+    }
+    let clauses = Clauses(plan: try shape.plan(conditionsFrom: source.movedCount, items: nil), choice: source.choice)
+    var rest = clauses.plan.statement
+    rest.source = nil
+    let text = TreePrinter.metacode.text(rest)
+    if source.step.isWhole {
+      let step = try computing(text, source.step, frame) {
+        try PartitionTable(clauses.query($0.inputs[0], $0.frame).run())
+      }
+      return Planned(step: step, names: isPivot ? [] : step.shape.names ?? [])
+    }
+    if words.calledNames.contains("now") {
+      throw ScriptError.undistributable(
+        "each worker has its own `now`", at: statement.span, hint: "pass the time as a variable")
+    }
+    for key in statement.grouping.flatMap(\.keys) where PlainCall(key.expression)?.name == "interval" {
+      throw ScriptError.undistributable(
+        "`interval` needs the range of all rows", at: key.expression.span, hint: "use `bar`")
+    }
+    if isPivot { return try pivot(shape, conditions, frame) }
+    let names = ColumnNames.unique(try PartedQuery.names(shape) ?? [])
+    let query = clauses.query(source.step.shape, frame)
+    var step: DistributedStep
+    if let merged = try merged(source.step, clauses, text, frame) {
+      step = merged
+    } else {
+      step = source.step
+      switch try RowIndependence(query) {
+      case .none: throw try refusal(query)
+      case .rows: break
+      case .keys(let keys):
+        // The groups of `context by` have the order of their keys.
+        let byKeys = query.limitsGroups && !ContextExecution.keepsSourceOrder(statement, statement.grouping[0])
+        step = try step.dealt(by: Self.text(keys), isNumbered: !byKeys, frame) { rows, frame in
+          try keys.map(clauses.query(rows, frame).keyColumn)
+        }
+      }
+      let isOrdered = step.isOrdered && statement.order.isEmpty
+      step = try computing(text, step, isOrdered: isOrdered, frame) { run in
+        let query = clauses.query(run.inputs[0], run.frame)
+        return try Self.traced(query, run, isOrdered: isOrdered, query.run)
+      }
+    }
+    guard !step.isWhole else { return Planned(step: step, names: names) }
+    // A function may give each group another type.
+    if isInner, try callsScript || step.shape.columns.contains(where: GuessedColumn.isOne) {
+      step = try step.withCommonTypes(frame)
+      owner.guessesTypes = true
+    }
+    if statement.isDistinct { step = try step.distinct(keyCount: statement.order.count, frame) }
+    return Planned(step: try limited(step, clauses, frame), names: names)
+  }
+
+  private static func text(_ keys: [PlannedExpression]) -> String {
+    keys.map { TreePrinter.metacode.text($0.expression) }.joined(separator: ", ")
+  }
+
+  private func refusal(_ query: QueryExecution) throws -> ScriptError {
+    let statement = query.statement
+    let keys = statement.grouping.flatMap(\.keys).map(\.expression)
+    let parts = try query.plan.grouping == nil ? query.items().map(\.value.expression) : keys
+    let blockers = try (parts + statement.order.map(\.expression)).compactMap { part in
+      try query.frame.tolerating { try RowDependence(part, query.binder).blocker } ?? nil
+    }
+    // An aggregate that merges is an obstacle only beside other items.
+    let blocker =
+      blockers.first { part in
+        let function = PlainCall(part).flatMap { query.binder.lowerer.function(named: $0.name) } as? BuiltinFunction
+        return function?.declaration.merge == nil || PlainCall(part)?.arguments.first?.distinctOperand != nil
+      } ?? blockers.first
+    return .undistributable(
+      "\(blocker.map { "`\(TreePrinter.metacode.text($0))`" } ?? "this query") may need all rows at once",
+      at: blocker?.span ?? statement.grouping.last?.span ?? statement.having?.span ?? statement.span,
+      hint: "rows can stay together by the plain keys of `group by`, `context by` or `over (partition by …)`")
+  }
+
+  /// The result of a partition, with the keys of its order among all.
+  private static func traced(
+    _ query: QueryExecution, _ run: DistributedStep.Run, isOrdered: Bool = false, _ compute: () throws -> QueryResult
+  ) throws -> PartitionTable {
+    query.partOrder = PartOrder(tracesRows: !isOrdered)
+    var rows = PartitionTable(columns: try compute().columns)
+    guard !isOrdered, let order = query.partOrder else { return rows }
+    // A group of `context by` lies in one partition, and is in its order there.
+    let origin =
+      try query.limitsGroups && !order.groupKeys.isEmpty
+      ? rows.keys(partition: 0) : run.inputs[0].keys(partition: run.partition).gathered(order.rows)
+    rows.order = order.keys + order.groupKeys.map { SortKey($0) } + origin
+    guard !order.keys.isEmpty else { return rows }
+    let count = try query.limitsGroups || query.statement.isDistinct ? .max : query.rowRange(veryMany).upperBound
+    return try rows.keeping(SortKernel.firstRows(count, keys: order.keys, threads: query.session.host.threads))
+  }
+
+  private static let veryMany = 1 << 40
+
+  /// `top` and `limit`: each partition keeps the rows that may be shown.
+  private func limited(_ step: DistributedStep, _ clauses: Clauses, _ frame: Frame) throws -> DistributedStep {
+    let layout = clauses.choice.layout
+    let query = QueryExecution(clauses.plan, layout, frame)
+    let range = try query.rowRange(Self.veryMany)
+    guard !query.limitsGroups, range.count < Self.veryMany else { return step }
+    guard range.count < Self.veryMany / 2 else {
+      throw ScriptError.undistributable("an offset without a limit needs all rows at once", at: query.statement.span)
+    }
+    let isLast = range.lowerBound > Self.veryMany / 2
+    let text = isLast ? "keep the last \(range.count) rows" : "keep the first \(range.upperBound) rows"
+    let few = try DistributedStep(.map, text, [step], frame) { run in
+      let all = 0..<run.inputs[0].rowCount
+      return try run.inputs[0].keeping(Array(isLast ? all.suffix(range.count) : all.prefix(range.upperBound)))
+    }
+    return try DistributedStep(.map, "limit", [few.gathered(frame)], frame) { run in
+      try run.inputs[0].keeping(Array(QueryExecution(clauses.plan, layout, run.frame).rowRange(run.inputs[0].rowCount)))
+    }
+  }
+
+  /// Aggregates in two steps; nil unless all of them can be merged.
+  private func merged(
+    _ source: DistributedStep, _ clauses: Clauses, _ text: String, _ frame: Frame
+  ) throws -> DistributedStep? {
+    let shape = clauses.query(source.shape, frame)
+    guard let merging = try MergePlan.ofParts(shape), !merging.hasConstants, merging.wholes.isEmpty else { return nil }
+    let keys = merging.keys
+    // Sums of decimals and the extremes of symbols have no kernel for groups. With keys, their rows are shuffled.
+    func merge(_ columns: [Vector], _ session: SessionContext) throws -> MergedGroups? {
+      try merging.merged(columns, rowCount: columns.first?.count ?? 0, session) { form, values in
+        guard keys.isEmpty, values.count == 1, form.pick != nil || form.readsSums else { return nil }
+        let merged = try values[0].emptyLike(capacity: 1)
+        try merged.append(try form.parts[0].whole(values, session.host.threads))
+        return merged
+      }
+    }
+    let trial = PartialAggregates(merging, takesDecimals: keys.isEmpty)
+    let nulls = clauses.query(try source.shape.keeping([-1]), frame)
+    guard try frame.tolerating({ try trial.add(nulls) && merge(trial.columns(), frame.session) != nil }) == true else {
+      return nil
+    }
+    let needsOrder = try NeededOrder(shape) == .rows
+    guard source.isOrdered || !needsOrder || keys.isEmpty else { return nil }
+    let changed = ScriptError(.type, Self.changedTypes, at: node.statement.span)
+    let input = needsOrder ? try source.ordered(frame) : source
+    let partial = try computing("aggregate each partition", input, frame) { run in
+      let rows = run.inputs[0]
+      let partial = PartialAggregates(merging, takesDecimals: keys.isEmpty)
+      let query = clauses.query(rows, run.frame)
+      guard try partial.add(query) else { throw changed }
+      var firstRows = Array(0..<min(rows.rowCount, 1))
+      if !keys.isEmpty, !rows.order.isEmpty {
+        firstRows = try RowGrouping.make(keys: keys.map(query.keyColumn), threads: query.session.host.threads).firstRows
+      }
+      return PartitionTable(columns: try partial.columns(), order: try rows.order.gathered(firstRows))
+    }
+    let moved =
+      try keys.isEmpty
+      ? partial.gathered(frame)
+      : partial.dealt(.dealGroups, by: Self.text(keys), frame) { rows, _ in Array(rows.columns.prefix(keys.count)) }
+    return try computing("merge: " + text, moved, frame) { run in
+      let (rows, query) = (run.inputs[0], clauses.query(source.shape, run.frame))
+      func compute() throws -> QueryResult {
+        guard rows.rowCount > 0 else { return try query.run() }
+        guard let groups = try merge(rows.columns, query.session) else { throw changed }
+        return try query.run(merged: groups)
+      }
+      return try keys.isEmpty ? PartitionTable(compute()) : Self.traced(query, run, compute)
+    }
+  }
+
+  /// `pivot by` as a `group by` of all its keys, whose cells one worker arranges.
+  private func pivot(_ shape: QueryExecution, _ conditions: [Expression], _ frame: Frame) throws -> Planned {
+    let statement = node.statement
+    guard statement.grouping.count == 1, statement.having == nil, !subqueries.contains(where: \.isValue) else {
+      throw ScriptError.undistributable("`pivot by` has further clauses", at: statement.span)
+    }
+    var (cells, outer) = (SelectStatement(span: statement.span), statement)
+    func column(_ value: Expression, as name: String) -> SelectItem {
+      let own = Identifier("cell \(cells.items.count)", span: value.span)
+      cells.items.append(SelectItem(expression: value, aliases: [own], span: value.span))
+      let result = Expression(.quotedColumn(own.text), span: value.span)
+      return SelectItem(expression: result, aliases: [Identifier(name, span: value.span)], span: value.span)
+    }
+    let keys = shape.keys(of: statement.grouping[0])
+    outer.grouping[0].keys = keys.map { column($0.value.expression, as: $0.name) }
+    cells.grouping = [GroupingClause(kind: .group, keys: cells.items, span: statement.grouping[0].span)]
+    outer.items = try shape.items().map { item in
+      let value = item.value.expression
+      if PlainCall(value).flatMap({ shape.binder.lowerer.function(named: $0.name) })?.isAggregate == true {
+        return column(value, as: item.names[0])
+      }
+      guard try shape.isColumnOfEachRow(value) else {
+        throw ScriptError.undistributable("this item of `pivot by` may need all rows at once", at: value.span)
+      }
+      let last = Expression(.name(Name("last")), span: value.span)
+      return column(Expression(.call(last, [Argument(value: value)]), span: value.span), as: item.names[0])
+    }
+    cells.source = statement.source
+    cells.conditions = conditions
+    let planned = try Self.plan(cells, tables, owner, isInner: true, frame)
+    let name = owner.newVariable()
+    outer.source = TableSource(.table(Expression(.name(Name(name)))), span: statement.span)
+    outer.conditions = []
+    let all = Planned(step: try planned.step.gathered(frame), names: planned.names)
+    return try Self.plan(outer, [name: .query(all)], owner, frame)
+  }
+}

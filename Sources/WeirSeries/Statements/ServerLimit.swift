@@ -1,0 +1,46 @@
+import WeirRuntime
+import WeirSyntax
+
+/// A limit of TDengine's server that Weir has only under the setting `portable`.
+///
+/// Those declared here show only while a statement runs. `WeirPortability` checks all others before it does.
+package struct ServerLimit: Sendable {
+  package let name: String
+  /// The limit, as a sentence without a full stop.
+  package let text: String
+
+  package init(_ name: String, _ text: String) {
+    self.name = name
+    self.text = text
+  }
+
+  package func refusal(at span: SourceSpan) -> ScriptError {
+    ScriptError(.unsupported, "TDengine refuses this (rule \(name)): \(text)", at: span)
+  }
+
+  package static let equalTimestamps = Self(
+    "equal-timestamps",
+    "functions such as `diff` and `csum` take one row for each timestamp: add `partition by tbname`")
+
+  package static let streamTarget = Self(
+    "stream-target", "the target of a stream of the newer form has the names and types of its query")
+
+  // Source: "Operations and Limits" in TDengine 3.4's manual on streams.
+  package static let streamTag = Self(
+    "stream-tag", "a tag is not set while a stream of the newer form is partitioned by it")
+
+  // Source: "Data Ingestion" in TDengine's manual.
+  package static let expiredRow = Self("expired-row", "a new row is no older than the `keep` of its database")
+}
+
+extension SeriesSite {
+  package func refusals(of statement: Statement, in session: SessionContext) -> [ScriptError] {
+    session.catalog.refusals?(statement, session, false) ?? []
+  }
+
+  /// - Precondition: the task holds the lock.
+  /// - Throws: the first refusal.
+  func requirePortable(_ statement: Statement, in session: SessionContext) throws {
+    if let refusal = session.catalog.refusals?(statement, session, true).first { throw refusal }
+  }
+}
