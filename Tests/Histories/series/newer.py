@@ -130,7 +130,7 @@ class NewerModel(StreamModel):
 
     def _take(self, partition: tuple, inserted: list[Row], deleted: list[Row], stored: list[Row]) -> dict:
         stream, group, limit = self.stream, self.groups[partition], self.threshold(partition)
-        before, latest = group.windows, group.latest
+        before, latest, old_runs = group.windows, group.latest, self._runs(partition)
         oldest = max(stream.history_start, latest - stream.expired_time * self.unit if stream.expired_time else NEVER)
         final_end = NEVER if self.is_interval else self.final_end(before.values())
         if any(row.time <= final_end for row in inserted + deleted) and stream.length > stream.step:
@@ -158,14 +158,13 @@ class NewerModel(StreamModel):
                 group.first_time = min(group.first_time, row.time)
         if self.doubts.get(None) == END_OF_TIME:
             return {}
-        previous, group.windows = group.windows, self._windows(partition)
+        group.windows, new_runs = self._windows(partition), self._runs(partition)
         changed = [window for start, window in group.windows.items() if before.get(start) != window]
         times, allowed = [row.time for row in inserted + deleted], {}
-        for start in () if self.is_interval else previous.keys() | group.windows.keys():
-            old, new = previous.get(start), group.windows.get(start)
-            # A window that was too short for `true_for` may have been final, too.
-            was_hidden = not old and stream.true_for and min(times) <= latest
-            if start < self.first_kept and old != new and (old.is_closed if old else new.end < limit or was_hidden):
+        # A window that is too short for `true_for` becomes final, too.
+        for start in old_runs.keys() | new_runs.keys():
+            old, new = old_runs.get(start), new_runs.get(start)
+            if start < self.first_kept and old != new and (old.is_closed if old else new.end < limit):
                 self.doubt(partition)
         first_time = min((row.time for row in group.counted.values()), default=END_OF_TIME)
         for window in group.windows.values():
@@ -244,13 +243,18 @@ class NewerModel(StreamModel):
     def _starts(self, time: int) -> range:
         return self.starts_over(time - self._shift)
 
+    def _runs(self, partition: tuple) -> dict[int, Window]:
+        if self.stream.kind not in ("session", "state", "event", "count"):
+            return {}
+        rows = sorted(self.groups[partition].counted.values(), key=lambda row: row.key)
+        return {window.start: window for window in self.runs(rows, self.threshold(partition))}
+
     def _windows(self, partition: tuple) -> dict[int, Window]:
         stream, group, limit = self.stream, self.groups[partition], self.threshold(partition)
-        if stream.kind in ("period", "nested"):
-            return {}
-        rows = sorted(group.counted.values(), key=lambda row: row.key)
         if not self.is_interval:
-            return {window.start: window for window in self.runs(rows, limit)}
+            least = stream.true_for * self.unit
+            return {start: run for start, run in self._runs(partition).items() if run.end - start >= least}
+        rows = sorted(group.counted.values(), key=lambda row: row.key)
         members, length, step = defaultdict(list), stream.length * self.unit, stream.step * self.unit
         for row in rows:
             for start in self._starts(row.time):

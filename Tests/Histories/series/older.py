@@ -191,8 +191,8 @@ class OlderModel(StreamModel):
     def _add(self, row: Row, limit: int) -> None:
         partition = self.stream.partition(row)
         open_starts = [key[1] for key, (_, is_closed) in self.windows.items() if key[0] == partition and not is_closed]
-        is_run = self.stream.kind not in ("interval", "rows") and partition not in self.loading
-        if is_run and self.is_expired_and_late(row, limit, open_starts):
+        own_limit = self.threshold(partition) if partition in self.loading else limit
+        if self.stream.kind not in ("interval", "rows") and self.is_expired_and_late(row, own_limit, open_starts):
             self.doubt(None if "s" in self.stream.keys else partition)
         floor = limit if self.stream.has_ignore_late and self.stream.kind == "interval" else NEVER
         if self.stream.kind == "state" and row.s is None:

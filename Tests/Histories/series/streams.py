@@ -52,7 +52,7 @@ class StreamModel:
         return range((time - length - offset) // step * step + step + offset, time + 1, step)
 
     def runs(self, rows: list[Row], limit: int) -> list[Window]:
-        """The sessions, states, events or counts among rows in the order of their time."""
+        """The sessions, states, events or counts among rows in the order of their time, whatever their length."""
         stream = self.stream
         rule = {
             "session": lambda: sessions(stream.length * self.unit),
@@ -60,8 +60,7 @@ class StreamModel:
             "event": lambda: events(lambda v: v is not None and v > 5, lambda v: v is not None and v < 4),
             "count": lambda: counts(stream.length, stream.step),
         }[stream.kind]()
-        windows = rule(rows, limit) if rows else []
-        return [window for window in windows if window.end - window.start >= stream.true_for * self.unit]
+        return list(rule(rows, limit)) if rows else []
 
     def final_end(self, windows) -> int:
         """The last time in a final window, which is one that is closed and starts before `first_kept`."""
