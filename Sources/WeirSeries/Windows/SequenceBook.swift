@@ -82,13 +82,14 @@ final class SequenceBook: WindowBook {
   }
 
   private func add(_ encoded: RowEncoder.Rows, to partitions: [Int32], _ intake: Intake) throws -> [Int64] {
+    let isLate = findLateRows(encoded, partitions, intake)
     var late: [Int64] = []
     var seen = 0
     let program = program
     try encoded.forEach(in: partitions) { row, partition in
       try Interruption.check(atRow: seen)
       seen += 1
-      if intake.ignoresExpired, let limit = intake.limit, isExpired(row[0], partition, limit) {
+      if !isLate.isEmpty, isLate[seen - 1] {
         late.append(row[0])
         return
       }
@@ -98,6 +99,17 @@ final class SequenceBook: WindowBook {
       }
     }
     return late.sorted()
+  }
+
+  /// The windows before a statement decide which of its rows are ignored, so that one row makes no other one late.
+  /// - Returns: a flag for each row in the order of `forEach(in:)`; none if no row is behind the watermark.
+  private func findLateRows(_ encoded: RowEncoder.Rows, _ partitions: [Int32], _ intake: Intake) -> [Bool] {
+    guard intake.ignoresExpired, let limit = intake.limit,
+      (0..<encoded.count).contains(where: { encoded.words[$0 * encoded.width] < limit })
+    else { return [] }
+    var isLate: [Bool] = []
+    encoded.forEach(in: partitions) { row, partition in isLate.append(isExpired(row[0], partition, limit)) }
+    return isLate
   }
 
   func prepend(_ entries: [Word], to partition: Int) throws {
