@@ -170,7 +170,9 @@ extension WindowStreamCore {
       for index in starts.indices {
         let place = book.place(of: starts[index], in: partition)
         guard place > 0, !(isTrigger && isClosed(place - 1, partition, limit)) else { continue }
-        starts.append(book.window(place - 1, of: partition).start)
+        let start = book.window(place - 1, of: partition).start
+        let hasResult = eventRules == nil && options.trigger == .windowClose && written[partition].contains(start)
+        if !hasResult || !isClosed(place - 1, partition, limit) { starts.append(start) }
       }
       try starts.sortDistinct()
     }
@@ -219,8 +221,9 @@ extension WindowStreamCore {
     if case .atOnce = options.trigger { return .shown }
     let isLast = query.program.rule.isState && place == book.windowCount(of: partition) - 1
     if query.program.isClosed(window, isLast: isLast, limit) { return .shown }
-    if eventRules == nil {
-      closing.insert(DueWindow(time: query.program.closingTick(of: window), partition: partition, start: window.start))
+    // A state or count window that the watermark has passed waits for rows instead.
+    if eventRules == nil, case let tick = query.program.closingTick(of: window), tick >= limit {
+      closing.insert(DueWindow(time: tick, partition: partition, start: window.start))
     }
     switch options.trigger {
     case .maxDelay: return due.contains(WindowID(partition: partition, start: window.start)) ? .shown : .unchanged
