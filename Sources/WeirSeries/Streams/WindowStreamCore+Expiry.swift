@@ -171,11 +171,11 @@ extension WindowStreamCore {
     var found: Set<Int> = []
     for case let rows? in [input.deleted, input.replaced] { found.formUnion(try knownPartitions(of: rows, now: now)) }
     guard case .interval(let rule) = query.program.rule else { return found }
-    let end = input.isMove ? .max : rule.firstStart(reaching: limit)
+    let end = input.isMove ? .max : rule.endOfClosedWindows(limit)
     let late = try input.inserted.selecting { time, _ in time < end }
     guard late.count > 0 else { return found }
     for (partition, time) in zip(try knownPartitions(of: late, now: now), late.ticks)
-    where input.isMove || time < rule.firstStart(reaching: finalLimit(in: partition, limit)) { found.insert(partition) }
+    where input.isMove || time < rule.endOfClosedWindows(finalLimit(in: partition, limit)) { found.insert(partition) }
     return found
   }
 

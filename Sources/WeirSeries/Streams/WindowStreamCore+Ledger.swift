@@ -10,7 +10,7 @@ extension WindowStreamCore {
     // An earlier row lies in a closed window, which keeps the version that it has counted.
     var (lateEnd, countsPartly) = (options.ignoresExpired ? threshold ?? .min : .min, false)
     if lateEnd > .min, case .interval(let rule) = query.program.rule {
-      lateEnd = min(lateEnd, rule.end(of: rule.previous(before: rule.firstStart(reaching: lateEnd))))
+      lateEnd = min(lateEnd, rule.endOfClosedWindows(lateEnd))
       countsPartly = !rule.isTumbling
     }
     func part(_ rows: SeriesSource.Rows, before end: Int64) throws -> SeriesSource.Rows? {

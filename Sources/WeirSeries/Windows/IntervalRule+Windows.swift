@@ -2,6 +2,9 @@ import WeirHost
 import WeirTables
 
 extension IntervalRule {
+  /// The first tick after all windows whose last tick is before a limit. Open windows may begin earlier.
+  func endOfClosedWindows(_ limit: Int64) -> Int64 { end(of: previous(before: firstStart(reaching: limit))) }
+
   /// How many windows start between two moments; where they are months, a few less.
   func stepCount(from first: Int64, to last: Int64) -> Int64 {
     let longest = step.isCalendar ? step.months * 31 * clock.precision.ticksPerDay : step.ticks
