@@ -62,6 +62,11 @@ final class RowLedger {
     times.lowerBound <= lastMarkedTick && marks.contains { times.contains($0.time) }
   }
 
+  /// The times of the keys of a table for which `mark` was called, up to a tick.
+  func ownMarks(of table: Word, through tick: Int64) -> Set<Int64> {
+    Set(marks.filter { $0.table == table && $0.time <= tick }.map(\.time))
+  }
+
   /// Whether rows of some tables may count under other tags than their present ones.
   func mayHaveMovedRows(of tables: Set<Word>) -> Bool {
     tables.contains { formerTags[$0] != nil } || marks.contains { tables.contains($0.table) }

@@ -317,11 +317,15 @@ final class StreamNetwork {
       if stream.movesRows { moving.append(stream) } else { others.append((stream, old, new)) }
     }
     if !moving.isEmpty || feeds.contains(where: \.hasRemoved) { try thaw(table, now: now) }
-    let rows = moving.map { stream -> RowNumbers in
-      // The stream has not counted the rows from before it.
+    let rows = try moving.map { stream -> RowNumbers in
+      // The stream has not counted the rows from before it, unless they were written again.
       let earlier = stream.core.rereadSource?.ledger.earlierTick(of: Word(table.ordinal)) ?? .min
       let first = earlier == .min ? .min : table.database.precision.stored(earlier + 1)
       var rows = RowNumbers()
+      for tick in try stream.core.windows?.rewrittenTicks(of: stream.source.state(of: table)).sorted() ?? [] {
+        let time = table.database.precision.stored(tick)
+        table.store.select(table.ordinal, time...time, into: &rows)
+      }
       table.store.select(table.ordinal, first ... .max, into: &rows)
       return rows
     }

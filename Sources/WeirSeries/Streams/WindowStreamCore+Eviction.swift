@@ -58,6 +58,7 @@ extension WindowStreamCore {
   /// Marks the windows of some rows as changed that are computed from the table.
   /// - Returns: the rows that belong in the book.
   func withoutEvicted(_ rows: SeriesSource.Rows, isRemoved: Bool, _ intake: Intake) throws -> SeriesSource.Rows {
+    if !isRemoved { markRewrittenRows(rows) }
     guard evictedBefore != nil || historyEnd != nil || ledger.hasUntreatedRows, evictable != nil else { return rows }
     if ledger.hasUntreatedRows, !isRemoved { ledger.mark(rows.ledgerKeys(query.encoder).filter(ledger.isUntreated)) }
     let firstKept = evictedBefore ?? .min

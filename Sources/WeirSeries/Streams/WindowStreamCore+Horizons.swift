@@ -131,7 +131,7 @@ extension WindowStreamCore {
   }
 
   /// The partitions that the tags of some tables give; nil where their rows may be in any.
-  private func partitions(of tables: [TableState]) throws -> [Int]? {
+  func partitions(of tables: [TableState]) throws -> [Int]? {
     let hasMovedRows = (book as? IntervalBook)?.hasMovedRows ?? (book as? SequenceBook)?.hasMovedRows
     guard hasMovedRows == false, !readsClock, source.source.areTags(query.keyColumns),
       tables.allSatisfy({ !$0.name.isEmpty })

@@ -56,6 +56,29 @@ extension WindowStreamCore {
     }
   }
 
+  /// Marks the new rows among those from before the stream, where evicted windows leave no other trace of them.
+  func markRewrittenRows(_ rows: SeriesSource.Rows) {
+    guard ledger.lastMarkedTick > .min, rows.earliestTick <= ledger.lastMarkedTick, evictable != nil,
+      source.tagColumns.contains(where: { reads($0) || source.used.contains($0) })
+    else { return }
+    let keys = rows.ledgerKeys(query.encoder).filter { $0.time <= ledger.earlierTick(of: $0.table) }
+    if ledger.hasRoom(forLateRows: keys.count) { ledger.mark(keys) }
+  }
+
+  /// The times up to `RowLedger.earlierTick` at which a table has rows that count, because they came later.
+  func rewrittenTicks(of table: TableState) throws -> Set<Int64> {
+    let (ordinal, last) = (Word(table.ordinal), ledger.earlierTick(of: Word(table.ordinal)))
+    guard last > .min else { return [] }
+    guard evictable == nil else { return ledger.ownMarks(of: ordinal, through: last) }
+    var ticks: Set<Int64> = []
+    func note(_ entry: UnsafePointer<Word>) { if entry[1] == ordinal, entry[0] <= last { ticks.insert(entry[0]) } }
+    for partition in try partitions(of: [table]) ?? Array(partitions) {
+      book.forEachEntry(in: partition, before: last + 1, note)
+      keptEntries[partition]?.forEachEntry(width: book.entryWidth, note)
+    }
+    return ticks
+  }
+
   /// Keeps the marked entries of a partition before a tick, which are about to leave the book.
   func keepMarkedEntries(in partition: Int, before tick: Int64) {
     guard let first = book.firstTick(in: partition), first <= ledger.lastMarkedTick else { return }
