@@ -89,6 +89,12 @@ extension EventStreamCore {
     try take(input, now: now)
   }
 
+  func releaseFinalRows(around table: TableState, besides done: inout Set<Int>, now: Int64) throws {
+    guard !plan.isPartedByTable, let number = number(of: try plan.keys(of: [table])[0]), done.insert(number).inserted
+    else { return }
+    try withWindows(of: number) { try $0.releaseFinalRows(in: [number], now: now) }
+  }
+
   func expireRows(before tick: Int64, retaining retained: inout RetainedTimes, now: Int64) throws {
     for (number, group) in groups.enumerated() {
       let needed =

@@ -35,6 +35,8 @@ struct StreamStep {
   }
 
   var isPause: Bool { if case .pause = work { true } else { false } }
+
+  var isDrop: Bool { if case .drop = work { true } else { false } }
 }
 
 // Replay of the journal rebuilds the state of a stream from its input. A stream that calls script code must not run
@@ -75,6 +77,7 @@ extension SeriesStream {
     guard let step = steps.first else { return }
     let core = core
     needsCheckpoint = true
+    if !releasedPartitions.isEmpty { releasedPartitions = [] }
     core.rereadSource?.pendingSteps = steps
     let expiry = expiry(now: step.now)
     core.rereadSource?.ledger.expiry = expiry

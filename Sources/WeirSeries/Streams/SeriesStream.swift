@@ -35,6 +35,8 @@ final class SeriesStream {
   var unmeasuredRowCount = 0
   /// Rows before this tick may have been removed, whatever the clock and `keep` say now.
   var expiredBefore = Int64.min
+  /// The partitions for which `releaseFinalRows` has run since the core's last step. It is not saved.
+  var releasedPartitions: Set<Int> = []
   /// Steps that the core has not taken yet: see `SeriesStream+Steps`.
   var backlog: [StreamStep] = []
   /// Whether the core has changed since it was last saved.

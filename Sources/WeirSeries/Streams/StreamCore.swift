@@ -124,6 +124,9 @@ protocol StreamCore: AnyObject {
   /// - Precondition: the output has been written.
   func expireRows(before tick: Int64, retaining retained: inout RetainedTimes, now: Int64) throws
 
+  /// Forgets the rows that a flush would remove now, in the partitions that a table is about to leave.
+  /// - Parameter done: the partitions that need it no more. It gets those of the table.
+  func releaseFinalRows(around table: TableState, besides done: inout Set<Int>, now: Int64) throws
   /// Removes the rows of dropped tables from its state. That causes no output.
   func forget(_ tables: [TableState], now: Int64) throws
 
@@ -182,6 +185,7 @@ extension StreamCore {
   var rereadSource: StreamSource? { nil }
   func evictClosedWindows() {}
   func expireRows(before tick: Int64, retaining retained: inout RetainedTimes, now: Int64) {}
+  func releaseFinalRows(around table: TableState, besides done: inout Set<Int>, now: Int64) {}
   var reach: Int64 { 0 }
   func saveHistory(_ encoder: inout ByteEncoder) {}
   func restoreHistory(_ decoder: inout ByteDecoder) {}

@@ -293,6 +293,7 @@ final class StreamNetwork {
     guard let known = readers[ObjectIdentifier(table.store)] else { return }
     try announceRows(of: table.store, now: now)
     for stream in known.whole + (known.ofChild[Int32(table.ordinal)] ?? []) where stream.source.reads(table) {
+      if !withFamily { stream.releaseFinalRows(around: table, now: now) }
       let keepsOutput = withFamily || stream.withheld.isEmpty
       let keys = keepsOutput ? [] : try (stream.core as? EventStreamCore)?.keysToDrop(with: table) ?? []
       stream.forget(stream.source.state(of: table), outputKeys: keys, now: now)
@@ -314,6 +315,7 @@ final class StreamNetwork {
       stream.catchUp()
       let (old, new) = (stream.source.state(of: table), stream.source.state(of: table, tags: tags))
       guard stream.reads(tagsOf: old, besides: new) else { continue }
+      if stream.core is EventStreamCore { stream.releaseFinalRows(around: table, now: now) }
       if stream.movesRows { moving.append(stream) } else { others.append((stream, old, new)) }
     }
     if !moving.isEmpty || feeds.contains(where: \.hasRemoved) { try thaw(table, now: now) }

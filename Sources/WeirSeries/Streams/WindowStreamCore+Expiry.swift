@@ -261,12 +261,17 @@ extension WindowStreamCore {
   }
 
   /// Raises the floor of each partition to the first row that a window needs which is not final.
+  /// - Parameter some: the partitions to do that for; nil for all.
   /// - Returns: the times before `expiry` that have such rows.
-  func raiseFloors(before expiry: Int64, now: Int64) throws -> [(partition: Int, ticks: ClosedRange<Int64>)] {
+  func raiseFloors(
+    before expiry: Int64, among some: [Int]? = nil, now: Int64
+  ) throws -> [(partition: Int, ticks: ClosedRange<Int64>)] {
     guard let threshold, let latest else { return [] }
     collectChanges()
+    let partitions = some ?? Array(self.partitions)
     var wanted: [Int: Range<Int64>] = [:]
-    for (partition, horizon) in selection(of: horizons) where !query.program.rule.isInterval || query.fill != nil {
+    for partition in partitions where !query.program.rule.isInterval || query.fill != nil {
+      guard let horizon = horizons[partition] else { continue }
       let (first, end) = (lowestTick(in: partition), min(expiry, horizon.firstTick))
       if first < end, horizon.firstStart >= expiry || query.fill != nil { wanted[partition] = first..<end }
     }
@@ -294,8 +299,32 @@ extension WindowStreamCore {
         removeKeptEntries(in: partition) { $0[0] < floor }
       }
     }
-    if !allowsHorizons, evictable == nil { dropFinalWindows(expiry: expiry) }
+    if !allowsHorizons, evictable == nil { dropFinalWindows(of: partitions, expiry: expiry) }
     return needed
+  }
+
+  /// Whether a result depends on the window before it, however long ago that has expired.
+  var readsFinalNeighbours: Bool { query.fill != nil || keepsAllWindows }
+
+  func releaseFinalRows(around table: TableState, besides done: inout Set<Int>, now: Int64) throws {
+    let name = source.source.columns.count - 1
+    guard !query.keys.contains(where: { $0.expression.column == name }) else { return }
+    let new = (try partitions(of: [table]) ?? Array(partitions)).filter { done.insert($0).inserted }
+    guard !new.isEmpty else { return }
+    collectChanges()
+    if !changes.isEmpty { try computeEarly(now: now) }
+    try releaseFinalRows(in: new, now: now)
+  }
+
+  /// Forgets the rows of some partitions that a flush would remove now.
+  func releaseFinalRows(in partitions: [Int], now: Int64) throws {
+    _ = try raiseFloors(before: ledger.expiry, among: partitions, now: now)
+    for partition in partitions {
+      guard let floor = floors[partition], book.firstTick(in: partition) ?? .max < floor else { continue }
+      keepRows(in: partition, from: floor, of: { _ in true })
+      guard book.windowCount(of: partition) > 0 else { continue }
+      _ = written[partition].replace(after: .min, before: book.window(0, of: partition).start, with: [])
+    }
   }
 
   /// A time in the last slice with rows before a tick.
@@ -347,7 +376,7 @@ extension WindowStreamCore {
   }
 
   /// Where closed windows cannot leave memory, final ones can. The last two stay as neighbours of the others.
-  private func dropFinalWindows(expiry: Int64) {
+  private func dropFinalWindows(of partitions: [Int], expiry: Int64) {
     guard changes.isEmpty else { return }
     var firstTicks: [Int: Int64] = [:]
     for partition in partitions where shortenedStarts[partition] == nil {
@@ -359,6 +388,7 @@ extension WindowStreamCore {
       let first = book.window(place - 1, of: partition).start
       firstTicks[partition] = first
       _ = written[partition].replace(after: .min, before: first, with: [])
+      if eventRules != nil { _ = opened[partition].replace(after: .min, before: first - reach, with: []) }
     }
     if !firstTicks.isEmpty { keepRows(in: Set(firstTicks.keys), from: { firstTicks[$0] ?? .min }) }
   }

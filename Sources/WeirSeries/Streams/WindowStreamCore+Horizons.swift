@@ -113,7 +113,7 @@ extension WindowStreamCore {
     noteOpenWindows()
   }
 
-  private func keepRows(in partition: Int, from first: Int64, of isKept: (_ table: Word) -> Bool) {
+  func keepRows(in partition: Int, from first: Int64, of isKept: (_ table: Word) -> Bool) {
     (book as? IntervalBook)?.keepRows(in: partition, from: first, of: isKept)
     guard let sequences = book as? SequenceBook else { return }
     let old = sequences.lines[partition]

@@ -119,6 +119,10 @@ class NewerModel(StreamModel):
         if not group.tables.keys() & tables.keys():
             return
         group.tables = {table: row for table, row in group.tables.items() if table not in tables}
+        if self.is_interval and not self.stream.has_ignore_empty:
+            first_open = self._starts(self.threshold(partition))[0]
+            for key in self.released([*group.counted.values()], tables, first_open):
+                del group.counted[key]
         group.counted = {key: row for key, row in group.counted.items() if row.table not in tables}
         group.windows = self._without_event(partition)
         if self.stream.keys and not group.tables:

@@ -128,6 +128,12 @@ class OlderModel(StreamModel):
     def _count(self, change: Change, limit: int, moves_rows: bool) -> None:
         stream, gone = self.stream, {row.key for row in change.deleted}
         self.counted = [each for each in self.counted if each.row.key not in gone or self._is_final(each.row)]
+        for partition in (
+            {stream.partition(each.row) for each in self.counted} if change.dropped and stream.fill else ()
+        ):
+            rows = [each.row for each in self.counted if stream.partition(each.row) == partition]
+            released = self.released(rows, change.dropped, self.starts_over(self.threshold(partition))[0])
+            self.counted = [each for each in self.counted if each.row.key not in released]
         self.counted = [each for each in self.counted if each.row.table not in change.dropped]
         if moves_rows and not (stream.has_ignore_late or stream.has_ignore_update or stream.kind == "rows"):
             table, tag, value = change.retagged

@@ -51,6 +51,19 @@ class StreamModel:
         length, step, offset = (self.unit * n for n in (self.stream.length, self.stream.step, self.stream.offset))
         return range((time - length - offset) // step * step + step + offset, time + 1, step)
 
+    def released(self, rows: list[Row], tables, first_open: int) -> set[tuple]:
+        """The keys of the final rows that a partition forgets when some of its tables leave it.
+
+        Of the final intervals only the last one is the neighbour of later ones. No other takes its place.
+        """
+        if self.first_kept == NEVER:
+            return set()
+        first_live = min(first_open, self.starts_over(self.first_kept - 1)[-1] + self.stream.step * self.unit)
+        shift = int(self.stream.kind == "sliding")
+        final = [row for row in rows if row.time - shift < first_live]
+        floor = max((self.starts_over(row.time - shift)[-1] for row in final), default=NEVER)
+        return {row.key for row in final if row.time - shift < floor} if any(r.table in tables for r in rows) else set()
+
     def runs(self, rows: list[Row], limit: int) -> list[Window]:
         """The sessions, states, events or counts among rows in the order of their time, whatever their length."""
         stream = self.stream
