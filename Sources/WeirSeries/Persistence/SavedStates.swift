@@ -133,10 +133,9 @@ extension TextPool {
   }
 
   func restore(_ decoder: inout ByteDecoder) throws {
-    for index in 0..<(try decoder.count()) {
-      let text = try decoder.text()
-      if index >= 2 { _ = number(of: text) }
-    }
+    let texts = try (0..<decoder.count()).map { _ in try decoder.text() }
+    // Of the partitions of a trigger only the first one has saved the texts.
+    if texts.count > 2 { setTexts(texts) }
   }
 }
 

@@ -78,8 +78,11 @@ final class EventStreamCore: StreamCore {
   }
 
   func evictClosedWindows() {
+    for pool in plan.layers.map(\.windows.program.pool) {
+      pool.removeUnused { keep in for group in groups { group.nested?.forEachWord(of: pool, keep) } }
+    }
     guard let windows else { return }
-    windows.raiseHorizons()
+    windows.evictClosedWindows()
     for (number, horizon) in windows.horizons {
       _ = windows.opened[number].replace(after: .min, before: horizon.firstTick, with: [])
     }

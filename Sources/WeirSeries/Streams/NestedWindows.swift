@@ -37,6 +37,15 @@ final class NestedWindows {
     return first < end ? [first...end - 1] : []
   }
 
+  /// Visits the words of the layers that may be numbers of a pool.
+  func forEachWord(of pool: TextPool, _ body: (Word) -> Void) {
+    var next = root
+    while let layer = next {
+      if layer.core.query.program.pool === pool { layer.core.forEachWord(body) }
+      next = layer.inner
+    }
+  }
+
   /// Makes the layers get the rows of the last outermost window again, because the table has others now.
   func forgetLayers() { (carriedWakeTime, root) = (wakeTime, nil) }
 

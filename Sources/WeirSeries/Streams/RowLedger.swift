@@ -81,6 +81,9 @@ final class RowLedger {
     time <= lastRetaggedTick ? formerTags[table]?.first { time <= $0.lastTick }?.values : nil
   }
 
+  /// Visits the second columns of the marked keys, which may be numbers of a `TextPool`.
+  func forEachSecondKey(_ body: (Word) -> Void) { for key in marks { body(key.second) } }
+
   // MARK: Changes
 
   func mark(_ keys: some Sequence<Key>) {

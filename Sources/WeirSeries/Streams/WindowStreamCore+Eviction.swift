@@ -17,7 +17,29 @@ extension WindowStreamCore {
   }
 
   func evictClosedWindows() {
-    guard let old = evictable else { return raiseHorizons() }
+    if let intervals = evictable { evictClosedWindows(of: intervals) } else { raiseHorizons() }
+    query.program.pool.removeUnused(besides: forEachWord)
+  }
+
+  /// Visits the words of the state that may be numbers of its `TextPool`.
+  func forEachWord(_ body: (Word) -> Void) {
+    let inputCount = query.program.inputs.count
+    func visit(_ entry: UnsafePointer<Word>) {
+      body(RowStamp(entry).second)
+      UnsafeBufferPointer(start: entry + RowStamp.wordCount, count: inputCount).forEach(body)
+    }
+    book.keys.words.forEach(body)
+    for partition in book.keys.indices where book.firstTick(in: partition) != nil {
+      book.forEachEntry(in: partition, before: .max, visit)
+      guard query.program.rule.isState else { continue }
+      for place in 0..<book.windowCount(of: partition) { body(book.window(place, of: partition).state) }
+    }
+    for entries in keptEntries.values { entries.forEachEntry(width: book.entryWidth, visit) }
+    // The keys of nested windows have no second column.
+    if selected == nil { ledger.forEachSecondKey(body) }
+  }
+
+  private func evictClosedWindows(of old: IntervalBook) {
     guard let limit = threshold, limit > 0, changes.isEmpty,
       let firstOpen = old.rule.starts(over: limit).last, firstOpen > evictedBefore ?? .min
     else { return }

@@ -5,15 +5,47 @@ final class TextPool {
   private var slots = HashSlots()
   /// The first one stands for null, the second for the text without letters.
   private var texts: [String] = ["", ""]
+  /// The numbers from 2 on that have no text, descending.
+  private var unused: [Int] = []
+  /// The number of texts from which `removeUnused` looks for unused ones.
+  private var collectedCountMin = 1 << 12
 
   func number(of text: String) -> Int64 {
     if text.isEmpty { return 1 }
     var text = text
     let hash = text.withUTF8(KeyHash.hash)
     if let known = slots.number(hash, where: { texts[$0].hasSameBytes(as: text) }) { return Int64(known) }
-    slots.insert(texts.count, hash)
-    texts.append(text)
-    return Int64(texts.count - 1)
+    let number = unused.popLast() ?? texts.count
+    slots.insert(number, hash)
+    if number < texts.count { texts[number] = text } else { texts.append(text) }
+    return Int64(number)
+  }
+
+  /// Replaces all texts.
+  /// - Parameter new: by number. The first two are empty, as are those of unused numbers.
+  func setTexts(_ new: [String]) {
+    texts = Array(new[..<max(2, (new.lastIndex { !$0.isEmpty } ?? 0) + 1)])
+    slots = HashSlots()
+    unused = []
+    for number in (2..<texts.count).reversed() {
+      var text = texts[number]
+      if text.isEmpty { unused.append(number) } else { slots.insert(number, text.withUTF8(KeyHash.hash)) }
+    }
+  }
+
+  /// Frees the numbers that no word refers to, if the pool has doubled since it last did. Other numbers stay valid.
+  /// - Parameter forEachWord: visits all words that are in use. Their form need not be known.
+  func removeUnused(besides forEachWord: (_ keep: (Word) -> Void) -> Void) {
+    guard texts.count - unused.count >= collectedCountMin else { return }
+    var kept = [String](repeating: "", count: texts.count)
+    func keep(_ number: Word) { if number >= 0, number < kept.count { kept[Int(number)] = texts[Int(number)] } }
+    forEachWord { word in
+      keep(word)
+      keep(word &- ValueForm.pooledWords.lowerBound)
+      if word & 1 == 1 { keep(word >> 1) }
+    }
+    setTexts(kept)
+    collectedCountMin = max(1 << 12, 2 * (texts.count - unused.count))
   }
 
   func text(_ number: Int64) -> String { texts[Int(number)] }
@@ -57,7 +89,7 @@ extension ValueForm {
 
   /// The words that are numbers of the pool in the form `.unsigned`. All other words are the 64 bits of the value. Null
   /// has taken the bits of 2^63, so that value goes to the pool, as do those with these bits and those beyond the type.
-  private static let pooledWords = Word.min + 1...Word.min + 1 << 32
+  fileprivate static let pooledWords = Word.min + 1...Word.min + 1 << 32
 
   @inline(__always)
   static func unsigned(_ word: Word, _ pool: TextPool) -> Int128 {
