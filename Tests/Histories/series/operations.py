@@ -24,6 +24,8 @@ STREAMS = ["o1", "o2", "o3"]
 CHILDREN = ["c1", "c1", "c2", "c2", "c3"]
 HOSTS = ["web1", "web2", "web1", "web10", "web10", "web1" + "0" * 14]
 WORDS = ["a", "b", "ab", "abc", "cde", "cdefghijklmnopqrst"]
+# The smallest value of these types is the null of the script language, so storing it widens a column.
+SMALLEST = {"tinyint": -(1 << 7), "smallint": -(1 << 15), "int": -(1 << 31)}
 
 
 @dataclass
@@ -80,6 +82,8 @@ class Plan:
         size = chance.choice([200, 1000, 4000])
         self.settings = {"timeSeriesJournalSize": size} if "automatic_flush" in self.features else {}
         self.threads = chance.choice(["1", "2", "4"])
+        # The type of the columns `s` and `v`. The line protocol writes BIGINT.
+        self.integer = "bigint" if self.is_served else chance.choice([*SMALLEST, *["bigint"] * 5])
         self.steps: list[Step] = []
         self.streams: dict[str, Definition] = {}
         self.paused, self.orphans, self.topics = set(), set(), {}
@@ -192,7 +196,9 @@ class Plan:
             may_widen = as_lines and chance.random() < 0.3 and "m" in self._anchor.widths
             host, g = self._string(table, "host", may_widen), chance.choice("pq")
             state = chance.choice([time // self.scale.unit // 3 % 3] * 2 + [chance.randint(0, 2)])
-            given = values or {"s": state, "v": chance.randint(0, 9), "w": self._string(table, "w", may_widen)}
+            smallest = SMALLEST.get(self.integer, 0)
+            given = values or {"s": state or smallest, "v": chance.randint(0, 9) or smallest}
+            given = values or {**given, "w": self._string(table, "w", may_widen)}
             omitted = chance.choice(["v", "w"] + ["s"] * ("null_state" in self.features) + [""] * 10)
             if as_lines and table == "t":
                 continue
@@ -243,9 +249,8 @@ class Plan:
         database, name = self.database, "t" if table == "t" else "m"
         if name not in database.families:
             has_spares = "drop_column" in self.weights
-            columns = (
-                f"({self.scale.time_column} timestamp, {'x bigint, ' * has_spares}s bigint, v bigint, w varchar(2))"
-            )
+            values = f"s {self.integer}, v {self.integer}, w varchar(2)"
+            columns = f"({self.scale.time_column} timestamp, {'x bigint, ' * has_spares}{values})"
             database.families[name] = Family({"w": 2, "host": 4}, spares={"x", "y"} if has_spares else set())
             if name == "t":
                 database.add_child("t")
@@ -272,9 +277,10 @@ class Plan:
     def _update(self) -> None:
         table, first, last = self._range()
         first = max(first, self.database.first_kept)
-        if rows := [row for row in self.database.rows_of(table) if first <= row.time <= last and row.v is not None]:
+        rows = [row for row in self.database.rows_of(table) if first <= row.time <= last and row.v is not None]
+        if rows := [row for row in rows if row.v >= 0]:
             new = [self.database.store(row.tbname, row.time, {"v": 9 - row.v}) for row in rows]
-            condition = f"{self._between(first, last)} and v is not null"
+            condition = f"{self._between(first, last)} and v >= 0"
             self._add(f"update {table} set v = 9 - v where {condition}", Change(inserted=new))
 
     def _delete(self) -> None:
