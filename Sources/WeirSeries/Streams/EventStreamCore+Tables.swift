@@ -58,25 +58,27 @@ extension EventStreamCore {
     let (source, ledger) = (plan.source, plan.source.ledger)
     let earlierTick = ledger.earlierTick(of: Word(table.ordinal))
     var first = Int64.max
-    // The times before the stream at which rows have been written since.
-    var rewritten: Set<Int64> = []
+    // A flush retains no expired rows for the sake of a filter that they did not pass.
+    let firstFiltered = plan.filter == nil || windows == nil ? .min : ledger.expiry
+    // The times of the rows that count although they have expired, or are among those from before the stream.
+    var counted: Set<Int64> = []
     if let number = number(of: key) {
       first = withWindows(of: number, \.firstOpenTick) ?? groups[number].nested?.firstOpenTick ?? .max
-      windows?.book.forEachEntry(in: number, before: earlierTick + 1) { entry in
-        if entry[1] == table.ordinal, entry[0] <= earlierTick { rewritten.insert(entry[0]) }
+      let end = max(earlierTick + 1, firstFiltered)
+      windows?.book.forEachEntry(in: number, before: end) { entry in
+        if entry[1] == table.ordinal, entry[0] < end { counted.insert(entry[0]) }
       }
       forgetRows(of: [Word(table.ordinal)], in: number)
       try removeGroupIfEmpty(key, after: table)
     }
-    // A flush retains no expired rows for the sake of a filter that they did not pass.
-    first = max(first, rewritten.min() ?? earlierTick + 1, plan.filter == nil ? .min : ledger.expiry)
+    first = max(first, counted.min() ?? max(earlierTick + 1, firstFiltered))
     ledger.forget([Word(table.ordinal)])
     ledger.markEarlier(through: min(table.lastTick, first - 1), of: table.ordinal)
     let batches =
       first > table.lastTick ? [] : try source.rowsBeforePendingSteps(first...table.lastTick, of: [table.ordinal])
     let own = try batches.map { batch in
       try batch.selecting { time, ordinal in
-        ordinal == table.ordinal && (time > earlierTick || rewritten.contains(time))
+        ordinal == table.ordinal && (time > earlierTick && time >= firstFiltered || counted.contains(time))
           && !ledger.isUntreated(RowLedger.Key(time: time, table: ordinal))
       }
     }
