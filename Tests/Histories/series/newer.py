@@ -31,6 +31,8 @@ class NewerModel(StreamModel):
         self.groups: dict[tuple, Group] = defaultdict(Group)
         self.dropped_ends: dict[tuple, int] = {}
         """The latest time of each partition that has ended with its last table."""
+        self.earlier_ends: dict[object, int] = {}
+        """The last time of each table that had rows before a stream without `fill_history`."""
         self.reopened: set[tuple] = set()
         """The results of windows that lost the row which closed them before they expired."""
         self.is_interval = stream.kind in ("interval", "sliding")
@@ -66,6 +68,7 @@ class NewerModel(StreamModel):
 
     def start(self, stored: list[Row]) -> dict[tuple, tuple]:
         if not self.stream.has_history:
+            self.earlier_ends = {row.table: row.time for row in sorted(stored, key=lambda row: row.time)}
             return {}
         allowed = self.take(Change(inserted=stored), stored)
         # The last intervals of the history are computed although they are open.
@@ -108,10 +111,19 @@ class NewerModel(StreamModel):
                     self.doubt(new, self.doubts[partition])
                 continue
             moved = {row.key for window in group.windows.values() if not window.is_closed for row in window.rows}
+            rows = [row for key, row in retagged.items() if key in moved] + self._filtered(partition, table, stored)
             self._forget(partition, {table: ""}, stored)
-            if rows := [row for key, row in retagged.items() if key in moved]:
+            if rows:
                 allowed |= self._take(new, rows, [], stored)
         return allowed
+
+    def _filtered(self, partition: tuple, table: int, stored: list[Row]) -> list[Row]:
+        """The rows of a table in open windows that `pre_filter` leaves out. They still advance a watermark."""
+        limit = self.threshold(partition)
+        starts = [window.start for window in self.groups[partition].windows.values() if not window.is_closed]
+        first = self._starts(limit + 1)[0] + self._shift if self.is_interval else min([limit, *starts])
+        first = max(first, self.first_kept, self.earlier_ends.get(table, NEVER) + 1)
+        return [row for row in stored if row.table == table and row.time >= first and not self.stream.passes(row)]
 
     def _forget(self, partition: tuple, tables: dict, stored: list[Row]) -> None:
         """A partition ends with its last table."""
