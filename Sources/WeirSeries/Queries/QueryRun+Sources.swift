@@ -63,13 +63,13 @@ extension QueryRun {
       }
     }
     if let moment = context.moment, let source = try moment.source(name.last.seriesText, alias) {
-      return moment.showingWindow(try source.frozen(now: context.nowNanoseconds))
+      return try moment.showingWindow(try source.frozen(now: context.nowNanoseconds))
     }
     switch try QuerySources.entry(name, context) {
     case .view(let view): return try rows(of: view, alias: alias)
     case .rows(var source):
       if let alias { for index in source.columns.indices { source.columns[index].table = alias } }
-      return context.moment?.showingWindow(source) ?? source
+      return try context.moment?.showingWindow(source) ?? source
     }
   }
 

@@ -13,7 +13,7 @@ struct SeriesSnapshot {
     case missing(ValueForm)
   }
 
-  let store: StoreSnapshot
+  var store: StoreSnapshot
   let columns: [Column]
   /// The names of the tables, then their tags, by ordinal.
   var childColumns: [Vector]

@@ -76,20 +76,12 @@ extension RowStore {
   func removeExpiredSegments(before end: Int64, keeping retained: RetainedTimes) throws {
     segments.removeAll { $0.times.upperBound < end && !retained.overlaps($0.times) }
     for place in segments.indices where segments[place].times.upperBound < end {
-      var dead: [Range<Int>] = []
       do {
-        let index = try segments[place].segment.index()
-        var cursor = SegmentIndex.Cursor(index)
-        for run in index.runs {
-          for gap in retained.gaps(of: run.table, before: end) where gap.overlaps(run.times) {
-            dead += segments[place].liveRows(in: try cursor.rows(of: run, in: gap))
-          }
-        }
+        try segments[place].markDead { retained.gaps(of: $0, before: end) }
       } catch let error as KernelError where error.kind == .io {
         // A damaged segment must not keep new rows from being written. The stream that needs it reports it.
         continue
       }
-      segments[place].markDead(dead)
     }
     segments.removeAll { $0.liveCount == 0 }
   }
@@ -100,5 +92,21 @@ extension RowStore {
       select(table, times.lowerBound...min(times.upperBound, first - 1), into: &selection)
     }
     select(table, first ... .max, into: &selection)
+  }
+}
+
+extension SegmentView {
+  /// Marks the rows as dead that lie in some ranges of stored times.
+  /// - Parameter times: gives the ranges of a table, ascending and disjoint.
+  mutating func markDead(at times: (_ table: Int) -> [ClosedRange<Int64>]) throws {
+    let index = try segment.index()
+    var cursor = SegmentIndex.Cursor(index)
+    var dead: [Range<Int>] = []
+    for run in index.runs {
+      for range in times(run.table) where range.overlaps(run.times) {
+        dead += liveRows(in: try cursor.rows(of: run, in: range))
+      }
+    }
+    markDead(dead)
   }
 }

@@ -2,13 +2,24 @@ import WeirTables
 
 /// The rows of a `RowStore` at one moment. Later statements do not change it, so reading it needs no lock.
 struct StoreSnapshot {
-  let segments: [SegmentView]
+  var segments: [SegmentView]
   /// The columns of the head.
   let head: [Vector]
   /// By the ordinal of the table. Only those of the tables that the snapshot was taken for have all their rows.
   let lines: [RowStore.Line]
   /// See `RowStore.shownExpiredTimes`.
   let shownExpiredTimes: [Int: SortedTimes]
+  /// By table: stored times whose rows in the head are left out.
+  var hiddenTimes: [Int: [ClosedRange<Int64>]] = [:]
+
+  /// Leaves out the rows of some tables in ranges of stored times.
+  mutating func hide(_ times: [Int: [ClosedRange<Int64>]]) throws {
+    guard let last = times.values.joined().map(\.upperBound).max() else { return }
+    hiddenTimes = times
+    for place in segments.indices where segments[place].times.lowerBound <= last {
+      try segments[place].markDead { times[$0] ?? [] }
+    }
+  }
 
   func time(of row: Int) -> Int64 {
     let column = head[0]
@@ -22,14 +33,22 @@ struct StoreSnapshot {
       lines[table].order.select(expired, of: head[0], into: &rows)
       for index in 0..<rows.count where shown.contains(time(of: rows[index])) { selection.add(rows[index]) }
     }
-    if let live = times.live { lines[table].order.select(live, of: head[0], into: &selection) }
+    guard let live = times.live else { return }
+    guard !hiddenTimes.isEmpty, let hidden = hiddenTimes[table] else {
+      return lines[table].order.select(live, of: head[0], into: &selection)
+    }
+    var rows = RowNumbers()
+    lines[table].order.select(live, of: head[0], into: &rows)
+    for index in 0..<rows.count where !hidden.contains(where: { $0.contains(time(of: rows[index])) }) {
+      selection.add(rows[index])
+    }
   }
 
   /// The first and the last of these rows, and their number.
   func ends(of table: Int, _ times: StoreScan.Times) -> (first: Int, last: Int, count: Int)? {
     let order = lines[table].order
     guard let first = order[order.start].map(Int.init), let last = order.last.map(Int.init) else { return nil }
-    if let live = times.live, live.contains(time(of: first)), live.contains(time(of: last)) {
+    if hiddenTimes.isEmpty, let live = times.live, live.contains(time(of: first)), live.contains(time(of: last)) {
       return (first, last, order.count)
     }
     var rows = RowNumbers()

@@ -20,7 +20,7 @@ extension EventPlan {
     }
     moment.values = placeholders.mapValues { .constant($0.value(event), $0.type) }
     moment.valueColumns = Set(source.source.columns[..<source.source.valueCount].map(\.name))
-    if trigger.windows != nil { moment.window = (source.store, clock.precision.stored(max(0, event.occasion.start))) }
+    if trigger.windows != nil { moment.window = (source, clock.precision.stored(max(0, event.occasion.start))) }
     if !key.isEmpty, keys.contains(where: { $0.column == SeriesSource.tableName }) {
       moment.table = { [self] alias in
         try child(key).map { SeriesSource($0, name: alias) } ?? asSource(try noRows())

@@ -31,9 +31,11 @@ extension EventStreamCore {
 
   func take(_ input: StreamInput, now: Int64) throws {
     let (input, ledger) = (try input.since(plan.firstTick), plan.source.ledger)
-    if input.expiry > .min, plan.layers.isEmpty, input.inserted.earliestTick <= ledger.lastMarkedTick {
+    if input.expiry > .min, input.inserted.earliestTick <= ledger.lastMarkedTick {
       // These rows stay in `%%trows` when they expire, unlike those from before the stream.
-      ledger.mark(input.inserted.ledgerKeys(nil).filter { $0.time <= ledger.earlierTick(of: $0.table) })
+      let keys = input.inserted.ledgerKeys(nil).filter { $0.time <= ledger.earlierTick(of: $0.table) }
+      let second = plan.layers.isEmpty ? 0 : RowLedger.Key.counted
+      ledger.mark(keys.map { RowLedger.Key(time: $0.time, table: $0.table, second: second) })
     }
     var rows = try partitioned(input.inserted, now)
     var singles = try singleInputs(of: input, rows, now)

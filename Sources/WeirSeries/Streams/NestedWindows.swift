@@ -61,14 +61,10 @@ final class NestedWindows {
     let (options, ledger) = (plan.options, plan.source.ledger)
     let firstLive = min(input.expiry, firstOpenTick)
     let firstCounted = options.windows.ignoresExpired ? limit + 1 : firstLive
-    // After a flush the layers could not tell an expired row from those that came before the stream.
-    func isIgnored(_ time: Int64, _ table: Word) -> Bool {
-      time < firstCounted || time < input.expiry && time <= ledger.earlierTick(of: table)
-    }
     var inserted = input.inserted.ticks
-    if input.inserted.earliestTick < max(firstCounted, input.expiry) {
-      ignore(try input.selecting { try $0.selecting(isIgnored) })
-      inserted = try input.inserted.selecting { !isIgnored($0, $1) }.ticks
+    if input.inserted.earliestTick < firstCounted {
+      ignore(try input.selecting { try $0.selecting { time, _ in time < firstCounted } })
+      inserted.removeAll { $0 < firstCounted }
     }
     var deleted = (input.deleted?.ledgerKeys(nil) ?? []).filter { $0.time >= firstLive && !ledger.hasOwnMark($0) }
       .map(\.time)

@@ -13,6 +13,9 @@ final class RowLedger {
     let table: Word
     /// See `RowStamp.second`.
     var second: Word = 0
+
+    /// For nested windows, whose other marks mean ignored rows: `second` of a row that was written after the stream.
+    static let counted = Word.min
   }
 
   /// The tags that a table had when the rows up to a tick came.
@@ -81,8 +84,8 @@ final class RowLedger {
     time <= lastRetaggedTick ? formerTags[table]?.first { time <= $0.lastTick }?.values : nil
   }
 
-  /// Visits the second columns of the marked keys, which may be numbers of a `TextPool`.
-  func forEachSecondKey(_ body: (Word) -> Void) { for key in marks { body(key.second) } }
+  /// Visits the keys for which `mark` was called.
+  func forEachMark(_ body: (Key) -> Void) { marks.forEach(body) }
 
   // MARK: Changes
 
@@ -238,8 +241,31 @@ extension StreamSource {
     return try rows.selecting { time, table in
       time >= ledger.expiry || time > ledger.earlierTick(of: table)
         || ledger.hasOwnMark(RowLedger.Key(time: time, table: table))
+        || ledger.hasOwnMark(RowLedger.Key(time: time, table: table, second: RowLedger.Key.counted))
         || store.shownExpiredTimes[Int(table)]?.contains(source.precision.stored(time)) == true
     }
+  }
+
+  /// The stored times of the rows that `withoutHidden` leaves out, by table.
+  /// - Parameter expired: the stored times that matter.
+  func hiddenTimes(in expired: Range<Int64>, of tables: [Int]) -> [Int: [ClosedRange<Int64>]] {
+    let precision = source.precision
+    let first = expired.lowerBound / precision.stored(Int64(1))
+    guard first <= ledger.lastMarkedTick else { return [:] }
+    let affected = tables.filter { ledger.earlierTick(of: Word($0)) >= first }
+    guard !affected.isEmpty else { return [:] }
+    var shown = RetainedTimes()
+    ledger.forEachMark { if $0.time >= first { shown.add($0.time...$0.time, of: [Int($0.table)], precision) } }
+    var hidden: [Int: [ClosedRange<Int64>]] = [:]
+    for table in affected {
+      for time in store.shownExpiredTimes[table]?.times ?? [] {
+        let tick = time / precision.stored(Int64(1))
+        shown.add(tick...tick, of: [table], precision)
+      }
+      let end = min(expired.upperBound, precision.stored(ledger.earlierTick(of: Word(table)) + 1))
+      hidden[table] = shown.gaps(of: table, before: end)
+    }
+    return hidden
   }
 }
 

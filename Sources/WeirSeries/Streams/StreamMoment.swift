@@ -11,16 +11,20 @@ struct StreamMoment {
   /// `%%tbname`: the child table of the event; nil where partitions are no tables.
   var table: ((String?) throws -> SeriesSource)?
 
-  /// The store of the trigger's table, and the stored time from which it has all rows of the event's window.
-  var window: (store: RowStore, firstTime: Int64)?
+  /// The trigger's table, and the stored time from which it has all rows of the event's window.
+  var window: (source: StreamSource, firstTime: Int64)?
   /// The names of the trigger's columns that are no tags.
   var valueColumns: Set<String> = []
 
   /// A source in which the rows of the event's window have not expired. The stream has retained them.
-  func showingWindow(_ source: SeriesSource) -> SeriesSource {
-    guard let window, source.store === window.store, let firstTime = source.snapshot?.firstTime else { return source }
+  func showingWindow(_ source: SeriesSource) throws -> SeriesSource {
+    guard let window, source.store === window.source.store, var snapshot = source.snapshot,
+      window.firstTime < snapshot.firstTime
+    else { return source }
+    try snapshot.store.hide(window.source.hiddenTimes(in: window.firstTime..<snapshot.firstTime, of: snapshot.tables))
+    snapshot.firstTime = window.firstTime
     var source = source
-    source.snapshot?.firstTime = min(firstTime, window.firstTime)
+    source.snapshot = snapshot
     return source
   }
 

@@ -36,7 +36,7 @@ extension WindowStreamCore {
     }
     for entries in keptEntries.values { entries.forEachEntry(width: book.entryWidth, visit) }
     // The keys of nested windows have no second column.
-    if selected == nil { ledger.forEachSecondKey(body) }
+    if selected == nil { ledger.forEachMark { body($0.second) } }
   }
 
   private func evictClosedWindows(of old: IntervalBook) {
