@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 from dataclasses import dataclass, field
+from itertools import pairwise
 
 from trigger_model import Window
 
@@ -34,7 +35,7 @@ class NewerModel(StreamModel):
         self.earlier_ends: dict[object, int] = {}
         """The last time of each table that had rows before a stream without `fill_history`."""
         self.reopened: set[tuple] = set()
-        """The results of windows that lost the row which closed them before they expired."""
+        """The results of windows that a delete or a late row has opened again before they expired."""
         self.is_interval = stream.kind in ("interval", "sliding")
         # A sliding trigger, and a count window with a step above 1, ignore late rows ("Operations and Limits").
         always_ignores = stream.kind == "sliding" or (stream.kind == "count" and stream.step > 1)
@@ -46,7 +47,7 @@ class NewerModel(StreamModel):
         return self.groups[partition].latest - self.stream.watermark * self.unit
 
     def final_keys(self) -> list[tuple]:
-        """Leaves out the windows that a removal of rows had opened again before they expired."""
+        """Leaves out the windows that had been opened again before they expired."""
         windows = {(part, start): one for part, group in self.groups.items() for start, one in group.windows.items()}
         closed = (key for key in super().final_keys() if key not in windows or windows[key].is_closed)
         return [key for key in closed if key not in self.reopened]
@@ -58,6 +59,10 @@ class NewerModel(StreamModel):
 
         def is_open(key: tuple) -> bool:
             later = [row for partition, row in rows if partition == key[0] and row.time >= key[1]]
+            if stream.kind == "session":
+                times, gap = sorted(row.time for row in later), stream.length * self.unit
+                end = next((a for a, b in pairwise(times) if b - a > gap), max(times, default=NEVER))
+                return bool(times) and end + gap >= times[-1] - stream.watermark * self.unit
             if stream.kind == "event":
                 return not any(row.v is not None and row.v < 4 for row in later)
             if stream.kind == "count":
@@ -76,7 +81,8 @@ class NewerModel(StreamModel):
 
     def take(self, change: Change, stored: list[Row]) -> dict[tuple, tuple]:
         stream, allowed = self.stream, {}
-        if stream.kind in ("state", "event", "count") and self.doubts and (change.deleted or change.inserted):
+        is_run = stream.kind in ("session", "state", "event", "count")
+        if is_run and self.doubts and (change.deleted or change.inserted):
             self.reopened = self._find_reopened(stored)
         if change.retagged and stream.reads_tag(change.retagged[1]):
             allowed = self._retag(*change.retagged, stored)
