@@ -362,6 +362,8 @@ extension WindowStreamCore {
       if place >= 0, !line.windows[place].isOpen, line.windows[place].end < floor { place = -1 }
     }
     if place >= 0, line.windows[place].start >= firstStart { floor = min(floor, line.windows[place].start) }
+    // The windows that a dropped table has closed are still to be computed.
+    if readRows != nil, let waiting = changes.sorted().first { floor = min(floor, waiting.start) }
     var last: Int64?
     line.rows.forEach(from: line.rows.position(of: RowStamp(time: floor))) { row in
       if row[0] < expiry { last = row[0] }
