@@ -272,7 +272,9 @@ extension WindowStreamCore {
     var wanted: [Int: Range<Int64>] = [:]
     for partition in partitions where !query.program.rule.isInterval || query.fill != nil {
       guard let horizon = horizons[partition] else { continue }
-      let (first, end) = (lowestTick(in: partition), min(expiry, horizon.firstTick))
+      // The last final interval may have only rows that have not expired.
+      let last = query.program.rule.isInterval ? expiry.clampedSum(reach) : expiry
+      let (first, end) = (lowestTick(in: partition), min(last, horizon.firstTick))
       if first < end, horizon.firstStart >= expiry || query.fill != nil { wanted[partition] = first..<end }
     }
     let evicted = try countedEntries(wanted, now: clock.precision.ticks(ofNanoseconds: now))
