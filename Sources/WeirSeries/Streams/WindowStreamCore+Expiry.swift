@@ -36,7 +36,7 @@ struct FinalBounds {
 // `finalStarts` remembers that such windows have been final.
 extension WindowStreamCore {
   /// Windows of a partition whose last tick is before it may be final.
-  private func finalLimit(in partition: Int, _ limit: Int64) -> Int64 {
+  func finalLimit(in partition: Int, _ limit: Int64) -> Int64 {
     min(limit, loadedTicks[partition]?.clampedDifference(options.watermark) ?? limit)
   }
 

@@ -59,7 +59,7 @@ extension WindowStreamCore {
     for partition in book.keys.indices where partition < written.count {
       guard let limit = threshold(in: partition), parked[partition]?.changedStarts.isEmpty != false else { continue }
       guard shortenedStarts[partition] == nil, horizons[partition]?.safeTick != .max,
-        var new = lastHorizon(in: partition, limit)
+        var new = lastHorizon(in: partition, finalLimit(in: partition, limit))
       else { continue }
       new.lowestTick = horizons[partition]?.lowestTick ?? book.firstTick(in: partition) ?? .min
       keepMarkedEntries(in: partition, before: new.firstTick)
