@@ -87,8 +87,8 @@ import WeirHost
     }
   }
 
-  @Test func ignoredRowsAndWithheldOutputOpen() throws {
-    let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/ledger'")
+  @Test(arguments: ["ledger", "borders"]) func theHistoryOfAStreamOpens(name: String) throws {
+    let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/\(name)'")
     #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
     #expect(try sandbox.run("weir \(folder)/read.dos | diff \(folder)/expected.txt -") == "")
   }
