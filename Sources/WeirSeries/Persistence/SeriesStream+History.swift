@@ -149,6 +149,16 @@ extension RowStreamCore {
   func restoreHistory(_ decoder: inout ByteDecoder) throws { evictedBefore = try decoder.number() }
 }
 
+extension PointStreamCore {
+  func saveHistory(_ encoder: inout ByteEncoder) {
+    encoder.add(words: droppedEnds.sorted { $0.key < $1.key }.flatMap { [Word($0.key), $0.value] })
+  }
+
+  func restoreHistory(_ decoder: inout ByteDecoder) throws {
+    for words in try decoder.records(width: 2) { droppedEnds[Int(words[0])] = words[1] }
+  }
+}
+
 extension EventStreamCore {
   func saveHistory(_ encoder: inout ByteEncoder) {
     encoder.add(words: removedTicks.sorted { $0.key < $1.key }.flatMap { [$0.key, $0.value] })

@@ -10,6 +10,8 @@ final class PointStreamCore: StreamCore {
   var numbers = PartitionNumbers()
   var lines: [TimeOrderedRows] = []
   var written: [SortedTimes] = []
+  /// By partition: the time of the last row of a dropped table. Its expired points are final.
+  var droppedEnds: [Int: Int64] = [:]
   /// Moments around which points have to be made anew, by partition.
   var touched: [Int: Set<Int64>] = [:]
   /// With `force_window_close`, the next point that the clock reaches, and those that it has reached.
@@ -45,6 +47,7 @@ final class PointStreamCore: StreamCore {
     let isDropped = Set(tables.map { Word($0.ordinal) }).contains as (Word) -> Bool
     for partition in lines.indices where lines[partition].hasRow(of: isDropped) {
       let old = lines[partition]
+      droppedEnds[partition] = max(old.last?.time ?? .min, droppedEnds[partition] ?? .min)
       lines[partition] = TimeOrderedRows(inputCount: items.encoder.inputs.count)
       old.forEach(from: old.start) { row in
         if !isDropped(row[1]) { lines[partition].insert(row) }
@@ -68,6 +71,7 @@ final class PointStreamCore: StreamCore {
     }
     try forEach(in: stored) { row, partition in
       if row[0] < input.expiry, let last = self.lines[partition].last, RowStamp(row) <= last { return }
+      if row[0] < input.expiry, row[0] <= self.droppedEnds[partition] ?? .min { return }
       self.lines[partition].insert(row)
       self.touch(partition, row[0])
     }
