@@ -117,7 +117,7 @@ class OlderModel(StreamModel):
         for partition in {self.stream.partition(row) for row in rows} if self.stream.keys else ():
             own = [row for row in rows if self.stream.partition(row) == partition]
             expired = [row.time < self.first_kept for row in own]
-            if partition not in self.known and any(expired):
+            if partition not in self.known and any(expired) and not self.stream.has_ignore_late:
                 self.loading[partition] = NEVER
             if partition in self.loading and not (all(expired) and all(map(self.stream.passes, own))):
                 # It is open at which row the loading ends.
