@@ -94,11 +94,12 @@ extension WindowStreamCore {
   func noteStoredWindows(of rows: SeriesSource.Rows, isRemoved: Bool, _ intake: Intake) throws {
     guard let intervals = evictable, let limit = intake.limit else { return }
     let rows = try filtered(rows, intake.now)
-    let (partitions, times) = (try intervals.finder.partitions(of: rows, now: intake.now), rows.ticks)
+    let find = isRemoved ? intervals.finder.knownPartitions : intervals.finder.partitions
+    let (partitions, times) = (try find(rows, intake.now), rows.ticks)
     intervals.addLines()
     collectChanges()
     var last: (partition: Int, slice: Int64)?
-    for (partition, time) in zip(partitions, times) {
+    for (partition, time) in zip(partitions, times) where partition >= 0 {
       let slice = intervals.sliceRule.start(before: time)
       if let last, last == (partition, slice) { continue }
       try Interruption.check()

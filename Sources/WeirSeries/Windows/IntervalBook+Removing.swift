@@ -7,7 +7,7 @@ extension IntervalBook {
     guard old.count > 0 else { return }
     let columns = try WordColumns(old, encoder, intake, firstCopy: nil)
     let given = intake.partition.map { [Int](repeating: $0, count: old.count) }
-    let partitions = try given ?? finder.partitions(of: old, now: intake.now)
+    let partitions = try given ?? finder.knownPartitions(of: old, now: intake.now)
     addLines()
     writeEntries()
     var done = 0
@@ -24,7 +24,7 @@ extension IntervalBook {
           for other in lines.indices { _ = remove(number, from: other) }
           continue
         }
-        if remove(number, from: partition) || !hasMovedRows { continue }
+        if (partition >= 0 && remove(number, from: partition)) || !hasMovedRows { continue }
         _ = lines.indices.first { $0 != partition && remove(number, from: $0) }
       }
     }
