@@ -150,8 +150,9 @@ extension EventStreamCore {
     let group = groups[number]
     if let windows {
       return try windows.selecting(number) {
-        try apply(try withoutExpired(input, group, now), to: windows, in: number, now)
-        try windows.findEvents(&draft)
+        let hasRows = try apply(try withoutExpired(input, group, now), to: windows, in: number, now)
+        // Whether a delete still finds the rows of final windows depends on a flush.
+        if hasRows || input.deleted == nil { try windows.findEvents(&draft) }
       }
     }
     let input = try withoutExpired(input, group, now)
@@ -178,7 +179,8 @@ extension EventStreamCore {
     return rest
   }
 
-  private func apply(_ input: StreamInput, to windows: WindowStreamCore, in number: Int, _ now: Int64) throws {
+  /// - Returns: whether the input has a row outside of final windows.
+  private func apply(_ input: StreamInput, to windows: WindowStreamCore, in number: Int, _ now: Int64) throws -> Bool {
     let admitted = try windows.admit(input, deletesSilently: !plan.options.countsDeleted, now: now)
     var input = admitted.input
     windows.raiseFinalStarts(to: admitted.final?.lastingStarts ?? [:])
@@ -186,7 +188,9 @@ extension EventStreamCore {
       // The windows are told of removed rows, which are no event.
       var none = input.inserted
       try none.keep([])
-      let openStart = windows.firstOpenStart(in: number)
+      // The windows that a dropped table has closed still wait for their events.
+      let waitingStart = windows.query.program.rule.isInterval ? nil : windows.changes.sorted().first?.start
+      let openStart = waitingStart ?? windows.firstOpenStart(in: number)
       windows.noteSilentRemoval()
       try windows.apply(StreamInput(deleted: deleted, replaced: nil, inserted: none, stored: none), now: now)
       try windows.discardEvents()
@@ -194,6 +198,7 @@ extension EventStreamCore {
     }
     windows.finalWindows = admitted.final
     try windows.apply(input, now: now)
+    return admitted.input.hasRows
   }
 }
 

@@ -33,6 +33,8 @@ struct StreamInput {
   var expiry = Int64.min
 
   var allRows: [SeriesSource.Rows] { [deleted, replaced, inserted].compactMap { $0 } }
+  var hasRows: Bool { allRows.contains { $0.count > 0 } }
+
   /// `Int64.max` without rows.
   var earliestTick: Int64 { allRows.map(\.earliestTick).min() ?? .max }
 

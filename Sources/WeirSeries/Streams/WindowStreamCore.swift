@@ -180,7 +180,8 @@ final class WindowStreamCore: StreamCore {
   func take(_ input: StreamInput, now: Int64) throws {
     let knownCount = book.keys.count
     let (admitted, final) = try admit(input, now: now)
-    markShortenedWindows()
+    // Whether a delete still finds the rows of final windows depends on a flush.
+    if admitted.hasRows || input.deleted == nil { markShortenedWindows() }
     if let final { try apply(admitted, sparing: final, now: now) } else { try apply(admitted, now: now) }
     firstDeletedTick = .max
     if let deleted = admitted.deleted, input.expiry > .min {
