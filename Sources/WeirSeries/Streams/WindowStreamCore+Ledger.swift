@@ -58,7 +58,7 @@ extension WindowStreamCore {
 
   /// Marks the new rows among those from before the stream, where evicted windows leave no other trace of them.
   func markRewrittenRows(_ rows: SeriesSource.Rows) {
-    guard ledger.lastMarkedTick > .min, rows.earliestTick <= ledger.lastMarkedTick, evictable != nil,
+    guard ledger.lastMarkedTick > .min, rows.earliestTick <= ledger.lastMarkedTick, eventRules == nil, evictable != nil,
       source.tagColumns.contains(where: { reads($0) || source.used.contains($0) })
     else { return }
     let keys = rows.ledgerKeys(query.encoder).filter { $0.time <= ledger.earlierTick(of: $0.table) }
