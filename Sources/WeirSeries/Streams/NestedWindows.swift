@@ -53,7 +53,9 @@ final class NestedWindows {
   func ignore(_ input: StreamInput) {
     let replaced = Set(input.replaced?.ledgerKeys(nil) ?? [])
     plan.source.ledger.mark(input.inserted.ledgerKeys(nil).filter { !replaced.contains($0) })
-    if replaced.contains(where: { $0.time >= resumeTick && $0.time <= limit }) { forgetLayers() }
+    // Before the first window, any row may begin one with its new values.
+    let first = resumeTick == .max ? firstTick : resumeTick
+    if replaced.contains(where: { $0.time >= first && $0.time <= limit }) { forgetLayers() }
   }
 
   /// - Parameter now: nanoseconds since 1970, as in all methods.
