@@ -160,6 +160,13 @@ final class SeriesStream {
   /// The first tick that has not expired for the stream.
   func expiry(now: Int64) -> Int64 { max(expiredBefore, source.firstTick(now: now)) }
 
+  /// The rows of the head that have not expired. Whether an expired row is a repetition would depend on a flush.
+  func unexpired(_ rows: Set<Int>, now: Int64) -> Set<Int> {
+    guard !rows.isEmpty, case let expiry = expiry(now: now), expiry > .min else { return rows }
+    let first = source.source.precision.stored(expiry)
+    return rows.filter { source.store.key(of: $0).time >= first }
+  }
+
   // MARK: Tables
 
   /// Notes which rows came before the stream.

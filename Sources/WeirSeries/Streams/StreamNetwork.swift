@@ -377,7 +377,7 @@ final class StreamNetwork {
     let repeated = change.replaced.isEmpty ? [] : lock.released(change.repeatedRows)
     func tell(_ stream: SeriesStream, _ part: StreamChange) {
       // Where updates are ignored each row counts, also one that is there already.
-      let part = stream.options.ignoresUpdates ? part : part.without(repeated)
+      let part = stream.options.ignoresUpdates ? part : part.without(stream.unexpired(repeated, now: now))
       if part.isNothing { return }
       lock.released { stream.receive(part, now: now) }
       told.append(stream)
