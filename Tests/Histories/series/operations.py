@@ -438,7 +438,7 @@ class Plan:
 
     def _create_topic(self) -> None:
         source = self._chance.choice("mmt")
-        name = f"topic_{source}{self.database.table_count}"
+        name = f"topic_{source}{len(self.steps)}"
         if source in self.database.families and source not in self.topics.values():
             self.topics[name] = source
             time = f"cast({self.scale.time_column} as bigint)"
