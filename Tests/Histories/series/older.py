@@ -80,8 +80,9 @@ class OlderModel(StreamModel):
             self.stale.discard(key)
         if stream.has_delay and change.has_waited:
             # A window that has lost a table is written only if an earlier change still waits for its delay.
-            for key, (result, _) in self.windows.items():
-                allowed[key] = (result,) + (UNCHANGED,) * (key in self.stale)
+            # The timers of a script run at the end of its wait, so the delay for their output only begins then.
+            for key, (result, is_closed) in self.windows.items():
+                allowed[key] = (result,) + (UNCHANGED,) * (key in self.stale or (key in changed and not is_closed))
         for key in [key for key in allowed if key[1] < self.first_kept]:
             results = allowed[key]
             self._spare_if_final(key, allowed, before, limits.get(key[0], limit), change)
