@@ -99,18 +99,26 @@ extension WindowStreamCore {
       known[partition] = found
       return found
     }
-    func part(isFinal: Bool) throws -> StreamInput {
-      try input.selecting { rows in
-        let (partitions, times) = (try knownPartitions(of: rows, now: now), rows.ticks)
-        var rows = rows
-        // The marked rows of a table that moves have stayed in final windows of an earlier partition.
-        let keys = input.isMove && !query.program.rule.isInterval ? rows.ledgerKeys(query.encoder) : nil
-        let kept = times.indices.filter { row in
-          (times[row] < bounds(partitions[row]).tick || keys.map { ledger.hasOwnMark($0[row]) } == true) == isFinal
-        }
-        if kept.count < rows.count { try rows.keep(kept) }
-        return rows
+    func part(of rows: SeriesSource.Rows, in partitions: [Int], isFinal: Bool) throws -> SeriesSource.Rows {
+      let times = rows.ticks
+      var rows = rows
+      // The marked rows of a table that moves have stayed in final windows of an earlier partition.
+      let keys = input.isMove && !query.program.rule.isInterval ? rows.ledgerKeys(query.encoder) : nil
+      let kept = times.indices.filter { row in
+        (times[row] < bounds(partitions[row]).tick || keys.map { ledger.hasOwnMark($0[row]) } == true) == isFinal
       }
+      if kept.count < rows.count { try rows.keep(kept) }
+      return rows
+    }
+    func part(isFinal: Bool) throws -> StreamInput {
+      var own = try input.selecting { try part(of: $0, in: try knownPartitions(of: $0, now: now), isFinal: isFinal) }
+      guard earliest <= ledger.lastRetaggedTick else { return own }
+      func removed(_ rows: SeriesSource.Rows) throws -> SeriesSource.Rows? {
+        let kept = try part(of: rows, in: try countedPartitions(of: rows, now: now), isFinal: isFinal)
+        return kept.count > 0 ? kept : nil
+      }
+      (own.deleted, own.replaced) = (try input.deleted.flatMap(removed), try input.replaced.flatMap(removed))
+      return own
     }
     let ignored = try part(isFinal: true)
     let isIgnoring = ignored.earliestTick < .max

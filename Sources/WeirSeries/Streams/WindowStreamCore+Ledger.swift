@@ -141,6 +141,13 @@ extension WindowStreamCore {
     return try finder.tablesOfPartitions()
   }
 
+  /// The partition in which each of some stored rows was counted, although its table may have other tags now.
+  func countedPartitions(of rows: SeriesSource.Rows, now: Int64) throws -> [Int] {
+    let present = try knownPartitions(of: rows, now: now)
+    let former = try knownPartitions(of: try source.withFormerTags(rows), now: now)
+    return rows.ledgerKeys(query.encoder).enumerated().map { ledger.hasOwnMark($1) ? present[$0] : former[$0] }
+  }
+
   /// The partition of each row by its present values; -1 where the book has none.
   /// - Parameter now: nanoseconds since 1970.
   func knownPartitions(of rows: SeriesSource.Rows, now: Int64) throws -> [Int] {
