@@ -292,7 +292,8 @@ extension WindowStreamCore {
   /// Marks the first interval as changed that has closed after all others. No row of a window tells of that.
   private func noteClosedGap() {
     let closedStart = timelines[partition].closedStart
-    let closedCount = book.place(of: closedStart + 1, in: partition)
+    var closedCount = book.place(of: closedStart + 1, in: partition)
+    while closedCount > 0, window(closedCount - 1).isMissing { closedCount -= 1 }
     guard closedCount > 0, let rule = gaplessRule else { return }
     var start = rule.next(after: max(window(closedCount - 1).start, written[partition].times.last ?? .min))
     if case let kept = startsOfKeptResults(in: partition), kept.contains(start) { start = kept.upperBound }

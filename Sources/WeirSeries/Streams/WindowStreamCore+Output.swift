@@ -314,7 +314,10 @@ extension WindowStreamCore {
   private func fillTail(
     behind place: Int, _ partition: Int, _ limit: Int64, _ rule: IntervalRule, _ draft: inout Draft
   ) {
-    let end = place + 1 < book.windowCount(of: partition) ? book.window(place + 1, of: partition).start : .max
+    // The book also has the intervals whose rows came too late for them, or were removed since.
+    var next = place + 1
+    while next < book.windowCount(of: partition), book.window(next, of: partition).isMissing { next += 1 }
+    let end = next < book.windowCount(of: partition) ? book.window(next, of: partition).start : .max
     var start = rule.next(after: book.window(place, of: partition).start)
     guard start < limit, rule.stepCount(from: start, to: min(limit, end)) <= StreamGap.eventsMax else {
       if start < limit { unfilledGap = start }
