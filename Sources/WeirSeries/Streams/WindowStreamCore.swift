@@ -211,6 +211,7 @@ final class WindowStreamCore: StreamCore {
     // Rows of one statement do not make each other late.
     var intake = Intake(limit: threshold, now: clock.precision.ticks(ofNanoseconds: now))
     intake.hasSpreadKeys = hasSpreadKeys
+    if options.ignoresUpdates, input.deleted != nil { intake.spreadTables = Set(ledger.formerTags.keys) }
     intake.partition = selected
     if let deleted = input.deleted { try remove(deleted, intake) }
     if clockRule.isForced { noteChanged([input.deleted, input.replaced], now) }

@@ -26,6 +26,8 @@ struct Intake {
   var firstCopy: Word?
   /// Rows with one key may be in several partitions. One that is removed is looked for in all of them.
   var hasSpreadKeys = false
+  /// The tables whose rows are like that, because they have had other tags.
+  var spreadTables: Set<Word> = []
   /// The partition of all rows; nil where their keys tell it.
   var partition: Int?
   /// The instant of the statement, in ticks.
