@@ -313,6 +313,14 @@ extension WindowStreamCore {
     return needed
   }
 
+  /// Lets the expired rows be read back by which an open window grows to an earlier start.
+  func lowerFloors(for input: StreamInput, now: Int64) throws {
+    guard !floors.isEmpty, !query.program.rule.isInterval, input.inserted.earliestTick < input.expiry else { return }
+    let rows = try filtered(input.inserted, clock.precision.ticks(ofNanoseconds: now))
+    for (partition, time) in zip(try knownPartitions(of: rows, now: now), rows.ticks)
+    where time < floors[partition] ?? .min { floors[partition] = time }
+  }
+
   /// Whether a result depends on the window before it, however long ago that has expired.
   var readsFinalNeighbours: Bool { query.fill != nil || keepsAllWindows }
 

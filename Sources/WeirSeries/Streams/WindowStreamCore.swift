@@ -201,8 +201,9 @@ final class WindowStreamCore: StreamCore {
     // The first pass keeps a row with a wrong clock from reading all windows back.
     let first = try withoutFinalRows(input, now: now)
     try markIrregularRows(of: first.input, now: now)
-    guard try lowerHorizons(for: first.input, deletesSilently: deletesSilently, now: now) else { return first }
-    let second = try withoutFinalRows(first.input, now: now)
+    let hasReadBack = try lowerHorizons(for: first.input, deletesSilently: deletesSilently, now: now)
+    let second = hasReadBack ? try withoutFinalRows(first.input, now: now) : first
+    try lowerFloors(for: second.input, now: now)
     return (second.input, second.final ?? first.final)
   }
 
