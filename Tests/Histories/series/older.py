@@ -96,8 +96,6 @@ class OlderModel(StreamModel):
         if stream.kind == "rows":
             if key[1] not in (row.time for row in change.inserted):
                 allowed[key] = (UNCHANGED,)
-            elif key in self.shown or not stream.has_one_table:
-                self.doubt(until=key[1])
         elif stream.kind == "interval":
             if key[1] + stream.length * self.unit > limit:
                 return
