@@ -229,7 +229,11 @@ extension WindowStreamCore {
     guard !horizons.isEmpty, let limit = threshold else { return false }
     let tick = clock.precision.ticks(ofNanoseconds: now)
     var earliest: [Int: Int64] = [:]
-    if safeTick == .max { earliest = horizons.filter { $0.value.safeTick == .max }.mapValues { _ in limit } }
+    for (partition, horizon) in safeTick == .max ? horizons : [:] where horizon.safeTick == .max {
+      // The windows that a dropped table has closed are still to be written, so the new anchor is before them.
+      let waiting = selected == nil ? shortenedStarts[partition] : changes.sorted().first?.start
+      earliest[partition] = min(limit, waiting ?? .max)
+    }
     // A row that was counted under other values may be in any partition.
     var earliestOfAll = Int64.max
     var doubted: Set<Int> = []
