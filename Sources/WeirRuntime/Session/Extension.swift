@@ -1,7 +1,7 @@
 import WeirSyntax
 import WeirTables
 
-/// What a module adds to the core: functions, sources of tables, checks of statements, and subcommands.
+/// An extension of the core: the functions, table sources, statement checks and subcommands of one module.
 ///
 /// The library lists its extensions in `LanguageCatalog.extensions`, and the command lists its own in
 /// `Subcommand.extensions`. The library links no code of the command, so its extensions have no subcommands.

@@ -134,7 +134,7 @@ extension TextPool {
 
   func restore(_ decoder: inout ByteDecoder) throws {
     let texts = try (0..<decoder.count()).map { _ in try decoder.text() }
-    // Of the partitions of a trigger only the first one has saved the texts.
+    // The texts are saved only with the first partition of a trigger.
     if texts.count > 2 { setTexts(texts) }
   }
 }

@@ -3,7 +3,7 @@ import WeirSyntax
 
 /// A limit of TDengine's server that Weir has only under the setting `portable`.
 ///
-/// Those declared here show only while a statement runs. `WeirPortability` checks all others before it does.
+/// The limits declared here are found while a statement runs. `WeirPortability` checks all others beforehand.
 package struct ServerLimit: Sendable {
   package let name: String
   /// The limit, as a sentence without a full stop.
