@@ -167,7 +167,7 @@ enum Selecting {
 
   /// Fisher and Yates, from the front.
   private static func permutation(_ count: Int, _ session: SessionContext) throws -> [Int] {
-    var order = Array(0..<count)
+    var order = try (0..<count).mapRows { $0 }
     for place in order.indices.dropLast() {
       try Interruption.check(atRow: place)
       order.swapAt(place, Int.random(in: place..<count, using: &session.random))

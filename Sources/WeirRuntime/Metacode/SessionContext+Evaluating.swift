@@ -66,10 +66,13 @@ extension SessionContext {
     if let change = tableChange(in: source) {
       content = .statement(lowerer.resolved(change, scope))
     } else {
+      // An interrupted parser fails like a wrong text, and each further attempt would copy the text first.
+      try Interruption.check()
       do throws(SyntaxError) {
         let (item, ambiguity) = try parseExpressionText(source, options: parserOptions())
         content = Metacode(lowerer.resolved(item, ambiguity, scope))
       } catch {
+        try Interruption.check()
         guard let list = itemList(in: text, lowerer, scope) else {
           throw ScriptError(.syntax, "\(function): \(error.message)", at: .none, hint: error.hint)
         }

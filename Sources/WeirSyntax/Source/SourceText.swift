@@ -30,8 +30,17 @@ package final class SourceText: Sendable {
 
   private static func findLineStarts(_ bytes: [UInt8]) -> [UInt32] {
     var starts: [UInt32] = [0]
-    for (offset, byte) in bytes.enumerated() where byte == UInt8(ascii: "\n") {
-      starts.append(UInt32(offset + 1))
+    let newline = UInt8(ascii: "\n")
+    bytes.withUnsafeBytes { bytes in
+      // Ctrl-C cannot stop this loop, so it skips eight bytes at once if none of them is a line break.
+      for start in stride(from: 0, to: bytes.count, by: 8) {
+        let end = min(start + 8, bytes.count)
+        if end - start == 8 {
+          let word = bytes.loadUnaligned(fromByteOffset: start, as: UInt64.self) ^ 0x0A0A_0A0A_0A0A_0A0A
+          if (word &- 0x0101_0101_0101_0101) & ~word & 0x8080_8080_8080_8080 == 0 { continue }
+        }
+        for offset in start..<end where bytes[offset] == newline { starts.append(UInt32(offset + 1)) }
+      }
     }
     return starts
   }
