@@ -7,16 +7,36 @@ struct CodeLine {
   var comment: String?
 
   /// The words of the code, without the signs between them.
-  var words: [Substring] { code.split { !($0.isLetter || $0.isNumber || $0 == "_") } }
+  var words: [Substring] { code.utf8.split(whereSeparator: Self.separatesWords).map(Substring.init) }
+
+  private static func separatesWords(_ byte: UInt8) -> Bool {
+    switch Unicode.Scalar(byte) {
+    case "a"..."z", "A"..."Z", "0"..."9", "_": false
+    default: byte < 0x80
+    }
+  }
+}
+
+extension String {
+  /// Searches the bytes, which is many times faster than comparing characters. Most lines pass a rule by this test.
+  func has(_ part: String) -> Bool {
+    guard let first = part.utf8.first else { return true }
+    var rest = utf8[...]
+    while let start = rest.firstIndex(of: first) {
+      if rest[start...].starts(with: part.utf8) { return true }
+      rest = rest[rest.index(after: start)...]
+    }
+    return false
+  }
 }
 
 extension CodeLine {
   /// Takes a file apart. Knows strings of one and of several lines, raw ones, and both kinds of comments.
   static func lines(of text: String) -> [CodeLine] {
     var place = Place.code
-    return text.split(separator: "\n", omittingEmptySubsequences: false).enumerated().map { index, line in
+    return text.utf8.split(separator: 10, omittingEmptySubsequences: false).enumerated().map { index, line in
       var result = CodeLine(number: index + 1)
-      result.read(line, &place)
+      result.read(Substring(line), &place)
       return result
     }
   }
@@ -52,6 +72,10 @@ extension CodeLine {
     if case .string(let quote, _) = place, !quote.hasPrefix("\"\"\"") { place = .code }
   }
 
+  private static func mayEndCode(_ byte: UInt8) -> Bool {
+    byte == UInt8(ascii: "/") || byte == UInt8(ascii: "#") || byte == UInt8(ascii: "\"")
+  }
+
   private mutating func readCode(_ rest: inout Substring, _ place: inout Place) {
     if rest.hasPrefix("//") {
       comment = String(rest.dropFirst(2))
@@ -64,9 +88,9 @@ extension CodeLine {
       code += opening
       rest = rest.dropFirst(opening.count)
     } else {
-      let plain = rest.dropFirst().prefix { $0 != "/" && $0 != "#" && $0 != "\"" }
-      code += rest[..<plain.endIndex]
-      rest = rest[plain.endIndex...]
+      let end = rest.utf8.dropFirst().firstIndex(where: Self.mayEndCode) ?? rest.endIndex
+      code += Substring(rest.utf8[..<end])
+      rest = Substring(rest.utf8[end...])
     }
   }
 }

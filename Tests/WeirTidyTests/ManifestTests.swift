@@ -19,7 +19,8 @@ import Testing
 
   /// An indented `import` belongs to a text in another language, or to another platform.
   private static func imports(of file: RepositoryFile) -> [String] {
-    file.text.split(separator: "\n").filter { $0.hasPrefix("import ") || $0.hasPrefix("@preconcurrency import ") }
+    file.text.utf8.split(separator: 10).map(Substring.init)
+      .filter { $0.hasPrefix("import ") || $0.hasPrefix("@preconcurrency import ") }
       .compactMap { $0.split(separator: " ").last?.split(separator: ".").first.map(String.init) }
   }
 

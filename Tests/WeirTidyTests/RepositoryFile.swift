@@ -6,17 +6,19 @@ struct RepositoryFile: Sendable, CustomTestStringConvertible {
   /// From the root of the repository.
   let path: String
   let text: String
+  let isSwift: Bool
+  /// The module that a source belongs to; nil for tests and everything else.
+  let module: String?
+
+  init(path: String, text: String) {
+    let names = path.split(separator: "/")
+    (self.path, self.text, isSwift) = (path, text, path.hasSuffix(".swift"))
+    module = names.first == "Sources" && names.count > 2 ? String(names[1]) : nil
+  }
 
   var testDescription: String { path }
 
-  var isSwift: Bool { path.hasSuffix(".swift") }
   var isCode: Bool { isSwift || path.hasSuffix(".c") || path.hasSuffix(".h") }
-
-  /// The module that a source belongs to; nil for tests and everything else.
-  var module: String? {
-    let names = path.split(separator: "/")
-    return names.first == "Sources" && names.count > 2 ? String(names[1]) : nil
-  }
 }
 
 extension RepositoryFile {

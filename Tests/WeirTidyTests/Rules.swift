@@ -33,6 +33,7 @@ extension RepositoryFile {
 
   /// Texts may be as long as they are: in one piece they are found by a search.
   private func longLine(_ line: CodeLine) -> String? {
+    guard line.code.utf8.count + (line.comment?.utf8.count ?? 0) + 2 > Self.lettersMax else { return nil }
     let length = line.code.count + (line.comment.map { $0.count + 2 } ?? 0)
     return isSwift && length > Self.lettersMax ? "\(length) letters" : nil
   }
@@ -40,11 +41,13 @@ extension RepositoryFile {
   private static let lettersMax = 120
 
   private func leftoverMark(_ line: CodeLine) -> String? {
-    // In two parts, so that this file does not find itself.
-    let marks = ["FIX" + "ME", "TO" + "DO", "XX" + "X", "HA" + "CK"]
-    let words = (line.code + " " + (line.comment ?? "")).split { !$0.isLetter }
-    return words.contains { marks.contains(String($0)) } ? "a leftover mark" : nil
+    let text = line.code + " " + (line.comment ?? "")
+    guard Self.marks.contains(where: text.has) else { return nil }
+    return text.split { !$0.isLetter }.contains { Self.marks.contains(String($0)) } ? "a leftover mark" : nil
   }
+
+  /// In two parts, so that this file does not find itself.
+  private static let marks = ["FIX" + "ME", "TO" + "DO", "XX" + "X", "HA" + "CK"]
 
   /// Guesses: a comment that ends like code, or begins like a declaration and is no sentence.
   private func commentedCode(_ line: CodeLine) -> String? {
@@ -60,7 +63,7 @@ extension RepositoryFile {
 
   /// A number means nothing to whoever does not have the tracker; a sentence does.
   private func issueNumber(_ line: CodeLine) -> String? {
-    guard isSwift else { return nil }
+    guard isSwift, line.code.has("#") || line.comment?.has("#") == true else { return nil }
     // What stands in backquotes is shown to users, such as the heading `#0` of a matrix.
     let prose = (line.comment ?? "").split(separator: "`", omittingEmptySubsequences: false).enumerated()
       .filter { $0.offset % 2 == 0 }.map(\.element).joined()
@@ -70,7 +73,7 @@ extension RepositoryFile {
   }
 
   private func forced(_ line: CodeLine) -> String? {
-    guard isSwift, module != nil else { return nil }
+    guard isSwift, module != nil, line.code.has("!") else { return nil }
     return ["try!", "as!"].first { sign in
       line.code.split { $0 == " " || $0 == "(" || $0 == "," }.contains { $0 == sign }
     }.map { "`\($0)`" }
@@ -78,21 +81,20 @@ extension RepositoryFile {
 
   /// Tests are compiled with optimisation, where no module can be opened for them.
   private func testableImport(_ line: CodeLine) -> String? {
-    isSwift && line.code.split(separator: " ").contains("@testable") ? "`@testable`" : nil
+    isSwift && line.code.has("@testable") ? "`@testable`" : nil
   }
 
   /// A pointer into a vector that no variable holds: the vector may be gone before the pointer is used.
   private func looseVector(_ line: CodeLine) -> String? {
     guard isSwift, module != nil else { return nil }
-    let isLoose = [")", "]"].contains { end in
-      line.code.split(separator: end + ".pointer(", omittingEmptySubsequences: false).count > 1
-    }
+    let isLoose = line.code.has(").pointer(") || line.code.has("].pointer(")
     return isLoose ? "a pointer into a vector that no variable holds" : nil
   }
 
   /// Waiting, clocks and threads are the host's: below it a simulation takes their place.
   private func ownWait(_ line: CodeLine) -> String? {
     guard isSwift, let module, module != "WeirHost", module != "CLibrary" else { return nil }
+    guard line.code.has("pthread_") || Self.hostServices.contains(where: line.code.has) else { return nil }
     let isOwn = { (word: Substring) in word.hasPrefix("pthread_") || Self.hostServices.contains(String(word)) }
     return line.words.first(where: isOwn).map { "`\($0)` outside of `WeirHost`" }
   }
@@ -102,9 +104,8 @@ extension RepositoryFile {
   ]
 
   private func publicName(_ line: CodeLine) -> String? {
-    guard isSwift, let module, module != "Weir", module != "WeirFoundation", line.words.contains("public") else {
-      return nil
-    }
+    guard isSwift, let module, module != "Weir", module != "WeirFoundation" else { return nil }
+    guard line.code.has("public"), line.words.contains("public") else { return nil }
     let isInlined =
       ["WeirTables", "WeirHost"].contains(module) && line.words.contains { Self.inlinedTypes.contains(String($0)) }
     return isInlined ? nil : "`public` outside of the front door"
@@ -147,6 +148,7 @@ extension RepositoryFile {
 extension CodeLine {
   /// `Glibc` in `import Glibc`, `@preconcurrency import Glibc` and `import struct Glibc.stat`.
   fileprivate var importedModule: String? {
+    guard code.has("import") else { return nil }
     let attributes: Set<Substring> = [
       "preconcurrency", "testable", "package", "internal", "private", "fileprivate", "public",
     ]
