@@ -35,7 +35,7 @@ import WeirHost
       try #require(trial.before != trial.after, "`\(example.script)` changes nothing that is looked at")
       for fault in Fault.allCases {
         var change = 1
-        while trial.run(fault, at: change) { change += 1 }
+        while trial.run(fault, at: change) { change += Scale.faultStride }
         #expect(change > 1, "`\(example.script)` does not write")
       }
     }

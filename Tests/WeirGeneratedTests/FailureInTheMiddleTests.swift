@@ -38,7 +38,7 @@ import WeirTables
       // Nil stands for the opening and the first query.
       for step in [nil] + history.steps() {
         let trial = Trial(kind: kind, fault: fault, files: try disk.files(), before: rows, step, additions, seed: seed)
-        for call in 1... {
+        for call in stride(from: 1, to: .max, by: Scale.faultStride) {
           guard try trial.run(failing: call) else { break }
           count += 1
         }
@@ -47,7 +47,7 @@ import WeirTables
         try kind.life(on: disk).run(kind.opening + ";\n" + step.script)
         step.change(&rows)
       }
-      #expect(count > 5, "the faults reach no call")
+      #expect(count * Scale.faultStride > 5, "the faults reach no call")
     }
   }
 

@@ -9,6 +9,9 @@ enum Scale {
   /// Scales the number of rounds that CI runs. Without `WEIR_TEST_SCALE`, a quarter of them run.
   static func rounds(_ count: Int) -> Int { number("WEIR_TEST_SCALE") == nil ? max(count / 4, 1) : count * factor }
 
+  /// The distance between the places at which a fault is tried. Without `WEIR_TEST_SCALE`, each fifth place is.
+  static let faultStride = number("WEIR_TEST_SCALE") == nil ? 5 : 1
+
   /// `WEIR_TEST_SEED` tries other cases; without it they are the same in every run.
   static let seed = UInt64(number("WEIR_TEST_SEED") ?? 1)
 

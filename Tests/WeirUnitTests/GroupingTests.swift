@@ -28,7 +28,7 @@ struct GroupingTests {
 
   @Test(
     arguments: [ElementType.char, .int, .long, .double, .float, .symbol, .string],
-    [(10, 5), (3000, 100), (300_000, 120)])
+    Scale.cases([(10, 5), (3000, 100)], large: [(300_000, 120)]))
   func numbersGroupsByFirstAppearance(type: ElementType, size: (rows: Int, range: Int)) throws {
     let first = Self.random(size.rows, UInt64(size.range), seed: 1)
     let second = Self.random(size.rows, 3, seed: 2)
@@ -36,20 +36,23 @@ struct GroupingTests {
     for used in [1, 2] {
       let grouping = try RowGrouping.make(keys: Array(keys.prefix(used)), threads: SystemThreads(parallelism: 3))
       var known: [[Int64]: Int32] = [:]
+      var wrongRows: [Int] = []
       for row in 0..<size.rows {
         let key = used == 1 ? [first[row]] : [first[row], second[row]]
         if known[key] == nil {
           #expect(grouping.firstRows[known.count] == row)
           known[key] = Int32(known.count)
         }
-        #expect(grouping.ids.pointer(Int32.self)[row] == known[key])
+        if grouping.ids.pointer(Int32.self)[row] != known[key] { wrongRows.append(row) }
       }
+      #expect(wrongRows.first == nil)
       #expect(grouping.groupCount == known.count)
     }
   }
 
   /// A fifth of the rows have one key, so that its part is far larger than the others.
-  @Test(arguments: [66_000, 250_000], [1, 3]) func numbersManyGroupsByFirstAppearance(rows: Int, threads: Int) throws {
+  @Test(arguments: Scale.cases([66_000], large: [250_000]), [1, 3])
+  func numbersManyGroupsByFirstAppearance(rows: Int, threads: Int) throws {
     let values = Self.random(rows, UInt64(rows), seed: 4).map { $0 % 5 == 0 ? 7 : $0 &* 0x1234_5678_9ABC_DEF1 }
     let key = try FixedVector.ofIntegers(.long, count: rows) { values[$0] }
     let grouping = try RowGrouping.make(keys: [key], threads: SystemThreads(parallelism: threads))
@@ -63,7 +66,7 @@ struct GroupingTests {
     #expect(values.indices.allSatisfy { grouping.ids.pointer(Int32.self)[$0] == numbers[values[$0]] })
   }
 
-  @Test(arguments: [ElementType.char, .int, .long, .double, .float, .symbol, .string], [50, 5000])
+  @Test(arguments: [ElementType.char, .int, .long, .double, .float, .symbol, .string], Scale.cases([50], large: [5000]))
   func sortsStably(type: ElementType, rows: Int) throws {
     let first = Self.random(rows, 20, seed: 3)
     let second = Self.random(rows, 50, seed: 4)

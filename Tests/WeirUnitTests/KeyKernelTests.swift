@@ -11,11 +11,14 @@ struct KeyKernelTests {
     let prefixBytes: Int
   }
 
-  static let shapes = [
-    Shape(rows: 0, distinct: 1, prefixBytes: 0), Shape(rows: 7, distinct: 5, prefixBytes: 3),
-    Shape(rows: 3000, distinct: 900, prefixBytes: 0), Shape(rows: 3000, distinct: 900, prefixBytes: 40),
-    Shape(rows: 201_000, distinct: 5000, prefixBytes: 6), Shape(rows: 230_000, distinct: 1 << 20, prefixBytes: 9),
-  ]
+  static let shapes = Scale.cases(
+    [
+      Shape(rows: 0, distinct: 1, prefixBytes: 0), Shape(rows: 7, distinct: 5, prefixBytes: 3),
+      Shape(rows: 3000, distinct: 900, prefixBytes: 0), Shape(rows: 3000, distinct: 900, prefixBytes: 40),
+    ],
+    large: [
+      Shape(rows: 201_000, distinct: 5000, prefixBytes: 6), Shape(rows: 230_000, distinct: 1 << 20, prefixBytes: 9),
+    ])
 
   private let threads = SystemThreads(parallelism: 3)
 
@@ -95,7 +98,7 @@ struct KeyKernelTests {
   }
 
   /// Random shifts give many ties in the highest digits, and parts of very different sizes.
-  @Test(arguments: [1500, 40_000, 260_000], [1, 60] as [UInt64])
+  @Test(arguments: Scale.cases([1500, 40_000], large: [260_000]), [1, 60] as [UInt64])
   func sortsIntegers(rows: Int, shifts: UInt64) throws {
     var random = SeededRandom(seed: 5)
     let keys = (0..<rows).map { _ in Int64(random.next() >> (1 + random.next(below: shifts))) }
@@ -125,7 +128,7 @@ struct KeyKernelTests {
     }
   }
 
-  @Test(arguments: [(300, 7), (201_000, 3000)], [1, 2, 5, 8])
+  @Test(arguments: Scale.cases([(300, 7 as UInt64)], large: [(201_000, 3000)]), [1, 2, 5, 8])
   func sumsColumnsTogether(size: (rows: Int, groups: UInt64), columnCount: Int) throws {
     var random = SeededRandom(seed: 8)
     let keys = (0..<size.rows).map { _ in Int64(random.next(below: size.groups)) }

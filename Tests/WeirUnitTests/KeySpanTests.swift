@@ -62,7 +62,7 @@ struct KeySpanTests {
   /// From 1,000 rows on, sorts go by digits.
   @Test(arguments: [ElementType.int, .long], [12, 1001])
   func oneKey(type: ElementType, rows: Int) throws {
-    for bits in 0...(type == .int ? 32 : 64) {
+    for bits in Scale.cases(0...(type == .int ? 32 : 64), step: 8) {
       for (index, keys) in Self.keyLists(bits: bits, type: type, rows: rows).enumerated()
       where rows < 1000 || index % 7 == bits % 7 {
         try check([keys], type)
@@ -76,7 +76,7 @@ struct KeySpanTests {
   @Test(arguments: [16, 31, 32, 62, 63, 64, 65], [2, 3])
   func severalKeys(bits: Int, keyCount: Int) throws {
     var random = SeededRandom(seed: UInt64(bits))
-    for firstBits in 0...min(bits, 64) {
+    for firstBits in Scale.cases(0...min(bits, 64), step: 8) {
       let rest = bits - firstBits
       let widths = keyCount == 2 ? [firstBits, min(rest, 64)] : [firstBits, rest / 2, rest - rest / 2]
       let choices = widths.map { Self.keyLists(bits: $0, type: .long, rows: 20) }
