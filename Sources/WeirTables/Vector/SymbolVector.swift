@@ -2,10 +2,18 @@ import WeirHost
 
 /// A vector of strings with few distinct values: `Int32` codes into a `SymbolDictionary`, which slices, copies and
 /// gathered rows share.
+///
+/// A dictionary never loses a string. So a vector that is written moves to a new dictionary when most strings of its
+/// present one cannot be in use. Its codes change then.
 package final class SymbolVector: Vector, @unchecked Sendable {
   /// The codes, as a vector of INT; `raw` points to its memory.
   package private(set) var codes: FixedVector
   package private(set) var dictionary: SymbolDictionary
+  /// Whether this vector stays with a dictionary of any size, because other vectors keep that in memory anyway.
+  package var keepsDictionary = false
+
+  /// The strings that a dictionary may have beyond two for each row.
+  private static var spareStringCount: Int { 1 << 15 }
 
   /// `count` null symbols.
   package convenience init(count: Int) throws {
@@ -76,8 +84,7 @@ package final class SymbolVector: Vector, @unchecked Sendable {
   }
 
   package override func append(_ value: borrowing Cell) throws {
-    let text = try value.literalForStorage(.symbol)
-    let code = Unmanaged.passUnretained(dictionary)._withUnsafeGuaranteedRef { $0.code(adding: text) }
+    let code = code(adding: try value.literalForStorage(.symbol))
     try Unmanaged.passUnretained(codes)._withUnsafeGuaranteedRef { codes in
       _ = try codes.append(scalar: RawCell(tag: codes.scalarTag, bits: UInt64(truncatingIfNeeded: code)))
       count = codes.count
@@ -87,27 +94,62 @@ package final class SymbolVector: Vector, @unchecked Sendable {
 
   package override func append(contentsOf other: Vector) throws {
     let added = other.count
-    if let other = other as? SymbolVector {
-      // A few symbols of many: to translate the whole dictionary would take longer than all else.
-      if dictionary.count == 1, other.dictionary.count / 4 > added { dictionary = other.dictionary }
-      let translated = translation(from: other.dictionary)
+    let symbols = other as? SymbolVector
+    // A few symbols of many: to translate the whole dictionary would take longer than all else.
+    if let symbols, dictionary.count == 1, symbols.dictionary.count / 4 > added { dictionary = symbols.dictionary }
+    if symbols?.dictionary !== dictionary, isOversized(dictionary.count, forRows: count + added) { compact() }
+    if let symbols, takesAllStrings(of: symbols) {
+      let translated = translation(from: symbols.dictionary)
       let target = try codes.extend(added).assumingMemoryBound(to: Int32.self)
-      let source = other === self ? codes.pointer(Int32.self) : other.pointer(Int32.self)
+      let source = symbols === self ? codes.pointer(Int32.self) : symbols.pointer(Int32.self)
       if let translated {
         for row in 0..<added { target[row] = translated[Int(source[row])] }
       } else {
         target.update(from: source, count: added)
       }
     } else {
-      let strings = try other.converted(to: .string, scale: 0)
+      let strings = try symbols ?? other.converted(to: .string, scale: 0)
       let longer = codes.sharingHeader()
       let target = try longer.extend(added).assumingMemoryBound(to: Int32.self)
       for row in 0..<added {
         try Interruption.check(atRow: row)
-        target[row] = dictionary.code(adding: strings.text(at: row))
+        target[row] = dictionary.code(adding: symbols?.symbol(at: row) ?? strings.text(at: row))
       }
       codes.become(longer)
     }
+    adopt()
+  }
+
+  /// Whether the dictionary of appended symbols is translated as a whole. That must not make a compacted one oversized.
+  private func takesAllStrings(of other: SymbolVector) -> Bool {
+    other.dictionary === dictionary || keepsDictionary
+      || other.dictionary.count <= count + other.count + SymbolVector.spareStringCount / 2
+  }
+
+  @inline(__always)
+  private func isOversized(_ stringCount: Int, forRows rowCount: Int) -> Bool {
+    stringCount > 2 &* rowCount &+ SymbolVector.spareStringCount && !keepsDictionary
+  }
+
+  /// The code of a string that is about to be written.
+  @inline(__always)
+  private func code(adding text: String) -> Int32 {
+    let code = Unmanaged.passUnretained(dictionary)._withUnsafeGuaranteedRef { $0.code(adding: text) }
+    guard isOversized(Int(code), forRows: count) else { return code }
+    compact()
+    return dictionary.code(adding: text)
+  }
+
+  /// Moves to a dictionary with only the strings in use. Without the memory for that, the vector stays as it is: a
+  /// table relies on writes to its own columns not failing.
+  @inline(never)
+  private func compact() {
+    guard let compacted = try? FixedVector(.int, count: count) else { return }
+    let used = SymbolDictionary()
+    let (source, target) = (pointer(Int32.self), compacted.pointer(Int32.self))
+    for row in 0..<count { target[row] = used.code(adding: dictionary.text(of: source[row])) }
+    codes = compacted
+    dictionary = used
     adopt()
   }
 
@@ -118,7 +160,7 @@ package final class SymbolVector: Vector, @unchecked Sendable {
 
   package override func set(_ index: Int, _ value: borrowing Cell) throws {
     try checkIndex(index)
-    let code = dictionary.code(adding: try value.literalForStorage(.symbol))
+    let code = code(adding: try value.literalForStorage(.symbol))
     try codes.makeUnique()
     codes.pointer(Int32.self)[index] = code
     adopt()
