@@ -45,7 +45,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   private var states: [ReplicatedState<TableMachine>] = []
   /// The digest of the state behind each entry from `digestBase` on; the first server that applies it decides.
   private var digests: [UInt64] = [0]
-  /// The index of the latest snapshot that an earlier process has left.
+  /// The index of the latest snapshot that an earlier process has left. A served group advances it to drop digests.
   private var digestBase = 0
   /// Whether an earlier process has run the group.
   private(set) var isRestored = false
@@ -401,6 +401,10 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
     }
     if isServed { answerCallsOfAllNodes(index, entry.term, outcome) }
     if isServed, index > Self.checkedEntriesMax { invariants.knowsHistory = false }
+    if isServed, digests.count > Self.checkedEntriesMax {
+      digests.removeFirst(Self.checkedEntriesMax / 2)
+      digestBase += Self.checkedEntriesMax / 2
+    }
     answerCalls(on: id, index, entry.term, outcome)
     for listener in listeners[id] { loop.add(at: time, listener.action) }
     listeners[id] = []

@@ -4,8 +4,15 @@ extension RaftNode {
     guard index > snapshot?.lastIndex ?? 0, index <= commitIndex, let term = log.term(at: index) else { return }
     snapshot = Snapshot(lastIndex: index, lastTerm: term, membership: log.membership(at: index), state: state)
     writes.hasSnapshot = true
+    var base = index
+    var trailingBytes = 0
+    while base > max(log.baseIndex, index - settings.trailingEntries) {
+      trailingBytes += log[base].byteCount
+      guard trailingBytes <= settings.trailingBytesMax else { break }
+      base -= 1
+    }
     // Entries that were not handed to the disk yet have to stay.
-    log.compact(through: min(index - settings.trailingEntries, writes.firstIndex - 1))
+    log.compact(through: min(base, writes.firstIndex - 1))
   }
 
   // MARK: Leaders

@@ -13,6 +13,8 @@ package struct RaftSettings: Sendable {
   package var entriesInFlightMax = 4096
   /// Entries before a snapshot that stay in the log, for followers that are slightly behind.
   package var trailingEntries = 1000
+  /// The most bytes that these entries may have together.
+  package var trailingBytesMax = 4 << 20
   /// A learner may miss so many entries when it becomes a voter.
   package var promotionLagMax = 100
   /// The rule that this server breaks, in tests of the tests.
