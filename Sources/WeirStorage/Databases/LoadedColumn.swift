@@ -5,7 +5,7 @@ import WeirTables
 /// A column that was read. It stays in memory while somebody uses it, and longer where that costs little or saves much.
 final class LoadedColumn: Sendable {
   private struct State {
-    /// A column in mapped memory, which the system takes back when it needs it, or one of `RecentColumns`.
+    /// A column of `RecentColumns`.
     var held: Vector?
     weak var shared: Vector?
   }
@@ -27,7 +27,8 @@ final class LoadedColumn: Sendable {
     let bytes =
       (isFree ? 0 : column.count * column.storage.width) + (column.textDictionary?.byteCount ?? 0)
       + ((column as? SymbolVector)?.dictionary.count ?? 0) * Self.bytesOfString
-    if bytes > 0 { RecentColumns.add(self, bytes: bytes) }
+    let holdsMapping = isMapped && column.isKeptByFile
+    if bytes > 0 || holdsMapping { RecentColumns.add(self, bytes: bytes, isMapped: holdsMapping) }
     return column
   }
 
@@ -40,6 +41,24 @@ final class LoadedColumn: Sendable {
       state.shared = state.held ?? state.shared
       state.held = nil
     }
+  }
+}
+
+/// Columns that are computed from immutable files, each identified by the numbers of the columns that it depends on.
+final class DerivedColumns: Sendable {
+  private let columns = Mutex<[[Int]: LoadedColumn]>([:])
+
+  func isPresent(_ key: [Int]) -> Bool { columns.withLock { $0[key] }?.present != nil }
+
+  /// - Parameter compute: makes the column when it is not in memory.
+  func column(_ key: [Int], _ compute: () throws -> Vector) throws -> Vector {
+    let loaded = columns.withLock { columns in
+      if let known = columns[key] { return known }
+      let new = LoadedColumn()
+      columns[key] = new
+      return new
+    }
+    return try loaded.column { (try compute(), isMapped: false) }
   }
 }
 
@@ -57,42 +76,60 @@ extension Vector {
   }
 }
 
-/// The columns that were decoded last, and are held: else each query would decode their blocks and look up their
-/// strings anew. They take at most an eighth of the memory, and go when it is short.
+/// The columns that were read last, and are held: else each query would decode their blocks and look up their strings
+/// anew. They take at most an eighth of the memory and `mappedCountMax` mappings, and go when memory is short.
 private enum RecentColumns {
   private struct Entry {
     weak var column: LoadedColumn?
-    let bytes: Int
+    let cost: Int
   }
 
-  private struct State {
-    /// In the order in which they were read.
-    var entries: [Entry] = []
-    var bytes = 0
-  }
+  /// Columns in the order in which they were read, with the sum of their costs.
+  private struct Queue {
+    private var entries: [Entry] = []
+    private var cost = 0
+    /// The number of entries at which those of deleted files are removed.
+    private var sweptCount = 1024
 
-  private static let state = Mutex(State())
-  private static let registration: Void = BufferPool.addCache { shrink(to: 0) }
-
-  static func add(_ column: LoadedColumn, bytes: Int) {
-    _ = registration
-    state.withLock { state in
-      state.entries.append(Entry(column: column, bytes: bytes))
-      state.bytes += bytes
+    /// - Returns: the columns that a sweep has looked at. The caller lets go of them outside the lock.
+    mutating func add(_ column: LoadedColumn, cost: Int) -> [LoadedColumn] {
+      entries.append(Entry(column: column, cost: cost))
+      self.cost += cost
+      guard entries.count >= sweptCount else { return [] }
+      let present = entries.compactMap(\.column)
+      entries.removeAll { $0.column == nil }
+      self.cost = entries.reduce(0) { $0 + $1.cost }
+      sweptCount = 2 * entries.count + 1024
+      return present
     }
-    shrink(to: min(MemoryLimit.bytes, SystemPages.physicalBytes) / 8)
-  }
 
-  private static func shrink(to bytesMax: Int) {
-    let released = state.withLock { state in
+    /// - Returns: the oldest columns, which have left the queue.
+    mutating func shrink(to costMax: Int) -> [LoadedColumn] {
       var count = 0
-      while state.bytes > bytesMax, count < state.entries.count {
-        state.bytes -= state.entries[count].bytes
+      while cost > costMax {
+        cost -= entries[count].cost
         count += 1
       }
-      defer { state.entries.removeFirst(count) }
-      return state.entries.prefix(count).compactMap(\.column)
+      defer { entries.removeFirst(count) }
+      return entries.prefix(count).compactMap(\.column)
     }
+  }
+
+  /// Linux allows a process 65,530 mappings, which threads and large vectors need too.
+  private static let mappedCountMax = 1800
+  private static let byBytes = Mutex(Queue())
+  private static let mapped = Mutex(Queue())
+  private static let registration: Void = BufferPool.addCache { shrink(bytes: 0, mappings: 0) }
+
+  static func add(_ column: LoadedColumn, bytes: Int, isMapped: Bool) {
+    _ = registration
+    if bytes > 0 { _ = byBytes.withLock { $0.add(column, cost: bytes) } }
+    if isMapped { _ = mapped.withLock { $0.add(column, cost: 1) } }
+    shrink(bytes: min(MemoryLimit.bytes, SystemPages.physicalBytes) / 8, mappings: mappedCountMax)
+  }
+
+  private static func shrink(bytes: Int, mappings: Int) {
+    let released = byBytes.withLock { $0.shrink(to: bytes) } + mapped.withLock { $0.shrink(to: mappings) }
     for column in released { column.release() }
   }
 }
