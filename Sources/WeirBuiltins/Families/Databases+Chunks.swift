@@ -20,8 +20,7 @@ extension StandardCatalog {
   private static let databaseUpkeep: [Builtin] = [
     Builtin("flushTSDBCache()", aliases: ["flushOLAPCache", "purgeCacheEngine"]) { _ in .missing },
     Builtin("setRetentionPolicy(dbHandle, retentionHours, [retentionDimension], [hoursToColdVolume])") { call in
-      try DatabasePaths.database(call, 0).requireManagement()
-      call.warn(["no partition expires; remove old ones with `dropPartition`"])
+      try setRetentionPolicy(call)
       return .missing
     },
     Builtin("getTSDBCacheEngineSize()") { _ in .long(0) },
@@ -50,6 +49,28 @@ extension StandardCatalog {
         ("numOfTxnPendingFlush", .int), ("minTidPendingFlush", .long),
       ]),
   ]
+
+  private static func setRetentionPolicy(_ call: borrowing Call) throws {
+    let database = try DatabasePaths.database(call, 0)
+    try database.requireManagement()
+    func store() throws {
+      let cold = call.has(3) && !call[3].isVoid ? try call.int(3) : nil
+      try database.setRetention(
+        RetentionPolicy(hours: try call.int(1), level: try call.int(2, default: 0), hoursToColdVolume: cold))
+    }
+    let site = call.session.site
+    guard site.settings.configuration.enablesRetention else {
+      var notice = "no partition expires without the setting `enableRetention=true`"
+      // Without the setting, scripts may rely on any arguments being accepted.
+      do { try store() } catch let error as KernelError where error.kind != .io && error.kind != .interrupted {
+        notice += ", and this policy is not stored: \(error.text)"
+      }
+      return call.warn([notice])
+    }
+    try store()
+    call.warnOfIgnored(["hoursToColdVolume"], "there are no cold volumes")
+    try call.session.databases.dropExpiredPartitions(of: database, by: site.host.clock)
+  }
 
   static func emptyReport(_ signature: String, _ columns: [(name: String, type: ElementType)]) -> Builtin {
     Builtin(signature) { _ in

@@ -11,6 +11,11 @@ enum DatabaseSchema {
     entries.add("engineType", .string(database.engine))
     entries.add("atomic", .string(database.atomicity))
     entries.add("chunkGranularity", .string(database.granularity))
+    if let policy = database.retention {
+      entries.add("retentionHours", .int(policy.hours))
+      entries.add("retentionDimension", .int(policy.level))
+      if let hours = policy.hoursToColdVolume { entries.add("hoursToColdVolume", .int(hours)) }
+    }
     return try entries.dictionary()
   }
 

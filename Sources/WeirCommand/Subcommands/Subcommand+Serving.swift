@@ -119,6 +119,7 @@ extension CommandLineTool {
     if request.settings.home ?? HomeDirectory.named != nil {
       _ = try engine.session.site.databases.home.open()
       try engine.session.asTask { try SeriesSite.of(engine.session).open() }
+      engine.session.site.retention.start(at: engine.session.site)
     }
     if let plan, let nodePorts {
       try plan.start(for: engine.session, nodePorts, keepsDisks: request.settings.home != nil)

@@ -46,6 +46,9 @@ package struct SettingDeclaration: Sendable {
     Self(
       "newValuePartitionPolicy", "add",
       "What to do with a row whose value has no VALUE partition: `add` one, `skip` the row, or `fail`."),
+    Self(
+      "enableRetention", "false",
+      "Whether `setRetentionPolicy` drops expired partitions, and TDengine's `ttl` drops expired tables."),
   ]
 
   private static let streams = [

@@ -16,6 +16,7 @@ package final class Site: Sendable {
   package let sources = SourceLibrary()
   package let jobs = JobBoard()
   package let schedules = ScheduledJobs()
+  package let retention = RetentionWatch()
   package let services = SiteServices()
   /// The open tables on disk.
   package let storedTables = StoredTables()
@@ -85,6 +86,7 @@ package final class Site: Sendable {
   /// session, or a job that has not stopped yet, may keep the site itself.
   package func close() {
     schedules.removeAll()
+    retention.stop()
     jobs.cancelAll()
     let failures = host.threads.asTask { services.finish(isWanted: false) }
     for failure in failures { settings.notify("weir: \(failure.text)") }
@@ -109,6 +111,7 @@ package final class Site: Sendable {
 
 extension SessionContext {
   package var databases: DatabaseCatalog {
+    site.retention.start(at: site)
     let catalog = site.settings.commonDatabases ?? site.databases
     return isRemote ? DatabaseCatalog(catalog, guardedBy: site.remoteHost.disk) : catalog
   }

@@ -87,6 +87,8 @@ package struct Configuration: Sendable {
   package private(set) var closeWaitMilliseconds = 10_000
   /// Whether the rules of the planner rewrite queries: `enableQueryPlanner`.
   package private(set) var plansQueries = true
+  /// Whether `setRetentionPolicy` and `ttl` delete data: `enableRetention`.
+  package private(set) var enablesRetention = false
   /// The most memory that the process may hold, in GB: `maxMemSize`.
   package private(set) var memoryMax: Double?
   /// `spillThreshold` in bytes.
@@ -161,6 +163,7 @@ package struct Configuration: Sendable {
         }
         outboundHosts = hosts
       case "enableQueryPlanner": plansQueries = try flag()
+      case "enableRetention": enablesRetention = try flag()
       case "logLevel":
         guard let level = ProcessLog.Level.allCases.first(where: { $0.name == value }) else {
           throw KernelError.value(

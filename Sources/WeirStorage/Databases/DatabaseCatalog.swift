@@ -260,7 +260,8 @@ package final class DatabaseCatalog: Sendable {
   }
 
   /// The databases in the home directory, as scripts name them, in alphabetical order.
-  package func directories() throws -> [String] {
+  /// - Parameter withRetention: lists only those with a retention policy.
+  package func directories(withRetention: Bool = false) throws -> [String] {
     try lock.withLock {
       guard try home.exists() else { return [] }
       let folder = FilePath.join(try home.open(), "dfs")
@@ -268,7 +269,9 @@ package final class DatabaseCatalog: Sendable {
         guard try home.disk.exists(folder) else { return [] }
         return try home.disk.list(folder).compactMap { name in
           let manifest = FilePath.join(FilePath.join(folder, name), Database.manifestName)
-          return try home.disk.exists(manifest) ? try DatabaseState(reading: manifest, on: home.disk).directory : nil
+          guard try home.disk.exists(manifest) else { return nil }
+          let state = try DatabaseState(reading: manifest, on: home.disk)
+          return withRetention && state.retention == nil ? nil : state.directory
         }.sorted()
       }
     }

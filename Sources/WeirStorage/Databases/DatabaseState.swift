@@ -20,6 +20,7 @@ struct DatabaseState: Sendable {
   var nextTable = 1
   /// The encoded versions of tables that were committed together, by number, until their own manifests have them.
   var pending: [Int: [UInt8]] = [:]
+  var retention: RetentionPolicy?
 
   private static let pendingMark: FormatMark = "weirpnd1"
   private static let kind: FormatMark = "weirdb01"
@@ -62,7 +63,10 @@ struct DatabaseState: Sendable {
       encoder.add(name)
       encoder.add(UInt32(number))
     }
-    if granularity != DatabaseState.defaultGranularity || !pending.isEmpty { encoder.add(granularity) }
+    if granularity != DatabaseState.defaultGranularity || !pending.isEmpty || retention != nil {
+      encoder.add(granularity)
+    }
+    retention?.encode(into: &encoder)
     if !pending.isEmpty { encoder.add(DatabaseState.pendingMark.bytes) }
     for (table, bytes) in pending.sorted(by: { $0.key < $1.key }) {
       encoder.add(UInt32(table))
@@ -102,12 +106,21 @@ struct DatabaseState: Sendable {
       state.tables[name] = Int(try decoder.number(UInt32.self))
     }
     if !decoder.isAtEnd { state.granularity = try decoder.text() }
-    guard !decoder.isAtEnd else { return state }
-    let (place, markBytes) = (decoder.next, DatabaseState.pendingMark.bytes.count)
+    let place = decoder.next
     var rest = ByteDecoder(try decoder.rest(), at: place)
-    guard decoder.next.offset - place.offset > markBytes,
-      try DatabaseState.pendingMark.matches(try rest.run(markBytes), in: path)
-    else { throw place.newer("unknown fields at its end") }
+    func nextMark() throws -> [UInt8]? {
+      guard !rest.isAtEnd else { return nil }
+      let count = DatabaseState.pendingMark.bytes.count
+      guard decoder.next.offset - rest.next.offset > count else { throw place.newer("unknown fields at its end") }
+      return Array(try rest.run(count))
+    }
+    var mark = try nextMark()
+    if let found = mark, try RetentionPolicy.mark.matches(found, in: path) {
+      state.retention = try RetentionPolicy(&rest)
+      mark = try nextMark()
+    }
+    guard let mark else { return state }
+    guard try DatabaseState.pendingMark.matches(mark, in: path) else { throw place.newer("unknown fields at its end") }
     while !rest.isAtEnd {
       let table = Int(try rest.number(UInt32.self))
       state.pending[table] = Array(try rest.run(try rest.count()))
