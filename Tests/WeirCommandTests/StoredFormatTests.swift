@@ -64,6 +64,12 @@ import WeirHost
     #expect(try sandbox.run("weir \(folder)/read.dos $WEIR_HOME | diff \(folder)/expected.txt -") == "")
   }
 
+  @Test func deltasAndARetentionPolicyOpenWhole() throws {
+    let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/deltas'")
+    #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
+    #expect(try sandbox.run("weir \(folder)/read.dos | diff \(folder)/expected.txt -") == "")
+  }
+
   /// The first start reads the owner from the journal, and the second from the image.
   @Test func aPartitionKeepsItsSubtable() throws {
     let sandbox = try Sandbox()

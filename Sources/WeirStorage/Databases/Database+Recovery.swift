@@ -11,8 +11,7 @@ extension Database {
     let numbers = Set(current.tables.values)
     var known: Set<String> = []
     for number in numbers { known.formUnion(try readVersion(of: number).files.map(\.path)) }
-    let sweep = Sweep(disk: disk, tables: numbers, database: self) { known.contains($0) }
-    _ = try onDisk { try sweep.run(path, isTop: true) }
+    try Sweep(disk: disk, tables: numbers, database: self) { known.contains($0) }.run(in: path)
     let pending = current.pending.keys.sorted()
     if !pending.isEmpty { settle(pending) { try readVersion(of: $0) } }
   }
@@ -33,8 +32,7 @@ extension Database {
 
   /// Removes the manifests of a database that is gone, and the directories that its files have left.
   static func removeEmptyDirectories(in path: String, on disk: any Disk) throws {
-    let sweep = Sweep(disk: disk, tables: []) { _ in true }
-    _ = try onDisk { try sweep.run(path, isTop: true) }
+    try Sweep(disk: disk, tables: []) { _ in true }.run(in: path)
   }
 
   /// Completes the drop of a database. Column files are deleted when their readers end.
@@ -67,7 +65,9 @@ extension Database {
   /// The highest table number with files in a directory, 0 for none. New tables get higher numbers, because old files
   /// may still have readers.
   static func highestTable(in path: String, on disk: any Disk) throws -> Int {
-    try onDisk { try Sweep(disk: disk, tables: []) { _ in true }.highestTable(path) }
+    EmptyDirectories.claim(path)
+    defer { EmptyDirectories.release(path) }
+    return try onDisk { try Sweep(disk: disk, tables: []) { _ in true }.highestTable(path) }
   }
 }
 
@@ -82,8 +82,15 @@ private struct Sweep {
   /// Whether a column's file stays.
   let keeps: (String) -> Bool
 
+  /// Sweeps the directory of a database. Readers of dropped files remove no directory meanwhile.
+  func run(in path: String) throws {
+    EmptyDirectories.claim(path)
+    defer { EmptyDirectories.release(path) }
+    _ = try onDisk { try run(path, isTop: true) }
+  }
+
   /// - Returns: whether the directory is empty now.
-  func run(_ directory: String, isTop: Bool) throws(HostError) -> Bool {
+  private func run(_ directory: String, isTop: Bool) throws(HostError) -> Bool {
     var isEmpty = true
     for name in try disk.list(directory) {
       let path = FilePath.join(directory, name)

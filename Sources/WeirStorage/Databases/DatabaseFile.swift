@@ -9,6 +9,8 @@ final class DatabaseFile: Sendable {
   let number: Int
   let identity: ColumnFile.Identity
   let path: String
+  /// The number of directories between the database and the file. They are removed with their last file.
+  private let depth: Int
   private let disk: any Disk
   private let isKept: Atomic<Bool>
   private let loaded = LoadedColumn()
@@ -28,8 +30,9 @@ final class DatabaseFile: Sendable {
   }
 
   /// A file that the table has.
-  init(number: Int, identity: ColumnFile.Identity, path: String, on disk: any Disk) {
+  init(number: Int, identity: ColumnFile.Identity, path: String, depth: Int, on disk: any Disk) {
     (self.number, self.identity, self.path, self.disk) = (number, identity, path, disk)
+    self.depth = depth
     isKept = Atomic(true)
   }
 
@@ -46,7 +49,7 @@ final class DatabaseFile: Sendable {
   }
 
   /// Writes a new file. Its bytes may not be durable yet.
-  init(writing column: Content, number: Int, path: String, on disk: any Disk) throws {
+  init(writing column: Content, number: Int, path: String, depth: Int, on disk: any Disk) throws {
     do {
       identity = try DatabaseFile.write(column, to: path, on: disk)
     } catch {
@@ -54,11 +57,14 @@ final class DatabaseFile: Sendable {
       throw error
     }
     (self.number, self.path, self.disk) = (number, path, disk)
+    self.depth = depth
     isKept = Atomic(false)
   }
 
   deinit {
-    if !isKept.load(ordering: .acquiring) { DatabaseFile.remove(path, on: disk) }
+    guard !isKept.load(ordering: .acquiring) else { return }
+    DatabaseFile.remove(path, on: disk)
+    EmptyDirectories.remove(FilePath.parent(of: path), depth: depth, on: disk)
   }
 
   private static func write(_ column: Content, to path: String, on disk: any Disk) throws -> ColumnFile.Identity {
@@ -126,6 +132,25 @@ final class DatabaseFile: Sendable {
     return SymbolVector(codes: codes, dictionary: symbols.dictionary)
   }
 
+  /// Single rows of the column. Only their blocks are decoded.
+  /// - Parameter rows: ascending, at least one.
+  /// - Throws: as `column()`.
+  func column(at rows: [Int], of rowCount: Int) throws -> Vector {
+    guard !isLoaded, try packed() != nil else {
+      let whole = try column()
+      guard whole.count == rowCount else { throw FilePlace(path).damaged("it has not \(rowCount) rows") }
+      return try whole.gather(rows)
+    }
+    let size = PackedColumn.blockRows
+    var blocks: [Range<Int>] = []
+    let positions = rows.map { row in
+      let first = row - row % size
+      if blocks.last?.lowerBound != first { blocks.append(first..<min(first + size, rowCount)) }
+      return (blocks.count - 1) * size + row - first
+    }
+    return try column(in: blocks, of: rowCount).gather(positions)
+  }
+
   /// A few rows of a column of strings, at least one. They keep no dictionary in memory.
   /// - Throws: as `column()`.
   func strings(at rows: [Int], of rowCount: Int) throws -> Vector {
@@ -183,47 +208,4 @@ final class DatabaseFile: Sendable {
   }
 
   func byteCount() throws -> Int { try onDisk { try disk.status(of: path)?.size ?? 0 } }
-}
-
-/// Some rows of a partition: those of one write, and of earlier writes merged with it.
-struct DatabaseSegment: Sendable {
-  let rowCount: Int
-  /// By the number of the column. A column that is younger than the rows has none, and one whose values the partition
-  /// itself tells.
-  let files: [Int: DatabaseFile]
-}
-
-/// A version of a partition.
-final class DatabasePartition: Sendable {
-  /// The label at each level; empty for a table that is not partitioned.
-  let labels: [String]
-  let segments: [DatabaseSegment]
-  /// How often it was written to.
-  let version: Int
-  let path: String
-  /// Its entry in the manifest of the table.
-  let encoded: [UInt8]
-  /// The symbols of all segments, by the number of the column.
-  private let symbols = Mutex<[Int: LoadedColumn]>([:])
-
-  init(labels: [String], segments: [DatabaseSegment], version: Int) {
-    (self.labels, self.segments, self.version) = (labels, segments, version)
-    path = labels.joined(separator: "/")
-    encoded = DatabaseTableVersion.encode(labels, segments, version: version)
-  }
-
-  var rowCount: Int { segments.reduce(0) { $0 + $1.rowCount } }
-  var files: [DatabaseFile] { segments.flatMap { $0.files.values } }
-
-  /// A SYMBOL column of several segments.
-  /// - Parameter join: makes it, where it is not there any more.
-  func symbols(of column: Int, _ join: () throws -> Vector) throws -> Vector {
-    let loaded = symbols.withLock { symbols in
-      if let known = symbols[column] { return known }
-      let new = LoadedColumn()
-      symbols[column] = new
-      return new
-    }
-    return try loaded.column { (try join(), isMapped: false) }
-  }
 }

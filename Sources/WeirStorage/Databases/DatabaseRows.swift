@@ -1,28 +1,57 @@
 import Synchronization
+import WeirHost
 import WeirTables
 
 /// The rows of a partition; each column is read at its first use.
+///
+/// All readers of a partition get their rows from here. Superseded rows are left out, a replacing row stands where the
+/// replaced one stood, and the rows of a table with sort columns are sorted.
 final class DatabaseRows: PartitionRows {
   private let partition: DatabasePartition
-  private let definition: TableDefinition
-  private let levels: [DatabaseLevel]
+  private let reader: SegmentReader
+  private let superseded: SupersededRows?
+  /// Whether the partition keeps the merged columns for later queries.
+  private let sharesColumns: Bool
   private let columns = Mutex<[Int: Vector]>([:])
-  /// The sorted order of rows from several writes; nil when the rows are not sorted.
-  private let order = Mutex<[Int]?>(nil)
+  /// For each row its index among the stored rows that are read; nil until it is needed.
+  private let order = Mutex<Vector?>(nil)
 
   /// For each segment the rows that are read; nil for all.
   private let chosen: [[Range<Int>]?]
+  /// The number of the rows that are read, superseded ones included.
+  private let storedCount: Int
   let rowCount: Int
 
-  init(
+  private var definition: TableDefinition { reader.definition }
+
+  /// - Throws: `.io` for a damaged delta.
+  convenience init(
     _ partition: DatabasePartition, _ definition: TableDefinition, _ levels: [DatabaseLevel],
-    chosen: [[Range<Int>]?]? = nil
+    chosen: [[Range<Int>]?]? = nil, isOfQuery: Bool = false
+  ) throws {
+    self.init(
+      partition, SegmentReader(definition: definition, labels: partition.labels, levels: levels),
+      try SupersededRows(partition), chosen: chosen ?? partition.segments.map { _ in nil }, isOfQuery: isOfQuery)
+  }
+
+  private init(
+    _ partition: DatabasePartition, _ reader: SegmentReader, _ superseded: SupersededRows?, chosen: [[Range<Int>]?],
+    isOfQuery: Bool
   ) {
-    (self.partition, self.definition, self.levels) = (partition, definition, levels)
-    self.chosen = chosen ?? partition.segments.map { _ in nil }
-    rowCount = zip(partition.segments, self.chosen).reduce(0) {
-      $0 + ($1.1?.reduce(0) { $0 + $1.count } ?? $1.0.rowCount)
+    self.partition = partition
+    self.reader = reader
+    self.superseded = superseded
+    self.chosen = chosen
+    sharesColumns = isOfQuery && chosen.allSatisfy { $0 == nil }
+    var (stored, hidden) = (0, 0)
+    for segment in chosen.indices {
+      for range in chosen[segment] ?? [0..<partition.segments[segment].rowCount] {
+        stored += range.count
+        hidden += superseded?.count(in: range, of: segment) ?? 0
+      }
     }
+    storedCount = stored
+    rowCount = stored - hidden
   }
 
   var keyed: KeyedRows? { nil }
@@ -37,8 +66,7 @@ final class DatabaseRows: PartitionRows {
 
   func column(_ index: Int) throws -> Vector {
     if let known = columns.withLock({ $0[index] }) { return known }
-    var column = try unsorted(index)
-    if isMerged { column = try column.gather(try mergedOrder()) }
+    let column = try isMerged ? merged(index) : stored(index)
     // A query opens all its partitions at once, and must not hold their decoded blocks.
     if partition.segments.count == 1, column.isKeptByFile { return column }
     return columns.withLock { columns in
@@ -48,44 +76,65 @@ final class DatabaseRows: PartitionRows {
     }
   }
 
-  private var isMerged: Bool { partition.segments.count > 1 && !definition.sortColumns.isEmpty }
+  /// Whether the rows differ from the stored ones in their number or order.
+  private var isMerged: Bool { superseded != nil || partition.segments.count > 1 && !definition.sortColumns.isEmpty }
 
-  private func mergedOrder() throws -> [Int] {
-    if let known = order.withLock({ $0 }) { return known }
-    let keys = try definition.sortColumns.map { name in
-      SortKey(try unsorted(definition.columns.firstIndex { $0.name == name } ?? 0))
+  /// The key of a merged column in the partition's `derived`. That of the order is empty.
+  private func mergedKey(_ index: Int) -> [Int] { [definition.columns[index].number, 0] }
+
+  private func merged(_ index: Int) throws -> Vector {
+    func gather() throws -> Vector {
+      let order = try mergedOrder()
+      return try withExtendedLifetime(order) { try stored(index).gather(order.positions, SerialThreads()) }
     }
-    let sorted = try SortKernel.order(keys: keys)
-    order.withLock { $0 = sorted }
-    return sorted
-  }
-
-  /// The rows of one write behind those of the one before.
-  private func unsorted(_ index: Int) throws -> Vector {
     let column = definition.columns[index]
-    if let value = definition.constantColumn(index, partition.labels, levels, count: rowCount) { return try value() }
-    if partition.segments.count == 1 { return try read(0, column) }
-    guard column.type == .symbol, rowCount == partition.rowCount else { return try joined(column) }
-    return try partition.symbols(of: column.number) { try joined(column) }
+    guard sharesColumns, !column.isList, column.type.storage != .string else { return try gather() }
+    return try partition.derived.column(mergedKey(index), gather)
   }
 
-  private func joined(_ column: DatabaseColumn) throws -> Vector {
-    let all = try column.nulls(0)
-    try all.reserve(rowCount)
-    for segment in partition.segments.indices { try all.append(contentsOf: try read(segment, column)) }
-    return all
+  private func mergedOrder() throws -> Vector {
+    if let known = order.withLock({ $0 }) { return known }
+    let found = try sharesColumns ? partition.derived.column([], computeOrder) : computeOrder()
+    order.withLock { $0 = found }
+    return found
   }
 
-  private func read(_ index: Int, _ column: DatabaseColumn) throws -> Vector {
-    let (segment, ranges) = (partition.segments[index], chosen[index])
-    let count = ranges?.reduce(0) { $0 + $1.count } ?? segment.rowCount
-    guard let file = segment.files[column.number], ranges?.isEmpty != true else { return try column.nulls(count) }
-    let values = try ranges.map { try file.column(in: $0, of: segment.rowCount) } ?? file.column()
-    guard values.count == count, values.type == column.type else {
-      let found = "\(values.count) rows of \(values.type.name)"
-      throw KernelError(.io, "the files of the column `\(column.name)` do not belong to its table: \(found)")
+  private func computeOrder() throws -> Vector {
+    let keys = try definition.sortIndices.map(stored)
+    guard let superseded else { return try .positions(try SortKernel.order(keys: keys.map { SortKey($0) })) }
+    let current = try superseded.currentRows(
+      among: chosen.indices.map { chosen[$0] ?? [0..<partition.segments[$0].rowCount] })
+    guard !keys.isEmpty else { return try .positions(current) }
+    let sorted = try SortKernel.order(keys: try keys.map { SortKey(try $0.gather(current)) })
+    return try Vector.positions(current).gather(sorted)
+  }
+
+  /// The indices of some rows among the stored rows that are read.
+  private func storedIndices(of positions: [Int]) throws -> [Int] {
+    guard isMerged else { return positions }
+    let order = try mergedOrder()
+    let indices = order.positions
+    return withExtendedLifetime(order) { positions.map { indices[$0] } }
+  }
+
+  /// The stored rows of one segment after those of the one before.
+  private func stored(_ index: Int) throws -> Vector {
+    if let value = definition.constantColumn(index, partition.labels, reader.levels, count: storedCount) {
+      return try value()
     }
-    return values
+    if chosen.count == 1 { return try reader.column(index, of: partition.segments[0], in: chosen[0]) }
+    let column = definition.columns[index]
+    guard column.type == .symbol, chosen.allSatisfy({ $0 == nil }) else { return try joined(index) }
+    return try partition.derived.column([column.number]) { try joined(index) }
+  }
+
+  private func joined(_ index: Int) throws -> Vector {
+    let all = try definition.columns[index].nulls(0)
+    try all.reserve(storedCount)
+    for (segment, ranges) in zip(partition.segments, chosen) {
+      try all.append(contentsOf: try reader.column(index, of: segment, in: ranges))
+    }
+    return all
   }
 }
 
@@ -97,6 +146,7 @@ extension DatabaseRows {
     let rows: Range<Int>
   }
 
+  /// The blocks with their superseded rows; a block may have no other rows.
   private var blocks: [Block] {
     guard rowCount >= 2 * PackedColumn.blockRows else { return [] }
     var blocks: [Block] = []
@@ -115,17 +165,22 @@ extension DatabaseRows {
   func blockRanges(of index: Int) throws -> [ClosedRange<Int64>?] {
     let (column, blocks) = (definition.columns[index], blocks)
     guard !blocks.isEmpty, !column.isList, !column.type.isLiteral else { return blocks.map { _ in nil } }
-    if let value = definition.constantColumn(index, partition.labels, levels, count: 1) {
+    if let value = definition.constantColumn(index, partition.labels, reader.levels, count: 1) {
       let key = OrderKey.of(try value(), at: 0)
-      return Array(repeating: key.map { $0...$0 }, count: blocks.count)
+      return blocks.map { block in hasSupersededRows(block) ? nil : key.map { $0...$0 } }
     }
     let footers = try partition.segments.map { segment in
       try segment.files[column.number]?.packed().flatMap { $0.count == segment.rowCount ? $0 : nil }
     }
     return blocks.map { block in
       let range = footers[block.segment]?.blocks[block.rows.lowerBound / PackedColumn.blockRows].range
-      return range == Int64.min...Int64.max ? nil : range
+      return range == Int64.min...Int64.max || hasSupersededRows(block) ? nil : range
     }
+  }
+
+  /// The range of such a block is unknown, because its least or greatest value may be gone.
+  private func hasSupersededRows(_ block: Block) -> Bool {
+    superseded?.count(in: block.rows, of: block.segment) ?? 0 > 0
   }
 
   func keeping(blocks numbers: [Int]) -> any PartitionRows {
@@ -140,7 +195,7 @@ extension DatabaseRows {
       let start = follows ? ranges[block.segment].removeLast().lowerBound : block.rows.lowerBound
       ranges[block.segment].append(start..<block.rows.upperBound)
     }
-    return DatabaseRows(partition, definition, levels, chosen: ranges)
+    return DatabaseRows(partition, reader, superseded, chosen: ranges, isOfQuery: false)
   }
 
   func column(_ index: Int, at positions: [Int]) throws -> Vector {
@@ -148,8 +203,7 @@ extension DatabaseRows {
     guard positions.count * 16 <= rowCount, !isLoaded(index), case let blocks = blocks, !blocks.isEmpty else {
       return try column(index).gather(positions)
     }
-    let order = isMerged ? try mergedOrder() : nil
-    let rows = order.map { order in positions.map { order[$0] } } ?? positions
+    let rows = try storedIndices(of: positions)
     let ends = blocks.reduce(into: [Int]()) { $0.append(($0.last ?? 0) + $1.rows.count) }
     let numbers = rows.map { row in ends.partitionPoint(where: { $0 <= row }) }
     var isRead = [Bool](repeating: false, count: blocks.count)
@@ -159,7 +213,7 @@ extension DatabaseRows {
     // For each block the number of rows before it that are not read.
     var skipped = [0]
     for number in blocks.indices { skipped.append(skipped[number] + (isRead[number] ? 0 : blocks[number].rows.count)) }
-    let values = try self.rows(of: read.map { blocks[$0] }).unsorted(index)
+    let values = try self.rows(of: read.map { blocks[$0] }).stored(index)
     return try values.gather(rows.indices.map { rows[$0] - skipped[numbers[$0]] })
   }
 
@@ -170,14 +224,12 @@ extension DatabaseRows {
       case let files = partition.segments.compactMap({ $0.files[column.number] }), files.count == chosen.count,
       try files.contains(where: { try $0.packed()?.type == column.type })
     else { return nil }
-    let order = isMerged ? try mergedOrder() : nil
     let ranges = chosen.indices.flatMap { segment in
       (chosen[segment] ?? [0..<partition.segments[segment].rowCount]).map { Block(segment: segment, rows: $0) }
     }
     let ends = ranges.reduce(into: [Int]()) { $0.append(($0.last ?? 0) + $1.rows.count) }
     var wanted = [[Int]](repeating: [], count: files.count)
-    let places = positions.map { position in
-      let row = order?[position] ?? position
+    let places = try storedIndices(of: positions).map { row in
       let number = ends.partitionPoint(where: { $0 <= row })
       let range = ranges[number]
       wanted[range.segment].append(range.rows.upperBound - (ends[number] - row))
@@ -195,6 +247,7 @@ extension DatabaseRows {
   /// Whether `column` has nothing to read or copy.
   private func isLoaded(_ index: Int) -> Bool {
     if columns.withLock({ $0[index] != nil }) { return true }
+    if sharesColumns, isMerged { return partition.derived.isPresent(mergedKey(index)) }
     guard chosen.count == 1, chosen[0] == nil else { return false }
     return partition.segments[0].files[definition.columns[index].number]?.isLoaded == true
   }

@@ -84,10 +84,11 @@ extension DatabaseTable {
     try self.change(nil) {
       try publish { version in
         try change(&version.definition)
-        let numbers = Set(version.definition.columns.map(\.number))
+        let numbers = Set(version.definition.columns.map(\.number) + [DatabaseSegment.slotsColumn])
         for partition in version.partitions.all where partition.files.count > 0 {
-          let segments = partition.segments.map {
-            DatabaseSegment(rowCount: $0.rowCount, files: $0.files.filter { numbers.contains($0.key) })
+          var segments = partition.segments
+          for index in segments.indices {
+            segments[index].files = segments[index].files.filter { numbers.contains($0.key) }
           }
           version.partitions[partition.path] = DatabasePartition(
             labels: partition.labels, segments: segments, version: partition.version)

@@ -38,9 +38,10 @@ extension DatabaseTable {
     }
     return try changed.compactMap { old, new in
       guard let labels = new?.labels ?? old?.labels else { return nil }
-      // Rows that both versions have in the same files are not read.
+      // Rows that both versions have in the same files are not read, unless a delta may replace them.
+      let isComparable = hasSameColumns && old?.hasDeltas != true && new?.hasDeltas != true
       let common =
-        hasSameColumns ? zip(old?.segments ?? [], new?.segments ?? []).prefix { $0.hasFiles(of: $1) }.count : 0
+        isComparable ? zip(old?.segments ?? [], new?.segments ?? []).prefix { $0.hasFiles(of: $1) }.count : 0
       func rows(_ partition: DatabasePartition?, _ definition: TableDefinition) throws -> TableSnapshot {
         let segments = Array((partition?.segments ?? []).dropFirst(common))
         return try DatabaseRows(DatabasePartition(labels: labels, segments: segments, version: 0), definition, levels)

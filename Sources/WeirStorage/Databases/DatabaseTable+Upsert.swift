@@ -37,22 +37,88 @@ extension DatabaseTable {
       try write.requireColumns(of: definition)
       let view = try view()
       for piece in routed.pieces {
-        let place = view.index(of: piece.labels)
-        let before = try place.map { try view.snapshot(of: $0).columns } ?? view.shape.columns
-        let merge = try PartitionMerge(
-          before, try rows.map { try $0.gather(piece.rows) }, keys: keyPlaces, ignoresNull: ignoresNull,
-          isUnique: isUnique)
+        let upsert = PartitionUpsert(
+          labels: piece.labels, rows: try rows.map { try $0.gather(piece.rows) }, keys: keyPlaces,
+          ignoresNull: ignoresNull, isUnique: isUnique)
+        let merge =
+          try (sortPlaces.isEmpty ? upsert.appendDelta(&write) : nil) ?? upsert.rewrite(view, by: sortPlaces, &write)
         inserted += merge.inserted
         updated += merge.updated
-        var after = merge.columns
-        if before[0].count > 0, !sortPlaces.isEmpty {
-          let order = try SortKernel.order(keys: sortPlaces.map { SortKey(after[$0]) })
-          after = try after.map { try $0.gather(order) }
-        }
-        try write.replace(piece.labels, after)
       }
     }
     return (inserted, updated)
+  }
+}
+
+/// The rows of an upsert that belong to one partition.
+private struct PartitionUpsert {
+  let labels: [String]
+  let rows: [Vector]
+  /// The indices of the key columns.
+  let keys: [Int]
+  let ignoresNull: Bool
+  let isUnique: Bool
+
+  private func merge(into before: [Vector]) throws -> PartitionMerge {
+    try PartitionMerge(before, rows, keys: keys, ignoresNull: ignoresNull, isUnique: isUnique)
+  }
+
+  /// Writes all rows of the partition again.
+  /// - Parameter sortPlaces: the indices of the columns that sort the partition, unless it was empty.
+  func rewrite(
+    _ view: DatabaseTableView, by sortPlaces: [Int], _ write: inout PartitionWrite
+  ) throws -> PartitionMerge {
+    let before = try view.index(of: labels).map { try view.snapshot(of: $0).columns } ?? view.shape.columns
+    let merge = try merge(into: before)
+    var after = merge.columns
+    if before[0].count > 0, !sortPlaces.isEmpty {
+      let order = try SortKernel.order(keys: sortPlaces.map { SortKey(after[$0]) })
+      after = try after.map { try $0.gather(order) }
+    }
+    try write.replace(labels, after)
+    return merge
+  }
+
+  /// Writes only the changed and the added rows.
+  /// - Returns: nil, with nothing written, when the partition has to be rewritten, or that costs no more.
+  func appendDelta(_ write: inout PartitionWrite) throws -> PartitionMerge? {
+    let definition = write.definition
+    guard rows[0].count < write.rowCount(of: labels), !keys.contains(where: { definition.columns[$0].isList }) else {
+      return nil
+    }
+    let lookup = SlotLookup(write.segments(of: labels), write.reader(of: labels))
+    let matches = try lookup.matches(of: rows, by: keys)
+    let replacing = try RowDelta.firstRows(of: matches)
+    let found = replacing.compactMap { matches[$0] }
+    let sortIndices = definition.sortIndices
+    // The new values stand in for old ones that make no difference.
+    let before = try rows.indices.map { index in
+      let isNeeded = !found.isEmpty && !keys.contains(index) && (ignoresNull || sortIndices.contains(index))
+      return try definition.columns[index].own(
+        try isNeeded ? lookup.column(index, at: found) : rows[index].gather(replacing))
+    }
+    let merge = try merge(into: before)
+    guard try !hasSortConflict(from: before, to: merge.columns, definition, lookup) else { return nil }
+    try write.add(RowDelta(slots: found.map(\.slot), columns: merge.columns), to: labels, width: rows.count)
+    return merge
+  }
+
+  /// Whether a row gets the sort key of another row. A delta can neither order such rows nor drop one of them.
+  /// - Parameter after: the rows of `before` with their new values, and then the added rows.
+  private func hasSortConflict(
+    from before: [Vector], to after: [Vector], _ definition: TableDefinition, _ lookup: SlotLookup
+  ) throws -> Bool {
+    let sortIndices = definition.sortIndices
+    guard !sortIndices.isEmpty else { return false }
+    let (old, new) = (RowKeys(sortIndices.map { before[$0] }), RowKeys(sortIndices.map { after[$0] }))
+    var changed = (0..<before[0].count).filter { !old.areEqual($0, new, $0) }
+    // An added row has a new sort key if its key, which is new, is a part of that.
+    if definition.dropsDuplicates, !Set(keys).isSubset(of: sortIndices) { changed += before[0].count..<after[0].count }
+    guard !changed.isEmpty else { return false }
+    let rows = try after.map { try $0.gather(changed) }
+    let batch = try BatchKeys(sortIndices.map { rows[$0] })
+    return try changed.indices.contains { batch.firstRow(equalTo: $0) != $0 }
+      || lookup.matches(of: rows, by: sortIndices).contains { $0 != nil }
   }
 }
 

@@ -14,6 +14,8 @@ struct DatabaseTableVersion: Sendable {
   private static let kind: FormatMark = "weirtbl2"
   /// The mark of manifests whose columns have no stored identities.
   private static let earlierKind: FormatMark = "weirtbl1"
+  /// The mark after the file of a delta's slots. The number of its replacing rows follows.
+  private static let deltaMark: FormatMark = "weirdlt1"
 
   var files: [DatabaseFile] { partitions.all.flatMap { $0.files } }
 
@@ -55,6 +57,9 @@ struct DatabaseTableVersion: Sendable {
       encoder.add(UInt64(file.number))
       encoder.add(file.identity)
     }
+    guard segment.replacingCount > 0 else { return }
+    encoder.add(deltaMark.bytes)
+    encoder.add(UInt64(segment.replacingCount))
   }
 
   init(_ definition: TableDefinition) { self.definition = definition }
@@ -87,7 +92,7 @@ struct DatabaseTableVersion: Sendable {
         segments.append(
           try DatabaseTableVersion.segment(&decoder) { column, file, identity in
             let path = Database.filePath(labels, table: table, column: column, file: file, in: directory)
-            return DatabaseFile(number: file, identity: identity, path: path, on: disk)
+            return DatabaseFile(number: file, identity: identity, path: path, depth: labels.count + 1, on: disk)
           })
       }
       all.append(DatabasePartition(labels: labels, segments: segments, version: writes))
@@ -105,6 +110,16 @@ struct DatabaseTableVersion: Sendable {
       let number = try decoder.count()
       files[column] = file(column, number, try decoder.number(UInt32.self))
     }
-    return DatabaseSegment(rowCount: rowCount, files: files)
+    var segment = DatabaseSegment(rowCount: rowCount, files: files)
+    guard files[DatabaseSegment.slotsColumn] != nil else { return segment }
+    let place = decoder.next
+    guard try deltaMark.matches(try decoder.run(deltaMark.bytes.count), in: place.path) else {
+      throw place.newer("an unknown kind of segment")
+    }
+    segment.replacingCount = try decoder.count()
+    guard (1...max(rowCount, 1)).contains(segment.replacingCount) else {
+      throw place.damaged("a segment of \(rowCount) rows replaces \(segment.replacingCount)")
+    }
+    return segment
   }
 }

@@ -90,10 +90,12 @@ struct DatabaseTableView: PartitionView {
 
   func open(_ partition: Int) throws -> any PartitionRows {
     let chosen = try filter.map { try partitions[partition].segments.map($0.rows(of:)) }
-    return DatabaseRows(partitions[partition], definition, databaseLevels, chosen: chosen)
+    return try DatabaseRows(partitions[partition], definition, databaseLevels, chosen: chosen, isOfQuery: true)
   }
 
-  func rows(of partition: Int) -> DatabaseRows { DatabaseRows(partitions[partition], definition, databaseLevels) }
+  func rows(of partition: Int) throws -> DatabaseRows {
+    try DatabaseRows(partitions[partition], definition, databaseLevels)
+  }
 
   /// All columns of one partition.
   func snapshot(of partition: Int) throws -> TableSnapshot { try rows(of: partition).snapshot() }

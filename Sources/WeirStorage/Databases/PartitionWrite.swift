@@ -44,46 +44,60 @@ struct PartitionWrite {
   /// Records that rows with all columns were added: later rows must have the new columns, too.
   mutating func noteNewShape() { hasNewShape = true }
 
-  /// Adds rows to one partition.
-  ///
-  /// Segments that are no longer than what comes behind them are merged, so that their lengths always fall by half or
-  /// more: a partition of n rows has at most log2(n) of them, and a row is written that often.
+  /// The segments that a partition has after the changes so far.
+  func segments(of labels: [String]) -> [DatabaseSegment] {
+    let path = labels.joined(separator: "/")
+    return (changed[path] ?? before.partitions[path])?.segments ?? []
+  }
+
+  func reader(of labels: [String]) -> SegmentReader {
+    SegmentReader(definition: definition, labels: labels, levels: levels)
+  }
+
+  /// Adds rows to one partition. In a table without duplicates, a row whose key exists replaces the old row or is
+  /// dropped.
   ///
   /// - Parameters:
   ///   - given: how many of the columns the rows came with; the others are nulls. Nil for all.
-  ///   - merges: false to leave the other segments as they are, unless their rows may be duplicates.
+  ///   - merges: false to leave the other segments as they are.
   /// - Throws: `.shape` when the partition has rows with more columns, unless those are newer than the rows.
   mutating func append(_ columns: [Vector], to labels: [String], given: Int? = nil, merges: Bool = true) throws {
-    let path = labels.joined(separator: "/")
-    let present = changed[path] ?? before.partitions[path]
+    let segments = segments(of: labels)
     let given = given ?? columns.count
-    if given < columns.count, definition.olderCount == nil,
-      present?.segments.contains(where: { self.width(of: $0) > given }) == true
-    {
+    if given < columns.count, definition.olderCount == nil, segments.contains(where: { width(of: $0) > given }) {
       throw TableDefinition.fewerColumns
     }
-    var width = given
-    var segments = present?.segments ?? []
-    var absorbed: [DatabaseSegment] = []
-    var count = columns.first?.count ?? 0
-    while let last = segments.last, definition.dropsDuplicates || merges && last.rowCount <= count {
-      absorbed.insert(last, at: 0)
-      width = max(width, self.width(of: last))
-      segments.removeLast()
-      count += last.rowCount
+    var delta = RowDelta(columns: columns)
+    // A merge of all segments drops the duplicates itself.
+    if definition.dropsDuplicates, (merges ? delta.keptCount(of: segments) : segments.count) > 0 {
+      let rows = try sorted(columns)
+      let matches = try SlotLookup(segments, reader(of: labels)).matches(of: rows, by: definition.sortIndices)
+      delta = try RowDelta(rows, matches, replaces: definition.duplicates == .last)
     }
-    var rows = columns
-    if !absorbed.isEmpty {
-      let older = DatabaseRows(DatabasePartition(labels: labels, segments: absorbed, version: 0), definition, levels)
-      rows = try columns.indices.map { index in
-        let all = try definition.columns[index].nulls(0)
-        try all.reserve(count)
-        try all.append(contentsOf: try older.column(index))
-        try all.append(contentsOf: columns[index])
-        return all
+    try add(delta, to: labels, width: given, merges: merges)
+  }
+
+  /// Writes a segment, merged with the last segments of the partition where `RowDelta.keptCount` asks for that.
+  /// - Parameter width: how many of the columns the rows came with.
+  mutating func add(_ delta: RowDelta, to labels: [String], width: Int, merges: Bool = true) throws {
+    var segments = segments(of: labels)
+    if delta.rowCount > 0 {
+      let keptCount = merges ? delta.keptCount(of: segments) : segments.count
+      let absorbed = Array(segments[keptCount...])
+      segments.removeLast(absorbed.count)
+      let firstSlot = segments.reduce(0) { $0 + $1.addedCount }
+      let merged = try delta.merged(after: absorbed, firstSlot: firstSlot, reader(of: labels))
+      var segment = try segment(
+        of: try sorted(merged.columns, from: merged.slots.count), labels,
+        width: absorbed.reduce(width) { max($0, self.width(of: $1)) })
+      if !merged.slots.isEmpty {
+        let content = try DatabaseFile.Content(try .positions(merged.slots))
+        segment.files[DatabaseSegment.slotsColumn] = try write(content, column: DatabaseSegment.slotsColumn, labels)
+        segment.replacingCount = merged.slots.count
       }
+      segments.append(segment)
     }
-    segments.append(try segment(of: try sorted(rows), labels, width: width))
+    let path = labels.joined(separator: "/")
     changed[path] = DatabasePartition(labels: labels, segments: segments, version: nextVersion(of: path))
   }
 
@@ -97,7 +111,7 @@ struct PartitionWrite {
     let partition = view.partitions[place]
     guard rows.count < partition.rowCount else { return }
     guard !rows.isEmpty else { return removeRows(of: partition) }
-    let source = view.rows(of: place)
+    let source = try view.rows(of: place)
     try replace(partition, try definition.columns.indices.map { try source.column($0).gather(rows) })
   }
 
@@ -128,7 +142,7 @@ struct PartitionWrite {
   /// - Parameter values: nil for a column that stays.
   mutating func replaceColumns(of view: DatabaseTableView, _ place: Int, _ values: (Int) -> Vector?) throws {
     let partition = view.partitions[place]
-    let source = view.rows(of: place)
+    let source = try view.rows(of: place)
     var replaced: [Int: Vector] = [:]
     for index in definition.columns.indices {
       guard definition.levelTelling(index, levels) == nil, let column = values(index),
@@ -176,13 +190,11 @@ struct PartitionWrite {
   private mutating func converted(
     _ partition: DatabasePartition, _ old: DatabaseColumn, _ new: DatabaseColumn
   ) throws -> DatabasePartition {
-    var segments: [DatabaseSegment] = []
-    for segment in partition.segments {
-      var files = segment.files
-      if let file = files.removeValue(forKey: old.number) {
-        files[new.number] = try write(try file.column().cast(to: new.type, scale: new.scale), new, partition.labels)
-      }
-      segments.append(DatabaseSegment(rowCount: segment.rowCount, files: files))
+    var segments = partition.segments
+    for index in segments.indices {
+      guard let file = segments[index].files.removeValue(forKey: old.number) else { continue }
+      let values = try file.column().cast(to: new.type, scale: new.scale)
+      segments[index].files[new.number] = try write(values, new, partition.labels)
     }
     return DatabasePartition(labels: partition.labels, segments: segments, version: partition.version + 1)
   }
@@ -232,7 +244,9 @@ struct PartitionWrite {
       let contents = try threads.mapParallel(some.count) {
         try DatabaseFile.Content(try own[some[$0]].own(columns[some[$0]]))
       }
-      for (index, content) in zip(some, contents) { files[own[index].number] = try write(content, own[index], labels) }
+      for (index, content) in zip(some, contents) {
+        files[own[index].number] = try write(content, column: own[index].number, labels)
+      }
     }
     return DatabaseSegment(rowCount: columns.first?.count ?? 0, files: files)
   }
@@ -242,33 +256,41 @@ struct PartitionWrite {
   }
 
   private mutating func write(_ values: Vector, _ column: DatabaseColumn, _ labels: [String]) throws -> DatabaseFile {
-    try write(try DatabaseFile.Content(try column.own(values)), column, labels)
+    try write(try DatabaseFile.Content(try column.own(values)), column: column.number, labels)
   }
 
-  private mutating func write(
-    _ content: DatabaseFile.Content, _ column: DatabaseColumn, _ labels: [String]
-  ) throws -> DatabaseFile {
+  private mutating func write(_ content: DatabaseFile.Content, column: Int, _ labels: [String]) throws -> DatabaseFile {
     try Interruption.check()
     let (database, number) = (table.database, table.takeFileNumber())
-    let path = database.filePath(labels, table: table.number, column: column.number, file: number)
-    let directory = FilePath.parent(of: path)
-    if made.insert(directory).inserted {
-      try onDisk { try database.disk.makeDirectories(directory) }
-      directories.insert(directory)
-      // The directories of a partition without rows may be those of a write that has failed, or that still runs.
-      if before.partitions[labels.joined(separator: "/")] == nil {
-        for count in 0...labels.count { directories.insert(database.partitionPath(Array(labels[..<count]))) }
-      }
+    let path = database.filePath(labels, table: table.number, column: column, file: number)
+    let (directory, depth) = (FilePath.parent(of: path), labels.count + 1)
+    EmptyDirectories.claim(directory)
+    let outcome = Result {
+      if made.insert(directory).inserted { try makeDirectory(directory, of: labels) }
+      return try DatabaseFile(writing: content, number: number, path: path, depth: depth, on: database.disk)
     }
-    let file = try DatabaseFile(writing: content, number: number, path: path, on: database.disk)
+    EmptyDirectories.release(directory)
+    if case .failure = outcome { EmptyDirectories.remove(directory, depth: depth, on: database.disk) }
+    let file = try outcome.get()
     files.append(file)
     return file
   }
 
+  private mutating func makeDirectory(_ directory: String, of labels: [String]) throws {
+    let database = table.database
+    try onDisk { try database.disk.makeDirectories(directory) }
+    directories.insert(directory)
+    // The directories of a partition without files may be new, or those of a write that has failed or still runs.
+    guard before.partitions[labels.joined(separator: "/")]?.segments.allSatisfy(\.files.isEmpty) ?? true else { return }
+    for count in 0...labels.count { directories.insert(database.partitionPath(Array(labels[..<count]))) }
+  }
+
   /// The rows in the order of the sort columns, without those whose duplicates are to be left out.
-  private func sorted(_ columns: [Vector]) throws -> [Vector] {
+  /// - Parameter first: the number of leading rows that stay where they are.
+  private func sorted(_ columns: [Vector], from first: Int = 0) throws -> [Vector] {
     guard !definition.sortColumns.isEmpty else { return columns }
-    let keys = definition.sortColumns.map { name in columns[definition.columns.firstIndex { $0.name == name } ?? 0] }
+    var keys = definition.sortIndices.map { columns[$0] }
+    if first > 0 { keys = keys.map { $0.slice(first, $0.count - first) } }
     var order = try SortKernel.order(keys: keys.map { SortKey($0) }, threads: table.database.threads)
     if definition.duplicates != .all {
       let rows = RowKeys(keys)
@@ -278,6 +300,7 @@ struct PartitionWrite {
       }
       order = places.map { order[$0] }
     }
+    if first > 0 { order = Array(0..<first) + order.map { first + $0 } }
     return order.elementsEqual(0..<(columns.first?.count ?? 0)) ? columns : try gathered(columns, order)
   }
 

@@ -43,7 +43,7 @@ struct ReplacedRows {
     }
     let levels = list.origin.levels
     for partition in view.partitions.indices {
-      let source = view.rows(of: partition)
+      let source = try view.rows(of: partition)
       let places = try zip(levels, zip(columns, list.definition.partitionFunctions)).map { level, key in
         let column = try source.column(key.0)
         return try level.scheme.places(of: try key.1.map { try database.call($0, column) } ?? column)

@@ -79,7 +79,7 @@ package final class StagedAppend {
             guard !definition.dropsDuplicates else { return held.append(rows) }
             try write.append(rows, to: labels, given: givenCount, merges: rowCount <= mergedRowsMax)
           }
-          // Each append to such a table writes the whole partition.
+          // Each append to such a table would look its keys up in all earlier parts.
           guard let columns = held.first?.indices else { continue }
           let rows = try columns.map { column in try Vector.concatenated(held.map { $0[column] }) }
           held = []
@@ -97,6 +97,9 @@ package final class StagedAppend {
 }
 
 extension TableDefinition {
-  /// Whether a partition has one row for each value of the sort columns, and so one segment.
+  /// Whether a partition has one row for each value of the sort columns.
   var dropsDuplicates: Bool { !sortColumns.isEmpty && duplicates != .all }
+
+  /// The indices of the sort columns.
+  var sortIndices: [Int] { sortColumns.map { name in columns.firstIndex { $0.name == name } ?? 0 } }
 }

@@ -57,7 +57,7 @@ package struct RowKeys {
 
   /// The hashes of the rows from `first` on, as many as `target` has places; one column after the other, so that what
   /// kind it is of is asked once.
-  func hashes(from first: Int, into target: UnsafeMutableBufferPointer<UInt64>) {
+  package func hashes(from first: Int, into target: UnsafeMutableBufferPointer<UInt64>) {
     for place in target.indices { target[place] = 0 }
     for column in columns { withExtendedLifetime(column) { RowKeys.add(column, from: first, to: target) } }
     if areIntegers {

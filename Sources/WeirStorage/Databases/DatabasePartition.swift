@@ -1,0 +1,107 @@
+import WeirTables
+
+/// Some rows of a partition: those of one write, and of earlier writes merged with it.
+///
+/// Each row of a partition has a slot: its number among the added rows of all segments. A segment of a write by key may
+/// be a delta. Its first `replacingCount` rows are then new versions of rows in earlier segments, and have their slots.
+struct DatabaseSegment: Sendable {
+  /// The number of rows in each column file.
+  let rowCount: Int
+  /// By the number of the column. A column that is younger than the rows has none, and one whose values the partition
+  /// itself tells. A delta also has a file under `slotsColumn`.
+  var files: [Int: DatabaseFile]
+  var replacingCount = 0
+  /// The indexes of `SlotLookup`.
+  let indexes = DerivedColumns()
+
+  /// The column number of the file with the slots of the replacing rows, which ascend.
+  static let slotsColumn = Int(UInt32.max)
+
+  var addedCount: Int { rowCount - replacingCount }
+
+  /// The slots of the replacing rows, as a LONG vector.
+  /// - Throws: `.io` for a missing or damaged file.
+  func slots() throws -> Vector {
+    guard let file = files[DatabaseSegment.slotsColumn] else { return try FixedVector(.long, count: 0) }
+    let slots = try file.column()
+    guard slots.type == .long, slots.count == replacingCount else {
+      throw KernelError(.io, "the file '\(file.path)' does not belong to its table")
+    }
+    return slots
+  }
+}
+
+/// A version of a partition.
+final class DatabasePartition: Sendable {
+  /// The label at each level; empty for a table that is not partitioned.
+  let labels: [String]
+  let segments: [DatabaseSegment]
+  /// How often it was written to.
+  let version: Int
+  let path: String
+  /// Its entry in the manifest of the table.
+  let encoded: [UInt8]
+  /// The columns that `DatabaseRows` computes from several segments.
+  let derived = DerivedColumns()
+
+  init(labels: [String], segments: [DatabaseSegment], version: Int) {
+    (self.labels, self.segments, self.version) = (labels, segments, version)
+    path = labels.joined(separator: "/")
+    encoded = DatabaseTableVersion.encode(labels, segments, version: version)
+  }
+
+  /// The number of rows that a query sees.
+  var rowCount: Int { segments.reduce(0) { $0 + $1.addedCount } }
+  var hasDeltas: Bool { segments.contains { $0.replacingCount > 0 } }
+  var files: [DatabaseFile] { segments.flatMap { $0.files.values } }
+}
+
+/// Reads the rows of segments as they are stored, superseded ones included.
+struct SegmentReader: Sendable {
+  let definition: TableDefinition
+  let labels: [String]
+  let levels: [DatabaseLevel]
+
+  /// - Parameter ranges: of whole blocks; nil for all rows.
+  func column(_ index: Int, of segment: DatabaseSegment, in ranges: [Range<Int>]? = nil) throws -> Vector {
+    try column(index, of: segment, count: ranges?.reduce(0) { $0 + $1.count } ?? segment.rowCount) { file in
+      try ranges.map { try file.column(in: $0, of: segment.rowCount) } ?? file.column()
+    }
+  }
+
+  /// - Parameter rows: ascending.
+  func column(_ index: Int, of segment: DatabaseSegment, at rows: [Int]) throws -> Vector {
+    try column(index, of: segment, count: rows.count) { try $0.column(at: rows, of: segment.rowCount) }
+  }
+
+  private func column(
+    _ index: Int, of segment: DatabaseSegment, count: Int, _ read: (DatabaseFile) throws -> Vector
+  ) throws -> Vector {
+    let column = definition.columns[index]
+    if let value = definition.constantColumn(index, labels, levels, count: count) { return try value() }
+    guard let file = segment.files[column.number], count > 0 else { return try column.nulls(count) }
+    let values = try read(file)
+    guard values.count == count, values.type == column.type else {
+      let found = "\(values.count) rows of \(values.type.name)"
+      throw KernelError(.io, "the files of the column `\(column.name)` do not belong to its table: \(found)")
+    }
+    return values
+  }
+}
+
+extension Vector {
+  /// Returns a LONG vector of row numbers or slots.
+  static func positions(_ numbers: [Int]) throws -> Vector {
+    let vector = try FixedVector(.long, count: numbers.count)
+    vector.pointer(Int.self).update(from: numbers, count: numbers.count)
+    return vector
+  }
+
+  /// The elements of a LONG vector. They are valid while the vector lives.
+  var positions: UnsafeBufferPointer<Int> { UnsafeBufferPointer(start: pointer(Int.self), count: count) }
+
+  /// The number of elements below a value in an ascending LONG vector.
+  func rank(of value: Int) -> Int {
+    withExtendedLifetime(self) { positions.partitionPoint(where: { $0 < value }) }
+  }
+}
