@@ -4,7 +4,7 @@ from random import Random
 
 from process import Process
 from running import swarm
-from tables import backups, definitions, physical, restores, writes
+from tables import backups, definitions, physical, restores, retention, writes
 from tables.state import State
 
 WRITES = {
@@ -13,6 +13,7 @@ WRITES = {
     writes.append_query: 1,
     writes.load_text: 1,
     writes.upsert: 3,
+    writes.revise: 4,
     writes.update: 3,
     writes.update_key: 1.5,
     writes.update_in_order: 1,
@@ -71,6 +72,7 @@ OTHERS = {
     backups.use_missing_backup: 0.5,
     backups.damage_backup: 0.5,
     backups.remove_backup: 0.4,
+    retention.set_retention: 2,
     physical.restart: 1,
     physical.kill: 1,
     physical.flush: 0.4,

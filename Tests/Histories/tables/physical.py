@@ -22,11 +22,14 @@ def random_settings(chance: Random, policy: str) -> tuple[dict, dict]:
         settings["enableQueryPlanner"] = "false"
     if chance.random() < 0.5:
         settings["streamLogFileSize"] = 300
+    if chance.random() < 0.5:
+        settings["enableRetention"] = "true"
     return settings, {"WEIR_THREADS": chance.choice([1, 2, 4])}
 
 
-def _start_again(state: State, kill: bool) -> None:
-    state.process.restart(kill, *random_settings(state.chance, state.policy))
+def start_again(state: State, kill: bool, **required: str) -> None:
+    settings, environment = random_settings(state.chance, state.policy)
+    state.process.restart(kill, settings | required, environment)
     state.has_dump, state.handles = False, {}
     state.tables = {address: table for address, table in state.tables.items() if table.kind not in ("keyed", "shared")}
     state.setup = [opening(variable, table) for (variable, name), table in state.tables.items() if not name]
@@ -34,7 +37,7 @@ def _start_again(state: State, kill: bool) -> None:
 
 def restart(state: State, kill: bool = False) -> bool:
     """Half of the restarts read nothing, so that the next operation meets tables that are not open yet."""
-    _start_again(state, kill)
+    start_again(state, kill)
     lossy = {address: table for address, table in state.tables.items() if table.kind == "async stream"}
     if state.chance.random() < 0.5 or kill and lossy:
         state.attempt("", state.scopes())
@@ -105,7 +108,7 @@ def restore_home(state: State) -> bool:
     state.databases = databases | {path: one for path, one in state.databases.items() if not _is_in_home(path)}
     state.tables = tables | {address: one for address, one in state.tables.items() if not _is_in_home(address[0])}
     state.durable_rows = {}
-    _start_again(state, kill=False)
+    start_again(state, kill=False)
     state.attempt("", state.scopes())
     return True
 

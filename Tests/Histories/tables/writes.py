@@ -237,6 +237,38 @@ def upsert(state: State) -> bool:
     return _perform(state, lambda table: takes_rows(table) and table.kind in ("stored", "keyed", "shared"), _upserting)
 
 
+def _is_written_by_key(table: Table) -> bool:
+    return table.kind == "stored" and takes_rows(table) and bool(table.partitions)
+
+
+def revise(state: State) -> bool:
+    """Writes single rows by key into the largest partition of a table, which stores them as deltas."""
+    address, table = state.pick_table(_is_written_by_key)
+    if table is None:
+        return False
+    roles = tuple(column.identity for column in table.columns if column.role)
+    key = table.key if table.keeps != "ALL" else roles
+    if not key:
+        return False
+    for _ in range(state.chance.randint(2, 5)):
+        state.change(address, *_revising(state, state.variable(address), state.tables[address], key))
+        state.verify()
+    return True
+
+
+def _revising(state: State, name: str, table: Table, key: tuple[int, ...]) -> Change:
+    chance, largest = state.chance, max(table.partitions.values(), key=len)
+    kept = table.partitioning + (key if len(largest) > 1 and chance.random() < 0.7 else ())
+    values = zip(table.columns, chance.choice(largest), random_rows(chance, table.columns, 1)[0], strict=True)
+    rows = [tuple(old if column.identity in kept else new for column, old, new in values)]
+    given = table_literal(table.columns, rows)
+    if table.keeps != "ALL":
+        return Change(f"n = append!({name}, {given})", lambda table: with_rows(state, table, rows))
+    text = f"n = upsert!({name}, {given}, keyColNames={names(table.named(key))})"
+    key += tuple(column for column in table.partitioning if column not in key)
+    return Change(text, lambda table: table.upserted(table.admitted(rows, state.policy), key, None, ()))
+
+
 def update(state: State) -> bool:
     return _perform(state, _is_changeable, updating)
 
