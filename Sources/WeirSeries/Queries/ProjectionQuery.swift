@@ -27,6 +27,7 @@ struct ProjectionQuery {
 
   /// - Parameter rowsMax: the query shows no row after so many in its order; nil where it may show any.
   func run(rowsMax: Int? = nil) throws -> SeriesResult {
+    if let pieces = try piecesAtEdge(rowsMax: rowsMax) { return try result(pieces) }
     guard sequences.isEmpty, binding.keys.isEmpty else {
       let found = try binding.mapPartitions(scope.readsKeys ? binding.used : binding.rowColumns) { rows, known, _ in
         try pieces(rows, keys: [known.numbers(of: rows)])
@@ -44,6 +45,36 @@ struct ProjectionQuery {
     }
     let rows = try binding.filteredRows(binding.used, first: first)
     return try result([piece(rows, [0..<rows.count])])
+  }
+
+  /// The rows at one end of the time line that decide the result: those of `tail`, or of a limit in the order of time.
+  private func edgeGoal(rowsMax: Int?) -> EdgeSearch.Goal? {
+    guard sequences.isEmpty else {
+      let counts = sequences.compactMap(\.newestRowCount)
+      return counts.count == sequences.count ? EdgeSearch.Goal(edge: .newest, rowCount: counts.reduce(1, max)) : nil
+    }
+    guard let rowsMax, rowsMax <= EdgeSearch.rowCountMax, !binding.statement.isDistinct,
+      let key = columnOrder(OrderClause(binding.statement, binding.context)), key.place == 0
+    else { return nil }
+    return EdgeSearch.Goal(edge: key.isDescending ? .newest : .oldest, rowCount: rowsMax)
+  }
+
+  /// - Returns: nil for a query that needs other rows than those at one end of its tables.
+  private func piecesAtEdge(rowsMax: Int?) throws -> [Piece]? {
+    guard var goal = edgeGoal(rowsMax: rowsMax), binding.isRowWise else { return nil }
+    let tables = try binding.tables()
+    guard let known = try binding.tablePartitions(tables), let search = EdgeSearch(binding, tables: tables) else {
+      return nil
+    }
+    // Partitions are ordered by their first table with a row, so each table has to show whether it has one.
+    if !binding.keys.isEmpty, !sequences.isEmpty || known.count < tables.count {
+      goal.groups = known.numbers
+      for (position, table) in tables.enumerated() { goal.groups[table] = Word(position) }
+      goal.groupCount = tables.count
+    }
+    let rows = try search.rows(scope.readsKeys ? binding.used : binding.rowColumns, goal)
+    if sequences.isEmpty, binding.keys.isEmpty { return [try piece(rows, [0..<rows.count])] }
+    return try pieces(rows, keys: [known.numbers(of: rows)])
   }
 
   private func columnOrder(_ order: OrderClause) -> OrderClause.Key? {

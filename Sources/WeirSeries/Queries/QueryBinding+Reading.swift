@@ -58,7 +58,12 @@ extension QueryBinding {
       scan.keepFirstRows(first.count, by: order)
       parts = scan
     }
-    return SourceReader(parts, of: source, used, filter: rowFilter.map { ($0, rowFilterColumns) }, now: context.now)
+    return reader(of: parts, used)
+  }
+
+  /// Applies the conditions on rows to some parts of the source.
+  func reader(of parts: any RowSource, _ used: Set<Int>) -> SourceReader {
+    SourceReader(parts, of: source, used, filter: rowFilter.map { ($0, rowFilterColumns) }, now: context.now)
   }
 
   /// About so many rows are in memory for each thread, unless one partition has more.

@@ -9,6 +9,10 @@ final class ScanAggregation {
   private let binding: QueryBinding
   private let states: AggregateStates
   private var query: WindowedQuery { states.query }
+  /// The partial aggregates so far, their number of rows, and the number at which they are merged.
+  private var partials: [PartialWindows] = []
+  private var partialCount = 0
+  private var partialCountMax = 1 << 21
 
   /// - Returns: nil for a query that needs all rows of a window at once.
   init?(_ binding: QueryBinding, _ states: AggregateStates) {
@@ -23,7 +27,7 @@ final class ScanAggregation {
     let tables = try binding.tables()
     let partitions = try binding.tablePartitions(tables)
     let used = partitions == nil ? binding.rowColumns.union(query.keyColumns) : binding.rowColumns
-    if let partitions, let snapshot = binding.source.snapshot, snapshot.virtual == nil, readsOnlyEnds {
+    if let partitions, let snapshot = binding.source.snapshot, visitsAllSegments(of: snapshot) {
       let scan = try TableScan(snapshot, ticks: binding.bounds.range, tables: tables, endsOnly: true)
       let reader = SourceReader(scan, of: binding.source, used)
       let partials = try (0..<scan.count).compactMap { part in
@@ -33,33 +37,85 @@ final class ScanAggregation {
       }
       if !partials.contains(where: lacksValues) { return try windows(partials, partitions, SerialThreads()) }
     }
-    let reader = try binding.reader(used, tables: tables)
-    let threads = binding.threads(forRows: reader.parts.rowCount)
-    var (partials, count, countMax): ([PartialWindows], Int, Int) = ([], 0, 1 << 21)
-    try threads.mapInWaves(reader.parts.count) {
-      try partial(of: $0, reader, partitions)
-    } take: { wave in
-      for case let partial? in wave {
-        partials.append(partial)
-        count += partial.count
-      }
-      guard count > countMax else { return }
-      partials = [try merged(partials, threads).windows]
-      (count, countMax) = (partials[0].count, max(countMax, partials[0].count * 4))
+    if let partitions, choosesOnlyEnds, !query.countsRows, let search = EdgeSearch(binding, tables: tables) {
+      try read(from: .newest, search, used, partitions)
+      try read(from: .oldest, search, used, partitions)
+      return try windows(partials, partitions, SerialThreads())
     }
-    return try windows(partials, partitions, threads)
+    let reader = try binding.reader(used, tables: tables)
+    try add(reader, partitions) { _ in }
+    return try windows(partials, partitions, binding.threads(forRows: reader.parts.rowCount))
   }
 
-  /// Whether the first and the last row of each table, and the number of its rows, can answer the query.
-  private var readsOnlyEnds: Bool {
-    query.program.rule.isWhole && binding.rowFilter == nil && !binding.source.hasSecondKey
-      && states.states.allSatisfy {
-        if case .row(let choice, _) = $0 { choice != .least && choice != .greatest } else { false }
+  /// Adds the partial aggregates of all parts of a reader.
+  private func add(_ reader: SourceReader, _ known: TablePartitions?, note: (PartialWindows) -> Void) throws {
+    let threads = binding.threads(forRows: reader.parts.rowCount)
+    try threads.mapInWaves(reader.parts.count) {
+      try partial(of: $0, reader, known)
+    } take: { wave in
+      for case let partial? in wave {
+        note(partial)
+        partials.append(partial)
+        partialCount += partial.count
       }
+      guard partialCount > partialCountMax else { return }
+      partials = [try merged(partials, threads).windows]
+      partialCount = partials[0].count
+      partialCountMax = max(partialCountMax, partialCount * 4)
+    }
+  }
+
+  // MARK: First and last rows
+
+  /// Whether each state is the first or last row of a partition, or the first or last one with a value.
+  private var choosesOnlyEnds: Bool { query.program.rule.isWhole && states.states.allSatisfy { $0.edge != nil } }
+
+  /// Up to so many segments, a visit to each costs less than a search from both ends.
+  private static let visitedSegmentsMax = 4
+
+  /// Whether to take the first and the last row of each table, and the number of its rows, from all its segments.
+  private func visitsAllSegments(of snapshot: SeriesSnapshot) -> Bool {
+    guard choosesOnlyEnds, snapshot.virtual == nil, binding.rowFilter == nil, !binding.source.hasSecondKey else {
+      return false
+    }
+    if query.countsRows { return true }
+    guard !binding.keys.isEmpty, let times = snapshot.storedTimes(of: binding.bounds.range) else { return false }
+    return snapshot.store.segments.count { $0.times.overlaps(times) } <= Self.visitedSegmentsMax
+  }
+
+  /// Whether the first row of a partition shows in the result, or orders the partitions.
+  private var needsFirstRow: Bool {
+    !binding.keys.isEmpty || states.states.count == 1
+      || query.values.contains { wanted in
+        switch wanted.value {
+        case .column(_, let aggregate): (aggregate ?? query.program.selecting) == nil
+        case .aggregate: false
+        default: true
+        }
+      }
+  }
+
+  /// Reads rows from one end of the tables until the states of that end are final.
+  private func read(from edge: TimeEdge, _ search: EdgeSearch, _ used: Set<Int>, _ known: TablePartitions) throws {
+    let wanted = states.states.indices.dropFirst(needsFirstRow ? 0 : 1).filter { states.states[$0].edge == edge }
+    guard !wanted.isEmpty else { return }
+    let goal = EdgeSearch.Goal(edge: edge, kindCount: wanted.count, groups: known.numbers, groupCount: known.count)
+    try search.read(used, goal) { reader in
+      try add(reader, known) { partial in
+        for (kind, state) in wanted.enumerated() {
+          let (ticks, tables) = (partial.columns[state][0], partial.columns[state][1])
+          for row in 0..<partial.count where !ticks.integer(at: row).isNull {
+            search.note(ticks.integer(at: row), of: Int(tables.integer(at: row)), kind: kind)
+          }
+        }
+      }
+    }
   }
 
   /// Whether `first` or `last` has met a null, so that the rows between the ends count.
   private func lacksValues(_ partial: PartialWindows) -> Bool { partial.columns.contains { $0[0].hasNull } }
+
+  // MARK: Parts
 
   /// The partial aggregates of one part: one row for each table, partition and slice of windows.
   private func partial(of part: Int, _ reader: SourceReader, _ known: TablePartitions?) throws -> PartialWindows? {
@@ -139,5 +195,16 @@ final class ScanAggregation {
     }
     table.values = try query.values.map { try states.column($0.value, $0.type, of: windows) }
     return table
+  }
+}
+
+extension PartialWindows.State {
+  /// The end of a partition at which the row of the state is sought; nil for a state that needs all rows.
+  fileprivate var edge: TimeEdge? {
+    switch self {
+    case .row(.first, _), .row(.firstValue, _): .oldest
+    case .row(.last, _), .row(.lastValue, _): .newest
+    default: nil
+    }
   }
 }

@@ -142,6 +142,9 @@ final class SequenceCall {
     }
   }
 
+  /// The number of a partition's newest rows that decide the result; nil where any row may.
+  var newestRowCount: Int? { function == .tail ? count(0, or: 1) + count(1, or: 0) : nil }
+
   private func chosenRows(_ source: Vector, _ times: Vector, _ range: Range<Int>) throws -> [Int] {
     switch function {
     case .tail:

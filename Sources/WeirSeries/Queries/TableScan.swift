@@ -16,19 +16,27 @@ struct TableScan: RowSource, @unchecked Sendable {
     threads: any Threads = SerialThreads()
   ) throws {
     self.snapshot = snapshot
-    let precision = snapshot.precision
-    let factor = snapshot.readPrecision.ticksPerSecond / precision.ticksPerSecond
-    let first = ticks.lowerBound == .min ? .min : TemporalConversion.floorDivide(ticks.lowerBound - 1, factor) + 1
-    let last = ticks.upperBound == .max ? .max : TemporalConversion.floorDivide(ticks.upperBound, factor)
-    let low = first == .min ? .min : precision.stored(min(first, precision.ticksMax))
-    // After a tick there may be finer units.
-    let high = last >= precision.ticksMax ? .max : precision.stored(last + 1) - 1
-    let wanted = low <= high && first <= precision.ticksMax ? tables ?? snapshot.tables : []
-    let times = StoreScan.Times(low...max(low, high), expiredBefore: snapshot.firstTime)
+    let stored = snapshot.storedTimes(of: ticks)
+    let wanted = stored == nil ? [] : tables ?? snapshot.tables
+    let times = StoreScan.Times(stored ?? 0...0, expiredBefore: snapshot.firstTime)
     store =
       try endsOnly
       ? StoreScan(endsOf: snapshot.store, tables: wanted, times: times)
       : StoreScan(snapshot.store, tables: wanted, times: times, threads)
+  }
+
+  /// A scan with a range of stored times for each table.
+  /// - Parameters:
+  ///   - ranges: by ascending table; at least one.
+  ///   - areUnique: whether the time alone is the key.
+  init(_ snapshot: SeriesSnapshot, ranges: [TableTimes], areUnique: Bool, threads: any Threads) throws {
+    self.snapshot = snapshot
+    let first = ranges.reduce(Int64.max) { min($0, $1.times.lowerBound) }
+    let last = ranges.reduce(Int64.min) { max($0, $1.times.upperBound) }
+    var times = StoreScan.Times(first...last, expiredBefore: snapshot.firstTime)
+    times.ofTables = ranges
+    times.areUnique = areUnique
+    store = try StoreScan(snapshot.store, tables: ranges.map(\.table), times: times, threads)
   }
 
   /// Leaves out the blocks of segments that have none of the first rows in the order of a column of the source.
@@ -59,5 +67,18 @@ struct TableScan: RowSource, @unchecked Sendable {
       return try snapshot.childColumns[place].gather(part.pieces.map(\.table)).repeatedRuns(offsets)
     case .missing(let form): return try Vector.repeating(.null, form, count: part.rowCount)
     }
+  }
+}
+
+extension SeriesSnapshot {
+  /// The stored times of a range of ticks in `readPrecision`; nil if the table can have none of them.
+  func storedTimes(of ticks: ClosedRange<Int64>) -> ClosedRange<Int64>? {
+    let factor = readPrecision.ticksPerSecond / precision.ticksPerSecond
+    let first = ticks.lowerBound == .min ? .min : TemporalConversion.floorDivide(ticks.lowerBound - 1, factor) + 1
+    let last = ticks.upperBound == .max ? .max : TemporalConversion.floorDivide(ticks.upperBound, factor)
+    let low = first == .min ? .min : precision.stored(min(first, precision.ticksMax))
+    // After a tick there may be finer units.
+    let high = last >= precision.ticksMax ? .max : precision.stored(last + 1) - 1
+    return low <= high && first <= precision.ticksMax ? low...high : nil
   }
 }

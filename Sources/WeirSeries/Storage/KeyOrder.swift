@@ -141,6 +141,21 @@ struct KeyOrder {
 
   // MARK: Reading
 
+  /// The row that lies some rows after a position, or before it for a negative distance; nil beyond the ends.
+  func row(at distance: Int, from position: Position) -> Int32? {
+    var (chunk, place) = (position.chunk, position.place + distance)
+    if isRun { return place >= 0 && place < run.count ? run.lowerBound + Int32(place) : nil }
+    while place < 0, chunk > 0 {
+      chunk -= 1
+      place += chunks[chunk].count
+    }
+    while chunk < chunks.count, place >= chunks[chunk].count {
+      place -= chunks[chunk].count
+      chunk += 1
+    }
+    return place >= 0 && chunk < chunks.count ? chunks[chunk][place] : nil
+  }
+
   /// Adds the rows between two positions to a selection.
   func select(from first: Position, to last: Position, into selection: inout RowNumbers) {
     if isRun {

@@ -18,6 +18,8 @@ final class Segment {
   }
 
   let summary: Summary
+  /// No table with a greater ordinal has rows here. Searches note it, so that they can skip the index next time.
+  let lastTable = Atomic<Int>(.max)
   private let loaded = Mutex<SegmentIndex?>(nil)
   private let open: () throws -> SegmentFile
 

@@ -27,10 +27,21 @@ struct StoreScan {
     let live: ClosedRange<Int64>?
     /// The expired times, of which only the rows in `RowStore.shownExpiredTimes` are read.
     let expired: ClosedRange<Int64>?
+    /// A narrower range for each table of the scan, by ascending table; empty where all have the same.
+    var ofTables: [TableTimes] = []
+    /// Whether no table has two rows at one time.
+    var areUnique = false
+    private let firstLive: Int64
 
     init(_ wanted: ClosedRange<Int64>, expiredBefore first: Int64) {
+      firstLive = first
       live = first <= wanted.upperBound ? max(first, wanted.lowerBound)...wanted.upperBound : nil
       expired = wanted.lowerBound < first ? wanted.lowerBound...min(first - 1, wanted.upperBound) : nil
+    }
+
+    func narrowed(to table: Int) -> Times {
+      guard !ofTables.isEmpty else { return self }
+      return Times(ofTables[ofTables.partitionPoint(where: { $0.table < table })].times, expiredBefore: firstLive)
     }
   }
 
@@ -44,7 +55,7 @@ struct StoreScan {
   /// - Parameter tables: ascending ordinals.
   init(_ store: StoreSnapshot, tables: [Int], times: Times, _ threads: any Threads) throws {
     types = store.head.map(StoredType.init(of:))
-    try StoreScan.forEachSegment(of: store, tables, times.live, threads) { view, index, runs in
+    try StoreScan.forEachSegment(of: store, tables, times, threads) { view, index, runs in
       add(.segment(index.file, fileColumns: view.fileColumns), runs.map { $0.piece })
     }
     var (rows, pieces): (RowNumbers, [Piece]) = (RowNumbers(), [])
@@ -63,12 +74,15 @@ struct StoreScan {
   private static let searchedTablesMax = 64
 
   private static func forEachSegment(
-    of store: StoreSnapshot, _ tables: [Int], _ times: ClosedRange<Int64>?, _ threads: any Threads,
+    of store: StoreSnapshot, _ tables: [Int], _ wanted: Times, _ threads: any Threads,
     _ body: (SegmentView, SegmentIndex, [FoundPiece]) throws -> Void
   ) throws {
-    guard let times else { return }
+    guard let times = wanted.live else { return }
     for view in store.segments where view.times.overlaps(times) {
       try Interruption.check()
+      let ranges = wanted.ofTables
+      let tables = ranges.isEmpty ? tables : ranges.filter { store.mayHaveRows($0, in: view) }.map(\.table)
+      if tables.isEmpty { continue }
       let index = try view.segment.index()
       // Finding a time inside of a run decodes a block, which is worth several threads.
       let isWhole = times.contains(view.times.lowerBound) && times.contains(view.times.upperBound)
@@ -79,7 +93,7 @@ struct StoreScan {
         var own: [FoundPiece] = []
         for table in tables[chunk * size..<min(tables.count, (chunk + 1) * size)] {
           guard let run = index.run(of: table) else { continue }
-          for rows in view.liveRows(in: try cursor.rows(of: run, in: times)) {
+          for rows in view.liveRows(in: try cursor.rows(of: run, wanted: wanted)) {
             own.append((Piece(table: table, rows: rows), run))
           }
         }
@@ -169,7 +183,7 @@ struct StoreScan {
       )
     }
     var origins: [Origin] = []
-    try StoreScan.forEachSegment(of: store, tables, times.live, SerialThreads()) { view, index, found in
+    try StoreScan.forEachSegment(of: store, tables, times, SerialThreads()) { view, index, found in
       var cursor = SegmentIndex.Cursor(index)
       for (piece, run) in found {
         func end(_ row: Int) throws -> End {

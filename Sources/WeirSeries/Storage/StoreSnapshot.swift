@@ -28,6 +28,7 @@ struct StoreSnapshot {
 
   /// Adds the visible rows of the head that a table has to a selection, in the order of their keys.
   func select(_ table: Int, _ times: StoreScan.Times, into selection: inout RowNumbers) {
+    let times = times.narrowed(to: table)
     if let expired = times.expired, let shown = shownExpiredTimes[table] {
       var rows = RowNumbers()
       lines[table].order.select(expired, of: head[0], into: &rows)
