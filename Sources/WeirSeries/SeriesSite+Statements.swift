@@ -45,10 +45,14 @@ extension SeriesSite: TimeSeriesStatements {
   private func runAlone(
     _ statement: Statement, _ variables: CapturedVariables, in session: SessionContext
   ) throws -> Cell {
-    let isInsert = if case .insert = statement.kind { true } else { false }
-    return try withLock(on: scope(of: statement, in: session), reads: !isInsert) {
+    let values: InsertValues? = if case .insert(let insert) = statement.kind { InsertValues(insert) } else { nil }
+    return try withLock(on: scope(of: statement, in: session), reads: values == nil) {
       if !statement.onlyReads { try requireNoCall() }
       if session.isPortable { try requirePortable(statement, in: session) }
+      if let values {
+        try InsertRun(StatementRun(self, session, variables).withRules(ofFormat2: statement.isFormat2), values).run()
+        return .missing
+      }
       guard statement.changesDatabases else { return try StatementRun(self, session, variables).run(statement) }
       try journalForWriting()
       func run(_ variables: CapturedVariables) throws -> Cell {

@@ -4,172 +4,360 @@ import WeirTables
 
 /// `insert into t1 [using …] [(columns)] values (…) … [t2 …]`: everything is read and checked before anything is
 /// stored.
-struct InsertRun {
-  private let owner: StatementRun
-  private let statement: InsertStatement
-  private let site: SeriesSite
+///
+/// The first pass finds the tables, and the second converts the values. Rows for children of one super table become
+/// one part, so that the journal, the store and the streams handle them as a batch.
+final class InsertRun {
+  /// The rows of an `InsertPart` that is being built. They have one store and one list of columns.
+  private final class Draft {
+    let target: InsertPart.Target
+    let columns: [SeriesColumn]
+    /// The list of columns as it was written.
+    let names: [Identifier]
+    /// Whether each row names its child table.
+    let namesChildren: Bool
+    /// For each value of a row that is stored, its position in the row and the index of its column.
+    let slots: [(position: Int, column: Int)]
+    let reader: ValueReader
+    /// The position among the drafts of the statement.
+    let number: Int
+    var vectors: [Vector]
+    /// As `InsertPart.tables`, with an element for each row.
+    var tables: [Int32] = []
+    var newChildren: [InsertPart.NewChild] = []
+    var newOrdinals: [String: Int32] = [:]
 
-  init(_ run: StatementRun, _ statement: InsertStatement) { (owner, self.statement, site) = (run, statement, run.site) }
-
-  func run() throws {
-    var parts: [InsertPart] = []
-    var created: NewChildren = [:]
-    for target in statement.targets {
-      let own = try self.parts(target, created)
-      try Self.addNewChildren(of: own, to: &created)
-      parts += own
+    init(
+      _ target: InsertPart.Target, _ names: [Identifier], namesChildren: Bool, _ reader: ValueReader, number: Int
+    ) throws {
+      self.target = target
+      self.names = names
+      self.namesChildren = namesChildren
+      self.reader = reader
+      self.number = number
+      columns = target.columns
+      slots = try InsertRun.slots(names, in: target, namesChildren: namesChildren)
+      vectors = try columns.map { try $0.type.storage(target.database.precision).empty() }
     }
-    try site.store(parts, further: try newOptions())
-    owner.session.matchedRowCount = parts.reduce(0) { $0 + $1.rows.count }
+  }
+
+  /// Consecutive rows of the statement whose values have not been converted yet.
+  private struct Run {
+    let draft: Draft
+    let rows: Range<Int>
+    let span: SourceSpan
   }
 
   /// The child tables that the statement makes, by database and name.
   private typealias NewChildren = [ObjectIdentifier: [String: (family: SuperTable, child: InsertPart.NewChild)]]
 
-  /// - Throws: `.name` when the statement makes a child table under two super tables.
-  private static func addNewChildren(of parts: [InsertPart], to created: inout NewChildren) throws {
-    for part in parts {
-      guard let family = part.family else { continue }
-      for child in part.newChildren {
-        let earlier = created[ObjectIdentifier(part.database), default: [:]]
-          .updateValue((family, child), forKey: child.name)
-        guard earlier == nil || earlier?.family === family else {
-          throw KernelError(.name, "`\(child.name)` is no child of \(family.name)")
-        }
-      }
+  private let owner: StatementRun
+  private let site: SeriesSite
+  private let written: InsertValues
+  /// Whether the values are the cells of a file.
+  private var isOfFile = false
+  private var created: NewChildren = [:]
+  /// The error for a child that is made under two super tables. The errors of its target's values come first.
+  private var conflict: KernelError?
+  private var parts: [InsertPart] = []
+  private var drafts: [Draft] = []
+  private var lastDrafts: [ObjectIdentifier: Draft] = [:]
+  /// The number of the last draft with a new child.
+  private var lastCreating = 0
+  private var runs: [Run] = []
+  private var lastDatabase: (qualifier: Identifier?, database: SeriesDatabase)?
+  /// Whether all values have been checked. An error before that has changed nothing.
+  private(set) var isChecked = false
+
+  init(_ run: StatementRun, _ values: InsertValues) {
+    owner = run
+    site = run.site
+    written = values
+  }
+
+  /// - Precondition: the task holds the lock of the site.
+  func run() throws {
+    let options = try findingTables(then: newOptions)
+    let databases = parts.map(\.database) + drafts.map(\.target.database)
+    let database = databases.allSatisfy { $0 === databases[0] } ? databases.first : nil
+    let rowCount = parts.reduce(0) { $0 + $1.rows.count } + runs.reduce(0) { $0 + $1.rows.count }
+    // Script code must not run under a claim.
+    if !written.areConstant { try convertValues() }
+    try site.store(rowCount, in: database, further: options) {
+      try site.lock.released(convertValues)
+      isChecked = true
+      return parts
+    }
+    owner.session.matchedRowCount = rowCount
+  }
+
+  /// Runs the first pass, and then `last`.
+  /// - Throws: the error that comes first in the statement, which may be that of a value.
+  private func findingTables(then last: () throws -> [SeriesEffect]) throws -> [SeriesEffect] {
+    do {
+      for index in written.targets.indices { try addTarget(at: index) }
+      return try last()
+    } catch {
+      try convertValues()
+      throw error
     }
   }
 
   /// `ttl` and `comment` of the child tables that the statement makes.
   private func newOptions() throws -> [SeriesEffect] {
-    try statement.targets.compactMap { target -> SeriesEffect? in
-      guard let written = target.subtable?.options, !written.isEmpty, let name = target.table.tableName else {
-        return nil
-      }
+    guard !created.isEmpty else { return [] }
+    return try written.targets.compactMap { target -> SeriesEffect? in
+      guard let options = target.subtable?.options, !options.isEmpty, let name = target.name else { return nil }
       let database = try site.database(of: name, in: owner.session)
       let child = name.last.seriesText
       guard !database.hasTable(child) else { return nil }
-      return .setOptions(SeriesPath(database.name, child), try owner.options(written, over: TableOptions()))
+      return .setOptions(SeriesPath(database.name, child), try owner.options(options, over: TableOptions()))
     }
   }
 
-  private func parts(_ target: InsertStatement.Target, _ created: NewChildren) throws -> [InsertPart] {
-    guard let name = target.table.tableName else {
-      throw ScriptError(.type, "rows go into a table", at: target.table.span)
+  // MARK: Tables
+
+  private func addTarget(at index: Int) throws {
+    try Interruption.check(atRow: index)
+    let target = written.targets[index]
+    guard let name = target.name else { throw ScriptError(.type, "rows go into a table", at: target.span) }
+    if let rows = target.rows {
+      do { try add(rows, target, name) } catch { throw ScriptError(error, at: target.span) }
+    } else if let whole = written.statement?.targets[index], case .file(let file) = whole.rows {
+      try addFile(file, into: whole)
+    } else {
+      throw ScriptError(.unsupported, "one of several tables takes `values` or `file`", at: target.span)
     }
-    switch target.rows {
-    case .values(let written): return try parts(written, target, name, created)
-    case .file(let file):
-      return try ValueFile(file, owner.session).read(into: target) { try parts($0, $1, name, created) }
-    case .query, .table:
-      throw ScriptError(.unsupported, "one of several tables takes `values` or `file`", at: target.table.span)
-    }
+    // The conflict belongs to no line of a file, so the run of the whole statement reports it.
+    if let conflict, !isOfFile { throw conflict }
   }
 
-  private func parts(
-    _ groups: [[Expression?]], _ target: InsertStatement.Target, _ name: QualifiedName, _ created: NewChildren
-  ) throws -> [InsertPart] {
-    do {
-      let database = try site.database(of: name, in: owner.session)
-      let context = owner.context(database.precision)
-      let table = name.last.seriesText
-      try site.awaitTable(table, in: database)
-      if let child = database.table(table) {
-        return [InsertPart(try rows(groups, target, child.columns, context), for: child)]
-      }
-      if let clause = target.subtable {
-        try database.requireNew(table)
-        let (family, tags) = try owner.tags(clause, in: database)
-        let new = try rows(groups, target, family.columns, context)
-        return [InsertPart(new, forNew: InsertPart.NewChild(name: table, tags: tags), of: family)]
-      }
-      if let (family, child) = created[ObjectIdentifier(database)]?[table] {
-        return [InsertPart(try rows(groups, target, family.columns, context), forNew: child, of: family)]
-      }
-      guard let family = database.superTable(table) else {
-        throw database.noTable(table)
-      }
-      return try familyParts(groups, target, family, context)
-    } catch { throw ScriptError(error, at: target.table.span) }
-  }
-
-  private func rows(
-    _ groups: [[Expression?]], _ target: InsertStatement.Target, _ columns: [SeriesColumn], _ context: QueryContext
-  ) throws -> NewRows {
-    let reader = ValueReader(context)
-    let places = try self.places(target, columns)
-    let precision = context.clock.precision
-    var vectors = try columns.map { try $0.type.storage(precision).empty(capacity: groups.count) }
-    let omitted = Set(columns.indices).subtracting(places)
-    for group in groups {
-      try Interruption.check()
-      guard group.count == places.count else {
-        throw KernelError.shape("a row of \(group.count) values for \(places.count) columns")
-      }
-      for (place, var value) in zip(places, group) {
-        if case .file = target.rows { value = ValueFile.value(value, for: columns[place]) }
-        let read = try reader.value(value, for: columns[place])
-        if place == 0 {
-          guard case .integer(let tick) = read else { throw KernelError.value("a row needs a timestamp") }
-          // Only the key begins with 1970.
-          guard tick >= 0 else { throw ScriptError(KernelError.timeOutOfRange, at: value?.span ?? target.table.span) }
-        }
-        try columns[place].type.append(read, to: &vectors[place], precision)
-      }
-      for place in omitted { try vectors[place].append(scalar: .null) }
+  private func database(of name: QualifiedName) throws -> SeriesDatabase {
+    let qualifier = name.parts.count == 2 ? name.parts[0] : nil
+    if let last = lastDatabase, last.qualifier?.text == qualifier?.text, last.qualifier?.isQuoted == qualifier?.isQuoted
+    {
+      return last.database
     }
-    return NewRows(columns: vectors, omitted: omitted)
+    let database = try site.database(of: name, in: owner.session)
+    lastDatabase = (qualifier, database)
+    return database
   }
 
-  /// The columns that the values are for.
-  private func places(_ target: InsertStatement.Target, _ columns: [SeriesColumn]) throws -> [Int] {
-    guard !target.columns.isEmpty else { return Array(columns.indices) }
-    let places = try target.columns.map { name in
-      guard let place = columns.index(of: name) else {
+  private func add(_ rows: Range<Int>, _ target: InsertValues.Target, _ name: QualifiedName) throws {
+    let (database, table) = (try database(of: name), name.last.seriesText)
+    if let known = database.table(table) { return try add(rows, target, to: known) }
+    try site.awaitTable(table, in: database)
+    if let known = database.table(table) { return try add(rows, target, to: known) }
+    if let clause = target.subtable {
+      try database.requireNew(table)
+      let (family, tags) = try owner.tags(clause, in: database)
+      return try add(rows, target, toNew: InsertPart.NewChild(name: table, tags: tags), of: family)
+    }
+    if let (family, child) = created[ObjectIdentifier(database)]?[table] {
+      return try add(rows, target, toNew: child, of: family)
+    }
+    guard let family = database.superTable(table) else { throw database.noTable(table) }
+    try addNamedRows(rows, target, to: family)
+  }
+
+  private func add(
+    _ rows: Range<Int>, _ target: InsertValues.Target, to table: SeriesTable, namesChildren: Bool = false
+  ) throws {
+    let destination: InsertPart.Target = table.family.map { .family($0) } ?? .table(table)
+    let draft = try draft(for: destination, target.columns, namesChildren: namesChildren, creates: false)
+    draft.tables += repeatElement(Int32(table.ordinal), count: rows.count)
+    runs.append(Run(draft: draft, rows: rows, span: target.span))
+  }
+
+  private func add(
+    _ rows: Range<Int>, _ target: InsertValues.Target, toNew child: InsertPart.NewChild, of family: SuperTable,
+    namesChildren: Bool = false
+  ) throws {
+    let draft = try draft(for: .family(family), target.columns, namesChildren: namesChildren, creates: true)
+    let ordinal = draft.newOrdinals[child.name] ?? Int32(-1 - draft.newChildren.count)
+    if draft.newOrdinals.updateValue(ordinal, forKey: child.name) == nil { draft.newChildren.append(child) }
+    draft.tables += repeatElement(ordinal, count: rows.count)
+    runs.append(Run(draft: draft, rows: rows, span: target.span))
+    lastCreating = draft.number
+    note(child, of: family)
+  }
+
+  private func note(_ child: InsertPart.NewChild, of family: SuperTable) {
+    let earlier = created[ObjectIdentifier(family.database), default: [:]]
+      .updateValue((family, child), forKey: child.name)
+    guard let earlier, earlier.family !== family, conflict == nil else { return }
+    conflict = KernelError(.name, "`\(child.name)` is no child of \(family.name)")
+  }
+
+  /// The last draft of a store if it takes such rows, else a new one. So the rows of a store keep their order, and
+  /// tables are created in the order of the statement.
+  private func draft(
+    for target: InsertPart.Target, _ names: [Identifier], namesChildren: Bool, creates: Bool
+  ) throws -> Draft {
+    let store = ObjectIdentifier(target.store)
+    if let last = lastDrafts[store], last.namesChildren == namesChildren, !creates || last.number >= lastCreating,
+      last.names.elementsEqual(names, by: { $0.text == $1.text && $0.isQuoted == $1.isQuoted })
+    {
+      return last
+    }
+    let known = drafts.last.flatMap { $0.target.database === target.database ? $0.reader : nil }
+    let reader = known ?? ValueReader(owner.context(target.database.precision))
+    let draft = try Draft(target, names, namesChildren: namesChildren, reader, number: drafts.count)
+    drafts.append(draft)
+    lastDrafts[store] = draft
+    return draft
+  }
+
+  /// The columns that the values of a row are for.
+  private static func slots(
+    _ names: [Identifier], in target: InsertPart.Target, namesChildren: Bool
+  ) throws -> [(position: Int, column: Int)] {
+    let columns = target.columns
+    guard !names.isEmpty else { return columns.indices.map { ($0, $0) } }
+    let namePosition = namesChildren ? position(ofTableNameIn: names) : nil
+    let tags = namesChildren ? target.tags : []
+    let stored = names.indices.filter { $0 != namePosition && tags.index(of: names[$0]) == nil }
+    guard !stored.isEmpty else { throw KernelError.shape("a row of 0 values for \(columns.count) columns") }
+    let slots = try stored.map { position -> (position: Int, column: Int) in
+      let name = names[position]
+      guard let column = columns.index(of: name) else {
         throw ScriptError(KernelError.noColumn(name.text, among: columns.map(\.name)), at: name.span)
       }
-      return place
+      return (position, column)
     }
-    guard Set(places).count == places.count else { throw KernelError(.name, "a column is named twice") }
-    guard places.contains(0) else { throw KernelError.value("a row needs a timestamp") }
-    return places
+    guard Set(slots.map(\.column)).count == slots.count else { throw KernelError(.name, "a column is named twice") }
+    guard slots.contains(where: { $0.column == 0 }) else { throw KernelError.value("a row needs a timestamp") }
+    return slots
   }
 
-  // MARK: Rows that name their table
+  private static func position(ofTableNameIn names: [Identifier]) -> Int? {
+    names.firstIndex { $0.text.lowercased() == SeriesSource.tableName }
+  }
 
   /// `insert into s (tbname, tag, ts, c) values ('t1', …)`
-  private func familyParts(
-    _ groups: [[Expression?]], _ target: InsertStatement.Target, _ family: SuperTable, _ context: QueryContext
-  ) throws -> [InsertPart] {
-    guard let place = target.columns.firstIndex(where: { $0.text.lowercased() == SeriesSource.tableName }) else {
+  private func addNamedRows(_ rows: Range<Int>, _ target: InsertValues.Target, to family: SuperTable) throws {
+    guard let position = Self.position(ofTableNameIn: target.columns) else {
       throw KernelError.value("a super table has no rows of its own: name a child, or give `tbname` with each row")
     }
-    let reader = ValueReader(context)
-    let tagPlaces = target.columns.indices.filter { family.tags.index(of: target.columns[$0]) != nil }
-    var parts: [InsertPart] = []
-    for group in groups {
-      guard group.count == target.columns.count else {
-        throw KernelError.shape("a row of \(group.count) values for \(target.columns.count) columns")
+    let reader = ValueReader(owner.context(family.database.precision))
+    let nameColumn = SeriesColumn(name: SeriesSource.tableName, type: .text)
+    let tagIndices = target.columns.map { family.tags.index(of: $0) }
+    for row in rows {
+      try Interruption.check(atRow: row)
+      let first = try firstValue(of: row, width: target.columns.count)
+      guard case .text(let name) = try value(at: first + position, for: nameColumn, reader) else {
+        throw KernelError.value("`tbname` is the name of a child table")
       }
-      let named = try reader.value(group[place], for: SeriesColumn(name: SeriesSource.tableName, type: .text))
-      guard case .text(let name) = named else { throw KernelError.value("`tbname` is the name of a child table") }
-      var own = target
-      let kept = target.columns.indices.filter { $0 != place && !tagPlaces.contains($0) }
-      own.columns = kept.map { target.columns[$0] }
-      let rows = try self.rows([kept.map { group[$0] }], own, family.columns, context)
-      if let child = family.database.table(name) {
-        guard child.family === family else { throw KernelError(.name, "`\(name)` is no child of \(family.name)") }
-        parts.append(InsertPart(rows, for: child))
-      } else {
-        var tags = [Scalar](repeating: .null, count: family.tags.count)
-        for index in tagPlaces {
-          guard let tag = family.tags.index(of: target.columns[index]) else { continue }
-          tags[tag] = try reader.value(group[index], for: family.tags[tag])
+      let known = family.database.table(name)
+      if let known, known.family === family {
+        try add(row..<row + 1, target, to: known, namesChildren: true)
+        continue
+      }
+      var tags = [Scalar](repeating: .null, count: family.tags.count)
+      do {
+        guard known == nil else { throw KernelError(.name, "`\(name)` is no child of \(family.name)") }
+        for case (let index, let tag?) in tagIndices.enumerated() {
+          tags[tag] = try value(at: first + index, for: family.tags[tag], reader)
         }
         try family.database.requireNew(name)
-        parts.append(InsertPart(rows, forNew: InsertPart.NewChild(name: name, tags: tags), of: family))
+      } catch {
+        // An error among the values of this row comes first.
+        let draft = try draft(for: .family(family), target.columns, namesChildren: true, creates: false)
+        runs.append(Run(draft: draft, rows: row..<row + 1, span: target.span))
+        throw error
+      }
+      let child = InsertPart.NewChild(name: name, tags: tags)
+      try add(row..<row + 1, target, toNew: child, of: family, namesChildren: true)
+    }
+  }
+
+  private func addFile(_ file: Expression, into target: InsertStatement.Target) throws {
+    try convertValues()
+    let own = try ValueFile(file, owner.session).read(into: target) { groups, target in
+      var target = target
+      target.rows = .values(groups)
+      let run = InsertRun(owner, InsertValues(InsertStatement(targets: [target])))
+      run.isOfFile = true
+      run.created = created
+      _ = try run.findingTables { [] }
+      try run.convertValues()
+      return run.parts
+    }
+    parts += own
+    for part in own {
+      guard let family = part.family else { continue }
+      for child in part.newChildren { note(child, of: family) }
+    }
+  }
+
+  // MARK: Values
+
+  /// Runs the second pass on the rows so far, and turns their drafts into parts.
+  private func convertValues() throws {
+    let (waiting, finished) = (runs, drafts)
+    runs = []
+    drafts = []
+    lastDrafts = [:]
+    lastCreating = 0
+    for run in waiting {
+      do { try convert(run) } catch { throw ScriptError(error, at: run.span) }
+    }
+    parts += try finished.map(part)
+  }
+
+  private func convert(_ run: Run) throws {
+    let draft = run.draft
+    let (columns, precision) = (draft.columns, draft.target.database.precision)
+    let width = draft.names.isEmpty ? columns.count : draft.names.count
+    for row in run.rows {
+      try Interruption.check(atRow: row)
+      let first = try firstValue(of: row, width: width)
+      for (position, column) in draft.slots {
+        let read = try value(at: first + position, for: columns[column], draft.reader, isCell: isOfFile)
+        if column == 0 {
+          guard case .integer(let tick) = read else { throw KernelError.value("a row needs a timestamp") }
+          // Only the key begins with 1970.
+          guard tick >= 0 else {
+            throw ScriptError(KernelError.timeOutOfRange, at: written.expression(first + position)?.span ?? run.span)
+          }
+        }
+        try columns[column].type.append(read, to: &draft.vectors[column], precision)
       }
     }
-    return parts
+  }
+
+  /// The index of a row's first value.
+  /// - Throws: `.shape` unless the row has `width` values.
+  private func firstValue(of row: Int, width: Int) throws -> Int {
+    let count = written.rowStarts[row + 1] - written.rowStarts[row]
+    guard count == width else { throw KernelError.shape("a row of \(count) values for \(width) columns") }
+    return written.rowStarts[row]
+  }
+
+  /// - Parameter isCell: whether marks such as `NA` are null.
+  private func value(
+    at index: Int, for column: SeriesColumn, _ reader: ValueReader, isCell: Bool = false
+  ) throws -> Scalar {
+    if isCell { return try reader.value(ValueFile.value(written.expression(index), for: column), for: column) }
+    do {
+      if let value = try reader.value(decoded: written.values[index], for: column) { return value }
+    } catch { throw ScriptError(error, at: written.expression(index)?.span ?? .none) }
+    return try reader.value(written.expression(index), for: column)
+  }
+
+  private func part(of draft: Draft) throws -> InsertPart {
+    var rows = NewRows(columns: draft.vectors)
+    if draft.slots.count < draft.columns.count {
+      rows.omitted = Set(draft.columns.indices).subtracting(draft.slots.map(\.column))
+      let count = rows.count
+      for column in rows.omitted { rows.columns[column] = try StoredType(of: rows.columns[column]).nulls(count: count) }
+    }
+    switch draft.target {
+    case .table(let table): return InsertPart(rows, for: table)
+    case .family(let family):
+      let isOfOneTable = draft.tables.count > 1 && draft.tables.allSatisfy { $0 == draft.tables[0] }
+      let tables = isOfOneTable ? [draft.tables[0]] : draft.tables
+      return InsertPart(rows, of: family, newChildren: draft.newChildren, tables: tables)
+    }
   }
 }

@@ -49,7 +49,7 @@ struct StatementRun {
     case .createSubtables(let create): try createSubtables(create)
     case .alterTable(let alter): try alterTable(alter)
     case .drop(let drop): try self.drop(drop)
-    case .insert(let insert): try InsertRun(self, insert).run()
+    case .insert(let insert): try InsertRun(self, InsertValues(insert)).run()
     case .delete(let delete): try self.delete(delete)
     case .createStream(let create) where create.isExplained: return try explain(create)
     case .createStream(let create): try createStream(create)

@@ -16,6 +16,23 @@ struct ValueReader {
     } catch { throw ScriptError(error, at: expression.span) }
   }
 
+  /// The value of a decoded literal.
+  /// - Returns: nil where its spelling counts, or it has to be bound.
+  func value(decoded: InsertValues.Value, for column: SeriesColumn) throws -> Scalar? {
+    let value: Scalar
+    let form = column.type.form
+    switch decoded {
+    case .literal(let literal): value = literal
+    case .now where form == .time && context.variables["now"] == nil: value = .integer(context.now)
+    case .now, .expression: return nil
+    }
+    switch value {
+    case .integer where form == .text, .real where form == .text || form.isDecimal: return nil
+    case .text(let text) where form == .time && text.utf8.count <= 7: return nil
+    default: return try column.fitting(value, context.clock, takesNested: context.owner.isFormat2)
+    }
+  }
+
   /// Plain constants need no binding. A decimal takes all digits that are written.
   private func written(_ expression: Expression, for column: SeriesColumn) throws -> Scalar {
     if column.type.kind == .varchar || column.type.kind == .nchar, let word = unquotedText(expression) {

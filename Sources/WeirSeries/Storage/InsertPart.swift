@@ -45,10 +45,6 @@ struct InsertPart {
     target = table.family.map { .family($0) } ?? .table(table)
   }
 
-  init(_ rows: NewRows, forNew child: NewChild, of family: SuperTable) {
-    (self.rows, target, newChildren, tables) = (rows, .family(family), [child], [-1])
-  }
-
   init(_ rows: NewRows, of family: SuperTable, newChildren: [NewChild], tables: [Int32]) {
     (self.rows, target, self.newChildren, self.tables) = (rows, .family(family), newChildren, tables)
   }

@@ -74,7 +74,9 @@ final class RestSession: Sendable {
         defer { output.clear() }
         session.matchedRowCount = 0
         try asJob(text, in: session) {
-          try declared.recording { try session.run(Self.withoutFinalComma(text), name: "statement") }
+          let statement = Self.withoutFinalComma(text)
+          guard try !SeriesSite.insertLiterals(statement, name: "statement", in: session) else { return }
+          try declared.recording { try session.run(statement, name: "statement") }
         }
         guard let value = output.last else { return try encode(.update(session.matchedRowCount)) }
         return try encode(.rows(try Self.columns(of: value.cell, declared, in: session)))

@@ -1,0 +1,39 @@
+import WeirRuntime
+import WeirSyntax
+
+extension SeriesSite {
+  /// Runs the statement of a client if it is an `insert` of literals that are all valid. That costs a fraction of
+  /// parsing it, and has the same effect.
+  /// - Parameter name: of the text, for the location of an error.
+  /// - Returns: false, with nothing changed, for any other text. The session then runs it, and reports its errors.
+  /// - Throws: the errors of storing the rows, such as `.io`.
+  package static func insertLiterals(_ text: String, name: String, in session: SessionContext) throws -> Bool {
+    guard !session.isPortable, let values = InsertScanner.values(of: text), let first = values.targets[0].name,
+      // Variables hide tables, databases and `now`.
+      !session.globals.definedNames.contains(where: { $0.lowercased() == "now" }),
+      !session.globals.isDefined(first.parts[0].text), session.shared.value(first.parts[0].text) == nil
+    else { return false }
+    var databases: [String] = []
+    for case let table? in values.targets.lazy.map(\.name) {
+      guard let database = table.parts.count == 2 ? table.parts[0].seriesText : session.timeSeriesDatabase else {
+        return false
+      }
+      if !databases.contains(database) { databases.append(database) }
+    }
+    try session.site.services.settle()
+    let site = SeriesSite.of(session)
+    let run = InsertRun(StatementRun(site, session, [:]), values)
+    do {
+      try site.withLock(on: .databases(databases), reads: false) {
+        try site.requireNoCall()
+        try run.run()
+      }
+    } catch {
+      guard run.isChecked else { return false }
+      let source = session.addSource(text, name: name)
+      let start = source.bytes.firstIndex { $0 > UInt8(ascii: " ") } ?? 0
+      throw ScriptError(error, at: SourceSpan(start..<source.bytes.count, file: source.file))
+    }
+    return true
+  }
+}
