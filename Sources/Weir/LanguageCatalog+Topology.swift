@@ -4,7 +4,7 @@ import WeirSeries
 import WeirStreams
 import WeirTables
 
-// The one function that needs both the subscriptions and the time-series databases.
+// The functions that need both the subscriptions and the time-series databases.
 extension LanguageCatalog {
   static let streamTopology = Builtin("getStreamTopology()") { call in
     var nodes = try StreamNode.all(in: call.session)
@@ -27,6 +27,11 @@ extension LanguageCatalog {
     try columns.number("failedRows") { $0.failedRows }
     try columns.text("lastError") { $0.error }
     return .table(try columns.table())
+  }
+
+  /// The counts of MQTT's subscriptions, for the server, which does not import their module.
+  package static func mqttCounts(in session: SessionContext) -> [(id: String, queued: Int, dropped: Int, failed: Int)] {
+    MQTTBoard.of(session).messageCounts
   }
 
   /// Nodes for the tables that are read or written and not shared, such as time-series tables.

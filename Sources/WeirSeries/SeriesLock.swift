@@ -63,6 +63,15 @@ final class SeriesLock: @unchecked Sendable {
     return try body()
   }
 
+  /// Runs `body` under the lock if that is free within a time. It ignores claims and the queue, so `body` only reads,
+  /// and only databases that it `mayTouch`.
+  /// - Precondition: the task is in no statement.
+  func peek(withinMilliseconds milliseconds: Int, _ body: () -> Void) throws {
+    guard try lock.take(for: "the time-series databases", until: Deadline(milliseconds: milliseconds)) else { return }
+    defer { lock.release() }
+    body()
+  }
+
   /// - Returns: whether the task takes the lock within work for which it has released it.
   @inline(never)
   private func enter(_ scope: Scope) -> Bool {

@@ -2,7 +2,7 @@ import WeirHost
 import WeirRuntime
 import WeirStorage
 
-// The parts of time-series databases that an operator asks for: opening, checksums, and the lag of streams.
+// The parts of time-series databases that an operator asks for: opening and checksums.
 extension SeriesSite {
   /// Reads the journal now, and not at the first statement.
   /// - Throws: the error that every statement would get.
@@ -38,27 +38,6 @@ extension SeriesSite {
           if lock.withLock({ segmentNumbers }).contains(segment.summary.number) { throw error }
         }
       }
-    }
-  }
-
-  package struct StreamLag: Sendable {
-    package let database: String
-    package let name: String
-    /// The rows of the source that the stream has not taken in.
-    package let rows: Int
-    /// False for a stream that is paused, held or lost.
-    package let isRunning: Bool
-  }
-
-  /// Waits for running writes, but lets no stream work.
-  package func streamLags() -> [StreamLag] {
-    lock.withLock(on: .all) {
-      let lost = lostStreams.map {
-        StreamLag(database: $0.database ?? $0.definition.database, name: $0.name, rows: 0, isRunning: false)
-      }
-      return streams.map {
-        StreamLag(database: $0.database, name: $0.name, rows: $0.lagRows, isRunning: $0.state == "ready")
-      } + lost
     }
   }
 }

@@ -33,6 +33,7 @@ package final class SeriesSite: @unchecked Sendable {
   let connections = ClientConnections()
   let importLosses = ImportLosses()
   var tagFollowers = TagFollowers()
+  let streamSamples = StreamSamples()
   /// How many statements of the present task are within each other.
   var depth: Int { lock.holder.statementDepth }
   private var isCalling: Bool { lock.holder.isCalling }

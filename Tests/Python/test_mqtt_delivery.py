@@ -145,6 +145,8 @@ def test_a_kept_id_brings_no_old_topic(session, server, broker, tmp_path, ending
     eventually(lambda: values(session))
     assert (values(session), stat(session, "droppedPackets")) == ([2], dropped)
     assert server.log.read_text().count("drops messages of other topics") == dropped
+    page = server.request("/metrics", method="GET").body.decode().splitlines()
+    assert [line.split()[-1] for line in page if line.startswith("weir_mqtt_dropped_messages")] == [str(dropped)]
 
 
 def test_a_client_without_an_id_gets_one(broker, tmp_path):

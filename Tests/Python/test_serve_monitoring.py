@@ -1,6 +1,7 @@
 """The ready line, `/metrics`, `--log-requests`, and the list of running requests."""
 
 import json
+import socket
 import subprocess
 import time
 from collections.abc import Callable
@@ -82,6 +83,50 @@ def test_metrics(server: Server) -> None:
     server.rows("resume stream s", "/d")
     server.rows("select * from d.o")
     assert metrics(server)['weir_stream_lag_rows{database="d",stream="s"}'] == 0
+
+
+def test_metrics_of_memory_and_of_lost_input(server: Server) -> None:
+    # A socket that is bound and does not listen refuses the connections of `notify`.
+    with socket.socket() as receiver:
+        receiver.bind((HOST, 0))
+        address = f"{HOST}:{receiver.getsockname()[1]}"
+        (server.directory / "weir.cfg").write_text(f"notifyQueueDepth=3\noutboundHosts={address}\n")
+        server.start("--config", "weir.cfg")
+        server.rows("share table(1..100000 as v) as plain; share streamTable(rand(1.0, 100000) as v) as ticks")
+        server.rows("create database d; create table d.t (ts timestamp, v int)")
+        server.rows(
+            "create stream late ignore expired 1 into o as select _wstart, count(*) n from t interval(1s);"
+            f"create stream alarm count_window(1) from t notify('ws://{address}') on (window_close)",
+            "/d",
+        )
+        server.rows("insert into d.t values " + " ".join(f"({second}000, 1)" for second in range(1, 9)))
+        server.rows("insert into d.t values (1500, 1) (2500, 1); select * from d.o")
+        found = metrics(server)
+        server.rows("drop stream alarm", "/d")
+    assert found['weir_memory_use_bytes{use="shared_tables"}'] == 400_000
+    assert found['weir_memory_use_bytes{use="stream_tables"}'] == 800_000
+    assert found['weir_memory_buffer_bytes{state="used"}'] >= 1_200_000
+    late, alarm = ('{database="d",stream="%s"}' % name for name in ("late", "alarm"))
+    assert found['weir_memory_use_bytes{use="stream_states"}'] >= found["weir_stream_state_bytes" + late] > 0
+    assert found["weir_stream_ignored_rows_total" + late] == 2
+    assert found["weir_notify_queued_events" + alarm] == 3 and found["weir_notify_dropped_events_total" + alarm] >= 5
+    assert found['weir_memory_use_bytes{use="notify_queues"}'] > 100
+
+
+@pytest.mark.parametrize("statement", ["insert into t values (9, stall(1))", "update plain set v = stall(v)"])
+def test_metrics_do_not_wait_for_a_statement(server: Server, statement: str) -> None:
+    server.start()
+    server.rows("create database d; create table d.t (ts timestamp, v int); share table(1..3 as v) as plain")
+    server.rows("create stream s into o as select _wstart, count(*) n from t interval(1s); pause stream s", "/d")
+    server.rows("insert into d.t values (1, 1) (2, 2)")
+    lag = 'weir_stream_lag_rows{database="d",stream="s"}'
+    assert metrics(server)[lag] == 2
+    stall = "def stall(v) { if (size(v) > 0) { print('stalls'); sleep(25000) }; return v }"
+    with ThreadPoolExecutor() as pool:
+        stalled = pool.submit(server.sql, f"{stall}\n{statement}", "/d")
+        wait_for(lambda: server.log.read_text().split("stalls")[1:])
+        assert metrics(server)[lag] == 2 and not stalled.done()
+        assert server.stop() == 0
 
 
 @pytest.mark.parametrize("password, status", [(None, 200), ("long secret", 401)])

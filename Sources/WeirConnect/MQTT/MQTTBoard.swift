@@ -85,6 +85,14 @@ package final class MQTTBoard: SiteService {
     return subscriptions(for: session).map(\.node) + publishers.map(\.node)
   }
 
+  /// The counts of messages of all subscriptions, whoever has made them.
+  package var messageCounts: [(id: String, queued: Int, dropped: Int, failed: Int)] {
+    state.withLock { $0.subscriptions }.map { subscription in
+      let counts = subscription.log.counts
+      return (subscription.id, subscription.queue.count, counts.dropped, counts.failed)
+    }
+  }
+
   package func checkRemoval(of name: String) {}
   package func settle() {}
   package func finish(isWanted: Bool) -> [ScriptError] { [] }

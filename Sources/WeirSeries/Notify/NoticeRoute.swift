@@ -32,6 +32,7 @@ final class NoticeRoute: @unchecked Sendable {
     fileprivate var wait: (start: Int64, milliseconds: Int)?
 
     var events: ArraySlice<String> { queue.events }
+    var queuedBytes: Int { queue.byteCount }
   }
 
   /// The address without its password and query.

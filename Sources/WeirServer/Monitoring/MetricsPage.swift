@@ -1,4 +1,5 @@
 import Synchronization
+import Weir
 import WeirHost
 import WeirRuntime
 import WeirSeries
@@ -26,7 +27,10 @@ struct MetricsPage {
     if let free = disk.freeBytes(at: home) ?? disk.freeBytes(at: FilePath.parent(of: home)) {
       add(gauge: "disk_free_bytes", "The free room on the file system of the home.", free)
     }
-    addStreams(SeriesSite.of(session).streamLags())
+    let streams = try SeriesSite.of(session).sampleStreams()
+    addMemoryUses(streams, in: session)
+    addStreams(streams, now: session.host.clock.monotonicNanoseconds())
+    addMQTT(LanguageCatalog.mqttCounts(in: session))
     addSubscriptions(try StreamHub.of(session).subscriptionLags())
   }
 
@@ -42,12 +46,51 @@ struct MetricsPage {
     add(counter: "tls_errors", "Connections that failed in TLS.", [([:], "\(server.tlsFailureCount)")])
   }
 
-  private mutating func addStreams(_ streams: [SeriesSite.StreamLag]) {
-    func samples(_ value: (SeriesSite.StreamLag) -> Int) -> [Sample] {
+  private mutating func addMemoryUses(_ streams: [StreamSample], in session: SessionContext) {
+    let tables = session.shared.names.compactMap { session.shared.value($0)?.table }
+    func bytes(ofStreamTables isStream: Bool) -> Int {
+      tables.filter { $0.kind.isStream == isStream }.flatMap(\.columns).reduce(0) { $0 + Self.bytes(of: $1) }
+    }
+    let uses = [
+      ("shared_tables", bytes(ofStreamTables: false)), ("stream_tables", bytes(ofStreamTables: true)),
+      ("stream_states", streams.reduce(0) { $0 + $1.stateBytes }),
+      ("notify_queues", streams.reduce(0) { $0 + $1.queuedEventBytes }),
+    ]
+    add("memory_use_bytes", type: "gauge", "An estimate of memory by its use.", uses.map { (["use": $0], "\($1)") })
+    let buffers = BufferPool.memory
+    add(
+      "memory_buffer_bytes", type: "gauge", "The large buffers of all tables, streams and queries.",
+      [(["state": "used"], "\(buffers.used)"), (["state": "idle"], "\(buffers.idle)")])
+  }
+
+  /// The size of a column, which is found without reading its elements.
+  private static func bytes(of column: Vector) -> Int {
+    if let lists = column as? ArrayVector { return 8 * lists.count + bytes(of: lists.values) }
+    if let strings = column as? StringVector { return 8 * strings.count + strings.arena.used }
+    return column.count * column.storage.width
+  }
+
+  /// - Parameter now: by the monotonic clock.
+  private mutating func addStreams(_ streams: [StreamSample], now: Int64) {
+    func samples(_ value: (StreamSample) -> Int) -> [Sample] {
       streams.map { (["database": $0.database, "stream": $0.name], "\(value($0))") }
     }
-    add("stream_lag_rows", type: "gauge", "Rows that a stream has not taken in.", samples { $0.rows })
+    add("stream_lag_rows", type: "gauge", "Rows that a stream has not taken in.", samples { $0.lagRows })
     add("stream_running", type: "gauge", "0 for a paused, held or lost stream.", samples { $0.isRunning ? 1 : 0 })
+    add("stream_state_bytes", type: "gauge", "An estimate of the memory of a stream.", samples { $0.stateBytes })
+    add(counter: "stream_ignored_rows", "Rows that a stream has not counted.", samples { $0.ignoredRows })
+    add("notify_queued_events", type: "gauge", "Events that wait for a receiver.", samples { $0.queuedEvents })
+    add(counter: "notify_dropped_events", "Events that a receiver will not get.", samples { $0.droppedEvents })
+    add(
+      "stream_sample_age_seconds", type: "gauge", "The age of the figures of a stream whose database is busy.",
+      samples { Int((now - $0.time) / 1_000_000_000) })
+  }
+
+  private mutating func addMQTT(_ subscriptions: [(id: String, queued: Int, dropped: Int, failed: Int)]) {
+    func samples(_ values: [Int]) -> [Sample] { zip(subscriptions, values).map { (["subscription": $0.id], "\($1)") } }
+    add("mqtt_queued_messages", type: "gauge", "Messages that wait.", samples(subscriptions.map(\.queued)))
+    add(counter: "mqtt_dropped_messages", "Messages that no handler got.", samples(subscriptions.map(\.dropped)))
+    add(counter: "mqtt_failed_messages", "Messages that were rejected.", samples(subscriptions.map(\.failed)))
   }
 
   private mutating func addSubscriptions(_ subscriptions: [StreamHub.SubscriptionLag]) {
