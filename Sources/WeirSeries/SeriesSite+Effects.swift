@@ -74,6 +74,7 @@ extension SeriesSite {
       try announce(changes)
       throw error
     }
+    if !isOfImage { restartLifetimes(after: effects) }
     if changes.isEmpty { writeMessages() } else { try announce(changes) }
     try followTags(after: effects)
   }
@@ -132,6 +133,7 @@ extension SeriesSite {
     case .alter(let path, let change): try alter(try existing(path), change)
     case .setTags(let path, let values): try setTags(of: path, to: values)
     case .setOptions(let path, let options): try setOptions(of: try existing(path), to: options)
+    case .lifetimes(let change): try apply(change)
     case .insert(let rows):
       let part = try part(rows)
       // Journals of earlier releases may have such a record. Its rows never reached a table.

@@ -6,7 +6,15 @@ import WeirStorage
 extension SeriesSite {
   /// Reads the journal now, and not at the first statement.
   /// - Throws: the error that every statement would get.
-  package func open() throws { try lock.withLock(on: .all) { try openJournal() } }
+  package func open() throws {
+    try lock.withLock(on: .all) {
+      try openJournal()
+      // The `ttl` of earlier tables counts from this start, also if no statement follows.
+      guard journal != nil, !lifetimes.isAdopted else { return }
+      now = site.host.clock.wallNanoseconds()
+      reportingLifetimeFailure(adoptLifetimeRule)
+    }
+  }
 
   /// The database that a URL or a login means: the one with this very name, or else the name in small letters.
   package func databaseName(_ written: String) -> String {

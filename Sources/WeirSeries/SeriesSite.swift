@@ -33,6 +33,7 @@ package final class SeriesSite: @unchecked Sendable {
   let connections = ClientConnections()
   let importLosses = ImportLosses()
   var tagFollowers = TagFollowers()
+  let lifetimes = TableLifetimes()
   let streamSamples = StreamSamples()
   /// How many statements of the present task are within each other.
   var depth: Int { lock.holder.statementDepth }
@@ -131,6 +132,7 @@ package final class SeriesSite: @unchecked Sendable {
       try openJournal()
       now = site.host.clock.wallNanoseconds()
       try settleBeforeExpiry()
+      if now >= lifetimes.nextCheck { dropExpiredTables { try settle(reads: true) } }
       if network.nextWake <= now || (reads && network.isOwing) { try settle(reads: reads, for: scope) }
       let value = try body()
       // The output of streams and replay add messages outside of any write.
@@ -345,6 +347,7 @@ package final class SeriesSite: @unchecked Sendable {
     network.endFeeds(at: site) { _ in "the time-series databases were read from the disk again" }
     for database in databases { remove(database) }
     lostStreams = []
+    lifetimes.reset()
     segments.forgetAll()
   }
 

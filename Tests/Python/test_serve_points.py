@@ -2,6 +2,7 @@
 
 import json
 import shutil
+import signal
 import struct
 import subprocess
 import time
@@ -126,3 +127,17 @@ def test_prometheus_itself(server: Server) -> None:
         for process in processes:
             process.kill()
             process.wait()
+
+
+def test_ttl_drops_the_tables_of_points_whoever_asks_next(server: Server) -> None:
+    (server.directory / "weir.cfg").write_text("enableRetention=true\nttlUnit=1\n")
+    server.start("--config", "weir.cfg", password="long secret")
+    server.rows('createUser("ann", "annsword1"); create database other')
+    assert server.request("/influxdb/v1/write?db=d&ttl=1", "pod,name=a v=1\npod,name=b v=2").status == 204
+    assert server.request("/influxdb/v1/write?db=d", "pod,name=c v=4").status == 204
+    time.sleep(1.05)
+    assert server.sql("show databases", user="ann", password="annsword1")["code"] == 0
+    # The drop is in the journal, so it needs no setting any more.
+    server.stop(signal.SIGKILL)
+    assert "cannot be applied" not in server.start(password="long secret").log.read_text()
+    assert server.rows("select sum(v) from d.pod") == [[4]]

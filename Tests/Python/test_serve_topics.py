@@ -145,6 +145,18 @@ def test_a_database_with_meta_and_streams(server: Server) -> None:
     assert list(server.directory.glob("home/topics/*")) == []
 
 
+def test_the_end_of_a_ttl_is_a_drop(server: Server) -> None:
+    (server.directory / "weir.cfg").write_text("enableRetention=true\nttlUnit=1\n")
+    fill(server.start("--config", "weir.cfg"))
+    server.rows("create topic everything with meta as database d")
+    meta = Consumer(server, "everything")
+    meta.drain()
+    server.rows("alter table d.a ttl 1")
+    time.sleep(1)
+    assert server.rows("show d.tables") == []
+    assert meta.drain() == [{"type": "drop", "tableNameList": ["a"]}]
+
+
 def test_a_failing_query_costs_only_its_message(server: Server) -> None:
     server.start().rows("create database d; create table d.t (ts timestamp, year varchar(8))")
     server.rows("create topic years as select to_timestamp(year, 'yyyy') as start from d.t")

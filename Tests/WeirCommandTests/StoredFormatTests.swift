@@ -99,6 +99,13 @@ import WeirHost
     #expect(try sandbox.run("weir \(folder)/read.dos | diff \(folder)/expected.txt -") == "")
   }
 
+  @Test func theStartsOfLifetimesOpen() throws {
+    let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/lifetimes'")
+    #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
+    let read = "weir --config \(folder)/weir.cfg --simulate-at 1704931200000 \(folder)/read.dos"
+    #expect(try sandbox.run("\(read) | diff \(folder)/expected.txt -") == "")
+  }
+
   @Test(arguments: ["", "6"]) func integersKeepTheirNullsAndTheirRange(format: String) throws {
     let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/integers'")
     #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home\(format).tar.gz") == "")

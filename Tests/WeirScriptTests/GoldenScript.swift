@@ -28,6 +28,8 @@ struct GoldenScript {
   let simulationSeed: UInt64?
   /// The zone that a first line `// zone: Europe/Berlin` names: clocks of the session show its time.
   let zone: String?
+  /// The configuration that lines such as `// setting: enableRetention=true` give.
+  let configuration: String
 
   init(_ text: String) {
     func word(behind mark: String) -> String? {
@@ -35,6 +37,9 @@ struct GoldenScript {
     }
     simulationSeed = word(behind: "// simulate: ").flatMap { UInt64($0) }
     zone = word(behind: "// zone: ")
+    let mark = "// setting: "
+    configuration = text.split(separator: "\n").filter { $0.hasPrefix(mark) }.map { $0.dropFirst(mark.count) }
+      .joined(separator: "\n")
     var units: [Unit] = []
     var current = Unit()
     for line in text.split(separator: "\n", omittingEmptySubsequences: false).map(String.init) {
@@ -54,7 +59,7 @@ struct GoldenScript {
 
   /// The script with the answers that it gives today.
   func rewritten(path: String = "script") -> String {
-    let player = Player(path: path, simulationSeed: simulationSeed, zone: zone)
+    let player = Player(path: path, simulationSeed: simulationSeed, zone: zone, configuration: configuration)
     var lines: [String] = []
     for unit in units { lines += unit.lines + player.play(unit.code) }
     while lines.count > 1, lines.last == "", lines[lines.count - 2] == "" { lines.removeLast() }
@@ -63,7 +68,7 @@ struct GoldenScript {
 
   /// Every unit whose answers are others than the script says: its code, what is written, what came.
   func differences(path: String = "script") -> [(code: String, expected: [String], actual: [String])] {
-    let player = Player(path: path, simulationSeed: simulationSeed, zone: zone)
+    let player = Player(path: path, simulationSeed: simulationSeed, zone: zone, configuration: configuration)
     return units.compactMap { unit in
       let actual = player.play(unit.code)
       return actual == unit.answers ? nil : (unit.code, unit.answers, actual)
@@ -106,20 +111,23 @@ final class Player {
 
   /// What handlers print comes at no certain moment, and is left out.
   private var settings: SiteSettings {
-    var settings = SiteSettings(home: home.path)
+    var settings = SiteSettings(home: home.path, configuration: configuration)
     settings.notify = { _ in }
     return settings
   }
 
   private let path: String
   private let host: Host
+  private let configuration: Configuration
 
   /// - Parameters:
   ///   - path: the script's file; modules lie in `modules` beside it.
   ///   - simulationSeed: nil for the time of the machine.
   ///   - zone: nil for that of the machine.
-  init(path: String = "script", simulationSeed: UInt64? = nil, zone: String? = nil) {
+  ///   - configuration: the text of a configuration file.
+  init(path: String = "script", simulationSeed: UInt64? = nil, zone: String? = nil, configuration: String = "") {
     self.path = path
+    do { self.configuration = try Configuration(configuration, path: path) } catch { fatalError("\(error)") }
     var host = simulationSeed.map { Host.simulated(seed: $0, disk: LocalDisk()) } ?? .system
     if let zone {
       guard let zone = TimeZone.named(zone, on: host.disk) else { fatalError("there is no zone \(zone)") }

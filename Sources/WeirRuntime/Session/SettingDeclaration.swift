@@ -79,6 +79,10 @@ package struct SettingDeclaration: Sendable {
     Self(
       "notifyFormat", "tdengine",
       "With `legacy`, new streams send [the JSON of release 0.4.0](connections.md#the-legacy-format)."),
+    Self(
+      "ttlChangeOnWrite", "false",
+      "Whether the [`ttl` of a table](tdengine.md#tables-that-expire) counts from its last change, not its creation."),
+    Self("ttlUnit", "86400", "The number of seconds that `ttl 1` stands for."),
     Self("lateRowsMax", "100000", "How many ignored rows of a stream `lateRows` keeps."),
     Self(
       "timeSeriesJournalSize", "67108864",

@@ -162,6 +162,11 @@ package struct Configuration: Sendable {
           throw KernelError.value(place + "outboundHosts lists `host` or `host:port`, separated by commas")
         }
         outboundHosts = hosts
+      case "ttlChangeOnWrite": _ = try flag()
+      case "ttlUnit":
+        guard Int(value) ?? 0 > 0 else {
+          throw KernelError.value(place + "ttlUnit is a positive number of seconds, got `\(value)`")
+        }
       case "enableQueryPlanner": plansQueries = try flag()
       case "enableRetention": enablesRetention = try flag()
       case "logLevel":

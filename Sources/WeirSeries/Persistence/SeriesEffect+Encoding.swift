@@ -7,6 +7,8 @@ extension SeriesEffect: SavedState {
     case createDatabase = 1, setSyncDelay, dropDatabase, createTable, createChildren, dropTable, alter, setTags
     case insert, delete, setView, addStream, stream, wake, setRetention, addTopic, dropTopic, addSegments
     case setOptions
+    /// Since format 6.
+    case lifetimes = 32
   }
 
   func save(_ encoder: inout ByteEncoder) {
@@ -41,6 +43,9 @@ extension SeriesEffect: SavedState {
     case .setOptions(let path, let options):
       begin(.setOptions, path.database, path.name)
       options.save(&encoder)
+    case .lifetimes(let change):
+      begin(.lifetimes)
+      change.save(&encoder)
     case .setTags(let path, let values):
       begin(.setTags, path.database, path.name)
       encoder.add(scalars: values)
@@ -93,6 +98,7 @@ extension SeriesEffect: SavedState {
     case .alter: self = .alter(try path(), try SchemaChange(saved: &decoder))
     case .setTags: self = .setTags(try path(), try decoder.scalars())
     case .setOptions: self = .setOptions(try path(), try TableOptions(saved: &decoder))
+    case .lifetimes: self = .lifetimes(try LifetimeChange(saved: &decoder))
     case .insert: self = .insert(try JournalRows(&decoder))
     case .addSegments: self = .addSegments(try path(), try decoder.states(), lastTimes: try decoder.words())
     case .delete: self = .delete(try path(), try decoder.states())

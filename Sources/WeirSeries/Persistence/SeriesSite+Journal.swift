@@ -52,6 +52,7 @@ extension SeriesSite {
       journal = new
       segments.makeReserve()
       isRead = true
+      try adoptLifetimeRule()
     }
     return journal
   }
@@ -62,7 +63,7 @@ extension SeriesSite {
   func record(_ effects: @autoclosure () throws -> [SeriesEffect]) throws -> Int {
     if AccessGate.isActive, !isRepeating { try requireRights(for: try effects()) }
     guard let journal = try journalForWriting() else { return 0 }
-    if journal.hasEarlierFormat, try effects().contains(where: \.setsOptions) {
+    if journal.hasEarlierFormat, try effects().contains(where: \.needsPresentFormat) {
       guard !journal.isRenewing else { throw KernelError(.io, "the journal is being converted: try again") }
       try rewrite(journal)
     }
@@ -97,6 +98,7 @@ extension SeriesSite {
       return effects + changes.flatMap { $0.effects(in: path) }
     }
     recordApplied(effects())
+    restartLifetimes(after: effects())
   }
 
   /// Runs `create stream` or `create view`, whose text is stored.

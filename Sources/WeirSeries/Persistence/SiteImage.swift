@@ -121,7 +121,7 @@ struct SiteImage {
 
   private func optionsRecord() -> [UInt8] {
     var encoder = SiteImage.encoder(.options)
-    encoder.add(site.databases.flatMap(\.optionEffects))
+    encoder.add(site.databases.flatMap(\.optionEffects) + site.lifetimeEffects)
     return encoder.bytes
   }
 

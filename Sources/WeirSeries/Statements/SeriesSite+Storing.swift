@@ -87,7 +87,7 @@ extension SeriesSite {
     _ record: inout SingleRowRecord?
   ) throws -> Bool {
     try requireNoCall()
-    if store.isVirtual { return false }
+    if store.isVirtual || lifetimes.rule == .sinceLastChange { return false }
     guard !network.isTarget(store), !hasHome || (journal?.isWritable == true && record != nil) else { return false }
     if database.retention.keepMilliseconds != nil {
       let first = network.firstRegularTime(of: store, in: database, now: now) ?? database.firstTime(now: now)

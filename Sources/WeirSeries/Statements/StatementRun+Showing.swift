@@ -48,6 +48,11 @@ extension StatementRun {
         found.append(one)
       } catch let error as KernelError where error.kind == .name && drop.ifExists { continue }
     }
+    try self.drop(found)
+  }
+
+  /// Drops tables in one commit, with the output tables that go with them.
+  func drop(_ found: [SeriesSite.Found]) throws {
     // Children go before their super tables, and each table once.
     var (tables, families): ([SeriesTable], [SuperTable]) = ([], [])
     var seen: Set<ObjectIdentifier> = []

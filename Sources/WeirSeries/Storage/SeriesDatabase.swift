@@ -96,7 +96,10 @@ package final class SeriesDatabase {
   static let nameLengthMax = 192
 
   /// - Precondition: the name is new.
-  func add(_ table: SeriesTable) { add(.table(table)) }
+  func add(_ table: SeriesTable) {
+    if site?.lifetimes.rule ?? .off != .off { table.lifetimeStart = table.created }
+    add(.table(table))
+  }
 
   func add(_ table: SuperTable) {
     add(.family(table))

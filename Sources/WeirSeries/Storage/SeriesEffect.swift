@@ -16,6 +16,7 @@ enum SeriesEffect {
   case setTags(SeriesPath, [Scalar])
   /// All options of a table or super table.
   case setOptions(SeriesPath, TableOptions)
+  case lifetimes(LifetimeChange)
   case insert(JournalRows)
   /// Segments with rows behind all others of their tables, and by ordinal the last time of each table in them.
   case addSegments(SeriesPath, [Segment.Summary], lastTimes: [Int64])
@@ -32,6 +33,9 @@ enum SeriesEffect {
   case wake
 
   var setsOptions: Bool { if case .setOptions = self { true } else { false } }
+
+  /// Whether the journal of an earlier release has to be converted before it takes the effect.
+  var needsPresentFormat: Bool { if case .lifetimes = self { true } else { setsOptions } }
 
   /// Whether the effect drops a table or a database.
   var isDrop: Bool {

@@ -16,6 +16,8 @@ package final class SeriesTable {
   /// One for each of `tagColumns`.
   var tags: [Scalar]
   var options = TableOptions()
+  /// The time from which `ttl` counts; nil until a process with `enableRetention` has had the table.
+  var lifetimeStart: Int64?
   /// The children of a super table share theirs.
   let store: RowStore
   private var ownColumns: [SeriesColumn]

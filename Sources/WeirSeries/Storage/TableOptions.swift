@@ -1,6 +1,6 @@
 /// The properties of a table or super table beside its columns and rows.
 struct TableOptions: Equatable {
-  /// `ttl`, which is only shown: no table is dropped because of it.
+  /// `ttl`; 0 for a table that stays. See `SeriesSite+Lifetimes`.
   var ttlDays: Int64 = 0
   var comment: String?
   var isVirtual = false

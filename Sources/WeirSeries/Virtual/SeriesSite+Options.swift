@@ -11,6 +11,7 @@ struct TagFollowers {
 extension SeriesSite {
   /// Applies `SeriesEffect.setOptions`.
   func setOptions(of found: Found, to options: TableOptions) throws {
+    try noteLifetime(options.ttlDays, of: found)
     if options.isVirtual { found.ownStore?.isVirtual = true }
     switch found {
     case .family(let family): family.options = options

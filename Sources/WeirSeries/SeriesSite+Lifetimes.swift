@@ -1,0 +1,162 @@
+import WeirHost
+import WeirLog
+import WeirRuntime
+import WeirTables
+
+// Under the setting `enableRetention`, a table is dropped when its `ttl` has passed since its `lifetimeStart`. That is
+// the time of its creation, or of the first start with the setting for a table that was created without it. The drop
+// is an ordinary one, and runs before the next statement.
+//
+// Source: TDengine's manual, "Tables" (`TTL`), and its parameters `ttlChangeOnWrite`, `ttlUnit` and `ttlPushInterval`.
+extension SeriesSite {
+  /// The tables of a database are examined at most once in so many nanoseconds, because that visits all of them.
+  private static let checkNanoseconds: Int64 = 10_000_000_000
+
+  private var configuredLifetimeRule: TableLifetimes.Rule {
+    func isOn(_ name: String) -> Bool { site.settings.configuration.values[name].flatMap(Configuration.flag) == true }
+    return !isOn("enableRetention") ? .off : isOn("ttlChangeOnWrite") ? .sinceLastChange : .sinceCreation
+  }
+
+  /// The nanoseconds of `ttl 1`.
+  private func lifetimeUnit() throws -> Int64 {
+    Int64(try site.settings.configuration.number("ttlUnit", default: 86_400)).clampedProduct(1_000_000_000)
+  }
+
+  /// The time by which tables are dropped. A simulated clock that runs ahead drops nothing on disk.
+  private var lifetimeClock: Int64 { hasHome ? Expiry.removalTime(at: now) : now }
+
+  // MARK: The rule
+
+  /// Records the rule of the settings, once, if the journal has another or a table waits for its start. A data
+  /// directory without a journal gets the rule with its first record.
+  func adoptLifetimeRule() throws {
+    guard !lifetimes.isAdopted, journal != nil || !hasHome, !lock.hasClaims else { return }
+    let (rule, start) = (configuredLifetimeRule, lifetimeClock)
+    func waits(_ table: SeriesTable) -> Bool { table.lifetimeStart == nil && table.created <= start }
+    if rule != lifetimes.rule || rule != .off && listedDatabases.contains(where: { $0.tables.contains(where: waits) }) {
+      try commit([.lifetimes(.rule(rule, start: start))])
+    }
+    lifetimes.isAdopted = true
+    lifetimes.checks = [:]
+    for database in listedDatabases where rule != .off { lifetimes.checks[database.name] = .min }
+    lifetimes.nextCheck = lifetimes.checks.isEmpty ? .max : .min
+  }
+
+  /// Applies `SeriesEffect.lifetimes`.
+  func apply(_ change: LifetimeChange) throws {
+    switch change {
+    case .rule(let rule, let start):
+      // The changes of tables have not been followed so far, so each may have had one just now.
+      let restarts = rule == .sinceLastChange && lifetimes.rule != rule
+      lifetimes.rule = rule
+      guard rule != .off else { return }
+      // Only a simulated clock is earlier than the creation of a table. Its start would shorten the lifetime.
+      for table in listedDatabases.flatMap(\.tables) where table.created <= start {
+        if restarts || table.lifetimeStart == nil { table.lifetimeStart = max(table.lifetimeStart ?? start, start) }
+      }
+    case .starts(let name, let starts):
+      let tables = database(name)?.tables ?? []
+      guard tables.count == starts.count else { throw KernelError.shape("the starts of `ttl` do not fit \(name)") }
+      for (table, start) in zip(tables, starts) { table.lifetimeStart = start == .min ? nil : start }
+    }
+  }
+
+  /// The effects that restore the rule and the starts in an image; none if the setting was never used.
+  var lifetimeEffects: [SeriesEffect] {
+    var changes: [LifetimeChange] = lifetimes.rule == .off ? [] : [.rule(lifetimes.rule, start: .min)]
+    for database in listedDatabases {
+      let starts = database.tables.map { $0.lifetimeStart ?? .min }
+      if starts.contains(where: { $0 != .min }) { changes.append(.starts(database: database.name, starts)) }
+    }
+    return changes.map { .lifetimes($0) }
+  }
+
+  // MARK: Changes of tables
+
+  /// Schedules the drop of a table that is about to get a `ttl`, or tells the user that none will follow.
+  func noteLifetime(_ days: Int64, of found: Found) throws {
+    guard days > 0, days != found.options.ttlDays, !isRepeating else { return }
+    guard configuredLifetimeRule != .off else {
+      return site.notifyOnce(["`ttl` drops no table without the setting `enableRetention=true`"])
+    }
+    guard case .table(let table) = found else {
+      return site.notifyOnce(["the `ttl` of a super table has no effect: give it to the child tables"])
+    }
+    guard let end = table.lifetimeStart?.clampedSum(days.clampedProduct(try lifetimeUnit())) else { return }
+    lifetimes.checks[table.database.name] = min(end, lifetimes.checks[table.database.name] ?? .max)
+    lifetimes.nextCheck = min(end, lifetimes.nextCheck)
+  }
+
+  /// Under `ttlChangeOnWrite`, restarts the lifetimes of the tables that some applied effects have changed.
+  func restartLifetimes(after effects: @autoclosure () -> [SeriesEffect]) {
+    guard lifetimes.rule == .sinceLastChange else { return }
+    func restart(_ path: SeriesPath, _ ordinals: [Int]) {
+      let found = found(path)
+      if case .table(let table) = found { restart(table) }
+      guard case .family(let family) = found else { return }
+      for ordinal in ordinals where family.members.indices.contains(ordinal) { restart(family.members[ordinal]) }
+    }
+    func restart(_ table: SeriesTable?) {
+      if let start = table?.lifetimeStart { table?.lifetimeStart = max(start, now) }
+    }
+    for effect in effects() {
+      switch effect {
+      case .insert(let rows): restart(rows.path, rows.tables.map { Int($0) })
+      case .addSegments(let path, _, let lastTimes): restart(path, lastTimes.indices.filter { lastTimes[$0] != .min })
+      case .delete(let path, let ranges): restart(path, ranges.map(\.table))
+      case .alter(let path, _), .setTags(let path, _), .setOptions(let path, _): restart(path, [])
+      default: continue
+      }
+    }
+  }
+
+  // MARK: Dropping
+
+  /// Drops the tables that are due. A failure gives a notice, and is no error of the statement that follows.
+  /// - Parameter settle: lets the streams write what they owe, as they do before `drop table`.
+  func dropExpiredTables(settle: () throws -> Void) {
+    guard depth <= 1, lock.holder.claim == nil, !isRepeating, !reading.hasBegun, !(hasHome && site.settings.isReadOnly)
+    else { return }
+    reportingLifetimeFailure {
+      try adoptLifetimeRule()
+      guard lifetimes.isAdopted else { return }
+      // A claimed database stays due for a later statement.
+      for name in lifetimes.checks.filter({ $0.value <= now }).keys.sorted() where lock.mayTouch(name) {
+        lifetimes.checks[name] = try database(name).flatMap { try dropExpiredTables(of: $0, settle: settle) }
+      }
+      lifetimes.nextCheck = lifetimes.checks.values.min() ?? .max
+    }
+  }
+
+  /// Gives a notice if `work` fails, and has a later statement try again.
+  func reportingLifetimeFailure(_ work: () throws -> Void) {
+    do { try work() } catch {
+      lifetimes.nextCheck = now.clampedSum(Self.checkNanoseconds)
+      site.notifyOnce(["the `ttl` of tables cannot be applied now: \(ScriptError(error, at: .none).text)"])
+    }
+  }
+
+  /// - Returns: the time of the next check; nil if no table has a lifetime.
+  private func dropExpiredTables(of database: SeriesDatabase, settle: () throws -> Void) throws -> Int64? {
+    guard database.failure == nil else { return nil }
+    let (unit, clock) = (try lifetimeUnit(), lifetimeClock)
+    func end(of table: SeriesTable) -> Int64? {
+      table.options.ttlDays > 0 ? table.lifetimeStart?.clampedSum(table.options.ttlDays.clampedProduct(unit)) : nil
+    }
+    // `drop table` refuses a table to which a stream writes, so that one stays until the stream is dropped.
+    func isDue(_ table: SeriesTable) -> Bool {
+      end(of: table) ?? .max <= clock && (table.family != nil || !network.isTarget(table.store))
+    }
+    if database.tables.contains(where: isDue) {
+      try settle()
+      let tables = database.tables.filter(isDue).map { Found.table($0) }
+      // The drop does not depend on the privileges of the user whose statement follows.
+      let session = SessionFactory(catalog: catalog).makeSession(at: site)
+      try session.enterFromOutside { try StatementRun(self, session, [:]).drop(tables) }
+      try finishRecord([database])
+      releaseDroppedSegments()
+    }
+    let soonest = now.clampedSum(min(Self.checkNanoseconds, unit))
+    return database.tables.compactMap(end).min().map { max($0, soonest) }
+  }
+}

@@ -1,0 +1,65 @@
+import WeirLog
+
+/// The state of a site for dropping the tables whose `ttl` has passed. See `SeriesSite+Lifetimes`.
+final class TableLifetimes {
+  /// The instant from which a `ttl` counts. The numbers are a part of the stored format.
+  enum Rule: UInt8 {
+    /// No table is dropped, and new tables get no `SeriesTable.lifetimeStart`.
+    case off
+    case sinceCreation
+    /// `ttlChangeOnWrite`
+    case sinceLastChange
+  }
+
+  /// The rule that the journal has recorded last, so that replay gives the same starts under any settings.
+  var rule = Rule.off
+  /// Whether `rule` is that of this process's settings.
+  var isAdopted = false
+  /// By database, the time at which its tables are examined next, in nanoseconds since 1970.
+  var checks: [String: Int64] = [:]
+  /// The earliest of `checks`; `.min` until the rule is adopted.
+  var nextCheck = Int64.min
+
+  func reset() {
+    rule = .off
+    isAdopted = false
+    checks = [:]
+    nextCheck = .min
+  }
+}
+
+/// The content of `SeriesEffect.lifetimes`.
+enum LifetimeChange {
+  /// Sets the rule. Unless it is `.off`, the tables that were created by `start` and have no start get that one.
+  case rule(TableLifetimes.Rule, start: Int64)
+  /// In an image: the start of each of `SeriesDatabase.tables`, with `.min` for none.
+  case starts(database: String, [Int64])
+}
+
+extension LifetimeChange: SavedState {
+  private static let startsKind = UInt8.max
+
+  func save(_ encoder: inout ByteEncoder) {
+    switch self {
+    case .rule(let rule, let start):
+      encoder.add(rule.rawValue)
+      encoder.add(start)
+    case .starts(let database, let starts):
+      encoder.add(Self.startsKind)
+      encoder.add(database)
+      encoder.add(words: starts)
+    }
+  }
+
+  init(saved decoder: inout ByteDecoder) throws {
+    let place = decoder.next
+    let kind = try decoder.number(UInt8.self)
+    if kind == Self.startsKind {
+      self = .starts(database: try decoder.text(), try decoder.words())
+    } else if let rule = TableLifetimes.Rule(rawValue: kind) {
+      self = .rule(rule, start: try decoder.number())
+    } else {
+      throw place.damaged("there is no such rule for `ttl`")
+    }
+  }
+}
