@@ -42,6 +42,11 @@ class Client:
         return answer["data"]
 
 
+def processor_seconds(pid: int) -> float:
+    """The processor time of another process, from its clock in Linux."""
+    return time.clock_gettime(~pid << 3 | 2)
+
+
 @contextlib.contextmanager
 def serving(binary: str) -> Iterator[tuple[int, int]]:
     """Gives the REST port and the process id."""
