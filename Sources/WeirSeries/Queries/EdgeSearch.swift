@@ -6,7 +6,7 @@ import WeirTables
 ///     let search = EdgeSearch(binding, tables: tables)
 ///     let rows = try search?.rows(binding.used, EdgeSearch.Goal(edge: .newest, rowCount: 10))
 ///
-/// The search runs in rounds. Each reads a further range of time of every table, with four times as many rows as the
+/// The search runs in rounds. Each reads a further range of time of every table, with several times the rows of the
 /// round before, and the caller reports the rows that count. Once a group of tables has enough of them, the time of
 /// the farthest one is its *floor*. A table is finished when its unread rows lie beyond the floor. No row is read
 /// twice, and all rows at the time of the floor are read, so ties are resolved as in a full scan.
@@ -27,7 +27,6 @@ final class EdgeSearch {
 
   /// A query that needs more rows of a group is better served by a scan.
   static let rowCountMax = 1 << 16
-  private static let growth = 4
 
   private let binding: QueryBinding
   private let snapshot: SeriesSnapshot
@@ -60,15 +59,14 @@ final class EdgeSearch {
   func read(_ used: Set<Int>, _ goal: Goal, take: (SourceReader) throws -> Void) throws {
     self.goal = goal
     heaps = [[Int64]](repeating: [], count: goal.groupCount * goal.kindCount)
-    // Where a condition may reject the nearest row, more rows cost less than another round.
-    let least = binding.rowFilter == nil ? 1 : StoreSnapshot.visitRows
+    let isCertain = binding.rowFilter == nil
     // One table of each group goes first. Its rows may set a floor that spares the tables whose rows end earlier.
-    if goal.groupCount < tables.count { _ = try readRound(leaders(), rowCount: max(least, goal.rowCount), used, take) }
-    let all = Array(tables.indices)
-    var rowCount = max(least, goal.rowCount * goal.groupCount / max(1, tables.count))
-    while try readRound(all, rowCount: rowCount, used, take) {
-      rowCount = min(max(rowCount * Self.growth, StoreSnapshot.visitRows), 1 << 40)
+    if goal.groupCount < tables.count {
+      _ = try readRound(leaders(), RoundSize(rowCount: goal.rowCount, isCertain: isCertain), used, take)
     }
+    let all = Array(tables.indices)
+    var size = RoundSize(rowCount: max(1, goal.rowCount * goal.groupCount / max(1, tables.count)), isCertain: isCertain)
+    while try readRound(all, size, used, take) { size = size.next }
   }
 
   /// Counts a row that the conditions have left.
@@ -126,10 +124,10 @@ final class EdgeSearch {
     return best.map(\.position).filter { $0 >= 0 }.sorted()
   }
 
-  /// Reads about `rowCount` further rows of some tables.
+  /// Reads further rows of some tables.
   /// - Returns: false when all of these tables were finished already.
   private func readRound(
-    _ positions: [Int], rowCount: Int, _ used: Set<Int>, _ take: (SourceReader) throws -> Void
+    _ positions: [Int], _ size: RoundSize, _ used: Set<Int>, _ take: (SourceReader) throws -> Void
   ) throws -> Bool {
     var open: [Int] = []
     var wanted: [TableTimes] = []
@@ -141,7 +139,7 @@ final class EdgeSearch {
       wanted.append(TableTimes(table: tables[position], times: times.clamped(to: useful)))
     }
     guard !open.isEmpty else { return false }
-    let ranges = try snapshot.store.ranges(wanted, cutTo: rowCount, at: goal.edge)
+    let ranges = try snapshot.store.ranges(wanted, cutTo: size, at: goal.edge)
     for (position, range) in zip(open, ranges) {
       guard let all = unread[position], all != range.times else {
         unread[position] = nil

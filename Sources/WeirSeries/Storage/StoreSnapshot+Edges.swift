@@ -1,5 +1,6 @@
 import Synchronization
 import WeirHost
+import WeirStorage
 import WeirTables
 
 /// The end of a table's time line at which a search begins.
@@ -11,15 +12,35 @@ struct TableTimes {
   var times: ClosedRange<Int64>
 }
 
-extension StoreSnapshot {
-  /// Finding the rows of a table in a segment costs about as much as reading so many rows.
-  static let visitRows = 64
+/// About how many rows of each table one round of a search reads.
+struct RoundSize {
+  private(set) var headRows: Int
+  private(set) var segmentRows: Int
 
-  /// Shortens each range so that it has about the `rowCount` rows of its table that are nearest to an edge.
+  /// - Parameter isCertain: whether every row counts. Otherwise the round takes all rows that cost little more than
+  ///   one. In a segment that is a block, because a block is decoded whole.
+  init(rowCount: Int, isCertain: Bool) {
+    headRows = isCertain ? rowCount : max(rowCount, 64)
+    segmentRows = isCertain ? rowCount : max(rowCount, SegmentFile.blockRows)
+  }
+
+  var next: RoundSize {
+    var next = RoundSize(rowCount: min(segmentRows * 4, 1 << 40), isCertain: false)
+    next.headRows = min(max(headRows * 8, 64), 1 << 40)
+    return next
+  }
+}
+
+extension StoreSnapshot {
+  /// Splitting the rows of a table in a segment decodes several blocks. So up to so many times the wanted rows are read
+  /// in one round.
+  private static let unsplitFactor = 4
+
+  /// Shortens each range to about the rows of one round that are nearest to an edge.
   ///
-  /// A segment with rows of the table counts as at least `visitRows`.
+  /// A segment with rows of the table counts as at least a block.
   /// The result is an estimate that only decides how much a scan reads at once. It always includes that edge.
-  func ranges(_ wanted: [TableTimes], cutTo rowCount: Int, at edge: TimeEdge) throws -> [TableTimes] {
+  func ranges(_ wanted: [TableTimes], cutTo size: RoundSize, at edge: TimeEdge) throws -> [TableTimes] {
     var found = wanted
     func cut(_ position: Int, at time: Int64) {
       let times = found[position].times
@@ -27,10 +48,10 @@ extension StoreSnapshot {
       found[position].times = edge == .newest ? time...times.upperBound : times.lowerBound...time
     }
     for position in found.indices {
-      if let row = headRow(rowCount, from: edge, in: found[position]) { cut(position, at: time(of: row)) }
+      if let row = headRow(size.headRows, from: edge, in: found[position]) { cut(position, at: time(of: row)) }
     }
     // Segments are counted apart from the head, whose rows may be late ones.
-    var missingCounts = [Int](repeating: rowCount, count: found.count)
+    var missingCounts = [Int](repeating: size.segmentRows, count: found.count)
     var open = found.indices.filter { lines[found[$0].table].sealedTime >= found[$0].times.lowerBound }
     guard !open.isEmpty else { return found }
     for view in edge == .newest ? segments.sorted(by: { $0.times.upperBound > $1.times.upperBound }) : segments {
@@ -48,15 +69,20 @@ extension StoreSnapshot {
       for position in candidates {
         let times = found[position].times
         guard let run = index.run(of: found[position].table), run.times.overlaps(times) else { continue }
+        if run.rows.count <= SegmentFile.blockRows, missingCounts[position] > SegmentFile.blockRows {
+          missingCounts[position] -= SegmentFile.blockRows
+          continue
+        }
         let side = edge == .newest ? Int64.min...times.upperBound : times.lowerBound...Int64.max
         let live = view.liveRows(in: try cursor.rows(of: run, in: side))
         // After a cut, only an overlapping segment with enough rows of its own moves it.
-        let number = missingCounts[position] > 0 ? missingCounts[position] : rowCount
+        let number = missingCounts[position] > 0 ? missingCounts[position] : size.segmentRows
         let count = live.reduce(0) { $0 + $1.count }
         guard count > 0 else { continue }
-        let weight = missingCounts[position] > 0 ? max(count, Self.visitRows) : count
+        let weight = missingCounts[position] > 0 ? max(count, SegmentFile.blockRows) : count
         missingCounts[position] = max(0, missingCounts[position] - weight)
-        guard weight >= number, let row = Self.row(min(number, count), from: edge, among: live) else { continue }
+        let taken = count <= number * Self.unsplitFactor ? count : number
+        guard weight >= number, let row = Self.row(taken, from: edge, among: live) else { continue }
         let known = row == run.rows.first ? run.times.lowerBound : row == run.rows.last ? run.times.upperBound : nil
         cut(position, at: try known ?? cursor.time(of: row))
       }
