@@ -12,6 +12,7 @@ final class InsertRun {
   private final class Draft {
     let target: InsertPart.Target
     let columns: [SeriesColumn]
+    let tags: [SeriesColumn]
     /// The list of columns as it was written.
     let names: [Identifier]
     /// Whether each row names its child table.
@@ -36,6 +37,7 @@ final class InsertRun {
       self.reader = reader
       self.number = number
       columns = target.columns
+      tags = target.tags
       slots = try InsertRun.slots(names, in: target, namesChildren: namesChildren)
       vectors = try columns.map { try $0.type.storage(target.database.precision).empty() }
     }
@@ -61,6 +63,7 @@ final class InsertRun {
   private var conflict: KernelError?
   private var parts: [InsertPart] = []
   private var drafts: [Draft] = []
+  private var convertedDrafts: [Draft] = []
   private var lastDrafts: [ObjectIdentifier: Draft] = [:]
   /// The number of the last draft with a new child.
   private var lastCreating = 0
@@ -77,12 +80,14 @@ final class InsertRun {
 
   /// - Precondition: the task holds the lock of the site.
   func run() throws {
+    let schemaVersion = site.schemaVersion
     let options = try findingTables(then: newOptions)
     let databases = parts.map(\.database) + drafts.map(\.target.database)
     let database = databases.allSatisfy { $0 === databases[0] } ? databases.first : nil
     let rowCount = parts.reduce(0) { $0 + $1.rows.count } + runs.reduce(0) { $0 + $1.rows.count }
     // Script code must not run under a claim.
     if !written.areConstant { try convertValues() }
+    if site.schemaVersion != schemaVersion { try (convertedDrafts + drafts).forEach(requireUnchanged) }
     try site.store(rowCount, in: database, further: options) {
       try site.lock.released(convertValues)
       isChecked = true
@@ -101,6 +106,19 @@ final class InsertRun {
       try convertValues()
       throw error
     }
+  }
+
+  /// Script code among the values can alter or drop a table after the first pass has found it.
+  /// - Throws: `.value` for rows that no longer fit their tables.
+  private func requireUnchanged(_ draft: Draft) throws {
+    let path = SeriesPath(draft.target.database.name, draft.target.name)
+    var hasAllChildren = true
+    if case .family(let family) = draft.target {
+      hasAllChildren = draft.tables.allSatisfy { $0 < 0 || family.members[Int($0)] != nil }
+    }
+    guard hasAllChildren, site.found(path)?.ownStore === draft.target.store, draft.columns == draft.target.columns,
+      draft.newChildren.isEmpty || draft.tags == draft.target.tags
+    else { throw KernelError.value("a function among the values has altered or dropped \(path)") }
   }
 
   /// `ttl` and `comment` of the child tables that the statement makes.
@@ -281,6 +299,7 @@ final class InsertRun {
       run.created = created
       _ = try run.findingTables { [] }
       try run.convertValues()
+      convertedDrafts += run.convertedDrafts
       return run.parts
     }
     parts += own
@@ -303,6 +322,7 @@ final class InsertRun {
       do { try convert(run) } catch { throw ScriptError(error, at: run.span) }
     }
     parts += try finished.map(part)
+    convertedDrafts += finished
   }
 
   private func convert(_ run: Run) throws {
