@@ -5,12 +5,14 @@ import WeirTables
 
 // Under the setting `enableRetention`, a table is dropped when its `ttl` has passed since its `lifetimeStart`. That is
 // the time of its creation, or of the first start with the setting for a table that was created without it. The drop
-// is an ordinary one, and runs before the next statement.
+// is an ordinary one. An alarm runs it, or a statement that comes first.
 //
 // Source: TDengine's manual, "Tables" (`TTL`), and its parameters `ttlChangeOnWrite`, `ttlUnit` and `ttlPushInterval`.
 extension SeriesSite {
   /// The tables of a database are examined at most once in so many nanoseconds, because that visits all of them.
   private static let checkNanoseconds: Int64 = 10_000_000_000
+  /// The delays of the alarm. It does not spin while a database is claimed, and it notices a clock that was set.
+  private static let alarmNanoseconds: ClosedRange<Int64> = 100_000_000...3_600_000_000_000
 
   private var configuredLifetimeRule: TableLifetimes.Rule {
     func isOn(_ name: String) -> Bool { site.settings.configuration.values[name].flatMap(Configuration.flag) == true }
@@ -83,8 +85,20 @@ extension SeriesSite {
       return site.notifyOnce(["the `ttl` of a super table has no effect: give it to the child tables"])
     }
     guard let end = table.lifetimeStart?.clampedSum(days.clampedProduct(try lifetimeUnit())) else { return }
-    lifetimes.checks[table.database.name] = min(end, lifetimes.checks[table.database.name] ?? .max)
-    lifetimes.nextCheck = min(end, lifetimes.nextCheck)
+    scheduleCheck(of: table.database.name, at: end)
+  }
+
+  /// Schedules the drop of a table that a removed stream has kept.
+  func noteReleasedTarget(of stream: SeriesStream) {
+    guard lifetimes.rule != .off, !isRepeating else { return }
+    scheduleCheck(of: stream.targetDatabase, at: now.clampedSum(Self.checkNanoseconds))
+  }
+
+  private func scheduleCheck(of database: String, at time: Int64) {
+    lifetimes.checks[database] = min(time, lifetimes.checks[database] ?? .max)
+    guard time < lifetimes.nextCheck else { return }
+    lifetimes.nextCheck = time
+    setLifetimeAlarm()
   }
 
   /// Under `ttlChangeOnWrite`, restarts the lifetimes of the tables that some applied effects have changed.
@@ -113,42 +127,45 @@ extension SeriesSite {
   // MARK: Dropping
 
   /// Drops the tables that are due. A failure gives a notice, and is no error of the statement that follows.
-  /// - Parameter settle: lets the streams write what they owe, as they do before `drop table`.
-  func dropExpiredTables(settle: () throws -> Void) {
+  func dropExpiredTables() {
     guard depth <= 1, lock.holder.claim == nil, !isRepeating, !reading.hasBegun, !(hasHome && site.settings.isReadOnly)
     else { return }
-    reportingLifetimeFailure {
-      try adoptLifetimeRule()
-      guard lifetimes.isAdopted else { return }
-      // A claimed database stays due for a later statement.
-      for name in lifetimes.checks.filter({ $0.value <= now }).keys.sorted() where lock.mayTouch(name) {
-        lifetimes.checks[name] = try database(name).flatMap { try dropExpiredTables(of: $0, settle: settle) }
-      }
-      lifetimes.nextCheck = lifetimes.checks.values.min() ?? .max
+    reportingLifetimeFailure(adoptLifetimeRule)
+    guard lifetimes.isAdopted else { return }
+    // A claimed database stays due.
+    for name in lifetimes.checks.filter({ $0.value <= now }).keys.sorted() where lock.mayTouch(name) {
+      lifetimes.checks[name] = now.clampedSum(Self.checkNanoseconds)
+      reportingLifetimeFailure { lifetimes.checks[name] = try database(name).flatMap(dropExpiredTables(of:)) }
     }
+    lifetimes.nextCheck = lifetimes.checks.values.min() ?? .max
+    setLifetimeAlarm()
   }
 
   /// Gives a notice if `work` fails, and has a later statement try again.
   func reportingLifetimeFailure(_ work: () throws -> Void) {
     do { try work() } catch {
       lifetimes.nextCheck = now.clampedSum(Self.checkNanoseconds)
-      site.notifyOnce(["the `ttl` of tables cannot be applied now: \(ScriptError(error, at: .none).text)"])
+      report(lifetimeFailure: error)
     }
   }
 
+  private func report(lifetimeFailure error: any Error) {
+    site.notifyOnce(["the `ttl` of tables cannot be applied now: \(ScriptError(error, at: .none).text)"])
+  }
+
   /// - Returns: the time of the next check; nil if no table has a lifetime.
-  private func dropExpiredTables(of database: SeriesDatabase, settle: () throws -> Void) throws -> Int64? {
+  private func dropExpiredTables(of database: SeriesDatabase) throws -> Int64? {
     guard database.failure == nil else { return nil }
     let (unit, clock) = (try lifetimeUnit(), lifetimeClock)
-    func end(of table: SeriesTable) -> Int64? {
-      table.options.ttlDays > 0 ? table.lifetimeStart?.clampedSum(table.options.ttlDays.clampedProduct(unit)) : nil
-    }
     // `drop table` refuses a table to which a stream writes, so that one stays until the stream is dropped.
-    func isDue(_ table: SeriesTable) -> Bool {
-      end(of: table) ?? .max <= clock && (table.family != nil || !network.isTarget(table.store))
+    func end(of table: SeriesTable) -> Int64? {
+      guard table.options.ttlDays > 0, table.family != nil || !network.isTarget(table.store) else { return nil }
+      return table.lifetimeStart?.clampedSum(table.options.ttlDays.clampedProduct(unit))
     }
+    func isDue(_ table: SeriesTable) -> Bool { end(of: table) ?? .max <= clock }
     if database.tables.contains(where: isDue) {
-      try settle()
+      // Streams write what they owe, as they do before `drop table`.
+      try settle(reads: true)
       let tables = database.tables.filter(isDue).map { Found.table($0) }
       // The drop does not depend on the privileges of the user whose statement follows.
       let session = SessionFactory(catalog: catalog).makeSession(at: site)
@@ -156,7 +173,48 @@ extension SeriesSite {
       try finishRecord([database])
       releaseDroppedSegments()
     }
-    let soonest = now.clampedSum(min(Self.checkNanoseconds, unit))
-    return database.tables.compactMap(end).min().map { max($0, soonest) }
+    guard let first = database.tables.compactMap(end).min() else { return nil }
+    return now.clampedSum(max(first.clampedDifference(clock), min(Self.checkNanoseconds, unit)))
+  }
+
+  // MARK: The alarm
+
+  /// Has the next check run also if no statement comes.
+  func setLifetimeAlarm() {
+    guard lifetimes.isAdopted, lifetimes.nextCheck != .max else { return }
+    let rest = lifetimes.nextCheck.clampedDifference(now)
+    let delay = min(max(rest, Self.alarmNanoseconds.lowerBound), Self.alarmNanoseconds.upperBound)
+    do { try ringLifetimeAlarm(within: delay, at: site) } catch { report(lifetimeFailure: error) }
+  }
+
+  private func ringLifetimeAlarm(within delay: Int64, at site: Site) throws {
+    try dropping.ring(within: delay) { [weak self, weak site] in
+      if let site { self?.dropWithoutStatement(at: site) }
+    }
+  }
+
+  private func dropWithoutStatement(at site: Site) {
+    SessionFactory(catalog: catalog).makeSession(at: site).enterFromOutside {
+      do {
+        try lock.withLock {
+          // The journal may have been closed since the alarm rang.
+          guard lifetimes.isAdopted else { return }
+          lock.holder.statementDepth += 1
+          defer { lock.holder.statementDepth -= 1 }
+          now = site.host.clock.wallNanoseconds()
+          try settleBeforeExpiry()
+          dropExpiredTables()
+          try writeHeldMessages()
+        }
+        try deliveries.deliver()
+      } catch { report(lifetimeFailure: error) }
+    }
+  }
+
+  /// Ends the alarm. A later statement adopts the rule again.
+  func stopDropping() {
+    lifetimes.isAdopted = false
+    lifetimes.nextCheck = .min
+    dropping.stop()
   }
 }

@@ -13,6 +13,7 @@ extension SeriesSite {
       guard journal != nil, !lifetimes.isAdopted else { return }
       now = site.host.clock.wallNanoseconds()
       reportingLifetimeFailure(adoptLifetimeRule)
+      setLifetimeAlarm()
     }
   }
 

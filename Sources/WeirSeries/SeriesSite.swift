@@ -88,6 +88,7 @@ package final class SeriesSite: @unchecked Sendable {
   private(set) lazy var segments = SegmentDirectory(home.map { (directory($0), $0.disk) }, site.host.threads)
   let syncing: AlarmThread
   let notifying: AlarmThread
+  let dropping: AlarmThread
   let images: ImageWriting
 
   private init(_ session: SessionContext) {
@@ -95,6 +96,7 @@ package final class SeriesSite: @unchecked Sendable {
     network = StreamNetwork(lock, session.host.threads)
     syncing = AlarmThread(session.host, name: "weir journal")
     notifying = AlarmThread(session.host, name: "weir notices", stackBytes: sessionStackBytes)
+    dropping = AlarmThread(session.host, name: "weir ttl", stackBytes: sessionStackBytes)
     images = ImageWriting(session.host)
     network.didPublish = { [unowned self] in recordOutput(of: $0, $1, childCount: $2) }
     network.didChange = { [unowned self] in try logRows(of: $0) }
@@ -108,7 +110,10 @@ package final class SeriesSite: @unchecked Sendable {
     }
     network.isFollowing = { [unowned self] in reading.hasBegun }
     network.didStep = { [unowned self] in post(eventsOf: $0, to: $1) }
-    network.didRemove = { [unowned self] in discardOutbox(of: $0) }
+    network.didRemove = { [unowned self] in
+      discardOutbox(of: $0)
+      noteReleasedTarget(of: $0)
+    }
   }
 
   /// Those of the session's site, made when they are first asked for.
@@ -132,7 +137,7 @@ package final class SeriesSite: @unchecked Sendable {
       try openJournal()
       now = site.host.clock.wallNanoseconds()
       try settleBeforeExpiry()
-      if now >= lifetimes.nextCheck { dropExpiredTables { try settle(reads: true) } }
+      if now >= lifetimes.nextCheck { dropExpiredTables() }
       if network.nextWake <= now || (reads && network.isOwing) { try settle(reads: reads, for: scope) }
       let value = try body()
       // The output of streams and replay add messages outside of any write.
@@ -145,7 +150,7 @@ package final class SeriesSite: @unchecked Sendable {
   }
 
   /// - Parameter scope: the databases of a statement that has not begun yet; nil in the middle of one.
-  private func settle(reads: Bool, for scope: SeriesLock.Scope? = nil) throws {
+  func settle(reads: Bool, for scope: SeriesLock.Scope? = nil) throws {
     guard awaitsFirstOutput else { return try letStreamsWrite(reads: reads, for: scope) }
     attempts?.begin(.output)
     defer { attempts?.end(.output) }
@@ -371,7 +376,11 @@ extension SeriesSite: SiteService {
     lock.withLock(on: .all) { closeOutboxes(waits: true) }
     images.wait()
     defer { JournalOwners.release(self) }
-    return errors + lock.withLock(on: .all) { closeJournal() }
+    return errors
+      + lock.withLock(on: .all) {
+        stopDropping()
+        return closeJournal()
+      }
   }
 
   package func release(_ check: LeakCheck) {

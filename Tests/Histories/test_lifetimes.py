@@ -126,3 +126,32 @@ def test_a_simulated_clock_drops_no_table_that_the_real_clock_keeps():
             weir.restart(settings=SETTINGS[1])
             waited = f"sleep({200 * HOUR if options else 0})"
             assert [answer.data for answer in weir.run(count, f"{waited}; {count}")] == [1, 1]
+
+
+def test_an_idle_process_drops_tables():
+    with Process({"enableRetention": "true", "ttlUnit": 1}) as weir:
+        weir.run("create database d; create table d.t (ts timestamp, v int) ttl 2; insert into d.t values (1, 1);")
+        weir.run("flush database d;")
+        (segment,) = weir.directory.glob("home/series/*.segment")
+        deadline = time.monotonic() + 30
+        while segment.exists():
+            assert time.monotonic() < deadline
+            time.sleep(0.05)
+
+
+def test_a_failed_drop_does_not_keep_the_tables_of_other_databases():
+    with Process(SETTINGS[1], options=("--simulate-at", str(START))) as weir:
+        weir.run("create database a; create stable a.m (ts timestamp, v int) tags (g int);")
+        weir.run("insert into a.c using a.m tags (1) ttl 1 values (1, 1); flush database a;")
+        weir.run("create database b; create table b.t (ts timestamp, v int) ttl 1;")
+        weir.stop()
+        (segment,) = weir.directory.glob("home/series/*.segment")
+        content = segment.read_bytes()
+        segment.write_bytes(bytes(len(content)))
+        weir.options = ("--simulate-at", str(START + 25 * HOUR))
+        weir.restart()
+        names = "exec table_name from information_schema.ins_tables where db_name in ('a', 'b')"
+        assert weir.run(names)[0].data == ["c"]
+        assert "cannot be applied now" in weir.notices()
+        segment.write_bytes(content)
+        assert weir.run(f"sleep(11000); {names}")[0].data == []
