@@ -106,7 +106,9 @@ package final class SharedLog: @unchecked Sendable {
       reader.isShared = true
       if position == nil { try require(header(identity, version), &reader) }
       position = reader.position
+      var residentStart = reader.end
       while let found = try reader.next() {
+        evict(contents, from: &residentStart, to: reader.end)
         try found.bytes.withUnsafeBytes { try record($0, found.place) }
         position = reader.position
       }
@@ -130,7 +132,9 @@ package final class SharedLog: @unchecked Sendable {
       try require(header, &reader)
       var before: End?
       var end = (reader.chain, reader.end)
+      var residentStart = 0
       while let found = try reader.next() {
+        evict(contents, from: &residentStart, to: reader.end)
         guard found.kind == .whole else { throw found.place.damaged("a second beginning") }
         try found.bytes.withUnsafeBytes { try record($0, found.place) }
         (before, end) = (end, (reader.chain, reader.end))
@@ -242,4 +246,11 @@ package final class SharedLog: @unchecked Sendable {
     KernelError(
       .io, "the file '\(path)' cannot be written any more, because an earlier write failed: \(failure?.reason ?? "")")
   }
+}
+
+/// Takes the pages of a log that were read out of the resident memory, where they would count against its limit.
+private func evict(_ contents: MappedFile, from start: inout Int, to end: Int) {
+  guard end - start >= 1 << 20, let base = contents.bytes.baseAddress else { return }
+  contents.evict(from: base + start, to: base + end)
+  start = end
 }
