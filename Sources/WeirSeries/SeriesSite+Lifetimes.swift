@@ -15,8 +15,10 @@ extension SeriesSite {
   private static let alarmNanoseconds: ClosedRange<Int64> = 100_000_000...3_600_000_000_000
 
   private var configuredLifetimeRule: TableLifetimes.Rule {
-    func isOn(_ name: String) -> Bool { site.settings.configuration.values[name].flatMap(Configuration.flag) == true }
-    return !isOn("enableRetention") ? .off : isOn("ttlChangeOnWrite") ? .sinceLastChange : .sinceCreation
+    let configuration = site.settings.configuration
+    guard configuration.enablesRetention else { return .off }
+    let restartsOnWrite = configuration.values["ttlChangeOnWrite"].flatMap(Configuration.flag) == true
+    return restartsOnWrite ? .sinceLastChange : .sinceCreation
   }
 
   /// The nanoseconds of `ttl 1`.
