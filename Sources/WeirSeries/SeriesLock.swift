@@ -33,6 +33,8 @@ final class SeriesLock: @unchecked Sendable {
     var isCalling = false
     /// The instant of the statement, in nanoseconds since 1970.
     var now: Int64 = 0
+    /// Work that the task does when it has left the lock.
+    fileprivate var deferredWork: (() -> Void)?
   }
 
   private let lock = TaskLock()
@@ -94,7 +96,22 @@ final class SeriesLock: @unchecked Sendable {
   private func leave(_ isWithinReleasedWork: Bool) {
     holder.depth -= 1
     if isWithinReleasedWork { _ = takeHolder() }
-    if holder.depth == 0 { lock.release() }
+    guard holder.depth == 0 else { return }
+    let work = holder.deferredWork.take()
+    lock.release()
+    work?()
+  }
+
+  /// Runs work when the present call of `withLock` has released the lock, also after an error.
+  /// - Returns: false, with nothing done, for a nested call and under a claim.
+  func deferUntilRelease(_ work: @escaping () -> Void) -> Bool {
+    guard holder.depth == 1, holder.claim == nil else { return false }
+    let earlier = holder.deferredWork
+    holder.deferredWork = {
+      earlier?()
+      work()
+    }
+    return true
   }
 
   /// Waits in the middle of a statement until no other task has a claim in the scope.

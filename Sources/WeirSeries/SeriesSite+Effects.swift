@@ -146,7 +146,7 @@ extension SeriesSite {
       guard let store = try existing(path).ownStore, lastTimes.count == store.lines.count else {
         throw KernelError.shape("segments do not belong to \(path)")
       }
-      store.add(summaries.compactMap(segments.restore))
+      store.add(summaries.compactMap { segments.restore($0, columnCount: store.columns.count) })
       for (table, time) in lastTimes.enumerated() where time != .min { store.setSealedTime(time, of: table) }
       findNextExpiry()
     case .delete(let path, let ranges):

@@ -35,6 +35,11 @@ extension SeriesSite: TimeSeriesStatements {
     _ written: Statement, _ variables: CapturedVariables, in session: SessionContext
   ) throws -> Cell {
     let statement = try ParameterLiterals(variables).replacing(in: written)
+    if case .maintainDatabase(let maintenance) = statement.kind, maintenance.work != .alter {
+      _ = try runAlone(statement, variables, in: session)
+      try flush(maintenance.database.seriesText, compacts: maintenance.work == .compact)
+      return .missing
+    }
     guard case .createStream(let create) = statement.kind, let mirror = try StreamMirror(for: create, self, session)
     else {
       return try runAlone(statement, variables, in: session)

@@ -83,13 +83,17 @@ package final class SeriesSite: @unchecked Sendable {
   private var endsNormally = false
   /// When the first segment expires, in nanoseconds since 1970.
   var nextExpiry = Int64.max
-  /// Whether a flush runs, or waits for the end of claims.
+  /// Whether a flush is being prepared, or waits for the end of claims.
   var isFlushDue = false
+  /// The size of all heads above which a flush is due, or writers wait for a running one; 0 before the first write.
+  var headBytesDue = 0
+  /// The size of all heads above which replay flushes them.
+  var replayedHeadBytesMax = Int.max
   private(set) lazy var segments = SegmentDirectory(home.map { (directory($0), $0.disk) }, site.host.threads)
   let syncing: AlarmThread
   let notifying: AlarmThread
   let dropping: AlarmThread
-  let images: ImageWriting
+  let flushes: FlushActivity
 
   private init(_ session: SessionContext) {
     (site, catalog) = (session.site, session.catalog)
@@ -97,7 +101,7 @@ package final class SeriesSite: @unchecked Sendable {
     syncing = AlarmThread(session.host, name: "weir journal")
     notifying = AlarmThread(session.host, name: "weir notices", stackBytes: sessionStackBytes)
     dropping = AlarmThread(session.host, name: "weir ttl", stackBytes: sessionStackBytes)
-    images = ImageWriting(session.host)
+    flushes = FlushActivity(session.host)
     network.didPublish = { [unowned self] in recordOutput(of: $0, $1, childCount: $2) }
     network.didChange = { [unowned self] in try logRows(of: $0) }
     network.didSuspend = { [unowned self] in recordSuspension(of: $0) }
@@ -374,7 +378,7 @@ extension SeriesSite: SiteService {
       errors.append(ScriptError(error, at: .none))
     }
     lock.withLock(on: .all) { closeOutboxes(waits: true) }
-    images.wait()
+    flushes.wait()
     defer { JournalOwners.release(self) }
     return errors
       + lock.withLock(on: .all) {

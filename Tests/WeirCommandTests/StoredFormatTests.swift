@@ -106,6 +106,16 @@ import WeirHost
     #expect(try sandbox.run("\(read) | diff \(folder)/expected.txt -") == "")
   }
 
+  /// The first start reads the sample, and the second the files that its compaction has written.
+  @Test func sharedSegmentFilesOpenWhole() throws {
+    let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/shared-segments'")
+    #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
+    for _ in 1...2 {
+      #expect(try sandbox.run("weir \(folder)/read.dos | diff \(folder)/expected.txt -") == "")
+      #expect(try sandbox.weir("compact database d") == "")
+    }
+  }
+
   @Test(arguments: ["", "6"]) func integersKeepTheirNullsAndTheirRange(format: String) throws {
     let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/integers'")
     #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home\(format).tar.gz") == "")

@@ -62,7 +62,9 @@ import WeirRuntime
         waited = now() - start
         other = exec v from both
         """)
-    #expect(try life.shown("[own, waited, now() - start > 50000]") == "[10005,0,1]")
+    // A reader waits for the end of an insert, but not for a flush.
+    let hasWaited = work.contains("flush") ? 0 : 1
+    #expect(try life.shown("[own, waited, now() - start > 50000]") == "[10005,0,\(hasWaited)]")
     #expect(try life.shown("[other, getJobReturn(reader, true)].flatten()") == "[300000,300000]")
   }
 

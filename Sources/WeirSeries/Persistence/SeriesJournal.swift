@@ -10,10 +10,10 @@ final class SeriesJournal {
   /// Called with each record, its location, and the format of its file.
   typealias Replay = (JournalRecord, FilePlace, _ format: Int) throws -> Void
 
-  private let directory: String
-  private let disk: any Disk
+  let directory: String
+  let disk: any Disk
   private var log: SharedLog
-  private var number: Int
+  private(set) var number: Int
   /// Whether the name of the file has reached the disk. Until then a power failure brings the file before it back.
   private(set) var isNameDurable = true
   /// Where the image ends.
@@ -21,6 +21,10 @@ final class SeriesJournal {
 
   /// The records behind the state of an image that is being written; nil when none is.
   private var later: [[UInt8]]?
+  /// About the memory that such records have taken since the image was begun.
+  private var laterBytes = 0
+  /// Whether a sync has promised that records in `later` are on the disk.
+  private var hasSyncedLater = false
 
   /// Records of effects that have been applied, and that the disk has refused. They go before any other record.
   private var queued: [[UInt8]] = []
@@ -229,19 +233,24 @@ final class SeriesJournal {
     if isOutdated { throw KernelError(.io, "the journal is being replaced after another statement failed: try again") }
     if !queued.isEmpty { try appendQueued() }
     try log.append(record)
-    later?.append(Array(record))
+    if isRenewing { keepForDraft(Array(record)) }
     recordCount += 1
   }
 
   /// Adds a record of effects that have been applied already.
   func appendOrQueue(_ record: [UInt8]) {
     queued.append(record)
-    later?.append(record)
+    if isRenewing { keepForDraft(record) }
     recordCount += 1
     guard isWritable else { return }
     do { try appendQueued() } catch {
       // Queries go on. The next statement that changes something tries again, and reports the error.
     }
+  }
+
+  private func keepForDraft(_ record: [UInt8]) {
+    later?.append(record)
+    laterBytes += record.count + 48
   }
 
   private func appendQueued() throws {
@@ -272,6 +281,7 @@ final class SeriesJournal {
 
   /// Returns when all records have reached the disk.
   func sync() throws {
+    if isRenewing { hasSyncedLater = true }
     try log.sync()
     guard !isNameDurable else { return }
     try onDisk { try disk.syncDirectory(directory) }
@@ -290,9 +300,10 @@ final class SeriesJournal {
   /// Gives the disk back the room that is reserved for further records.
   func trim() throws { try log.trim() }
 
-  /// Whether a new image is due.
+  /// Whether a new image is due. While one is written: whether the next one is.
   var isLong: Bool {
-    later == nil && log.byteCount - imageBytes > max(imageBytes, statementBytesMin) && log.byteCount >= retryBytes
+    guard later == nil else { return laterBytes > statementBytesMin }
+    return log.byteCount - imageBytes > max(imageBytes, statementBytesMin) && log.byteCount >= retryBytes
   }
 
   var isRenewing: Bool { later != nil }
@@ -301,15 +312,31 @@ final class SeriesJournal {
   /// - Throws: `.io`; then the old file stays.
   func renew(with image: ((UnsafeRawBufferPointer) throws -> Void) throws -> Void) throws {
     beginRenewal()
-    do { try finishRenewal(try SeriesJournal.draft(in: directory, disk, image)) } catch {
+    do {
+      let draft = try SeriesJournal.draft(in: directory, disk, image)
+      try finishRenewal(draft, imageBytes: draft.byteCount)
+    } catch {
       abandonRenewal()
       throw error
     }
     isOutdated = false
+    do {
+      try sync()
+      try removeOthers()
+    } catch {
+      // The next `sync` tries again, and the next opening removes the old file.
+    }
   }
 
   /// Keeps the records that follow for the file that gets an image of the present state.
-  func beginRenewal() { later = [] }
+  func beginRenewal() { (later, laterBytes, hasSyncedLater) = ([], 0, false) }
+
+  /// The records that the draft lacks so far. The caller adds them and syncs the draft, which needs no lock.
+  /// - Precondition: no statement is running, which could still amend its record.
+  func takeRecordsForDraft() -> [[UInt8]] {
+    defer { (later, hasSyncedLater) = ([], false) }
+    return later ?? []
+  }
 
   /// Removes the draft, which may fill the disk.
   func abandonRenewal() {
@@ -319,24 +346,35 @@ final class SeriesJournal {
     }
   }
 
-  /// Puts a file with an image into the place of everything so far, with the records since.
-  /// - Parameter draft: made by `draft`.
+  /// Puts a file with an image into the place of everything so far, with the records since. Its name has still to reach
+  /// the disk.
+  /// - Parameter draft: made by `draft`, and synced.
   /// - Throws: `.io`; then the old file stays, and takes more records.
-  func finishRenewal(_ draft: SharedLog) throws {
+  func finishRenewal(_ draft: SharedLog, imageBytes: Int) throws {
     defer { later = nil }
-    let end = draft.byteCount
     for record in later ?? [] { try record.withUnsafeBytes { try draft.append($0) } }
-    try draft.sync()
+    if hasSyncedLater { try draft.sync() }
     try SeriesJournal.name(draft, number + 1, in: directory, disk)
     log = draft
     number += 1
-    (imageBytes, queued, retryBytes) = (end, [], 0)
+    (self.imageBytes, queued, retryBytes) = (imageBytes, [], 0)
     isNameDurable = false
-    do {
-      try sync()
-      try removeOthers()
-    } catch {
-      // The next `sync` tries again, and the next opening removes the old file.
-    }
   }
+
+  /// Makes the name of the file `number` durable, and removes the files before it. It needs no lock.
+  /// - Returns: false when a power failure can still bring an earlier file back. The next `sync` tries again.
+  func removeFiles(before number: Int) -> Bool {
+    do { try disk.syncDirectory(directory) } catch { return false }
+    do {
+      for name in try disk.list(directory) where SeriesJournal.number(name).map({ $0 < number }) == true {
+        try disk.remove(FilePath.join(directory, name))
+      }
+    } catch {
+      // The next image or opening removes the old file.
+    }
+    return true
+  }
+
+  /// Called when `removeFiles` has succeeded for the present file.
+  func noteDurableName() { isNameDurable = true }
 }

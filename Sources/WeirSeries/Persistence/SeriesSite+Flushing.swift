@@ -3,45 +3,55 @@ import WeirLog
 import WeirRuntime
 import WeirTables
 
-// A flush turns heads into segments, merges small segments and drops expired ones. With a home directory a new image
-// follows, which names the segments and ends the journal's tail. Until that image is on the disk the old journal has
-// all rows, so a crash at any step loses none.
+// A flush turns heads into segments, merges small segments and drops expired ones. `beginFlush` copies the stores under
+// the lock. `complete` writes the segments and an image of that instant without it, while statements go on. The image
+// and the records since then replace the journal. Until that file is on the disk the old journal has all rows, so a
+// crash at any step loses none.
 extension SeriesSite {
-  /// The extent of a flush.
-  enum FlushKind {
-    /// Writes the heads that are large.
-    case routine
-    /// `flush database` and `trim database`: writes every head of that database.
-    case whole(SeriesDatabase)
-    /// `compact database`: also rewrites its segments with dead rows.
-    case compacting(SeriesDatabase)
-  }
-
   var segmentNumbers: Set<Int> {
     Set(databases.lazy.flatMap(\.stores).flatMap(\.segments).map(\.segment.summary.number))
   }
 
-  /// Whether a head is due for a flush. With a journal, the length of that decides.
-  func hasFullHead(_ store: RowStore) throws -> Bool { try journal == nil && store.headBytes > headBytesMax() }
+  // MARK: Automatic flushes
 
-  /// Flushes where the journal is long, a head without a journal is full, or a segment has expired. While databases are
-  /// claimed, it leaves that to the statement whose claim ends last.
-  func flushIfDue(hasFullHead: Bool = false) throws {
-    guard !isRepeating, journal?.isRenewing != true else { return }
-    guard isFlushDue || hasFullHead || journal?.isLong == true || hasExpiredSegment else { return }
-    guard !lock.hasClaims else { return isFlushDue = true }
-    do { try flush(.routine) } catch {
-      // The statement has succeeded, and its rows are in the journal and the heads. A later one tries again.
-      journal?.abandonRenewal()
-      (isFlushDue, nextExpiry) = (false, Expiry.removalTime(at: now) + Self.retryNanoseconds)
-      reportFlushFailure(error)
-    }
-  }
+  /// Whether the heads or the journal have outgrown their budget. While a flush runs, they have one more budget.
+  var isFull: Bool { flushes.heads.bytes > headBytesDue || journal?.isLong == true }
 
   private var hasExpiredSegment: Bool { now >= nextExpiry && Expiry.removalTime(at: now) >= nextExpiry }
 
-  /// Gives one notice for a run of flushes that fail.
-  func reportFlushFailure(_ error: any Error) {
+  /// Starts a flush where the heads or the journal are full, or a segment has expired. While databases are claimed, it
+  /// leaves that to the statement whose claim ends last.
+  func flushIfDue() throws {
+    guard !isRepeating else { return }
+    if headBytesDue == 0 { headBytesDue = try headBytesMax() }
+    if !flushes.isRunning, isFlushDue || isFull || hasExpiredSegment {
+      guard !lock.hasClaims else { return isFlushDue = true }
+      startFlush()
+    }
+    if flushes.isRunning, isFull { _ = lock.deferUntilRelease(flushes.wait) }
+  }
+
+  private func startFlush() {
+    let job: FlushJob
+    do {
+      try journalForWriting()
+      job = try beginFlush(.routine)
+    } catch { return noteFlushFailure(error) }
+    let run = { [self] in
+      do { try complete(job, isAutomatic: true) } catch {
+        // `complete` has reported it.
+      }
+    }
+    if !lock.deferUntilRelease(run) { run() }
+  }
+
+  /// The statement has succeeded, and its rows are in the journal and the heads. A later one tries again.
+  private func noteFlushFailure(_ error: any Error) {
+    journal?.abandonRenewal()
+    (isFlushDue, nextExpiry) = (false, Expiry.removalTime(at: now) + Self.retryNanoseconds)
+    headBytesDue = max(headBytesDue, flushes.heads.bytes + flushes.heads.bytes / 8)
+    flushes.failureCount.add(1, ordering: .relaxed)
+    // A run of failures gets one notice.
     guard !hasReportedFlushFailure else { return }
     hasReportedFlushFailure = true
     let reason = ScriptError(error, at: .none).text
@@ -50,74 +60,109 @@ extension SeriesSite {
 
   private static let retryNanoseconds: Int64 = 60_000_000_000
 
+  // MARK: Statements
+
+  /// `flush database`, `trim database` and `compact database`. It returns when the result is on the disk.
   /// - Throws: `.io`, `.memory`; no row is lost then.
-  func flush(_ kind: FlushKind) throws {
-    if isRepeating { return }
-    let journal = try journalForWriting()
-    try flushHeads(kind)
-    guard let journal else { return hasReportedFlushFailure = false }
-    // The running renewal has an older snapshot, so the new segments wait for the next image.
-    guard !journal.isRenewing else { return try journal.sync() }
-    if case .routine = kind { try renew(journal) } else { try rewrite(journal) }
+  func flush(_ database: String, compacts: Bool) throws {
+    guard try flush(compacts ? .compacting(database) : .whole(database)), compacts else { return }
+    let end = lock.withLock { segments.endNumber }
+    while try flush(.merging(database, below: end)) {}
   }
 
-  func flushHeads(_ kind: FlushKind) throws {
-    isFlushDue = true
-    defer { isFlushDue = false }
-    try requireReadableDatabases()
-    try SeriesSite.whole {
-      do {
-        for name in listedDatabases.map({ $0.name }) {
-          guard let database = database(name) else { continue }
-          try claiming(database) {
-            try settleStreams()
-            try flush(database, kind)
-          }
+  /// - Returns: false when there was nothing to do.
+  private func flush(_ kind: FlushKind) throws -> Bool {
+    while true {
+      var outcome: Result<Bool, any Error>? = .success(false)
+      try withLock(on: .all) {
+        // Another process owns the files of a home that is only read.
+        guard !isRepeating, !reading.hasBegun, !(site.settings.isReadOnly && hasHome) else { return }
+        let journal = try journalForWriting()
+        if flushes.isRunning {
+          // A statement within another keeps the lock, which the running flush needs. It can only sync its rows.
+          if lock.deferUntilRelease(flushes.wait) { outcome = nil } else { try journal?.sync() }
+          return
         }
-      } catch {
-        if journal?.isRenewing != true { segments.removeUnused(besides: segmentNumbers) }
-        throw error
+        if case .merging(let name, let end) = kind, !hasMerges(in: name, below: end) { return }
+        let job = try beginFlush(kind)
+        let run = { [self] in outcome = Result { try complete(job) }.map { true } }
+        if !lock.deferUntilRelease(run) { run() }
       }
-      findNextExpiry()
+      if let outcome { return try outcome.get() }
     }
   }
 
-  private func flush(_ database: SeriesDatabase, _ kind: FlushKind) throws {
-    let (isWhole, isThorough) =
-      switch kind {
-      case .routine: (false, false)
-      case .whole(let named): (named === database, false)
-      case .compacting(let named): (named === database, named === database)
+  // MARK: Writing
+
+  /// Writes a flush, and installs its result. It takes the lock only for short steps.
+  /// - Throws: `.io`, `.memory`; no row is lost then.
+  func complete(_ job: FlushJob, isAutomatic: Bool = false) throws {
+    defer {
+      job.renewal = nil
+      flushes.end()
+    }
+    do { try SeriesSite.whole { try write(job) } } catch {
+      betweenStatements {
+        job.end()
+        job.renewal?.journal.abandonRenewal()
+        segments.removeUnused(besides: segmentNumbers)
+        headBytesDue = job.headBytesDue
+        if isAutomatic { noteFlushFailure(error) }
       }
-    let (span, firstTick) = (database.segmentSpan, database.firstTick(now: Expiry.removalTime(at: now)))
-    let firstTime = database.precision.stored(firstTick)
-    defer { if isWhole { database.hasReportedExpiredRows = false } }
-    // A small head is cheaper in the image than in a file of its own.
-    let sealedBytesMin = isWhole ? 1 : max(1, try headBytesMax() / 64)
-    let (streams, segments, now) = (network.streams, segments, now)
-    for store in database.stores {
-      let (seals, expires) = (isThorough || store.headBytes >= sealedBytesMin, store.hasRows(before: firstTime))
-      guard seals || expires else { continue }
-      let readers = streams.filter { $0.source.store === store }
-      try lock.released {
-        var retained = RetainedTimes()
-        for stream in readers {
-          if seals { stream.evictClosedWindows() }
-          if expires { stream.expireRows(before: firstTick, retaining: &retained, now: now) }
-        }
-        try store.removeExpiredSegments(before: firstTime, keeping: retained)
-        guard seals else { return }
-        var hasMerged: Bool
-        var passCount = store.segments.count
-        repeat {
-          hasMerged = try store.thawForMerge(span: span, isThorough: isThorough)
-          try store.seal(span: span, from: firstTime, keeping: retained, into: segments)
-          passCount -= 1
-        } while isThorough && hasMerged && passCount > 0
+      throw error
+    }
+  }
+
+  private func write(_ job: FlushJob) throws {
+    try job.writeSegments()
+    guard let (journal, image) = job.renewal else {
+      return try betweenStatements {
+        try install(job)
+        hasReportedFlushFailure = false
       }
     }
-    database.removedBefore = firstTime
+    let drafted = Result { try SeriesJournal.draft(in: journal.directory, journal.disk, image.write) }
+    // The segments free memory even without an image.
+    let records = try betweenStatements {
+      try install(job)
+      return journal.takeRecordsForDraft()
+    }
+    let draft = try drafted.get()
+    let (imageBytes, named) = (draft.byteCount, image.segmentNumbers)
+    for record in records { try record.withUnsafeBytes { try draft.append($0) } }
+    try draft.sync()
+    let (number, superseded, used, end) = try betweenStatements {
+      try journal.finishRenewal(draft, imageBytes: imageBytes)
+      hasReportedFlushFailure = false
+      droppedHeadBytes = max(0, droppedHeadBytes - job.droppedHeadBytes)
+      let superseded = segments.noteImage(naming: named)
+      let used = segments.inImage.subtracting(superseded).union(segmentNumbers)
+      return (journal.number, superseded, used, segments.endNumber)
+    }
+    guard journal.removeFiles(before: number) else { return }
+    job.directory.removeFiles(in: 0..<end, besides: used)
+    lock.withLock {
+      // A repair may have replaced the journal again.
+      guard journal.number == number else { return }
+      journal.noteDurableName()
+      segments.forget(superseded)
+      segments.makeReserve()
+    }
   }
+
+  private func install(_ job: FlushJob) throws {
+    try job.install()
+    job.end()
+    headBytesDue = job.headBytesDue
+    findNextExpiry()
+  }
+
+  /// Runs a step of a flush under the lock, when no database is claimed.
+  private func betweenStatements<Value>(_ step: () throws -> Value) rethrows -> Value {
+    try lock.withLock(on: .all, step)
+  }
+
+  // MARK: Expiry and drops
 
   /// Finds when the clock passes the end of the oldest segment plus `keep`.
   func findNextExpiry() {
@@ -135,10 +180,13 @@ extension SeriesSite {
   /// Notes that the segments of some stores can go once their drop is on the disk.
   func noteDrop(of stores: [RowStore]) {
     droppedHeadBytes += stores.reduce(0) { $0 + $1.headBytes }
+    for store in stores { store.detach() }
     // A stream outlives its source, also that of a virtual table, and replay rebuilds its state from those rows.
     guard network.virtualReaders.isEmpty else { return }
     for store in stores where !network.streams.contains(where: { $0.source.store === store }) {
-      segments.noteDropped(store.segments.map(\.segment.summary.number))
+      // Replay may need a shared file for the other tables of its database.
+      let isAlone = !isListed(store.database)
+      segments.noteDropped(store.segments.map(\.segment.summary).filter { $0.share == nil || isAlone }.map(\.number))
       store.segments = []
     }
   }
@@ -159,18 +207,30 @@ extension SeriesSite {
     removeDroppedSegments()
     guard let journal, !isRepeating else { return }
     defer { segments.makeReserve() }
-    guard !journal.isRenewing, !lock.hasClaims, needsImageAfterDrop else { return }
+    guard !flushes.isRunning else {
+      // The image of that flush still has the tables.
+      guard segments.hasDropped || droppedHeadBytes >= Self.droppedHeadBytesMin else { return }
+      _ = lock.deferUntilRelease { [self] in
+        flushes.wait()
+        lock.withLock { if !flushes.isRunning { releaseDroppedSegments() } }
+      }
+      return
+    }
+    guard !lock.hasClaims, needsImageAfterDrop else { return }
+    guard flushes.heads.bytes <= Self.rewrittenBytesMax else { return startFlush() }
     do {
-      do { try renew(journal) } catch let error as KernelError where error.isDiskFull {
+      do { try rewrite(journal) } catch let error as KernelError where error.isDiskFull {
         _ = segments.releaseReserve()
         try journal.trim()
-        try renew(journal)
+        try rewrite(journal)
       }
     } catch {
       // The drop is in the journal. The remaining files go with the next image.
-      journal.abandonRenewal()
     }
   }
+
+  /// With more bytes in heads, the image after a drop comes with a flush.
+  private static let rewrittenBytesMax = 4 << 20
 
   /// Fewer bytes of dropped rows stay in the journal until the next flush.
   private static let droppedHeadBytesMin = 16 << 10
@@ -180,7 +240,7 @@ extension SeriesSite {
     let unused = segments.inImage.isEmpty ? [] : segments.inImage.subtracting(segmentNumbers)
     guard !unused.isEmpty || droppedHeadBytes >= Self.droppedHeadBytesMin else { return false }
     guard unused.isSubset(of: segments.removed) else { return true }
-    let headBytes = databases.flatMap(\.stores).reduce(0) { $0 + $1.headBytes }
-    return headBytes <= droppedHeadBytes || (!unused.isEmpty && headBytes <= Self.waitingBytesMax)
+    let headBytes = flushes.heads.bytes
+    return headBytes <= droppedHeadBytes || (!unused.isEmpty && headBytes <= Self.rewrittenBytesMax)
   }
 }

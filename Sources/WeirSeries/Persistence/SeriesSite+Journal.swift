@@ -13,7 +13,7 @@ extension SeriesSite {
 
   func directory(_ home: DatabaseHome) -> String { FilePath.join(home.directory, "series") }
 
-  /// The bytes of the journal's tail, or without a journal those of a head, at which a flush is due.
+  /// The bytes of the journal's tail, and those of all heads together, at which a flush is due.
   func headBytesMax() throws -> Int {
     let configuration = site.settings.configuration
     let share = configuration.memoryMax.map { Int(min($0, 1024) * Double(1 << 30)) / 16 } ?? .max
@@ -147,64 +147,33 @@ extension SeriesSite {
 
   // MARK: Images
 
-  /// An image of more bytes is written while statements go on.
-  static let waitingBytesMax = 4 << 20
-
   /// Lets all streams take in all rows and write their output.
   func settleStreams() throws {
     for stream in network.streams where lock.mayTouch(stream.sourceDatabase) { stream.catchUp() }
     try letStreamsWrite(reads: true)
   }
 
-  private func image() throws -> ImageSnapshot {
+  /// Brings streams and topics into the state that an image needs.
+  func settleForImage() throws {
     try requireReadableDatabases()
-    return try SeriesSite.whole {
+    try SeriesSite.whole {
       try settleStreams()
       try writeHeldMessages()
       // An image that repairs the journal ends the records from which replay would add the remaining messages.
       topicLogs.flush()
       for log in topicLogs.logs { try log.flush(syncs: true) }
-      return try SiteImage(self).snapshot()
     }
   }
 
-  /// Replaces the journal by an image, and returns when that is done.
-  func rewrite(_ journal: SeriesJournal, _ known: ImageSnapshot? = nil) throws {
-    let image = try known ?? image()
+  /// Replaces the journal by an image with all heads, and keeps the lock until that is done.
+  func rewrite(_ journal: SeriesJournal) throws {
+    try settleForImage()
+    let image = try SeriesSite.whole { try SiteImage(self).snapshot() }
     try journal.renew(with: image.write)
-    didRenew(journal, naming: image.segmentNumbers)
-  }
-
-  /// Replaces the journal by an image. A large one is written by another thread.
-  func renew(_ journal: SeriesJournal) throws {
-    guard let home else { return }
-    let (directory, disk, image) = (directory(home), home.disk, try image())
-    guard image.byteCount > SeriesSite.waitingBytesMax else { return try rewrite(journal, image) }
-    journal.beginRenewal()
-    try images.start { [weak self] in
-      self?.finishImage(Result { try SeriesJournal.draft(in: directory, disk, image.write) }, image.segmentNumbers)
-    }
-  }
-
-  private func finishImage(_ draft: Result<SharedLog, any Error>, _ segmentNumbers: Set<Int>) {
-    lock.withLock(on: .all) {
-      guard let journal else { return }
-      do {
-        try journal.finishRenewal(try draft.get())
-        didRenew(journal, naming: segmentNumbers)
-      } catch {
-        // The old file has everything, and a later statement tries again.
-        journal.abandonRenewal()
-        reportFlushFailure(error)
-      }
-    }
-  }
-
-  private func didRenew(_ journal: SeriesJournal, naming numbers: Set<Int>) {
     hasReportedFlushFailure = false
     droppedHeadBytes = 0
-    // Until its name is on the disk, a power failure brings the old image back.
-    segments.inImage = journal.isNameDurable ? numbers : segments.inImage.union(numbers)
+    let superseded = segments.noteImage(naming: image.segmentNumbers)
+    if journal.isNameDurable { segments.forget(superseded) }
     segments.removeUnused(besides: segmentNumbers)
     segments.makeReserve()
   }

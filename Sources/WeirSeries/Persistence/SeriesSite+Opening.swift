@@ -35,21 +35,21 @@ extension SeriesSite {
       }
     } catch {
       forgetJournal()
+      segments.endReplay(removesItsFiles: true)
       throw Self.refusal(error, of: directory(home))
     }
+    let hasFlushed = segments.firstReplayedNumber != nil
+    segments.endReplay(removesItsFiles: false)
     if attempts?.holdsStreams == true, !streams.isEmpty { tell("streams are held: \(RecoveryAttempts.holdReason)") }
     releaseStreams()
     awaitsFirstOutput = network.isOwing || network.nextWake != .max
     if !awaitsFirstOutput { attempts?.end(.output) }
-    segments.removeUnused(besides: [])
+    segments.removeUnused(besides: segmentNumbers)
     removeDroppedSegments()
     segments.makeReserve()
     findNextExpiry()
-    guard let journal, !journal.isWritable || journal.hasEarlierFormat else { return }
-    do {
-      try flushHeads(.routine)
-      try rewrite(journal)
-    } catch {
+    guard let journal, !journal.isWritable || journal.hasEarlierFormat || hasFlushed else { return }
+    do { try complete(try beginFlush(.routine)) } catch {
       // The old file has everything and can be read. A write that needs a new one tries again, and reports the error.
     }
   }
@@ -114,8 +114,8 @@ extension SeriesSite {
 
   /// Opens all segments at once, because the writer removes those that it has merged.
   private func openSegments(named reading: SeriesJournal.Reading, _ home: DatabaseHome) throws {
-    for view in databases.flatMap(\.stores).flatMap(\.segments) {
-      do { _ = try view.segment.index() } catch {
+    for number in segmentNumbers.intersection(segments.inImage).sorted() {
+      do { _ = try segments.opener(of: number)() } catch {
         // Otherwise the segment is damaged or missing, which the query that needs it reports.
         if try SeriesJournal.isReplaced(since: reading, in: directory(home), on: home.disk) { throw error }
       }
@@ -127,6 +127,7 @@ extension SeriesSite {
       attempts = try onDisk { try RecoveryAttempts(in: directory(home), on: home.disk, isReadOnly: !isRead) }
     }
     if !reading.hasBegun { try segments.findRemoved() }
+    replayedHeadBytesMax = max(2 * min(try headBytesMax(), 1 << 40), 8 << 20)
     isRepeating = true
     defer {
       (isRepeating, network.isReplaying) = (false, false)
@@ -137,6 +138,7 @@ extension SeriesSite {
 
   private func replay(_ record: JournalRecord, at place: FilePlace, format: Int) throws {
     replayedFormat = format
+    if flushes.heads.bytes > replayedHeadBytesMax { try flushDuringReplay() }
     if case .image(let bytes, let start) = record {
       return try bytes.withUnsafeBytes { bytes in
         var decoder = ByteDecoder(bytes, at: start)
@@ -157,6 +159,25 @@ extension SeriesSite {
       try SeriesSite.rethrowShortage(error)
       throw place.damaged("a record cannot be applied: \(ScriptError(error, at: .none).text)")
     }
+  }
+
+  /// Writes all heads as segments, so that a journal with more rows than fit into memory can be read. The journal keeps
+  /// the rows, and names none of these files. A process that only reads keeps the segments in memory.
+  private func flushDuringReplay() throws {
+    let full = listedDatabases.flatMap { database in
+      database.stores.filter { $0.meteredBytes > 0 }.map { (store: $0, span: database.segmentSpan) }
+    }
+    for (store, _) in full { try network.announceRows(of: store, now: now) }
+    if isRead { segments.skipNamedNumbers() }
+    let job = FlushJob(full.map { StoreFlush($0.store, span: $0.span, sealsHead: true, merges: []) }, segments)
+    defer { job.end() }
+    do { try job.writeSegments(inMemory: !isRead) } catch let error as KernelError where error.kind == .io {
+      // A full disk must not refuse a journal whose rows fit into memory.
+      replayedHeadBytesMax = .max
+      return
+    }
+    try job.install()
+    replayedHeadBytesMax += flushes.heads.bytes
   }
 
   /// With `--read-only` a query may need output that the writer has not computed yet. From then on this process

@@ -13,6 +13,8 @@ struct SiteImage {
     case streamHistory, shownExpiredRows
     /// Since format 6: `rows` with the type of each column, because integers may be wider than usual.
     case typedRows
+    /// Since format 6: `segments` with the location of each in a shared file.
+    case sharedSegments = 48
     case database = 1, rows, lines, format2Stream, format2View, format2LostStream, stream, view, lostStream
     case retention, segments, topic, options
   }
@@ -26,23 +28,24 @@ struct SiteImage {
 
   // MARK: Writing
 
+  /// - Parameter copies: by store, the copy that a flush is writing.
   /// - Precondition: streams have written everything that they owe.
-  func snapshot() throws -> ImageSnapshot {
+  func snapshot(with copies: [ObjectIdentifier: RowStore] = [:]) throws -> ImageSnapshot {
+    site.segments.noteSnapshot()
     let limits: [[UInt8]] = site.streams.filter(\.hasLimits).map(limitsRecord)
     let claims: [[UInt8]] = site.streams.compactMap(claimsRecord)
     let stores = site.databases.flatMap { database in
       database.members.compactMap { member in
         member.ownStore.map { store in
           ImageSnapshot.Store(
-            database: database.name, table: member.name, columns: store.columns.map { $0.sharingHeader() },
-            rows: store.orderedRows, lengths: store.lineLengths)
+            database: database.name, table: member.name,
+            copy: copies[ObjectIdentifier(store)] ?? RowStore(copying: store))
         }
       }
     }
     return ImageSnapshot(
       databases: site.databases.map(record) + site.databases.map(retentionRecord) + [optionsRecord()], stores: stores,
-      segmentNumbers: site.segmentNumbers,
-      others: try site.databases.flatMap(segmentRecords) + site.streams.map(record)
+      others: try site.streams.map(record)
         + site.databases.flatMap(\.views).map(record)
         + site.lostStreams.map(record) + site.topics.map(record) + limits + claims
         + site.streams.map(historyRecord) + site.databases.flatMap(shownRowsRecords))
@@ -56,13 +59,14 @@ struct SiteImage {
   }
 
   static func write(_ store: ImageSnapshot.Store, _ add: ([UInt8]) throws -> Void) throws {
-    for first in stride(from: 0, to: store.rows.count, by: SiteImage.recordRows) {
-      let rows = RowNumbers((first..<min(first + SiteImage.recordRows, store.rows.count)).map { store.rows[$0] })
+    let all = store.copy.orderedRows
+    for first in stride(from: 0, to: all.count, by: SiteImage.recordRows) {
+      let rows = RowNumbers((first..<min(first + SiteImage.recordRows, all.count)).map { all[$0] })
       var encoder = encoder(.typedRows)
       encoder.add(store.database)
       encoder.add(store.table)
       encoder.add(UInt64(rows.count))
-      for column in store.columns {
+      for column in store.copy.columns {
         encoder.add(StoredType(of: column))
         encoder.add(elements: try rows.elements(of: column))
       }
@@ -71,7 +75,7 @@ struct SiteImage {
     var encoder = encoder(.lines)
     encoder.add(store.database)
     encoder.add(store.table)
-    encoder.add(words: store.lengths.map { Int64($0) })
+    encoder.add(words: store.copy.lineLengths.map { Int64($0) })
     try add(encoder.bytes)
   }
 
@@ -133,18 +137,18 @@ struct SiteImage {
     return encoder.bytes
   }
 
-  /// The manifest of each store that has segments.
-  private func segmentRecords(of database: SeriesDatabase) -> [[UInt8]] {
-    database.members.compactMap { member in
-      guard let store = member.ownStore, !store.segments.isEmpty else { return nil }
-      var encoder = SiteImage.encoder(.segments)
-      encoder.add(database.name)
-      encoder.add(member.name)
-      encoder.add(words: store.lines.map(\.sealedTime))
-      encoder.add(UInt64(store.segments.count))
-      for view in store.segments { view.save(&encoder) }
-      return encoder.bytes
-    }
+  /// The manifest of a store; nil for one without segments.
+  static func segmentRecord(of store: ImageSnapshot.Store) -> [UInt8]? {
+    let views = store.copy.segments
+    guard !views.isEmpty else { return nil }
+    let hasShares = views.contains { $0.segment.summary.share != nil }
+    var encoder = encoder(hasShares ? .sharedSegments : .segments)
+    encoder.add(store.database)
+    encoder.add(store.table)
+    encoder.add(words: store.copy.lines.map(\.sealedTime))
+    encoder.add(UInt64(views.count))
+    for view in views { view.save(&encoder, withShare: hasShares) }
+    return encoder.bytes
   }
 
   private func record(of stream: SeriesStream) throws -> [UInt8] {
@@ -237,12 +241,8 @@ struct SiteImage {
         let table = try decoder.count()
         store.shownExpiredTimes[table] = try SortedTimes(saved: &decoder)
       }
-    case .segments:
-      let store = try store(&decoder)
-      for (table, time) in zip(store.lines.indices, try decoder.words()) { store.setSealedTime(time, of: table) }
-      store.segments = try (0..<decoder.count()).compactMap { _ in
-        try SegmentView(saved: &decoder, in: site.segments)
-      }
+    case .segments: try restoreSegments(&decoder, withShares: false)
+    case .sharedSegments: try restoreSegments(&decoder, withShares: true)
     case .stream:
       let definition = try StreamDefinition(saved: &decoder)
       _ = try site.restoreStream(definition.stream, number: definition.number, try definition.bindings()) { stream in
@@ -271,6 +271,18 @@ struct SiteImage {
         .init(number: site.nextStreamNumber, name: name, definition: definition, message: message))
     case nil: throw place.damaged("there is no such part of an image")
     }
+  }
+
+  private func restoreSegments(_ decoder: inout ByteDecoder, withShares: Bool) throws {
+    let store = try store(&decoder)
+    // Replay may have flushed the head of the image already.
+    for (table, time) in zip(store.lines.indices, try decoder.words()) {
+      store.setSealedTime(max(time, store.lines[table].sealedTime), of: table)
+    }
+    let views = try (0..<decoder.count()).compactMap { _ in
+      try SegmentView(saved: &decoder, withShare: withShares, in: site.segments)
+    }
+    if store.segments.isEmpty { store.segments = views } else { store.add(views: views) }
   }
 
   private func restoreView(_ definition: JournalStatement) throws {

@@ -15,7 +15,7 @@ extension SeriesSite {
     _ rowCount: Int, in database: SeriesDatabase?, further: [SeriesEffect] = [], _ checked: () throws -> [InsertPart]
   ) throws {
     try requireNoCall()
-    var (hasFullHead, hasLoaded) = (false, false)
+    var hasLoaded = false
     func write() throws {
       let parts = try checked()
       // A large insert writes its segments before its effects are recorded.
@@ -34,7 +34,6 @@ extension SeriesSite {
       try commit(further.isEmpty ? effects : effects + further)
       WrittenRows.series.add(rowCount)
       try finishRecord(parts.map { $0.database })
-      hasFullHead = try parts.contains { try self.hasFullHead($0.store) }
     }
     // One row can start any number of queries.
     if let database, rowCount >= Self.claimedRowsMin || network.runsQueries(database.name) {
@@ -46,12 +45,12 @@ extension SeriesSite {
     } else {
       try write()
     }
-    try flushIfDue(hasFullHead: hasFullHead)
+    try flushIfDue()
   }
 
   /// Whether rows would be flushed at once, and no stream needs them in the head.
   private func isBulk(_ part: InsertPart) throws -> Bool {
-    guard part.rows.count >= RowStore.smallSegmentRows, let journal, !journal.isRenewing else { return false }
+    guard part.rows.count >= RowStore.smallSegmentRows, journal != nil else { return false }
     let bytes = part.rows.count * part.rows.columns.reduce(0) { $0 + $1.storage.width }
     return try bytes > headBytesMax() && !network.hasReaders(part.store) && !network.isTarget(part.store)
   }
@@ -107,9 +106,7 @@ extension SeriesSite {
     do { try network.announceRow(of: store, now: now) } catch { throw Self.unknownOutcome(of: error) }
     if database.syncDelay != nil { try finishRecord([database]) }
     WrittenRows.series.add(1)
-    if journal?.isLong ?? (store.count % 4096 == 0) || now >= nextExpiry {
-      try flushIfDue(hasFullHead: hasFullHead(store))
-    }
+    if isFull || now >= nextExpiry { try flushIfDue() }
     return true
   }
 }

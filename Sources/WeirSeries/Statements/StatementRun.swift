@@ -135,10 +135,8 @@ struct StatementRun {
         .setSyncDelay(database: database.name, delay),
         .setRetention(database: database.name, try retention(database.retention, statement.options)),
       ])
-    // Another process owns the files of a home that is only read.
-    case _ where site.reading.hasBegun || (site.site.settings.isReadOnly && site.hasHome): return
-    case .flush, .trim: try site.flush(.whole(database))
-    case .compact: try site.flush(.compacting(database))
+    // The site runs these when the statement has released the lock.
+    case .flush, .trim, .compact: return
     }
   }
 

@@ -54,7 +54,10 @@ extension RowStore {
   /// Whether a segment or the head may have a row before a time.
   func hasRows(before time: Int64) -> Bool {
     guard time > .min else { return false }
-    if segments.contains(where: { $0.times.lowerBound < time }) { return true }
+    return segments.contains { $0.times.lowerBound < time } || hasHeadRows(before: time)
+  }
+
+  func hasHeadRows(before time: Int64) -> Bool {
     let column = columns[0]
     return withExtendedLifetime(column) {
       UnsafeBufferPointer(start: column.pointer(Int64.self), count: count).contains { $0 < time }
@@ -75,7 +78,12 @@ extension RowStore {
   /// Removes the segments that end before a time. One with retained rows stays, and loses its other rows.
   func removeExpiredSegments(before end: Int64, keeping retained: RetainedTimes) throws {
     segments.removeAll { $0.times.upperBound < end && !retained.overlaps($0.times) }
-    for place in segments.indices where segments[place].times.upperBound < end {
+    try markExpiredRows(before: end, keeping: retained) { $0.times.upperBound < end }
+  }
+
+  /// Marks the rows of some segments as dead that lie before a time and are not retained.
+  func markExpiredRows(before end: Int64, keeping retained: RetainedTimes, in isChosen: (SegmentView) -> Bool) throws {
+    for place in segments.indices where segments[place].times.lowerBound < end && isChosen(segments[place]) {
       do {
         try segments[place].markDead { retained.gaps(of: $0, before: end) }
       } catch let error as KernelError where error.kind == .io {

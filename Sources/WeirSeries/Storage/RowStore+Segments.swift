@@ -116,72 +116,35 @@ extension RowStore {
     return last
   }
 
-  // MARK: Merging
-
-  /// Segments with fewer rows are merged when their span has `smallCountMax` of them.
-  static let smallSegmentRows = 1 << 18
-  private static let smallCountMax = 4
-  /// Rows that one merge moves, which bounds its memory.
-  private static let mergedRowsMax = 1 << 20
-
-  /// Moves the rows of small segments, and of mostly dead ones, to the head, from where `seal` writes them together.
-  /// - Parameter isThorough: whether every dead row counts, and two small segments are enough.
-  /// - Returns: whether there were any.
-  /// - Precondition: streams know all rows of the head.
-  func thawForMerge(span: Int64, isThorough: Bool) throws -> Bool {
-    let small = Dictionary(grouping: segments.indices.filter { segments[$0].liveCount < Self.smallSegmentRows }) {
-      segments[$0].times.lowerBound / span
-    }
-    let crowded = small.values.filter { $0.count >= (isThorough ? 2 : Self.smallCountMax) }.sorted { $0[0] < $1[0] }
-    let sparse = segments.indices.filter { place in
-      let (live, all) = (segments[place].liveCount, segments[place].segment.summary.rowCount)
-      return isThorough ? live < all : live * 2 < all
-    }
-    var (chosen, rowCount): (Set<Int>, Int) = ([], 0)
-    for place in crowded.joined() + sparse where rowCount < Self.mergedRowsMax && chosen.insert(place).inserted {
-      rowCount += segments[place].liveCount
-    }
-    for place in chosen.sorted(by: >) {
-      do { try thawWhole(place) } catch let error as KernelError where error.kind == .io && !isThorough {
-        // A damaged segment must not keep new rows from being written. The query that needs it reports it.
-      }
-    }
-    return !chosen.isEmpty
-  }
-
-  private func thawWhole(_ place: Int) throws {
-    let view = segments[place]
+  /// Adds the live rows of another store's segment to the head, in the order of its file.
+  func addRows(of view: SegmentView) throws {
     let pieces = try view.segment.index().runs.flatMap { run in
       view.liveRows(in: run.rows).map { StoreScan.Piece(table: run.table, rows: $0) }
     }
     try addToHead(pieces, of: view)
-    segments.remove(at: place)
   }
 
   // MARK: From the head to segments
 
-  /// Writes the head as segments, one for each span of time, and empties it.
-  /// - Parameter firstTime: earlier rows have expired, and are dropped unless they are retained.
-  /// - Throws: `.io`, `.memory`; the store is unchanged then.
-  /// - Precondition: streams know all rows of the head.
-  func seal(
-    span: Int64, from firstTime: Int64, keeping retained: RetainedTimes, into directory: SegmentDirectory
-  ) throws {
+  /// Segments with fewer rows are merged.
+  static let smallSegmentRows = 1 << 18
+
+  /// The live rows of the head.
+  var draft: SegmentDraft {
     var (rows, runs): (RowNumbers, [RowRun]) = (RowNumbers(), [])
     for table in lines.indices {
       let first = rows.count
-      selectKept(table, from: firstTime, retained, into: &rows)
+      select(table, into: &rows)
       if rows.count > first { runs.append(RowRun(table: table, rows: first..<rows.count)) }
     }
-    let head = SegmentDraft(columns: columns, rows: rows.all, runs: runs)
-    let written = try head.write(span: span, into: directory)
-    try emptyHead()
-    add(written)
+    return SegmentDraft(columns: columns, rows: rows.all, runs: runs)
   }
 
   /// - Parameter written: segments with the present columns.
-  func add(_ written: [Segment]) {
-    segments += written.map { SegmentView($0, fileColumns: Array(columns.indices)) }
+  func add(_ written: [Segment]) { add(views: written.map { SegmentView($0, fileColumns: Array(columns.indices)) }) }
+
+  func add(views: [SegmentView]) {
+    segments += views
     segments.sort { $0.times.lowerBound < $1.times.lowerBound }
   }
 }

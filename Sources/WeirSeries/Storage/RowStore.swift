@@ -14,6 +14,8 @@ final class RowStore {
     fileprivate(set) var sealedTime = Int64.min
     /// The newest row that is not in `order` yet, and through `RowStore.previous` those before it; -1 for none.
     fileprivate(set) var newest: Int32 = -1
+    /// Whether a row was removed, replaced or inserted out of order since `freeze`.
+    fileprivate var isReordered = false
     fileprivate(set) var order = KeyOrder()
   }
 
@@ -48,11 +50,61 @@ final class RowStore {
   var shownExpiredTimes: [Int: SortedTimes] = [:]
   /// Whether a row has come whose effect on streams depends on the statement that brought it.
   var needsAnnouncing = false
+  /// While a flush writes a copy of the store: for each column its index in that copy, or nil for a later one.
+  private(set) var frozenColumns: [Int?]?
+  /// Nil for a copy, and for the store of a dropped table.
+  private var meter: HeadMeter?
+  /// The share of this head in the meter.
+  private(set) var meteredBytes = 0
+  private var meteredRowBytes = 0
 
   init(_ columns: [SeriesColumn], in database: SeriesDatabase, isFamily: Bool, hasSecondKey: Bool) throws {
     self.columns = try columns.map { try $0.type.storage(database.precision).empty() }
     (self.database, self.isFamily, self.hasSecondKey) = (database.name, isFamily, hasSecondKey)
     lines = isFamily ? [] : [Line()]
+    meter = database.site?.flushes.heads
+    measure()
+  }
+
+  /// A copy that another thread may use. It shares the rows, to which the original only appends.
+  init(copying other: RowStore) {
+    (database, isFamily, hasSecondKey) = (other.database, other.isFamily, other.hasSecondKey)
+    columns = other.columns.map { $0.sharingHeader() }
+    count = other.count
+    deadCount = other.deadCount
+    lines = other.lines
+    owners = other.owners
+    previous = other.previous
+    isVirtual = other.isVirtual
+    announcedCount = other.announcedCount
+    segments = other.segments
+    shownExpiredTimes = other.shownExpiredTimes
+    frozenColumns = other.frozenColumns
+  }
+
+  /// A store with the columns and tables of another, and no rows.
+  init(emptyLike other: RowStore) throws {
+    (database, isFamily, hasSecondKey) = (other.database, other.isFamily, other.hasSecondKey)
+    columns = try other.columns.map { try StoredType(of: $0).empty() }
+    lines = [Line](repeating: Line(), count: other.lines.count)
+  }
+
+  deinit { meter?.add(-meteredBytes) }
+
+  /// Brings the meter up to date.
+  private func measure() {
+    guard let meter else { return }
+    let bytes = headBytes
+    meter.add(bytes - meteredBytes)
+    meteredBytes = bytes
+    meteredRowBytes = bytes / max(1, count)
+  }
+
+  /// Called when the table is dropped: its rows no longer count as unflushed, and a running flush leaves it alone.
+  func detach() {
+    meter?.add(-meteredBytes)
+    meter = nil
+    unfreeze()
   }
 
   func addLine() { lines.append(Line()) }
@@ -63,13 +115,17 @@ final class RowStore {
   func addColumn(_ type: StoredType) throws {
     columns.append(try type.nulls(count: count))
     for place in segments.indices { segments[place].fileColumns.append(nil) }
+    frozenColumns?.append(nil)
     version += 1
+    measure()
   }
 
   func dropColumn(_ index: Int) {
     columns.remove(at: index)
     for place in segments.indices { segments[place].fileColumns.remove(at: index) }
+    frozenColumns?.remove(at: index)
     version += 1
+    measure()
   }
 
   /// Columns or tags have other names.
@@ -94,6 +150,7 @@ final class RowStore {
     let complete = new.omitted.isEmpty ? new.columns : try completed(new, tables, firstKept)
     try append(complete)
     count += new.count
+    measure()
     var replaced: [Int] = []
     if isFamily {
       let owners = tables.count == new.count ? tables : [Int32](repeating: tables[0], count: new.count)
@@ -128,6 +185,7 @@ final class RowStore {
       previous.removeSubrange(first...)
     }
     takeBack()
+    measure()
   }
 
   var hasRoom: Bool { count < RowStore.rowsMax }
@@ -154,6 +212,10 @@ final class RowStore {
     }
     lines[table].lastTime = time
     count += 1
+    // Most rows count with the average size, because measuring takes longer than adding a row.
+    guard count > 1, count % 64 != 0 else { return measure() }
+    meteredBytes += meteredRowBytes
+    meter?.add(meteredRowBytes)
   }
 
   private func append(_ new: [Vector]) throws {
@@ -217,6 +279,7 @@ final class RowStore {
   private func insert(_ row: Int) -> Int? {
     let table = isFamily ? Int(owners[row]) : 0
     collect(table)
+    lines[table].isReordered = true
     let key = key(of: row)
     let position = lines[table].order.position { self.key(of: Int($0)) < key }
     guard let next = lines[table].order[position], self.key(of: Int(next)) == key else {
@@ -255,6 +318,7 @@ final class RowStore {
   /// Removes rows of one table.
   func remove(_ rows: [Int], of table: Int) -> SeriesChange {
     collect(table)
+    if !rows.isEmpty { lines[table].isReordered = true }
     if rows.count < 16 {
       for row in rows {
         let key = key(of: row)
@@ -278,12 +342,20 @@ final class RowStore {
     lines[table].lastTime = max(time, lines[table].order.last.map { key(of: Int($0)).time } ?? .min)
   }
 
-  /// Forgets the rows of the head, which segments have now.
-  func emptyHead() throws {
-    columns = try columns.map { try StoredType(of: $0).empty() }
-    (count, deadCount, announcedCount, owners, previous) = (0, 0, 0, [], [])
-    shownExpiredTimes = [:]
-    lines = lines.map { Line(lastTime: $0.lastTime, sealedTime: $0.lastTime) }
+  /// Removes the rows of the head before a time, except the retained ones. No stream learns of them.
+  func removeExpiredRows(before first: Int64, keeping retained: RetainedTimes) {
+    guard hasHeadRows(before: first) else { return }
+    for table in lines.indices {
+      var kept = RowNumbers()
+      selectKept(table, from: first, retained, into: &kept)
+      guard kept.count < lines[table].order.count else { continue }
+      // The time of a table's last row outlives that row.
+      if kept.isEmpty || Int32(kept[kept.count - 1]) != lines[table].order.last {
+        lines[table].sealedTime = lines[table].lastTime
+      }
+      deadCount += lines[table].order.count - kept.count
+      lines[table].order.become(kept.map { Int32($0) })
+    }
   }
 
   /// Removes all rows of a table that is dropped from the head.
@@ -291,7 +363,7 @@ final class RowStore {
     var rows = RowNumbers()
     select(table, into: &rows)
     deadCount += rows.count
-    lines[table] = Line()
+    lines[table] = Line(isReordered: true)
     shownExpiredTimes[table] = nil
   }
 
@@ -361,7 +433,7 @@ final class RowStore {
   /// Gives the room of dead rows back when they are more than half, and streams know all rows.
   /// - Precondition: nobody keeps a row number.
   func compactIfSparse() throws {
-    if deadCount > 4096, deadCount > count / 2, announcedCount == count { try compact() }
+    if deadCount > 4096, deadCount > count / 2, announcedCount == count, frozenColumns == nil { try compact() }
   }
 
   /// The rows table by table, in the order of their keys.
@@ -389,6 +461,95 @@ final class RowStore {
       lines[table].order = KeyOrder(Int32(start)..<Int32(end))
     }
     announcedCount = count
+    measure()
+  }
+
+  // MARK: Flushes
+
+  /// Begins a flush. Until `unfreeze` all rows keep their numbers, so a copy that is taken now has the first rows.
+  func freeze() {
+    frozenColumns = Array(columns.indices)
+    for table in lines.indices where lines[table].isReordered { lines[table].isReordered = false }
+  }
+
+  func unfreeze() { frozenColumns = nil }
+
+  /// Removes the rows from the head that it had at `freeze`, because segments have them now.
+  /// - Parameter lastTimes: by table, the time of its last row among these; `.min` for none.
+  /// - Returns: for each of these rows whether the segments have to mark it dead; empty if that holds for none.
+  /// - Throws: `.memory`; the store is unchanged then.
+  func removeFrozenRows(count frozenCount: Int, lastTimes: [Int64]) throws -> [Bool] {
+    let reordered = lines.indices.filter { lines[$0].isReordered }
+    let liveRows = reordered.map { table -> [Int] in
+      var rows = RowNumbers()
+      select(table, into: &rows)
+      return rows.all
+    }
+    let staying = hasSecondKey ? liveRows.flatMap { rows(among: $0, sharingTimesWithRowsFrom: frozenCount) } : []
+    let remaining = staying + (frozenCount..<count)
+    let shift = frozenCount - staying.count
+    // Appending copies the strings, so that the old arena can go.
+    let newColumns = try columns.map { column in
+      let copy = try StoredType(of: column).empty()
+      if !remaining.isEmpty { try copy.append(contentsOf: try column.gather(remaining)) }
+      return copy
+    }
+    var newLines = lines.map { Line(lastTime: $0.lastTime, sealedTime: $0.sealedTime) }
+    for table in lastTimes.indices where !lines[table].isReordered {
+      newLines[table].sealedTime = max(newLines[table].sealedTime, lastTimes[table])
+    }
+    var isDead: [Bool] = []
+    if !reordered.isEmpty {
+      let flags = lines.map(\.isReordered)
+      isDead = isFamily ? owners[..<frozenCount].map { flags[Int($0)] } : Array(repeating: true, count: frozenCount)
+    }
+    let newNumbers = Dictionary(uniqueKeysWithValues: zip(staying, 0..<staying.count))
+    var liveCount = 0
+    for (table, rows) in zip(reordered, liveRows) {
+      var order: [Int32] = []
+      var lastSealed: Int?
+      for row in rows {
+        if let number = row >= frozenCount ? row - shift : staying.isEmpty ? nil : newNumbers[row] {
+          order.append(Int32(number))
+        } else {
+          isDead[row] = false
+          lastSealed = row
+        }
+      }
+      if let lastSealed { newLines[table].sealedTime = max(newLines[table].sealedTime, key(of: lastSealed).time) }
+      newLines[table].order.become(order)
+      liveCount += order.count
+    }
+    // The new rows of the other tables are all live, and in the order of their keys.
+    var links = [Int32](repeating: -1, count: isFamily ? remaining.count : 0)
+    for row in frozenCount..<count {
+      let table = isFamily ? Int(owners[row]) : 0
+      guard !lines[table].isReordered else { continue }
+      liveCount += 1
+      if isFamily {
+        links[row - shift] = newLines[table].newest
+        newLines[table].newest = Int32(row - shift)
+      } else {
+        newLines[0].order.append(Int32(row - shift))
+      }
+    }
+    if isFamily { owners = remaining.map { owners[$0] } }
+    columns = newColumns
+    lines = newLines
+    previous = links
+    count = remaining.count
+    deadCount = count - liveCount
+    announcedCount = max(announcedCount, frozenCount) - shift
+    measure()
+    return isDead
+  }
+
+  /// The earlier rows that have the time of a row from `first` on. All rows of one time have to stay together.
+  private func rows(among rows: [Int], sharingTimesWithRowsFrom first: Int) -> [Int] {
+    let column = columns[0]
+    let times = column.pointer(Int64.self)
+    let later = Set(rows.filter { $0 >= first }.map { times[$0] })
+    return withExtendedLifetime(column) { rows.filter { $0 < first && later.contains(times[$0]) } }
   }
 
   // MARK: Images
@@ -415,5 +576,6 @@ final class RowStore {
     }
     if isFamily { previous = [Int32](repeating: -1, count: count) }
     announcedCount = count
+    measure()
   }
 }

@@ -6,7 +6,8 @@ import WeirTables
 
 /// Rows of one store and one span of time that were written together and never change: table by table, in the order of
 /// their keys.
-final class Segment {
+final class Segment: @unchecked Sendable {
+  // Unchecked: only `loaded` changes, and `open` may be called by any thread.
   /// The facts that the journal's image has. They are known without the file.
   struct Summary {
     /// Names the file.
@@ -15,25 +16,71 @@ final class Segment {
     /// As they are stored.
     let times: ClosedRange<Int64>
     let checksum: UInt32
+    /// Nil for a segment that has its file to itself.
+    var share: Share?
+  }
+
+  /// The location of a segment in a file with segments of other tables.
+  struct Share {
+    let bytes: Range<Int>
+    /// The size of all segments in the file.
+    let totalBytes: Int
+  }
+
+  private struct Loaded {
+    let index: SegmentIndex
+    let byteCount: Int
+    /// Whether the index was read since `unload` last spared it.
+    var isUsed = false
   }
 
   let summary: Summary
   /// No table with a greater ordinal has rows here. Searches note it, so that they can skip the index next time.
   let lastTable = Atomic<Int>(.max)
-  private let loaded = Mutex<SegmentIndex?>(nil)
+  private let columnCount: Int
+  private let loaded = Mutex<Loaded?>(nil)
   private let open: () throws -> SegmentFile
 
-  init(_ summary: Summary, open: @escaping () throws -> SegmentFile) { (self.summary, self.open) = (summary, open) }
+  init(_ summary: Summary, columnCount: Int, open: @escaping () throws -> SegmentFile) {
+    (self.summary, self.columnCount, self.open) = (summary, columnCount, open)
+  }
 
-  /// Opens the file at the first call. Queries call it without the lock of the site.
+  deinit { _ = unload(sparesUsed: false) }
+
+  /// Reads the index, unless `SegmentIndexCache` has kept it. Queries call it without the lock of the site.
   /// - Throws: `.io` for a file that is missing or damaged.
   func index() throws -> SegmentIndex {
-    if let known = loaded.withLock({ $0 }) { return known }
+    let known = loaded.withLock { loaded -> SegmentIndex? in
+      loaded?.isUsed = true
+      return loaded?.index
+    }
+    if let known { return known }
     let file = try open()
     guard file.checksum == summary.checksum else { throw file.index.place.damaged("it is another segment") }
     let index = try SegmentIndex(file)
-    loaded.withLock { $0 = index }
+    let byteCount = index.byteCount(columnCount: columnCount)
+    let isFirst = loaded.withLock { loaded -> Bool in
+      guard loaded == nil else { return false }
+      loaded = Loaded(index: index, byteCount: byteCount)
+      return true
+    }
+    if isFirst { SegmentIndexCache.add(self, byteCount: byteCount) }
     return index
+  }
+
+  /// Lets the index go. Running queries keep theirs.
+  /// - Returns: false when it was spared.
+  func unload(sparesUsed: Bool) -> Bool {
+    loaded.withLock { loaded in
+      guard let known = loaded else { return true }
+      if sparesUsed, known.isUsed {
+        loaded?.isUsed = false
+        return false
+      }
+      SegmentIndexCache.subtract(known.byteCount)
+      loaded = nil
+      return true
+    }
   }
 }
 
@@ -81,6 +128,11 @@ final class SegmentIndex: Sendable {
       }
       return (runs, try decoder.words())
     }
+  }
+
+  /// About the memory of the index and of the file's footer, which has an offset and bounds for each block.
+  func byteCount(columnCount: Int) -> Int {
+    512 + file.index.bytes.count + runs.count * MemoryLayout<Run>.stride + columnCount * (128 + blockTimes.count * 32)
   }
 
   func run(of table: Int) -> Run? {

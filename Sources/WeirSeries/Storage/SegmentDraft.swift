@@ -11,8 +11,17 @@ struct SegmentDraft {
   /// The files that one call of `write` makes at most. Rows that lie further apart share segments of a longer span.
   private static let spansMax = 64
 
-  /// Writes and syncs one segment for each span of time.
+  /// Writes and syncs one segment file for each span of time.
   func write(span: Int64, into directory: SegmentDirectory) throws -> [Segment] {
+    let writer = SegmentWriter(directory, for: .load)
+    let written = try write(span: span, with: writer)
+    try writer.finish()
+    return written.compactMap(\.segment)
+  }
+
+  /// Gives a writer one segment for each span of time.
+  func write(span: Int64, with writer: SegmentWriter) throws -> [NewSegment] {
+    let usualSpan = span
     let column = columns[0]
     let times = column.pointer(Int64.self)
     var span = span
@@ -28,10 +37,9 @@ struct SegmentDraft {
       let low = pieces.reduce(.max) { min($0, times[rows[$1.rows.lowerBound]]) }
       let high = pieces.reduce(.min) { max($0, times[rows[$1.rows.upperBound - 1]]) }
       let index = SegmentIndex.encode(pieces.map { ($0.table, $0.rows.count) }) { times[own[$0]] }
-      return try directory.write(columns, rows: own, index: index, times: low...high)
+      return try writer.add(columns, rows: own, index: index, times: low...high, spanNumber: low / usualSpan)
     }
-    try withExtendedLifetime(columns) { try directory.sync(written) }
-    return written
+    return withExtendedLifetime(columns) { written }
   }
 
   /// The runs cut at the borders of spans, by the number of the span.

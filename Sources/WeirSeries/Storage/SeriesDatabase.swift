@@ -126,6 +126,7 @@ package final class SeriesDatabase {
 
   /// Lets all tables go when the database is dropped or closed: they refer to it, and would keep each other.
   func removeAll() {
+    for store in stores { store.detach() }
     for family in superTables { family.forgetChildren() }
     (superTables, viewsByName) = ([], [:])
     (order, gapCount, slots, normalIndices) = ([], 0, HashSlots(), [])

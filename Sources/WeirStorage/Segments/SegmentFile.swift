@@ -9,6 +9,8 @@ import WeirTables
 /// with types, lengths and bounds of blocks and the owner's index; the footer's length and checksum; the mark
 /// `weirseg1`.
 ///
+/// Other bytes may come before the first block, because a reader finds everything from the end.
+///
 /// Several threads may read at once.
 package final class SegmentFile: Sendable {
   /// Where the bytes are.
@@ -157,8 +159,12 @@ package final class SegmentFile: Sendable {
         }
         return Column(type: type, scale: scale, offsets: offsets, bounds: bounds)
       }
-      let place = decoder.next
-      return (rowCount, columns, (Array(try decoder.rest()), place))
+      let (place, start) = (decoder.next, end - length - offset)
+      guard start >= 0 else { throw FilePlace(path).damaged("it is too short for its blocks") }
+      let placed = columns.map {
+        Column(type: $0.type, scale: $0.scale, offsets: $0.offsets.map { $0 + start }, bounds: $0.bounds)
+      }
+      return (rowCount, placed, (Array(try decoder.rest()), place))
     }
   }
 
