@@ -9,18 +9,29 @@ import WeirHost
 ///   of arrival.
 /// - A statement that meets a claimed database later *lends* the lock: only tasks with a claim may take it meanwhile.
 ///   Those never wait for a database, so there is no deadlock.
+/// - Before long work, the task offers a `DatabaseVersion`. Queries then read that, and do not wait for the claim.
 final class SeriesLock: @unchecked Sendable {
   // Unchecked: everything that changes is read and written under `lock`.
 
   /// The databases that a statement needs.
   enum Scope {
     case databases([String])
+    /// Databases that it only reads, so that a version of each is enough.
+    case reading([String])
     case all
 
     static let none = Scope.databases([])
 
-    fileprivate var names: [String] { if case .databases(let names) = self { names } else { [] } }
-    fileprivate var isAll: Bool { if case .all = self { true } else { false } }
+    /// Empty for `all`.
+    var names: [String] {
+      switch self {
+      case .databases(let names), .reading(let names): names
+      case .all: []
+      }
+    }
+
+    var isAll: Bool { if case .all = self { true } else { false } }
+    var forReading: Scope { isAll ? .all : .reading(names) }
   }
 
   /// The state of the task that holds the lock. A task takes it along when it releases the lock for a while.
@@ -35,12 +46,16 @@ final class SeriesLock: @unchecked Sendable {
     var now: Int64 = 0
     /// Work that the task does when it has left the lock.
     fileprivate var deferredWork: (() -> Void)?
+    /// The versions that `reading` has found, and its `depth`. A nested statement may write, and must not see them.
+    fileprivate var reading: (versions: [DatabaseVersion], depth: Int)?
   }
 
   private let lock = TaskLock()
   private let monitor = Monitor()
   var holder = Holder()
   private var claims: [String] = []
+  /// The states of claimed databases before their running statements.
+  private var versions: [DatabaseVersion] = []
   /// The statements that wait to begin, in the order of their arrival.
   private var queue: [(ticket: Int, scope: Scope)] = []
   /// The states of the tasks with a claim that have released the lock.
@@ -103,13 +118,15 @@ final class SeriesLock: @unchecked Sendable {
   }
 
   /// Runs work when the present call of `withLock` has released the lock, also after an error.
+  /// - Parameter comesFirst: whether it runs before the work that was deferred earlier, which may wait for it.
   /// - Returns: false, with nothing done, for a nested call and under a claim.
-  func deferUntilRelease(_ work: @escaping () -> Void) -> Bool {
+  func deferUntilRelease(comesFirst: Bool = false, _ work: @escaping () -> Void) -> Bool {
     guard holder.depth == 1, holder.claim == nil else { return false }
     let earlier = holder.deferredWork
     holder.deferredWork = {
+      if comesFirst { work() }
       earlier?()
-      work()
+      if !comesFirst { work() }
     }
     return true
   }
@@ -129,6 +146,7 @@ final class SeriesLock: @unchecked Sendable {
     holder.claim = database
     defer {
       claims.removeAll { $0 == database }
+      versions.removeAll { $0.database.name == database }
       holder.claim = nil
       wakeAll()
       while isLent { sleep() }
@@ -150,15 +168,48 @@ final class SeriesLock: @unchecked Sendable {
     return try work()
   }
 
+  // MARK: Versions
+
+  /// Lets queries read a version of the claimed database until the claim ends.
+  func offer(_ version: DatabaseVersion) {
+    precondition(holder.claim == version.database.name, "only the task with the claim offers a version")
+    versions.append(version)
+    wakeAll()
+  }
+
+  /// Runs `body` with the lock. There, `version(of:)` gives the versions of claimed databases.
+  /// - Parameter body: changes no database.
+  func reading<Value>(_ databases: [String] = [], _ body: () throws -> Value) rethrows -> Value {
+    try withLock(on: .reading(databases)) {
+      let outer = holder.reading
+      holder.reading = versions.isEmpty || holder.claim != nil ? nil : (versions, holder.depth)
+      defer { holder.reading = outer }
+      return try body()
+    }
+  }
+
+  func version(of database: String) -> SeriesDatabase? {
+    guard let reading = holder.reading, reading.depth == holder.depth else { return nil }
+    return reading.versions.first { $0.database.name == database }?.database
+  }
+
+  // MARK: Waiting
+
+  /// The databases of a scope for whose claims and earlier statements it has to wait.
+  private func awaitedNames(_ scope: Scope) -> [String] {
+    guard case .reading(let names) = scope, !versions.isEmpty else { return scope.names }
+    return names.filter { name in !versions.contains { $0.database.name == name } }
+  }
+
   private func isClaimed(_ scope: Scope) -> Bool {
-    scope.isAll ? !claims.isEmpty : scope.names.contains(where: claims.contains)
+    scope.isAll ? !claims.isEmpty : awaitedNames(scope).contains(where: claims.contains)
   }
 
   private func waitInQueue(for scope: Scope) {
     let ticket = nextTicket
     func mustWait() -> Bool {
       isLent || isClaimed(scope)
-        || queue.contains { $0.ticket < ticket && $0.scope.names.contains(where: scope.names.contains) }
+        || queue.contains { $0.ticket < ticket && $0.scope.names.contains(where: awaitedNames(scope).contains) }
     }
     guard mustWait() else { return }
     nextTicket += 1

@@ -26,6 +26,22 @@ extension SeriesSite {
     }
   }
 
+  /// Lets queries read the present state of a claimed database while long work changes it. Without a claim, and for
+  /// work that takes hardly longer than copying the list of tables, it does nothing.
+  /// - Parameters:
+  ///   - newTable: the name of a table that the statement has created, which queries do not see yet.
+  ///   - rowCount: estimates the work. It is called without the lock.
+  /// - Precondition: the streams of the database have written their output.
+  func admitReaders(to database: SeriesDatabase, without newTable: String? = nil, rowCount: () throws -> Int) throws {
+    guard lock.holder.claim == database.name else { return }
+    let directory = segments
+    let version = try lock.released { () -> DatabaseVersion? in
+      guard try rowCount() >= Self.claimedRowsMin + 16 * database.memberCount else { return nil }
+      return DatabaseVersion(of: database, without: newTable, directory)
+    }
+    if let version { lock.offer(version) }
+  }
+
   /// Lets the streams write whose output a statement can see, each database under a claim where that is safe.
   func publish(for scope: SeriesLock.Scope) throws {
     let visible = visibleDatabases(in: scope)
@@ -40,7 +56,8 @@ extension SeriesSite {
 
   /// The databases of a scope; nil where their views, virtual tables or streams may bring rows of others.
   private func visibleDatabases(in scope: SeriesLock.Scope) -> [String]? {
-    guard case .databases(let names) = scope else { return nil }
+    guard !scope.isAll else { return nil }
+    let names = scope.names
     let isClosed = listedDatabases.allSatisfy { database in
       !names.contains(database.name) || (!database.mayReadOthers && network.isIsolated(database.name))
     }

@@ -129,14 +129,16 @@ extension SeriesSite: TimeSeriesStatements {
     _ query: SelectStatement, _ variables: CapturedVariables, maySpill: Bool = false, isInserted: Bool = false,
     in session: SessionContext
   ) throws -> (rows: SeriesResult, clock: SeriesClock) {
-    let context = try withLock(on: scope(of: query.sourceNames, in: session)) {
+    let context = try withLock(on: scope(of: query.sourceNames, in: session).forReading) {
       try awaitSourcesOfVirtualTables()
-      if session.isPortable { try requirePortable(query.statement, in: session) }
-      let isFine = (isInserted || !query.setOperations.isEmpty) && query.selectsFineTime(among: variables)
-      var context = QueryContext(self, session, variables, isFine ? .nanoseconds : precision(of: query, in: session))
-      context.sources = QuerySources(query, context)
-      context.spillingSession = session
-      return context
+      return try lock.reading {
+        if session.isPortable { try requirePortable(query.statement, in: session) }
+        let isFine = (isInserted || !query.setOperations.isEmpty) && query.selectsFineTime(among: variables)
+        var context = QueryContext(self, session, variables, isFine ? .nanoseconds : precision(of: query, in: session))
+        context.sources = QuerySources(query, context)
+        context.spillingSession = session
+        return context
+      }
     }
     let run = { try QueryRun(context: context).run(query, maySpill: maySpill) }
     let result = try context.caller?.whileLearning(run) ?? run()
@@ -219,7 +221,8 @@ extension SeriesSite: TimeSeriesStatements {
   private func everything(of name: QualifiedName, in session: SessionContext) throws -> SelectStatement {
     var query = SelectStatement()
     query.items = [SelectItem(expression: Expression(.star))]
-    if case .family = try withLock(on: scope(of: [name], in: session), { try tableOrFamily(name, in: session) }) {
+    let scope = scope(of: [name], in: session).forReading
+    if case .family = try withLock(on: scope, { try lock.reading { try tableOrFamily(name, in: session) } }) {
       query.items.append(SelectItem(expression: Expression(.quotedColumn(SeriesSource.tableName))))
     }
     query.source = TableSource(.table(name.expression), span: name.span)

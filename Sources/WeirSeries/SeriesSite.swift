@@ -216,15 +216,16 @@ package final class SeriesSite: @unchecked Sendable {
   }
 
   func hasTable(_ name: String, in database: String) -> Bool {
-    lock.withLock(on: .databases([database])) {
+    lock.reading([database]) {
       self.database(database).map { $0.hasTable(name) || $0.view(name) != nil } ?? false
     }
   }
 
   func isListed(_ name: String) -> Bool { listedDatabases.contains { $0.name == name } }
 
-  /// Waits for the end of a claim on the database.
+  /// Waits for the end of a claim on the database, unless the task reads a version of it.
   package func database(_ name: String) -> SeriesDatabase? {
+    if let version = lock.version(of: name) { return version }
     lock.wait(for: .databases([name]))
     return listedDatabases.first { $0.name == name }
   }

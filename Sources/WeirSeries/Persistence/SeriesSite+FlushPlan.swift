@@ -79,6 +79,8 @@ extension SeriesSite {
     let firstTime = database.precision.stored(firstTick)
     defer { if isWhole { database.hasReportedExpiredRows = false } }
     let (readers, now) = (Dictionary(grouping: network.streams) { ObjectIdentifier($0.source.store) }, now)
+    let read = readers.isEmpty ? [] : database.stores.filter { readers[ObjectIdentifier($0)] != nil }
+    try admitReaders(to: database) { read.reduce(0) { $0 + $1.count } }
     var plans: [StorePlan] = []
     try lock.released {
       let stores = database.stores
@@ -121,8 +123,9 @@ extension SeriesSite {
     let byStore = Dictionary(plans.map { (ObjectIdentifier($0.store), $0) }) { first, _ in first }
     var stores: [StoreFlush] = []
     for database in databases {
+      let span = database.segmentSpan
       for plan in database.stores.compactMap({ byStore[ObjectIdentifier($0)] }) {
-        stores.append(StoreFlush(plan.store, span: database.segmentSpan, sealsHead: plan.sealsHead, merges: plan.merges))
+        stores.append(StoreFlush(plan.store, span: span, sealsHead: plan.sealsHead, merges: plan.merges))
       }
     }
     let job = FlushJob(stores, segments)

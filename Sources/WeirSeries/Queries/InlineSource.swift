@@ -32,7 +32,7 @@ struct InlineSource {
     // Times have the precision of the database in use, unless the query counts in a finer one.
     let site = context.site
     let used = context.owner.database.flatMap { name in
-      site.lock.withLock(on: .databases([name])) { site.database(name)?.precision }
+      site.lock.reading([name]) { site.database(name)?.precision }
     }
     let precision = max(context.clock.precision, used ?? .milliseconds)
     self.context = try context.counting(in: precision)

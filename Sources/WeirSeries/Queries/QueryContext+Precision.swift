@@ -55,7 +55,7 @@ private final class PrecisionSearch {
     guard !NestingLimit.isNearStackEnd else { return }
     for name in query.sourceNames {
       guard let home = name.parts.count == 2 ? name.parts[0].seriesText : used else { continue }
-      let view = site.lock.withLock(on: .databases([home])) { () -> SeriesView? in
+      let view = site.lock.reading([home]) { () -> SeriesView? in
         guard let database = site.database(home) else { return nil }
         let table = name.last.seriesText
         let family = database.superTable(table) ?? database.table(table)?.family

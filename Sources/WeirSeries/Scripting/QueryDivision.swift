@@ -169,7 +169,7 @@ extension QueryContext {
 
   private func columnNames(_ table: QualifiedName) -> Set<String> {
     let home = table.parts.count == 2 ? table.parts[0].seriesText : owner.database
-    return site.lock.withLock(on: .databases([home ?? ""])) {
+    return site.lock.reading([home ?? ""]) {
       let name = table.last.seriesText
       guard let database = home.flatMap({ site.database($0) }) else { return [] }
       // The query reports views that are nested too deeply, or read themselves.

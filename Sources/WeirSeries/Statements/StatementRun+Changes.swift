@@ -26,6 +26,7 @@ extension StatementRun {
     let isFiner = context.clock.precision > source.precision
     let times = try (isFiner ? TimeBounds() : TimeBounds(statement.conditions, source, context)).range
     func delete() throws {
+      try site.admitReaders(to: found.database) { try source.work(reading: times) }
       var count = 0
       let gone = try site.lock.released {
         try tables.flatMap { try keys(of: $0, times, conditions, scope.used, context, counting: &count) }

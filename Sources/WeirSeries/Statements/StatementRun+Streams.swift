@@ -58,7 +58,10 @@ extension StatementRun {
       try publish(stream)
     }
     guard stream.options.fillsHistory, let database = site.database(stream.sourceDatabase) else { return try start() }
-    try site.claiming(database, start)
+    try site.claiming(database) {
+      try site.admitReaders(to: database, without: isNew ? target.name : nil) { stream.source.store.rowCount }
+      try start()
+    }
   }
 
   private func publish(_ stream: SeriesStream) throws {

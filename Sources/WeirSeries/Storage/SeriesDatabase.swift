@@ -43,6 +43,7 @@ package final class SeriesDatabase {
   /// Tables and super tables in the order of their creation.
   var members: [SeriesSite.Found] { order.compactMap { $0 } }
 
+  var memberCount: Int { order.count - gapCount }
   var tables: [SeriesTable] { order.indices.compactMap(table(at:)) }
   var normalTables: [SeriesTable] { normalIndices.sorted().compactMap(table(at:)) }
 

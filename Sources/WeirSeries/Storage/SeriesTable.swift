@@ -39,6 +39,14 @@ package final class SeriesTable {
     (ownColumns, store) = ([], family.store)
   }
 
+  /// A copy of a normal table for a `DatabaseVersion`.
+  init(copying other: SeriesTable, in database: SeriesDatabase) {
+    (name, self.database, created) = (other.name, database, other.created)
+    (family, ordinal, tags) = (nil, 0, other.tags)
+    (options, ownColumns) = (other.options, other.ownColumns)
+    store = RowStore(copying: other.store)
+  }
+
   /// A table that no statement can name, for streams without a source or target.
   static func hidden(in database: SeriesDatabase) throws -> SeriesTable {
     try SeriesTable(

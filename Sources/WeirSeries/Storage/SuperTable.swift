@@ -28,6 +28,15 @@ package final class SuperTable {
     store = try RowStore(columns, in: database, isFamily: true, hasSecondKey: hasSecondKey)
   }
 
+  /// A copy for a `DatabaseVersion`, which `restoreChild` gives its children.
+  init(copying other: SuperTable, in database: SeriesDatabase) {
+    (name, self.database, columns, tags) = (other.name, database, other.columns, other.tags)
+    (created, options) = (other.created, other.options)
+    store = RowStore(copying: other.store)
+    members = other.members.map { _ in nil }
+    tagColumns = other.tagColumns?.map { $0.sharingHeader() }
+  }
+
   /// In the order of their creation.
   var children: [SeriesTable] { members.compactMap { $0 } }
 

@@ -24,6 +24,7 @@ extension SeriesSite {
     try claiming(database) {
       try SeriesSite.whole {
         try network.publish(now: now)
+        try admitReaders(to: database) { stream.source.store.rowCount }
         let first = max(0, stream.expiry(now: now))
         let hasExpired = !ignoresUntreated && first > 0 && stream.unwrittenFrom < first
         stream.unwrittenFrom = ignoresUntreated ? .max : max(first, stream.unwrittenFrom)
