@@ -28,7 +28,7 @@ extension SeriesSite {
       guard !lock.hasClaims else { return isFlushDue = true }
       startFlush()
     }
-    if flushes.isRunning, isFull { _ = lock.deferUntilRelease(flushes.wait) }
+    if flushes.isRunning, isFull { _ = lock.deferUntilRelease(flushes.waitForDisk) }
   }
 
   private func startFlush() {
@@ -37,13 +37,21 @@ extension SeriesSite {
       try journalForWriting()
       job = try beginFlush(.routine)
     } catch { return noteFlushFailure(error) }
-    let run = { [self] in
-      do { try complete(job, isAutomatic: true) } catch {
-        // `complete` has reported it.
+    let work: @Sendable () -> Void = { [weak self] in
+      do { try self?.run(job, isAutomatic: true) } catch {
+        // `run` has reported it.
       }
     }
-    if !lock.deferUntilRelease(run) { run() }
+    if job.byteCount >= Self.backgroundBytesMin, flushes.runInBackground(work) { return }
+    let inPlace = { [flushes] in
+      work()
+      flushes.end()
+    }
+    if !lock.deferUntilRelease(comesFirst: true, inPlace) { inPlace() }
   }
+
+  /// A smaller flush is written by the statement that has started it, after that has released the lock.
+  private static let backgroundBytesMin = 1_000_000
 
   /// The statement has succeeded, and its rows are in the journal and the heads. A later one tries again.
   private func noteFlushFailure(_ error: any Error) {
@@ -67,7 +75,7 @@ extension SeriesSite {
   func flush(_ database: String, compacts: Bool) throws {
     guard try flush(compacts ? .compacting(database) : .whole(database)), compacts else { return }
     let end = lock.withLock { segments.endNumber }
-    while try flush(.merging(database, below: end)) {}
+    while try flush(.merging(database, below: end)) { try Interruption.check() }
   }
 
   /// - Returns: false when there was nothing to do.
@@ -85,8 +93,8 @@ extension SeriesSite {
         }
         if case .merging(let name, let end) = kind, !hasMerges(in: name, below: end) { return }
         let job = try beginFlush(kind)
-        let run = { [self] in outcome = Result { try complete(job) }.map { true } }
-        if !lock.deferUntilRelease(run) { run() }
+        let work = { [self] in outcome = Result { try complete(job) }.map { true } }
+        if !lock.deferUntilRelease(comesFirst: true, work) { work() }
       }
       if let outcome { return try outcome.get() }
     }
@@ -96,11 +104,13 @@ extension SeriesSite {
 
   /// Writes a flush, and installs its result. It takes the lock only for short steps.
   /// - Throws: `.io`, `.memory`; no row is lost then.
-  func complete(_ job: FlushJob, isAutomatic: Bool = false) throws {
-    defer {
-      job.renewal = nil
-      flushes.end()
-    }
+  func complete(_ job: FlushJob) throws {
+    defer { flushes.end() }
+    try run(job, isAutomatic: false)
+  }
+
+  private func run(_ job: FlushJob, isAutomatic: Bool) throws {
+    defer { job.renewal = nil }
     do { try SeriesSite.whole { try write(job) } } catch {
       betweenStatements {
         job.end()
@@ -159,7 +169,10 @@ extension SeriesSite {
 
   /// Runs a step of a flush under the lock, when no database is claimed.
   private func betweenStatements<Value>(_ step: () throws -> Value) rethrows -> Value {
-    try lock.withLock(on: .all, step)
+    let isHeldUp = lock.withLock { lock.hasClaims }
+    if isHeldUp { flushes.setHeldUp(true) }
+    defer { if isHeldUp { flushes.setHeldUp(false) } }
+    return try lock.withLock(on: .all, step)
   }
 
   // MARK: Expiry and drops
