@@ -31,6 +31,9 @@ struct MetricsPage {
     addMemoryUses(streams, in: session)
     addStreams(streams, now: session.host.clock.monotonicNanoseconds())
     addMQTT(LanguageCatalog.mqttCounts(in: session))
+    for metric in SeriesSite.of(session).storageFigures.metrics {
+      add(metric.name, type: metric.type, metric.help, [([:], "\(metric.value)")])
+    }
     addSubscriptions(try StreamHub.of(session).subscriptionLags())
   }
 
