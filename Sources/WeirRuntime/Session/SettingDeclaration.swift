@@ -86,7 +86,7 @@ package struct SettingDeclaration: Sendable {
     Self("lateRowsMax", "100000", "How many ignored rows of a stream `lateRows` keeps."),
     Self(
       "timeSeriesJournalSize", "67108864",
-      "The growth of the write-ahead log, in bytes, that causes a flush. The default is at most `maxMemSize` / 16."),
+      "The bytes of new log records or unflushed rows that cause a flush. The default is at most `maxMemSize` / 16."),
   ]
 
   private static let clusters = [
