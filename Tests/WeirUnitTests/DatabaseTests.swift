@@ -346,7 +346,7 @@ import WeirTables
     #expect(try view?.open(1).column(1).cell(at: 0).rawInteger == 20)
     #expect(try !memory.list(folder).isEmpty)
     view = nil
-    #expect(try memory.list(folder).isEmpty)
+    #expect(try !memory.exists(FilePath.parent(of: folder)))
   }
 
   /// Enough partitions for several chunks of the map. The view that follows the writes equals a new one.
