@@ -88,8 +88,17 @@ final class DatabaseRows: PartitionRows {
       return try withExtendedLifetime(order) { try stored(index).gather(order.positions, SerialThreads()) }
     }
     let column = definition.columns[index]
-    guard sharesColumns, !column.isList, column.type.storage != .string else { return try gather() }
-    return try partition.derived.column(mergedKey(index), gather)
+    guard sharesColumns, !column.isList else { return try gather() }
+    guard column.type.storage == .string else { return try partition.derived.column(mergedKey(index), gather) }
+    // Strings are shared through a dictionary, which costs more than one query saves.
+    guard partition.derived.noteRequest(mergedKey(index)),
+      try partition.segments[0].files[column.number]?.packed() != nil
+    else { return try gather() }
+    let shared = try partition.derived.column(mergedKey(index)) {
+      // An empty vector records that the strings are too long for a dictionary.
+      try (gather() as? StringVector).flatMap { try PackedTexts($0) }?.column(column.type) ?? .positions([])
+    }
+    return try (shared as? StringVector)?.withOwnArena() ?? gather()
   }
 
   private func mergedOrder() throws -> Vector {
@@ -101,12 +110,11 @@ final class DatabaseRows: PartitionRows {
 
   private func computeOrder() throws -> Vector {
     let keys = try definition.sortIndices.map(stored)
-    guard let superseded else { return try .positions(try SortKernel.order(keys: keys.map { SortKey($0) })) }
-    let current = try superseded.currentRows(
-      among: chosen.indices.map { chosen[$0] ?? [0..<partition.segments[$0].rowCount] })
-    guard !keys.isEmpty else { return try .positions(current) }
-    let sorted = try SortKernel.order(keys: try keys.map { SortKey(try $0.gather(current)) })
-    return try Vector.positions(current).gather(sorted)
+    let ranges = chosen.indices.map { chosen[$0] ?? [0..<partition.segments[$0].rowCount] }
+    let current = try superseded?.currentRows(among: ranges)
+    if let current, keys.isEmpty { return try .positions(current) }
+    let merge = SegmentMerge(keys: keys, sortedCount: ranges[0].reduce(0) { $0 + $1.count })
+    return try .positions(try merge.order(of: current))
   }
 
   /// The indices of some rows among the stored rows that are read.

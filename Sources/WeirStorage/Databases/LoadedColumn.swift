@@ -50,6 +50,16 @@ final class DerivedColumns: Sendable {
 
   func isPresent(_ key: [Int]) -> Bool { columns.withLock { $0[key] }?.present != nil }
 
+  /// Records that a column is needed.
+  /// - Returns: whether it was needed before.
+  func noteRequest(_ key: [Int]) -> Bool {
+    columns.withLock { columns in
+      if columns[key] != nil { return true }
+      columns[key] = LoadedColumn()
+      return false
+    }
+  }
+
   /// - Parameter compute: makes the column when it is not in memory.
   func column(_ key: [Int], _ compute: () throws -> Vector) throws -> Vector {
     let loaded = columns.withLock { columns in

@@ -37,6 +37,25 @@ struct PackedTexts {
     withExtendedLifetime(grouping) {}
   }
 
+  private func writeRecords(_ rows: Range<Int>, to start: UnsafeMutableRawPointer) {
+    var record = start
+    for row in rows {
+      let text = texts.bytes(at: row)
+      record.storeBytes(of: UInt32(text.count), as: UInt32.self)
+      text.copy(to: (record + TextDictionary.headerBytes).assumingMemoryBound(to: UInt8.self))
+      record += TextDictionary.headerBytes + text.count
+    }
+  }
+
+  /// Returns the column with a `TextDictionary`, as it would be read from a file.
+  func column(_ type: ElementType) throws -> Vector? {
+    let byteCount = (0..<texts.count).reduce(0) { $0 + TextDictionary.headerBytes + texts.bytes(at: $1).count }
+    let dictionary = try TextDictionary(count: texts.count + 1, byteCount: byteCount) { bytes in
+      if let start = bytes.baseAddress { writeRecords(0..<texts.count, to: start) }
+    }
+    return try dictionary?.strings(type, codes: codes)
+  }
+
   /// Hands on at least one section, with the range that its entry in the footer has.
   func forEachSection(_ take: ([UInt8], ClosedRange<Int64>) throws -> Void) throws {
     var next = 0
@@ -49,12 +68,8 @@ struct PackedTexts {
       }
       let records = [UInt8](unsafeUninitializedCapacity: byteCount) { buffer, count in
         guard let start = UnsafeMutableRawPointer(buffer.baseAddress) else { return }
-        for row in next..<end {
-          let text = texts.bytes(at: row)
-          start.storeBytes(of: UInt32(text.count), toByteOffset: count, as: UInt32.self)
-          text.copy(to: (start + count + TextDictionary.headerBytes).assumingMemoryBound(to: UInt8.self))
-          count += TextDictionary.headerBytes + text.count
-        }
+        writeRecords(next..<end, to: start)
+        count = byteCount
       }
       var section = ByteEncoder()
       section.add(UInt32(byteCount))
