@@ -111,6 +111,16 @@ def test_changes_during_a_flush_are_kept(tmp_path: Path, seed: int) -> None:
     assert simulate(tmp_path, SHOW + "show(); compact database d; show()", *options) == expected[-1:] * 2
 
 
+def test_a_drop_during_a_flush_frees_its_files(tmp_path: Path) -> None:
+    (tmp_path / "weir.cfg").write_text(BUDGET)
+    options = ["--home", "home", "--config", "weir.cfg"]
+    segments = 'print(exec count(*) from files("home/series") where filename like "%.segment");'
+    script = DEFINITIONS + Statements(0).fill() + segments + "drop table ballast; insert into plain values (5, 7, 'a');"
+    assert simulate(tmp_path, script + segments, *options) == ["0", "1"]
+    script = "print(exec v from d.plain where ts = 5); drop database d;"
+    assert simulate(tmp_path, script + segments, *options) == ["[7]", "0"]
+
+
 def start(server: Server, settings: str = BUDGET) -> None:
     (server.directory / "weir.cfg").write_text(settings)
     server.start("--config", "weir.cfg")
@@ -239,3 +249,15 @@ def test_queries_do_not_wait_for_long_statements(server: Server, work: str, afte
     # A query that waits is sent at the beginning, and is answered at the end.
     margin = (last - first) / 5
     assert any(first + margin < sent and answered < last for sent, _, answered in answers[:-1])
+
+
+def test_segment_indexes_have_a_bound(server: Server) -> None:
+    """The indexes of these 12,000 segments would take about 10 MB."""
+    start(server, "maxMemSize=0.1\n")
+    server.rows("create database d duration 1s")
+    server.rows("".join(f"create table d.t{k} (ts timestamp, v int);" for k in range(200)))
+    rows = "table(timestamp(1..60 * 1000) as ts, take(1, 60) as v)"
+    server.rows(f'for (k in 0:200) seriesTable("d.t" + k).append!({rows}); flush database d')
+    for _ in range(2):
+        assert server.rows('sum(each(k -> exec sum(v) from seriesTable("d.t" + k), 0..199))') == [[12_000]]
+        assert 0 < metric(server, "index_bytes") <= 2**30 // 160
