@@ -46,6 +46,7 @@ final class FlushActivity: Sendable {
 
   /// Runs the flush that has begun on a thread of its own, and ends it.
   /// - Returns: false when no thread can be started.
+  @inline(never)
   func runInBackground(_ work: @escaping @Sendable () -> Void) -> Bool {
     let thread = try? threads.start(name: "weir flush", stackBytes: 1 << 20) { [self] in
       work()

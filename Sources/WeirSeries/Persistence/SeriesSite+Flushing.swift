@@ -37,17 +37,20 @@ extension SeriesSite {
       try journalForWriting()
       job = try beginFlush(.routine)
     } catch { return noteFlushFailure(error) }
-    let work: @Sendable () -> Void = { [weak self] in
-      do { try self?.run(job, isAutomatic: true) } catch {
-        // `run` has reported it.
-      }
-    }
-    if job.byteCount >= Self.backgroundBytesMin, flushes.runInBackground(work) { return }
-    let inPlace = { [flushes] in
-      work()
+    let isLarge = job.byteCount >= Self.backgroundBytesMin
+    if isLarge, flushes.runInBackground({ [weak self] in self?.runAutomatic(job) }) { return }
+    // No weak capture: where Swift 6.3 inlines a closure with one, it destroys the reference before the call.
+    let inPlace = { [self] in
+      runAutomatic(job)
       flushes.end()
     }
     if !lock.deferUntilRelease(comesFirst: true, inPlace) { inPlace() }
+  }
+
+  private func runAutomatic(_ job: FlushJob) {
+    do { try run(job, isAutomatic: true) } catch {
+      // `run` has reported it.
+    }
   }
 
   /// A smaller flush is written by the statement that has started it, after that has released the lock.
