@@ -28,7 +28,8 @@ extension SeriesSite {
       guard !lock.hasClaims else { return isFlushDue = true }
       startFlush()
     }
-    if flushes.isRunning, isFull { _ = lock.deferUntilRelease(flushes.waitForDisk) }
+    // The second budget begins only when the flush has been prepared.
+    if flushes.isRunning, !isFlushDue, isFull { _ = lock.deferUntilRelease(flushes.waitForDisk) }
   }
 
   private func startFlush() {
@@ -172,9 +173,10 @@ extension SeriesSite {
 
   /// Runs a step of a flush under the lock, when no database is claimed.
   private func betweenStatements<Value>(_ step: () throws -> Value) rethrows -> Value {
-    let isHeldUp = lock.withLock { lock.hasClaims }
-    if isHeldUp { flushes.setHeldUp(true) }
-    defer { if isHeldUp { flushes.setHeldUp(false) } }
+    let done = try lock.withLock { () throws -> Value? in lock.hasClaims ? nil : .some(try step()) }
+    if let done { return done }
+    flushes.setHeldUp(true)
+    defer { flushes.setHeldUp(false) }
     return try lock.withLock(on: .all, step)
   }
 
