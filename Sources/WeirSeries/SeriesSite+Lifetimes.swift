@@ -11,6 +11,8 @@ import WeirTables
 extension SeriesSite {
   /// The tables of a database are examined at most once in so many nanoseconds, because that visits all of them.
   private static let checkNanoseconds: Int64 = 10_000_000_000
+  /// The time between two attempts to free the files of tables that were dropped during a flush.
+  private static let releaseNanoseconds: Int64 = 1_000_000_000
   /// The delays of the alarm. It does not spin while a database is claimed, and it notices a clock that was set.
   private static let alarmNanoseconds: ClosedRange<Int64> = 100_000_000...3_600_000_000_000
 
@@ -140,7 +142,20 @@ extension SeriesSite {
       reportingLifetimeFailure { lifetimes.checks[name] = try database(name).flatMap(dropExpiredTables(of:)) }
     }
     lifetimes.nextCheck = lifetimes.checks.values.min() ?? .max
+    releaseExpiredTables()
     setLifetimeAlarm()
+  }
+
+  /// Frees the files of the dropped tables. During a flush it leaves that to a later check, because the statement that
+  /// follows may be a query, which must not wait for the flush.
+  private func releaseExpiredTables() {
+    guard lifetimes.hasUnreleasedTables else { return }
+    if flushes.isRunning {
+      lifetimes.nextCheck = min(lifetimes.nextCheck, now.clampedSum(Self.releaseNanoseconds))
+    } else {
+      lifetimes.hasUnreleasedTables = false
+      releaseDroppedSegments()
+    }
   }
 
   /// Gives a notice if `work` fails, and has a later statement try again.
@@ -173,7 +188,7 @@ extension SeriesSite {
       let session = SessionFactory(catalog: catalog).makeSession(at: site)
       try session.enterFromOutside { try StatementRun(self, session, [:]).drop(tables) }
       try finishRecord([database])
-      releaseDroppedSegments()
+      lifetimes.hasUnreleasedTables = true
     }
     guard let first = database.tables.compactMap(end).min() else { return nil }
     return now.clampedSum(max(first.clampedDifference(clock), min(Self.checkNanoseconds, unit)))

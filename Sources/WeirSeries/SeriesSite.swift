@@ -378,14 +378,14 @@ extension SeriesSite: SiteService {
     do { try lock.withLock(on: .all) { if endsNormally { try checkpointStreams() } } } catch {
       errors.append(ScriptError(error, at: .none))
     }
-    lock.withLock(on: .all) { closeOutboxes(waits: true) }
+    lock.withLock(on: .all) {
+      // The drop of an expired table can start a flush, so the alarm ends first.
+      stopDropping()
+      closeOutboxes(waits: true)
+    }
     flushes.wait()
     defer { JournalOwners.release(self) }
-    return errors
-      + lock.withLock(on: .all) {
-        stopDropping()
-        return closeJournal()
-      }
+    return errors + lock.withLock(on: .all) { closeJournal() }
   }
 
   package func release(_ check: LeakCheck) {

@@ -121,6 +121,17 @@ def test_a_drop_during_a_flush_frees_its_files(tmp_path: Path) -> None:
     assert simulate(tmp_path, script + segments, *options) == ["[7]", "0"]
 
 
+def test_a_query_that_drops_an_expired_table_does_not_wait_for_a_flush(tmp_path: Path) -> None:
+    (tmp_path / "weir.cfg").write_text(BUDGET + "enableRetention=true\n")
+    journal = 'print(concat(exec filename from files("home/series") where filename like "journal%"));'
+    script = DEFINITIONS + "sleep(2 * 86400000);" + Statements(0).fill() + "alter table ballast ttl 1;"
+    script += "print(exec count(*) from information_schema.ins_tables where table_name = 'ballast');"
+    # The flush writes the first new journal. The second one no longer has the table.
+    script += f"{journal} sleep(10); {journal} sleep(2000); {journal}"
+    found = simulate(tmp_path, script, "--home", "home", "--config", "weir.cfg")
+    assert found == ["0", "journal0.log", "journal1.log", "journal2.log"]
+
+
 def start(server: Server, settings: str = BUDGET) -> None:
     (server.directory / "weir.cfg").write_text(settings)
     server.start("--config", "weir.cfg")

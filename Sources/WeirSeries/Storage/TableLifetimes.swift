@@ -19,12 +19,15 @@ final class TableLifetimes {
   var checks: [String: Int64] = [:]
   /// The earliest of `checks`; `.min` until the rule is adopted.
   var nextCheck = Int64.min
+  /// Whether tables have been dropped whose files are still there.
+  var hasUnreleasedTables = false
 
   func reset() {
     rule = .off
     isAdopted = false
     checks = [:]
     nextCheck = .min
+    hasUnreleasedTables = false
   }
 }
 
