@@ -183,7 +183,10 @@ def test_kills_lose_no_acknowledged_row(server: Server) -> None:
     for table in tables:
         server.rows(f"create stable {table} (ts timestamp, v int) tags (g int)")
     server.rows("create stream s into o as select _wstart, sum(v) v from a partition by tbname interval(1s)", "/d")
-    for _ in range(4 * SCALE):
+    for kills in range(20 * SCALE):
+        # On a busy machine the writers need more rounds.
+        if kills >= 4 * SCALE and min(done.values()) > 10:
+            break
         with ThreadPoolExecutor(6) as pool:
             clients = [pool.submit(client, table) for client in (write, read) for table in tables]
             # The kill comes shortly after a flush has begun.
