@@ -14,13 +14,16 @@ extension EventPlan {
   /// What the query knows of an event.
   func moment(_ event: StreamOccurrence) -> StreamMoment {
     let key = event.key
-    var moment = StreamMoment { [self] in
+    var moment = StreamMoment(rows: { [self] in
       guard case .period = trigger else { return asSource(try rows(of: event.occasion, key, now: event.now)) }
       return asSource(try SeriesSource.Rows.joined(event.rows) ?? noRows())
-    }
+    })
     moment.values = placeholders.mapValues { .constant($0.value(event), $0.type) }
     moment.valueColumns = Set(source.source.columns[..<source.source.valueCount].map(\.name))
-    if trigger.windows != nil { moment.window = (source, clock.precision.stored(max(0, event.occasion.start))) }
+    if trigger.windows != nil {
+      moment.window = (source, clock.precision.stored(max(0, event.occasion.start)))
+      moment.hiddenTimes = { [self] in try ticks(of: event.occasion).map { try hiddenTimes(key, $0, now: event.now) } }
+    }
     if !key.isEmpty, keys.contains(where: { $0.column == SeriesSource.tableName }) {
       moment.table = { [self] alias in
         try child(key).map { SeriesSource($0, name: alias) } ?? asSource(try noRows())

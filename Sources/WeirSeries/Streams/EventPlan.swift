@@ -196,7 +196,31 @@ final class EventPlan {
   func storedRows(
     _ key: [Scalar], _ times: ClosedRange<Int64>, columns: Set<Int>, now: Int64
   ) throws -> SeriesSource.Rows {
-    try counted(try source.withoutHidden(try source.source.read(columns, times, tables: try tables(of: key))), now: now)
+    let rows = try source.source.read(columns, times, tables: try tables(of: key))
+    return try counted(try source.withoutHidden(rows, in: [(key, times)]), now: now)
+  }
+
+  /// The stored times of the rows that pass `pre_filter` and that `storedRows` leaves out, by table.
+  func hiddenTimes(_ key: [Scalar], _ times: ClosedRange<Int64>, now: Int64) throws -> [Int: [ClosedRange<Int64>]] {
+    guard times.lowerBound < source.ledger.expiry else { return [:] }
+    let expired = times.lowerBound...min(times.upperBound, source.ledger.expiry - 1)
+    let rows = try counted(try source.source.read(source.used, expired, tables: try tables(of: key)), now: now)
+    let shown = try source.withoutHidden(rows, in: [(key, expired)])
+    guard shown.count < rows.count else { return [:] }
+    let shownKeys = Set(shown.ledgerKeys(nil))
+    var hidden: [Int: [ClosedRange<Int64>]] = [:]
+    // The rows come table by table, in the order of their time. Consecutive hidden ones share a range.
+    var tableOfRange: Word?
+    for row in rows.ledgerKeys(nil) {
+      let (table, time) = (Int(row.table), clock.precision.stored(row.time))
+      let isHidden = !shownKeys.contains(row)
+      if isHidden {
+        let first = tableOfRange == row.table ? hidden[table]?.popLast()?.lowerBound : nil
+        hidden[table, default: []].append(min(first ?? time, time)...time)
+      }
+      tableOfRange = isHidden ? row.table : nil
+    }
+    return hidden
   }
 
   /// The rows of a partition in a range of ticks, as its windows know them.

@@ -114,7 +114,8 @@ struct EventRowReader {
       }
       if rowCount < Self.batchRowsMax / 8 { scanEventsMax = max(scanEventsMax, extents.count * 8) }
       let rows = try SourceReader(parts, of: source, columns).rows()
-      scanned = try plan.counted(try plan.source.withoutHidden(rows), now: now)
+      let shown = try plan.source.withoutHidden(rows, in: zip(events, extents).map { ($0.key, $1.ticks) })
+      scanned = try plan.counted(shown, now: now)
       return true
     }
   }

@@ -98,23 +98,11 @@ extension EventStreamCore {
   }
 
   func expireRows(before tick: Int64, retaining retained: inout RetainedTimes, now: Int64) throws {
-    // By table: the start of an open window that has expired.
-    var openStarts: [Word: Int64] = [:]
     for (number, group) in groups.enumerated() {
       let needed =
         try withWindows(of: number) { try $0.raiseFloors(before: tick, now: now).map(\.ticks) }
         ?? group.nested?.neededTicks(before: tick) ?? []
       for ticks in needed { retained.add(ticks, of: try plan.tables(of: group.key), plan.clock.precision) }
-      guard case let start?? = withWindows(of: number, { $0.firstOpenStart(in: number) }), start < tick else {
-        continue
-      }
-      for table in try plan.tables(of: group.key) { openStarts[Word(table)] = start }
-    }
-    guard !openStarts.isEmpty else { return }
-    // An ignored row after the end of an open window gets into `%%trows` when that window grows.
-    plan.source.ledger.forEachMark { key in
-      guard key.time < tick, key.time >= openStarts[key.table] ?? .max else { return }
-      retained.add(key.time...key.time, of: [Int(key.table)], plan.clock.precision)
     }
   }
 }

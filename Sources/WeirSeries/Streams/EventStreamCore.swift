@@ -320,6 +320,10 @@ final class EventStreamCore: StreamCore {
     var events = pending[...]
     pending = []
     hasComputedOutput = true
+    if let windows {
+      plan.source.countedKeys = { key, ticks in self.number(of: key).map { windows.book.rowKeys(in: $0, ticks) } ?? [] }
+    }
+    defer { plan.source.countedKeys = nil }
     if way == nil { way = try BatchedEventQuery.way(of: plan) }
     if case .together(let query)? = way {
       while let now = events.first?.now {

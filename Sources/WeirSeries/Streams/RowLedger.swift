@@ -234,38 +234,25 @@ extension StreamSource {
     return rows
   }
 
-  /// Leaves out the expired rows that the stream has never counted. Only a flush would decide whether they are there.
-  func withoutHidden(_ rows: SeriesSource.Rows) throws -> SeriesSource.Rows {
-    guard rows.count > 0, ledger.expiry > .min, rows.earliestTick <= min(ledger.expiry - 1, ledger.lastMarkedTick)
-    else { return rows }
-    return try rows.selecting { time, table in
-      time >= ledger.expiry || time > ledger.earlierTick(of: table)
-        || ledger.hasOwnMark(RowLedger.Key(time: time, table: table))
-        || ledger.hasOwnMark(RowLedger.Key(time: time, table: table, second: RowLedger.Key.counted))
-        || store.shownExpiredTimes[Int(table)]?.contains(source.precision.stored(time)) == true
-    }
-  }
-
-  /// The stored times of the rows that `withoutHidden` leaves out, by table.
-  /// - Parameter expired: the stored times that matter.
-  func hiddenTimes(in expired: Range<Int64>, of tables: [Int]) -> [Int: [ClosedRange<Int64>]] {
-    let precision = source.precision
-    let first = expired.lowerBound / precision.stored(Int64(1))
-    guard first <= ledger.lastMarkedTick else { return [:] }
-    let affected = tables.filter { ledger.earlierTick(of: Word($0)) >= first }
-    guard !affected.isEmpty else { return [:] }
-    var shown = RetainedTimes()
-    ledger.forEachMark { if $0.time >= first { shown.add($0.time...$0.time, of: [Int($0.table)], precision) } }
-    var hidden: [Int: [ClosedRange<Int64>]] = [:]
-    for table in affected {
-      for time in store.shownExpiredTimes[table]?.times ?? [] {
-        let tick = time / precision.stored(Int64(1))
-        shown.add(tick...tick, of: [table], precision)
+  /// Leaves out the expired rows that a trigger has not counted. Only a flush decides whether the table has those.
+  /// - Parameter windows: the partitions and times for which the rows were read.
+  func withoutHidden(
+    _ rows: SeriesSource.Rows, in windows: @autoclosure () -> [(partition: [Scalar], ticks: ClosedRange<Int64>)]
+  ) throws -> SeriesSource.Rows {
+    let expiry = ledger.expiry
+    guard rows.count > 0, expiry > .min, rows.earliestTick < expiry else { return rows }
+    guard let countedKeys else {
+      // Nested windows keep no rows, and a flush retains all rows of the outermost one.
+      return try rows.selecting { time, table in
+        time >= expiry || time > ledger.earlierTick(of: table)
+          || ledger.hasOwnMark(RowLedger.Key(time: time, table: table, second: RowLedger.Key.counted))
       }
-      let end = min(expired.upperBound, precision.stored(ledger.earlierTick(of: Word(table)) + 1))
-      hidden[table] = shown.gaps(of: table, before: end)
     }
-    return hidden
+    var counted: Set<RowLedger.Key> = []
+    for (partition, ticks) in windows() where ticks.lowerBound < expiry {
+      counted.formUnion(countedKeys(partition, ticks.lowerBound...min(ticks.upperBound, expiry - 1)))
+    }
+    return try rows.selecting { $0 >= expiry || counted.contains(RowLedger.Key(time: $0, table: $1)) }
   }
 }
 

@@ -13,6 +13,8 @@ struct StreamMoment {
 
   /// The trigger's table, and the stored time from which it has all rows of the event's window.
   var window: (source: StreamSource, firstTime: Int64)?
+  /// Returns the stored times of the expired rows in that window which the trigger has not counted, by table.
+  var hiddenTimes: () throws -> [Int: [ClosedRange<Int64>]]? = { nil }
   /// The names of the trigger's columns that are no tags.
   var valueColumns: Set<String> = []
 
@@ -21,7 +23,7 @@ struct StreamMoment {
     guard let window, source.store === window.source.store, var snapshot = source.snapshot,
       window.firstTime < snapshot.firstTime
     else { return source }
-    try snapshot.store.hide(window.source.hiddenTimes(in: window.firstTime..<snapshot.firstTime, of: snapshot.tables))
+    try snapshot.store.hide(try hiddenTimes() ?? [:])
     snapshot.firstTime = window.firstTime
     var source = source
     source.snapshot = snapshot

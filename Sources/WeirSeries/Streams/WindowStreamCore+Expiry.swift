@@ -387,7 +387,7 @@ extension WindowStreamCore {
       if row[0] < expiry { last = row[0] }
       return row[0] < expiry
     }
-    // `%%trows` also has the rows of an open window that the trigger has ignored.
+    // A query that names the table also sees the rows of an open window that `pre_filter` leaves out.
     let windows = book.lines[partition].windows
     if readRows != nil, open < windows.count, windows[open].start < expiry, let end = windows.last?.end {
       last = max(last ?? floor, min(end, expiry - 1))

@@ -125,6 +125,17 @@ final class IntervalBook: WindowBook {
     }
   }
 
+  func rowKeys(in partition: Int, _ ticks: ClosedRange<Int64>) -> [RowLedger.Key] {
+    var keys: [RowLedger.Key] = []
+    let first = sliceRule.start(before: max(0, ticks.lowerBound))
+    for slice in slices(from: first, before: max(first, ticks.upperBound + 1), in: partition) {
+      for number in liveRows(of: slice) where ticks.contains(rows[number][0]) {
+        keys.append(RowLedger.Key(time: rows[number][0], table: rows[number][1]))
+      }
+    }
+    return keys
+  }
+
   // MARK: Rows
 
   func add(_ new: SeriesSource.Rows, _ intake: Intake) throws -> [Int64] {

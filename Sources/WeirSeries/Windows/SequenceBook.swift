@@ -52,6 +52,16 @@ final class SequenceBook: WindowBook {
     }
   }
 
+  func rowKeys(in partition: Int, _ ticks: ClosedRange<Int64>) -> [RowLedger.Key] {
+    var keys: [RowLedger.Key] = []
+    let rows = lines[partition].rows
+    rows.forEach(from: rows.position(of: RowStamp(time: ticks.lowerBound))) { row in
+      if row[0] <= ticks.upperBound { keys.append(RowLedger.Key(time: row[0], table: row[1])) }
+      return row[0] <= ticks.upperBound
+    }
+    return keys
+  }
+
   func windowCount(of partition: Int) -> Int { lines[partition].windows.count }
 
   func window(_ place: Int, of partition: Int) -> SeriesWindow { lines[partition].windows[place].span }
