@@ -95,6 +95,9 @@ extension WindowStreamCore {
         // is final there.
         found.tick = max(firstDeletedTick, found.end)
         found.start = min(found.start, firstStart(ofWindowAt: found.tick))
+      } else if input.isMove {
+        // Expired rows that have stayed in their old partition do not move into one that is loading history.
+        found.tick = max(found.tick, min(firstDeletedTick, expiry))
       }
       known[partition] = found
       return found
@@ -146,6 +149,20 @@ extension WindowStreamCore {
       lateRows.add(time, by: limit - time, now: now, .final)
     }
     return (admitted, final)
+  }
+
+  /// Takes the expired rows out of a delete that no window has. A flush retains all rows only for open intervals.
+  /// - Precondition: the input has no rows of final windows.
+  func withoutUncountedRows(_ input: StreamInput) throws -> StreamInput {
+    guard let deleted = input.deleted, !query.program.rule.isInterval, deleted.earliestTick < input.expiry else {
+      return input
+    }
+    let ticks = max(0, deleted.earliestTick)...max(0, input.expiry - 1)
+    let counted = Set(partitions.flatMap { book.rowKeys(in: $0, ticks) })
+    let rest = try deleted.selecting { $0 >= input.expiry || counted.contains(RowLedger.Key(time: $0, table: $1)) }
+    var input = input
+    input.deleted = rest.count > 0 ? rest : nil
+    return input
   }
 
   /// Whether a row at the watermark may lie in a closed window.

@@ -204,7 +204,7 @@ final class WindowStreamCore: StreamCore {
     let hasReadBack = try lowerHorizons(for: first.input, deletesSilently: deletesSilently, now: now)
     let second = hasReadBack ? try withoutFinalRows(first.input, now: now) : first
     try lowerFloors(for: second.input, now: now)
-    return (second.input, second.final ?? first.final)
+    return (try withoutUncountedRows(second.input), second.final ?? first.final)
   }
 
   /// Changes the windows that are in memory.
