@@ -263,7 +263,7 @@ final class EventStreamCore: StreamCore {
   func wake(now: Int64) throws {
     for number in windows?.parked.filter({ $0.value.clockRule.wakeTime <= now }).keys.sorted() ?? [] {
       let occasions = try withWindows(of: number) { windows in
-        windows.wake(now: now)
+        try windows.wake(now: now)
         return try windows.takeOccasions()
       }
       try handle(occasions ?? [], number, now)

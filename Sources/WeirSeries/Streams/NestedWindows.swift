@@ -95,7 +95,7 @@ final class NestedWindows {
       due = now.clampedSum(delay)
     }
     return try root?.visitLeaf(at: limit) { leaf in
-      leaf.core.wake(now: due)
+      try leaf.core.wake(now: due)
       return try leaf.core.takeOccasions()
     } ?? []
   }

@@ -126,7 +126,7 @@ struct StreamReferee {
     // A row that was deleted since may have closed windows.
     referee.latest = referee.latest.map { max($0, core.latest ?? $0) }
     referee.lastHistoryStart = core.lastHistoryStart
-    if core.clockRule.isForced { referee.wake(now: now) }
+    if core.clockRule.isForced { try referee.wake(now: now) }
     return try referee.wholeOutput(now: now)
   }
 

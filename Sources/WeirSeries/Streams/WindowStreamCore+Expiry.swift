@@ -209,7 +209,7 @@ extension WindowStreamCore {
   func raiseFinalStarts(to starts: [Int: Int64]) {
     for (partition, start) in starts {
       // A gap that has never been filled is not final.
-      let start = query.fill == nil ? start : min(start, (written[partition].times.last ?? .min) + 1)
+      let start = query.fill == nil ? start : min(start, (lastWrittenStart(in: partition) ?? .min) + 1)
       guard start > finalStarts[partition] ?? .min else { continue }
       finalStarts[partition] = start
       (book as? SequenceBook)?.lines[partition].breakTick = start

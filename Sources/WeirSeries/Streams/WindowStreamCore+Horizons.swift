@@ -40,6 +40,11 @@ extension WindowStreamCore {
     max(horizons[partition]?.lowestTick ?? .min, floors[partition] ?? .min)
   }
 
+  /// The start of the last interval that was written, whether it has been evicted or not.
+  func lastWrittenStart(in partition: Int) -> Int64? {
+    written[partition].times.last ?? horizons[partition]?.firstStart.clampedDifference(1)
+  }
+
   /// The horizon with a window as its anchor; nil if the window cannot be one.
   private func horizon(at place: Int, in partition: Int, _ limit: Int64) -> WindowHorizon? {
     let (window, isInterval) = (book.window(place, of: partition), query.program.rule.isInterval)
@@ -187,7 +192,7 @@ extension WindowStreamCore {
 
   /// Notes how far the written windows and gaps depend on the rows of some tables.
   private func noteDroppedResults(in partition: Int, of isDropped: (_ table: Word) -> Bool) {
-    guard let lastWritten = written[partition].times.last else { return }
+    guard let lastWritten = lastWrittenStart(in: partition) else { return }
     var lastTick = Int64.min
     book.forEachEntry(in: partition, before: .max) { if isDropped($0[1]) { lastTick = max(lastTick, $0[0]) } }
     let next = book.place(of: lastTick + 1, in: partition)
@@ -212,7 +217,7 @@ extension WindowStreamCore {
       })
   }
 
-  /// Makes the next input look for an anchor, because the present one may have lost its rows.
+  /// Makes the next step look for an anchor, because the present one may have lost its rows.
   func doubtAnchor(in partition: Int) {
     guard horizons[partition] != nil else { return }
     horizons[partition]?.safeTick = .max
@@ -229,11 +234,6 @@ extension WindowStreamCore {
     guard !horizons.isEmpty, let limit = threshold else { return false }
     let tick = clock.precision.ticks(ofNanoseconds: now)
     var earliest: [Int: Int64] = [:]
-    for (partition, horizon) in safeTick == .max ? horizons : [:] where horizon.safeTick == .max {
-      // The windows that a dropped table has closed are still to be written, so the new anchor is before them.
-      let waiting = selected == nil ? shortenedStarts[partition] : changes.sorted().first?.start
-      earliest[partition] = min(limit, waiting ?? .max)
-    }
     // A row that was counted under other values may be in any partition.
     var earliestOfAll = Int64.max
     var doubted: Set<Int> = []
@@ -260,9 +260,9 @@ extension WindowStreamCore {
     for (partition, horizon) in earliestOfAll < .max ? horizons : [:] where earliestOfAll < horizon.safeTick {
       earliest[partition] = min(earliest[partition] ?? .max, earliestOfAll)
     }
-    try lowerHorizons(before: earliest, now: tick)
+    let hasMoved = try lowerHorizons(before: earliest, now: tick)
     for partition in doubted { doubtAnchor(in: partition) }
-    return !earliest.isEmpty
+    return hasMoved
   }
 
   /// Whether a row in the anchor may still count where late rows are ignored: it may also lie in an open window.
@@ -277,11 +277,21 @@ extension WindowStreamCore {
   /// A count window begins at a multiple of its step from the first row of the partition.
   private var movesLaterBorders: Bool { if case .count(_, let step) = query.program.rule { step > 1 } else { false } }
 
+  /// Reads windows back, and gives a new anchor to each partition that may have lost its own. Every step that can
+  /// cause output begins with it.
   /// - Parameters:
   ///   - ticks: by partition, the time that has to be after the anchor.
   ///   - now: in ticks.
-  func lowerHorizons(before ticks: [Int: Int64], now: Int64) throws {
-    guard !ticks.isEmpty, let limit = threshold else { return }
+  /// - Returns: whether a horizon has moved.
+  @discardableResult
+  func lowerHorizons(before ticks: [Int: Int64], now: Int64) throws -> Bool {
+    guard !ticks.isEmpty || safeTick == .max, let limit = threshold else { return false }
+    var ticks = ticks
+    for (partition, horizon) in safeTick == .max ? selection(of: horizons) : [:] where horizon.safeTick == .max {
+      // The windows that a dropped table has closed are still to be written, so the new anchor is before them.
+      let waiting = selected == nil ? shortenedStarts[partition] : changes.sorted().first?.start
+      ticks[partition] = min(limit, waiting ?? .max, ticks[partition] ?? .max)
+    }
     collectChanges()
     let oldStarts = ticks.keys.map { (partition: $0, start: horizons[$0]?.firstStart ?? .min) }
     var (open, span) = (ticks, movesLaterBorders ? .max : clock.precision.ticksPerSecond)
@@ -296,6 +306,7 @@ extension WindowStreamCore {
     for (partition, start) in oldStarts { try markWritten(before: start, in: partition) }
     findSafeTick()
     noteOpenWindows()
+    return true
   }
 
   /// Sets the horizon of a partition before a tick, if the book has a window for that.

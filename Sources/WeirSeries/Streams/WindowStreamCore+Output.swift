@@ -67,7 +67,8 @@ extension WindowStreamCore {
   /// Output that the clock has made due must not show the rows of later statements.
   var hasComputedOutput: Bool { !clockRule.due.isEmpty || !clockRule.passed.isEmpty }
 
-  func wake(now: Int64) {
+  func wake(now: Int64) throws {
+    try lowerHorizons(before: [:], now: clock.precision.ticks(ofNanoseconds: now))
     markShortenedWindows()
     clockRule.wake(now: now)
     cachedWakeTime = nil
