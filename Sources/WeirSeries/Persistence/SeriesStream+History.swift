@@ -98,8 +98,14 @@ extension WindowStreamCore {
     [\.floors, \.finalStarts, \.droppedEnds, \.shortenedStarts, \.firstEventStarts, \.silentEnds]
   }
 
+  /// The first words of the other records in that list, which belong to no partition.
+  private enum HistoryTag: Word {
+    case lastDroppedTick = -1
+  }
+
   func saveHistory(_ encoder: inout ByteEncoder) {
     var words: [Word] = []
+    if lastDroppedTick > .min { words += [HistoryTag.lastDroppedTick.rawValue, lastDroppedTick] }
     for (index, table) in borders.enumerated() {
       for (partition, tick) in saved(self[keyPath: table]) { words += [Word(index) << 32 | partition, tick] }
     }
@@ -118,6 +124,12 @@ extension WindowStreamCore {
   func restoreHistory(_ decoder: inout ByteDecoder) throws {
     let place = decoder.next
     for words in try decoder.records(width: 2) {
+      if let tag = HistoryTag(rawValue: words[0]) {
+        switch tag {
+        case .lastDroppedTick: lastDroppedTick = words[1]
+        }
+        continue
+      }
       let (index, partition) = (Int(words[0] >> 32), selected ?? Int(words[0] & 0xffff_ffff))
       guard borders.indices.contains(index), partition < book.keys.count else {
         throw place.damaged("a stream has an unknown border of its windows")

@@ -26,7 +26,9 @@ extension SeriesSite {
         throw KernelError.virtualTable(JournalRows(part).path.name, "stores no rows")
       }
       // Pending output of streams for these tables comes before other rows.
-      if network.isOwing, parts.contains(where: { $0.family.map(network.isTarget) ?? false }) {
+      if network.isOwing,
+        parts.contains(where: { $0.family.map(network.isTarget) == true || network.mayWithdrawResults($0) })
+      {
         try SeriesSite.whole { try network.publish(now: now) }
       }
       hasLoaded = try parts.count == 1 && isBulk(parts[0])
@@ -96,6 +98,9 @@ extension SeriesSite {
         if lag.holds(for: values[0].rawInteger, after: store.lines[table].lastTime) { return false }
         lagging.note(values[0].rawInteger)
       }
+    }
+    if network.hasHadSharedSessions, values[0].rawInteger <= network.lastDroppedTimes(of: store).ofSharedSessions {
+      return false
     }
     let isAdded = try store.appendRow(values, to: table) { row in
       guard let journal else { return }

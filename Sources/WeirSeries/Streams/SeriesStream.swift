@@ -198,6 +198,7 @@ final class SeriesStream {
   /// A table is dropped. The core forgets it before its next step, so that many drops cost one pass.
   func forget(_ table: TableState, outputKeys: [[Scalar]], now: Int64) {
     if table.lastTick > .min { deviations.insert(.droppedTables) }
+    if let core = core as? WindowStreamCore { core.lastDroppedTick = max(core.lastDroppedTick, table.lastTick) }
     withheld.removePartitions(outputKeys)
     pause?.tableSteps.append(StreamStep(.drop([table]), now: now))
     guard suspension == nil else { return }

@@ -20,6 +20,8 @@ final class StreamNetwork {
   private(set) var feeds: [SeriesFeed] = []
   /// Whether `deliveries` may have work, which it still has when the last feed has ended.
   private(set) var hasHadFeeds = false
+  /// Whether `mayWithdrawResults` can hold for a row that follows all others of its table.
+  private(set) var hasHadSharedSessions = false
   let deliveries = FeedDeliveries()
   let virtualReaders = VirtualReaders()
   let topicLogs = TopicLogs()
@@ -115,6 +117,7 @@ final class StreamNetwork {
     try announceRows(of: store, now: stream.created)
     store.announcedCount = store.count
     streams.append(stream)
+    if (stream.core as? WindowStreamCore)?.hasSharedSessions == true { hasHadSharedSessions = true }
     writers[ObjectIdentifier(stream.target.store), default: []].append(stream)
     (numbered[stream.number], stream.isReplaying) = (stream, isReplaying)
     update(ObjectIdentifier(store)) { readers in
@@ -478,6 +481,35 @@ final class StreamNetwork {
       for change in changes { showExpiredOutput(change, now: now) }
       try announce(changes, now: now)
     }
+  }
+
+  /// Whether new rows may remove a window that has replaced the result of a dropped table. That result would stay if
+  /// the window had not been written yet, so the streams write their output before such rows.
+  func mayWithdrawResults(_ part: InsertPart) -> Bool {
+    let (store, column) = (part.store, part.rows.columns[0])
+    let last = lastDroppedTimes(of: store)
+    guard last.ofAll > .min else { return false }
+    let times = column.pointer(Int64.self)
+    defer { withExtendedLifetime(column) {} }
+    return (0..<column.count).contains { row in
+      guard times[row] > last.ofSharedSessions, times[row] <= last.ofAll else { return times[row] <= last.ofAll }
+      let table = Int(part.tables[part.tables.count == 1 ? 0 : row])
+      return store.lines.indices.contains(table) && times[row] <= store.lines[table].lastTime
+    }
+  }
+
+  /// The last stored times at which a row can change a window with the result of a dropped table. A row that follows
+  /// all others of its table can remove such a window only if it is a session of several tables.
+  func lastDroppedTimes(of store: RowStore) -> (ofAll: Int64, ofSharedSessions: Int64) {
+    var last = (ofAll: Int64.min, ofSharedSessions: Int64.min)
+    for stream in readers[ObjectIdentifier(store)]?.whole ?? [] {
+      guard let core = stream.core.windows, core.lastDroppedTick > .min else { continue }
+      let precision = stream.source.source.precision
+      let time = precision.stored(min(core.lastDroppedTick.clampedSum(core.reach), precision.ticksMax))
+      last.ofAll = max(last.ofAll, time)
+      if core.hasSharedSessions { last.ofSharedSessions = max(last.ofSharedSessions, time) }
+    }
+    return last
   }
 
   // MARK: Expiry

@@ -342,8 +342,7 @@ extension WindowStreamCore {
   var readsFinalNeighbours: Bool { query.fill != nil || keepsAllWindows }
 
   func releaseFinalRows(around table: TableState, besides done: inout Set<Int>, now: Int64) throws {
-    let name = source.source.columns.count - 1
-    guard !query.keys.contains(where: { $0.expression.column == name }) else { return }
+    guard tableKeyIndex == nil else { return }
     let new = (try partitions(of: [table]) ?? Array(partitions)).filter { done.insert($0).inserted }
     guard !new.isEmpty else { return }
     collectChanges()

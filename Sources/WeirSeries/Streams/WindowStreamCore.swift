@@ -32,6 +32,8 @@ final class WindowStreamCore: StreamCore {
   var finalStarts: [Int: Int64] = [:]
   /// By partition, for `fill`: earlier gaps may have the results of dropped tables.
   var droppedEnds: [Int: Int64] = [:]
+  /// No result of a dropped table starts after this tick.
+  var lastDroppedTick = Int64.min
   /// By partition, until the next input: a dropped table may have closed the windows from this start on.
   var shortenedStarts: [Int: Int64] = [:]
   /// By partition, for a trigger with empty intervals: the start of the first interval that has had an event.
@@ -105,6 +107,14 @@ final class WindowStreamCore: StreamCore {
   }
   /// Whether the versions of one row may be in several partitions.
   var hasSpreadKeys: Bool { options.ignoresUpdates && query.keyColumns.contains { $0 < query.source.valueCount } }
+
+  /// The index of `tbname` among the keys of the partitions.
+  var tableKeyIndex: Int? { query.keys.firstIndex { $0.expression.column == source.source.columns.count - 1 } }
+
+  /// Whether its windows are sessions that may have rows of several tables.
+  var hasSharedSessions: Bool {
+    if case .session = query.program.rule { source.family != nil && tableKeyIndex == nil } else { false }
+  }
 
   /// Whether it takes in new rows without reading the table or using the session.
   var runsOnAnyThread: Bool { query.runsOnAnyThread && horizons.isEmpty && historyEnd == nil }
