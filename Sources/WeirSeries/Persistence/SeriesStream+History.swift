@@ -94,18 +94,22 @@ extension WindowStreamCore {
   }
 
   /// The tables of ticks that share the first list. The upper half of a partition's word has the index of its table.
-  private var borders: [ReferenceWritableKeyPath<WindowStreamCore, [Int: Int64]>] {
+  var borders: [ReferenceWritableKeyPath<WindowStreamCore, [Int: Int64]>] {
     [\.floors, \.finalStarts, \.droppedEnds, \.shortenedStarts, \.firstEventStarts, \.silentEnds]
   }
 
   /// The first words of the other records in that list, which belong to no partition.
   private enum HistoryTag: Word {
     case lastDroppedTick = -1
+    case removedPartition = -2
+    case removedPartitionsOverflow = -3
   }
 
   func saveHistory(_ encoder: inout ByteEncoder) {
     var words: [Word] = []
     if lastDroppedTick > .min { words += [HistoryTag.lastDroppedTick.rawValue, lastDroppedTick] }
+    for hash in removedPartitions.hashes.sorted() { words += [HistoryTag.removedPartition.rawValue, hash] }
+    if removedPartitions.hasOverflowed { words += [HistoryTag.removedPartitionsOverflow.rawValue, 0] }
     for (index, table) in borders.enumerated() {
       for (partition, tick) in saved(self[keyPath: table]) { words += [Word(index) << 32 | partition, tick] }
     }
@@ -127,6 +131,8 @@ extension WindowStreamCore {
       if let tag = HistoryTag(rawValue: words[0]) {
         switch tag {
         case .lastDroppedTick: lastDroppedTick = words[1]
+        case .removedPartition: removedPartitions.insert(hash: words[1])
+        case .removedPartitionsOverflow: removedPartitions.hasOverflowed = true
         }
         continue
       }

@@ -7,6 +7,13 @@ struct WindowID: Hashable {
   let start: Int64
 }
 
+extension Set<WindowID> {
+  /// - Parameter number: returns the new number of a partition; nil for one whose windows are left out.
+  func renumbered(_ number: (Int) -> Int?) -> Self {
+    Set(compactMap { window in number(window.partition).map { WindowID(partition: $0, start: window.start) } })
+  }
+}
+
 /// What a stream owes by the clock instead of by the time of its rows.
 struct ClockRule {
   /// Nanoseconds after which an open window is written; nil without such a rule.
@@ -61,13 +68,14 @@ struct ClockRule {
   }
 
   /// Gives the windows, which belong to one partition, another number of that partition.
-  mutating func moveWindows(to partition: Int) {
+  mutating func moveWindows(to partition: Int) { renumberWindows { _ in partition } }
+
+  /// - Parameter number: returns the new number of a partition; nil for one whose windows are left out.
+  mutating func renumberWindows(_ number: (Int) -> Int?) {
     guard hasWindows else { return }
-    let old = delays.elements
-    delays = MinHeap()
-    for entry in old { delays.insert(DueWindow(time: entry.time, partition: partition, start: entry.start)) }
-    waiting = Set(waiting.map { WindowID(partition: partition, start: $0.start) })
-    due = Set(due.map { WindowID(partition: partition, start: $0.start) })
+    delays = delays.renumbered(number)
+    waiting = waiting.renumbered(number)
+    due = due.renumbered(number)
   }
 
   /// Windows passed while nobody looked are made up for, but not more than this.

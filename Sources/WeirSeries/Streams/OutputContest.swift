@@ -72,6 +72,18 @@ struct OutputContest {
     shown = kept
   }
 
+  /// - Parameter number: returns the new number of a partition.
+  func renumbered(_ number: (Int) -> Int) -> OutputContest {
+    var contest = OutputContest()
+    contest.hasMovedRows = hasMovedRows
+    for place in shown.keys.sorted(by: { $0.partition < $1.partition }) {
+      let new = Place(partition: number(place.partition), time: place.time)
+      contest.shown[new] = shown[place]
+      contest.rivals[new] = rivals[place]
+    }
+    return contest
+  }
+
   /// Forgets some rows. The output is not changed.
   mutating func removeRows(where isRemoved: (SourceRow) -> Bool) {
     rivals = rivals.mapValues { $0.filter { !isRemoved($0) } }

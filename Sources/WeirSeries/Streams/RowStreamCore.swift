@@ -61,6 +61,15 @@ final class RowStreamCore: StreamCore {
     }
   }
 
+  /// Only the places of `contest` need the numbers of their partitions. Other numbers save looking up a child.
+  func removeUnusedPartitions() -> Bool {
+    guard waiting.isEmpty, !keys.isEmpty, partitionKeys.count > 2 * source.tables.count else { return false }
+    let old = partitionKeys
+    (partitionKeys, partitionNumbers) = ([], [:])
+    contest = contest?.renumbered { number(of: old[$0]) }
+    return true
+  }
+
   func expireRows(before tick: Int64, retaining retained: inout RetainedTimes, now: Int64) {
     if readsPlacesBack { contest?.removePlaces { place, _ in place.time < tick } }
   }

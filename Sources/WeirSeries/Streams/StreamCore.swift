@@ -121,6 +121,11 @@ protocol StreamCore: AnyObject {
   /// - Precondition: the output has been written.
   func evictClosedWindows()
 
+  /// Removes the keys of partitions that it needs no more.
+  /// - Returns: whether the other partitions may have new numbers.
+  /// - Precondition: the output has been written.
+  func removeUnusedPartitions() throws -> Bool
+
   /// Gives up the windows that are final because the rows before a tick leave the table.
   /// - Parameter retained: gets the earlier rows that the core still needs.
   /// - Precondition: the output has been written.
@@ -186,6 +191,7 @@ extension StreamCore {
   var windows: WindowStreamCore? { nil }
   var rereadSource: StreamSource? { nil }
   func evictClosedWindows() {}
+  func removeUnusedPartitions() -> Bool { false }
   func expireRows(before tick: Int64, retaining retained: inout RetainedTimes, now: Int64) {}
   func releaseFinalRows(around table: TableState, besides done: inout Set<Int>, now: Int64) {}
   var reach: Int64 { 0 }

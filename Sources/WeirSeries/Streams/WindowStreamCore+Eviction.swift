@@ -194,6 +194,7 @@ extension SeriesStream {
   /// Lets closed windows leave memory, where the table can give them again.
   func evictClosedWindows() {
     guard !isHeld, !isDirty, backlog.isEmpty, source.isAttached else { return }
+    do { if try core.removeUnusedPartitions() { target.forgetChildren() } } catch { fail(error) }
     core.evictClosedWindows()
   }
 

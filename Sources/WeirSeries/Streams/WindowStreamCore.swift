@@ -32,6 +32,8 @@ final class WindowStreamCore: StreamCore {
   var finalStarts: [Int: Int64] = [:]
   /// By partition, for `fill`: earlier gaps may have the results of dropped tables.
   var droppedEnds: [Int: Int64] = [:]
+  /// See `WindowStreamCore+Removal`.
+  var removedPartitions = RemovedPartitions()
   /// No result of a dropped table starts after this tick.
   var lastDroppedTick = Int64.min
   /// By partition, until the next input: a dropped table may have closed the windows from this start on.
@@ -188,6 +190,7 @@ final class WindowStreamCore: StreamCore {
   }
 
   func take(_ input: StreamInput, now: Int64) throws {
+    try restoreRemovedPartitions(for: input, now: now)
     let knownCount = book.keys.count
     let (admitted, final) = try admit(input, now: now)
     // Whether a delete still finds the rows of final windows depends on a flush.

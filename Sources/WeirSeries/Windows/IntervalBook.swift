@@ -212,8 +212,10 @@ final class IntervalBook: WindowBook {
     }
   }
 
-  func addPartition() {
-    finder.restore(PartitionNumbers(count: lines.count + 1))
+  func addPartition() { setPartitionNumbers(PartitionNumbers(count: lines.count + 1)) }
+
+  func setPartitionNumbers(_ numbers: PartitionNumbers) {
+    finder.restore(numbers)
     addLines()
   }
 

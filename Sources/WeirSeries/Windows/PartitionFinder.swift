@@ -19,7 +19,10 @@ final class PartitionFinder {
     }
   }
 
-  func restore(_ numbers: PartitionNumbers) { self.numbers = numbers }
+  func restore(_ numbers: PartitionNumbers) {
+    self.numbers = numbers
+    ofChild = []
+  }
 
   func partitions(of rows: SeriesSource.Rows, now: Int64) throws -> [Int] {
     try narrowPartitions(of: rows, now: now).map { Int($0) }

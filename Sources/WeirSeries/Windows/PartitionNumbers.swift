@@ -38,6 +38,18 @@ struct PartitionNumbers {
     return last
   }
 
+  /// The keys of some partitions, numbered in the given order.
+  func selecting(_ partitions: [Int]) -> PartitionNumbers {
+    var selected = PartitionNumbers()
+    let width = keys.width
+    keys.words.withUnsafeBufferPointer { words in
+      for old in partitions {
+        _ = selected.number(of: UnsafeBufferPointer(rebasing: words[old * width..<(old + 1) * width]))
+      }
+    }
+    return selected
+  }
+
   /// Gives the one partition of rows that are not parted its number, though there are no rows.
   mutating func addWhole() { if keys.isEmpty { keys.count = 1 } }
 

@@ -25,6 +25,11 @@ final class SequenceBook: WindowBook {
     numbers = PartitionNumbers(count: lines.count)
   }
 
+  func setPartitionNumbers(_ numbers: PartitionNumbers) {
+    self.numbers = numbers
+    while lines.count < numbers.keys.count { lines.append(PartitionLine(program)) }
+  }
+
   func removePartition(_ partition: Int) {
     precondition(touched.numbers.isEmpty, "the changes would belong to another partition")
     lines.swapAt(partition, lines.count - 1)

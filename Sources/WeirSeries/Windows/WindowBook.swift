@@ -47,8 +47,10 @@ protocol WindowBook: AnyObject {
   /// - Precondition: the query has no keys.
   func addPartition()
   /// Removes a partition with its rows. The last partition gets its number.
-  /// - Precondition: the query has no keys, and the changes have been taken.
+  /// - Precondition: the changes have been taken. If the query has keys, `setPartitionNumbers` has to follow.
   func removePartition(_ partition: Int)
+  /// Sets the keys of all partitions, and adds an empty partition for each further key.
+  func setPartitionNumbers(_ numbers: PartitionNumbers)
 
   func hasRow(in partition: Int, of isWanted: (_ table: Word) -> Bool) -> Bool
   /// No row of a partition is earlier; nil without rows.
