@@ -51,7 +51,10 @@ extension WindowStreamCore {
   }
 
   private func isOpen(_ window: WindowID, _ limit: Int64) -> Bool {
-    place(of: window.start, in: window.partition).map { !isClosed($0, window.partition, limit) } ?? false
+    guard let place = place(of: window.start, in: window.partition) else { return false }
+    guard query.program.rule.isInterval else { return !isClosed(place, window.partition, limit) }
+    // An interval ends with its time, even if it has lost its rows.
+    return query.program.closingTick(of: book.window(place, of: window.partition)) >= limit
   }
 
   /// Moves what the book has noted to `changes`.
