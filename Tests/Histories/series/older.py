@@ -60,9 +60,11 @@ class OlderModel(StreamModel):
             # A window that is computed again may also count the rows from before the stream.
             self.doubt(until=self.earlier_end)
         known = set(self.known)
-        self._note_loading(change.inserted + moved)
+        arrived = change.inserted + (self._moving_rows(change) if moved else [])
+        self._note_loading(arrived, may_begin=not moved)
         limits = {partition: self.threshold(partition) for partition in self.loading}
         self._count(change, limit, bool(moved))
+        self._advance_loading(arrived)
         if self.doubts.get(None) == END_OF_TIME:
             return {}
         self.windows = self._windows()
@@ -112,11 +114,25 @@ class OlderModel(StreamModel):
             if is_final:
                 self.doubt(key[0])
 
-    def _note_loading(self, rows: list[Row]) -> None:
+    def _moving_rows(self, change: Change) -> list[Row]:
+        """The rows that a change of tags brings into another partition, with their new tags."""
+        stream, (table, tag, value) = self.stream, change.retagged
+        if stream.has_ignore_late or stream.has_ignore_update:
+            return []
+        rows = [each.row for each in self.counted if each.row.table == table and not self._is_final(each.row)]
+        if stream.kind == "interval":
+            rows = [row for row in rows if not self._is_in_final_intervals(row)]
+        return [row._replace(**{tag: value}) for row in rows]
+
+    def _is_in_final_intervals(self, row: Row) -> bool:
+        start, limit = self.starts_over(row.time)[-1], self.threshold(self.stream.partition(row))
+        return start < self.first_kept and start + self.stream.length * self.unit <= limit
+
+    def _note_loading(self, rows: list[Row], may_begin: bool) -> None:
         for partition in {self.stream.partition(row) for row in rows} if self.stream.keys else ():
             own = [row for row in rows if self.stream.partition(row) == partition]
             expired = [row.time < self.first_kept for row in own]
-            if partition not in self.known and any(expired) and not self.stream.has_ignore_late:
+            if may_begin and partition not in self.known and any(expired) and not self.stream.has_ignore_late:
                 self.loading[partition] = NEVER
             if partition in self.loading and not (all(expired) and all(map(self.stream.passes, own))):
                 # It is open at which row the loading ends.
@@ -148,9 +164,12 @@ class OlderModel(StreamModel):
             self._add(row, limit)
         for row in change.inserted:
             self.latest = max(self.latest, row.time)
-            if (partition := stream.partition(row)) in self.loading:
+
+    def _advance_loading(self, rows: list[Row]) -> None:
+        for row in rows:
+            if (partition := self.stream.partition(row)) in self.loading:
                 self.loading[partition] = max(self.loading[partition], row.time)
-        for partition in {stream.partition(row) for row in change.inserted} & self.loading.keys():
+        for partition in {self.stream.partition(row) for row in rows} & self.loading.keys():
             if self.loading[partition] >= self.first_kept or partition not in self.known:
                 del self.loading[partition]
 
