@@ -18,9 +18,20 @@ def forbids_reader(reader: Definition, upstreams: list[Definition]) -> bool:
 
     Timers that pass between two statements of a script are made up for stream by stream (`docs/triggers.md`).
     """
-    is_timed = (each.kind == "period" or each.has_delay or each.trigger == "force_window_close" for each in upstreams)
     picks_rows = reader.kind == "rows" or reader.variant in ("each_row", "force_output")
-    return (reader.kind == "period" and any(is_timed)) or (picks_rows and reader.has_unordered_ties)
+    return (reader.kind == "period" and any(map(_is_timed, upstreams))) or (picks_rows and reader.has_unordered_ties)
+
+
+def needs_statement_before_wait(reader: Definition, upstreams: list[Definition]) -> bool:
+    """A `max_delay` begins when its rows come, and a script runs timers only at a time-series statement.
+
+    So the output of one timer starts the next one later if nothing is read between two waits (`docs/triggers.md`).
+    """
+    return reader.has_delay and any(map(_is_timed, upstreams))
+
+
+def _is_timed(stream: Definition) -> bool:
+    return stream.kind == "period" or stream.has_delay or stream.trigger == "force_window_close"
 
 
 def needs_flush_before_stream(database: Database) -> bool:

@@ -90,6 +90,7 @@ class NewerModel(StreamModel):
             self._forget(partition, change.dropped, stored)
         if stream.has_delay and change.has_waited and stream.kind != "sliding":
             allowed = {key: (UNCHANGED, *results) for key, results in self._open_windows(stored).items()}
+            allowed |= self._unsettled_windows(stored)
             if stream.true_for:
                 self.doubt()
         if change.recalculated and change.recalculated[0] == stream.name:
@@ -308,6 +309,15 @@ class NewerModel(StreamModel):
             for partition, group in self.groups.items()
             for start, window in group.windows.items()
             if not window.is_closed
+        }
+
+    def _unsettled_windows(self, stored: list[Row]) -> dict:
+        """A timer of `max_delay` also writes the windows that a removal of rows has closed."""
+        return {
+            (partition, start): (UNCHANGED, self._compute(partition, window, stored))
+            for partition, group in self.groups.items()
+            for start, window in group.windows.items()
+            if window.is_closed and start in group.unsettled
         }
 
     def _recalculate(self, first: int, last: int, stored: list[Row]) -> dict:
