@@ -158,7 +158,10 @@ extension WindowStreamCore {
     _ windows: [WindowID], from batches: [SeriesSource.Rows], like intervals: IntervalBook, now: Int64
   ) throws -> [StreamOutput] {
     let (ticks, book) = (clock.precision.ticks(ofNanoseconds: now), emptyBook(like: intervals))
+    // Other output may come after its rows have expired, and then still counts them.
+    let hidesExpired = finalWindows != nil || windows.contains { loadedTicks[$0.partition] != nil }
     for var rows in batches {
+      if hidesExpired { rows = try withoutExpiredHistory(rows) }
       if ledger.hasUntreatedRows {
         // An untreated row counts once it has been written again.
         let keys = rows.ledgerKeys(query.encoder)

@@ -56,13 +56,28 @@ extension WindowStreamCore {
     }
   }
 
-  /// Marks the new rows among those from before the stream, where evicted windows leave no other trace of them.
+  /// Marks the new rows among those from before the stream, where evicted windows leave no other trace of them. A
+  /// change of tags needs that for all rows, and `withoutExpiredHistory` for those that have expired.
   func markRewrittenRows(_ rows: SeriesSource.Rows) {
-    guard ledger.lastMarkedTick > .min, rows.earliestTick <= ledger.lastMarkedTick, eventRules == nil, evictable != nil,
-      source.tagColumns.contains(where: { reads($0) || source.used.contains($0) })
-    else { return }
+    guard ledger.lastMarkedTick > .min, rows.earliestTick <= ledger.lastMarkedTick, evictable != nil else { return }
+    let readsTags = eventRules == nil && source.tagColumns.contains { reads($0) || source.used.contains($0) }
+    guard readsTags || rows.earliestTick < ledger.expiry else { return }
     let keys = rows.ledgerKeys(query.encoder).filter { $0.time <= ledger.earlierTick(of: $0.table) }
-    if ledger.hasRoom(forLateRows: keys.count) { ledger.mark(keys) }
+    // The next flush removes the marks of expired rows, unless their windows are open.
+    ledger.mark(readsTags && ledger.hasRoom(forLateRows: keys.count) ? keys : keys.filter { $0.time < ledger.expiry })
+  }
+
+  /// Leaves out the expired rows from before the stream. Only a flush decides whether the table has those.
+  func withoutExpiredHistory(_ stored: SeriesSource.Rows) throws -> SeriesSource.Rows {
+    guard stored.earliestTick < ledger.expiry, stored.earliestTick <= ledger.lastMarkedTick else { return stored }
+    let keys = stored.ledgerKeys(query.encoder)
+    var rows = stored
+    try rows.keep(
+      keys.indices.filter { row in
+        let key = keys[row]
+        return key.time >= ledger.expiry || key.time > ledger.earlierTick(of: key.table) || ledger.hasOwnMark(key)
+      })
+    return rows
   }
 
   /// The times up to `RowLedger.earlierTick` at which a table has rows that count, because they came later.
