@@ -174,7 +174,7 @@ extension WindowStreamCore {
   }
 
   /// - Parameter earliest: the time of the input's earliest row.
-  private func mayChangeClosedWindows(_ input: StreamInput, _ earliest: Int64, _ limit: Int64) -> Bool {
+  func mayChangeClosedWindows(_ input: StreamInput, _ earliest: Int64, _ limit: Int64) -> Bool {
     // Any row before the next state may join a closed one.
     let isState = query.program.rule.isState
     if earliest < (isState ? latest ?? limit : limit + (closesAtLimit ? 1 : 0)) { return true }

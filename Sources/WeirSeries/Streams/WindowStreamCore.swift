@@ -190,6 +190,12 @@ final class WindowStreamCore: StreamCore {
   }
 
   func take(_ input: StreamInput, now: Int64) throws {
+    // With `max_delay`, a closed window keeps its result if it opens again, so it has to be written before.
+    if case .maxDelay = options.trigger, !query.program.rule.isInterval, let limit = threshold,
+      mayChangeClosedWindows(input, input.earliestTick, limit)
+    {
+      try computeEarly(now: now)
+    }
     try restoreRemovedPartitions(for: input, now: now)
     let knownCount = book.keys.count
     let (admitted, final) = try admit(input, now: now)
