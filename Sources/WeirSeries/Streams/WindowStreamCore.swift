@@ -231,9 +231,15 @@ final class WindowStreamCore: StreamCore {
     // Rows of one statement do not make each other late.
     var intake = Intake(limit: threshold, now: clock.precision.ticks(ofNanoseconds: now))
     intake.hasSpreadKeys = hasSpreadKeys
-    if options.ignoresUpdates, input.deleted != nil { intake.spreadTables = Set(ledger.formerTags.keys) }
     intake.partition = selected
-    if let deleted = input.deleted { try remove(deleted, intake) }
+    if let deleted = input.deleted {
+      // Where rows stay under former tags, an update may have left its earlier version in another partition.
+      var intake = intake
+      if selected == nil, options.ignoresUpdates || options.ignoresExpired {
+        intake.spreadTables = Set(ledger.formerTags.keys)
+      }
+      try remove(deleted, intake)
+    }
     if clockRule.isForced { noteChanged([input.deleted, input.replaced], now) }
     intake.ignoresExpired = options.ignoresExpired
     if let replaced = input.replaced, !options.ignoresUpdates { try remove(replaced, intake) }

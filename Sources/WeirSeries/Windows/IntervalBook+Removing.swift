@@ -52,6 +52,15 @@ extension IntervalBook {
     var isKnown = false
     // The row may have other values here, have come several times, or never.
     let (first, last) = (RowStamp(time: row[0], table: row[1], second: row[2]), row[floorIndex])
+    if slices[index].pointee.hasFloors, last == .min {
+      // A late update has taken the row out of the open windows only. It returns to them, and then leaves all windows.
+      let newest = entries(of: index).last { known in (0..<3).allSatisfy { rows[known][$0] == row[$0] } }
+      if let newest, rows[newest][linkIndex] & 1 == 1, rows[newest][floorIndex] > row[0] {
+        let copy = rows.extend(1).lowerBound
+        rows[copy].update(from: rows[newest], count: width)
+        add(copy, to: partition)
+      }
+    }
     for known in liveRows(of: index) {
       let stamp = RowStamp(rows[known])
       guard stamp.time == first.time, stamp.table == first.table, stamp.second == first.second else { continue }

@@ -160,7 +160,14 @@ class OlderModel(StreamModel):
                 each.row = each.row._replace(**{tag: value})
                 if each.row.time < self.first_kept or self._is_final(each.row):
                     self.doubt(stream.partition(each.row), self.first_kept)
-        for row in [row for row in change.inserted if not self._is_late(row, limit) and not self._is_final(row)]:
+        admitted = [row for row in change.inserted if not self._is_late(row, limit) and not self._is_final(row)]
+        for row in change.inserted if stream.has_ignore_late and stream.kind != "interval" else ():
+            if row.time < limit and self.has_doubts((stream.partition(row), row.time)):
+                # If the update may count or not, its version under former tags may go or stay.
+                for each in self.counted:
+                    if each.row.key == row.key:
+                        self.doubt(stream.partition(each.row))
+        for row in admitted:
             self._add(row, limit)
         for row in change.inserted:
             self.latest = max(self.latest, row.time)
@@ -212,6 +219,10 @@ class OlderModel(StreamModel):
             return True
         return row.time < open_start
 
+    def _is_elsewhere(self, old: Row, new: Row) -> bool:
+        """Whether two versions of a row have other tags, and therefore other partitions."""
+        return self.stream.partition(old._replace(s=new.s)) != self.stream.partition(new)
+
     def _add(self, row: Row, limit: int) -> None:
         partition = self.stream.partition(row)
         open_starts = [key[1] for key, (_, is_closed) in self.windows.items() if key[0] == partition and not is_closed]
@@ -222,7 +233,8 @@ class OlderModel(StreamModel):
         if self.stream.kind == "state" and row.s is None:
             self.doubt()
         for each in [] if self.stream.has_ignore_update else self.counted:
-            if each.row.key == row.key:
+            # A closed window under former tags keeps the version that it has counted.
+            if each.row.key == row.key and not (self._is_elsewhere(each.row, row) and self._is_late(each.row, limit)):
                 each.ceiling = min(each.ceiling, floor)
         self.counted = [each for each in self.counted if each.ceiling > each.floor]
         self.counted.append(Counted(row, floor))
