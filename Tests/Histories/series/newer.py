@@ -36,6 +36,8 @@ class NewerModel(StreamModel):
         """The last time of each table that had rows before a stream without `fill_history`."""
         self.reopened: set[tuple] = set()
         """The results of windows that a delete or a late row has opened again before they expired."""
+        self.stored: list[Row] = []
+        """The rows of the source before the statement."""
         self.is_interval = stream.kind in ("interval", "sliding")
         # A sliding trigger, and a count window with a step above 1, ignore late rows ("Operations and Limits").
         always_ignores = stream.kind == "sliding" or (stream.kind == "count" and stream.step > 1)
@@ -72,6 +74,7 @@ class NewerModel(StreamModel):
         return set(filter(is_open, self.shown.keys() - self.final_keys()))
 
     def start(self, stored: list[Row]) -> dict[tuple, tuple]:
+        self.stored = stored
         if not self.stream.has_history:
             self.earlier_ends = {row.table: row.time for row in sorted(stored, key=lambda row: row.time)}
             return {}
@@ -80,7 +83,7 @@ class NewerModel(StreamModel):
         return allowed | (self._open_windows(stored) if self.is_interval else {})
 
     def take(self, change: Change, stored: list[Row]) -> dict[tuple, tuple]:
-        stream, allowed = self.stream, {}
+        stream, allowed, early = self.stream, {}, {}
         is_run = stream.kind in ("session", "state", "event", "count")
         if is_run and self.doubts and (change.deleted or change.inserted):
             self.reopened = self._find_reopened(stored)
@@ -91,6 +94,8 @@ class NewerModel(StreamModel):
         if stream.has_delay and change.has_waited and stream.kind != "sliding":
             allowed = {key: (UNCHANGED, *results) for key, results in self._open_windows(stored).items()}
             allowed |= self._unsettled_windows(stored)
+            # The timers of one wait run before their output is written, so they read a target as it was before.
+            early = self._open_windows(self.stored) if stream.is_chained else {}
             if stream.true_for:
                 self.doubt()
         if change.recalculated and change.recalculated[0] == stream.name:
@@ -101,6 +106,9 @@ class NewerModel(StreamModel):
                 for rows in (change.inserted, change.deleted)
             ]
             allowed |= self._take(partition, *own, stored)
+        for key, results in early.items():
+            allowed[key] += results * (UNCHANGED in allowed[key])
+        self.stored = stored
         return allowed
 
     def _retag(self, table: int, tag: str, value: str, stored: list[Row]) -> dict:
