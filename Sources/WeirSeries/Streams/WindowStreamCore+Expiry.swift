@@ -123,6 +123,11 @@ extension WindowStreamCore {
       (own.deleted, own.replaced) = (try input.deleted.flatMap(removed), try input.replaced.flatMap(removed))
       return own
     }
+    // The versions of a removed row may be in any partition if its table has had other tags, or its values are keys.
+    let isSpread = [input.deleted, input.replaced].contains { rows in
+      rows?.tables.contains { hasSpreadKeys || ledger.formerTags[$0] != nil } == true
+    }
+    if isSpread { for partition in partitions { _ = bounds(partition) } }
     let ignored = try part(isFinal: true)
     let isIgnoring = ignored.earliestTick < .max
     let hasFinal = known.keys.contains { $0 >= 0 && book.firstTick(in: $0) ?? .max < expiry + reach }
@@ -194,7 +199,7 @@ extension WindowStreamCore {
   /// an expired gap, because the window after it is not complete without them.
   private func partitionsWithLateChanges(_ input: StreamInput, _ limit: Int64, now: Int64) throws -> Set<Int> {
     var found: Set<Int> = []
-    for case let rows? in [input.deleted, input.replaced] { found.formUnion(try knownPartitions(of: rows, now: now)) }
+    for case let rows? in [input.deleted, input.replaced] { found.formUnion(try countedPartitions(of: rows, now: now)) }
     guard case .interval(let rule) = query.program.rule else { return found }
     let end = input.isMove ? .max : rule.endOfClosedWindows(limit)
     let late = try input.inserted.selecting { time, _ in time < end }

@@ -159,7 +159,14 @@ extension WindowStreamCore {
   /// The partition in which each of some stored rows was counted, although its table may have other tags now.
   func countedPartitions(of rows: SeriesSource.Rows, now: Int64) throws -> [Int] {
     let present = try knownPartitions(of: rows, now: now)
-    let former = try knownPartitions(of: try source.withFormerTags(rows), now: now)
+    guard selected == nil, rows.earliestTick <= ledger.lastRetaggedTick else { return present }
+    // The finder of the book may take the tags from the table instead of the rows.
+    var encoder = query.encoder
+    encoder.keysFollowFromChild = false
+    let finder = PartitionFinder(encoder, source.source)
+    finder.restore(book.partitionNumbers)
+    let counted = try source.withFormerTags(try source.adding(query.keyColumns, to: rows))
+    let former = try finder.knownPartitions(of: counted, now: clock.precision.ticks(ofNanoseconds: now))
     return rows.ledgerKeys(query.encoder).enumerated().map { ledger.hasOwnMark($1) ? present[$0] : former[$0] }
   }
 
