@@ -85,7 +85,7 @@ class NewerModel(StreamModel):
     def take(self, change: Change, stored: list[Row]) -> dict[tuple, tuple]:
         stream, allowed, early = self.stream, {}, {}
         is_run = stream.kind in ("session", "state", "event", "count")
-        if is_run and self.doubts and (change.deleted or change.inserted):
+        if is_run and self.doubts and (change.deleted or change.inserted or change.retagged):
             self.reopened = self._find_reopened(stored)
         if change.retagged and stream.reads_tag(change.retagged[1]):
             allowed = self._retag(*change.retagged, stored)
@@ -167,7 +167,7 @@ class NewerModel(StreamModel):
         if any(row.time <= final_end for row in inserted + deleted) and stream.length > stream.step:
             self.doubt(partition)
         for row in deleted:
-            if row.time > final_end:
+            if row.time > final_end and not (self.is_interval and self._is_final(self._starts(row.time)[-1], limit)):
                 group.counted.pop(row.key, None)
         if deleted and not stream.has_delete_recalc:
             before = self._without_event(partition)
