@@ -153,6 +153,9 @@ class OlderModel(StreamModel):
         if moves_rows and not (stream.has_ignore_late or stream.has_ignore_update or stream.kind == "rows"):
             table, tag, value = change.retagged
             for row in [each.row for each in self.counted if each.row.table == table]:
+                if stream.partition(row) in self.doubts:
+                    # If it is open whether a row counts, it is also open whether it moves.
+                    self.doubt(stream.partition(row._replace(**{tag: value})), self.doubts[stream.partition(row)])
                 if stream.kind != "interval" and stream.partition(row) in self.loading:
                     # The last window of a loading partition is not final, although other tables have closed it.
                     self.doubt(stream.partition(row._replace(**{tag: value})))
