@@ -23,8 +23,9 @@ struct SnippetRunner {
       let (lines, ending) = try process.run(prelude + Self.script(batch), fill: fill)
       let parts = lines.split(separator: Substring(Self.mark), omittingEmptySubsequences: false).dropFirst()
       guard !parts.isEmpty else { throw NothingRan(output: lines.joined(separator: "\n")) }
-      answers += parts.map { .lines(Array($0)) }
-      if ending == .exited(0), parts.count == batch.count { continue }
+      answers += parts.prefix(batch.count).map { .lines(Array($0)) }
+      // A process that has reached the last mark ends with 1 if the handler of some snippet has failed.
+      if ending == .exited(0) || ending == .exited(1), parts.count > batch.count { continue }
       answers[answers.count - 1] = .ended(ending)
     }
     return answers
@@ -33,7 +34,7 @@ struct SnippetRunner {
   /// The executable did not start, or read no script.
   private struct NothingRan: Error { let output: String }
 
-  /// Stands before the output of each snippet.
+  /// Stands before the output of each snippet, and after that of the last one.
   private static let mark = "{\"print\":\"next\",\"value\":{\"form\":\"scalar\",\"type\":\"STRING\",\"data\":\"next\"}}"
 
   /// Each snippet is a unit of its own with its own random numbers, and its errors are output.
@@ -42,7 +43,7 @@ struct SnippetRunner {
       "print(\"next\")\nsetRandomSeed(1)\ntry { runScript(\(literal($0))) } catch (ex) { print(ex) }\n"
         + cleaning(after: $0)
     }
-    .joined()
+    .joined() + "print(\"next\")\n"
   }
 
   /// A snippet that fails leaves its simulated nodes to the next ones, of which a process can have few.
