@@ -291,7 +291,8 @@ class NewerModel(StreamModel):
             for start in self._starts(row.time):
                 members[start].append(row)
         if not stream.has_ignore_empty and group.first_time != END_OF_TIME:
-            starts = range(self._starts(group.first_time)[0], max([limit - length + 2, *members]), step)
+            first_open = limit - length + 2 - self._shift
+            starts = range(self._starts(group.first_time)[0], max([first_open, *members]), step)
             if len(starts) > EMPTY_WINDOWS_MAX:
                 # The gap before a far row is too long to fill, and later rows are late within it.
                 self.doubt(partition)
