@@ -244,7 +244,7 @@ extension WindowStreamCore {
       let rows = isRegular ? try filtered(batch, tick) : batch
       for (key, partition) in zip(rows.ledgerKeys(query.encoder), try knownPartitions(of: rows, now: now)) {
         let (time, horizon) = (key.time, horizons[partition])
-        let isIgnored = options.ignoresExpired && !isDeleted && time < limit
+        let isIgnored = options.ignoresExpired && !isDeleted && time < limit && !hasOpenAnchor(in: partition)
         if isIgnored, !mayCountLateRows || time < horizon?.firstTick ?? .max { continue }
         if isRemoved, ledger.formerTags[key.table] != nil || hasSpreadKeys { earliestOfAll = min(earliestOfAll, time) }
         guard let horizon, time < horizon.safeTick else { continue }
@@ -272,6 +272,12 @@ extension WindowStreamCore {
     case .count(let size, let step): step < size
     default: false
     }
+  }
+
+  /// Whether a late row has joined the anchor to an open session. Rows before the horizon can then join it too.
+  private func hasOpenAnchor(in partition: Int) -> Bool {
+    guard case .session = query.program.rule, let horizon = horizons[partition] else { return false }
+    return firstOpenStart(in: partition) ?? .max < horizon.safeTick
   }
 
   /// A count window begins at a multiple of its step from the first row of the partition.
