@@ -111,7 +111,7 @@ import WeirTables
 
   @Test(arguments: Mode.all) func thePowerFailsAtEveryStep(mode: Mode) throws {
     let changes = Self.changes(mode)
-    for last in 1...changes {
+    for last in faultSteps(through: changes) {
       let disk = MemoryDisk()
       disk.inject(DiskFaults(lastChange: last))
       let count = Self.fill(disk, mode)
@@ -137,7 +137,7 @@ import WeirTables
   /// An append that the disk refuses changes nothing, and the next one is taken where the disk takes it.
   @Test(arguments: Mode.all.filter(\.outlivesProcess)) func theDiskRefusesEveryChange(mode: Mode) throws {
     let changes = Self.changes(mode)
-    for failing in 1...changes {
+    for failing in faultSteps(through: changes) {
       let disk = MemoryDisk()
       disk.inject(DiskFaults(failingChange: failing))
       var count = 0

@@ -147,7 +147,7 @@ import WeirTables
     #expect(Self.run(whole, statements, from: 0, journalBytes: failure.journalBytes) == statements.count)
     let steps = whole.changeCount
     let keepsAll = !failure.losesPower || !failure.options.isEmpty
-    for last in 1...steps {
+    for last in faultSteps(through: steps) {
       let disk = MemoryDisk()
       disk.inject(DiskFaults(lastChange: last))
       let count = Self.run(disk, statements, from: 0, journalBytes: failure.journalBytes)
@@ -168,7 +168,7 @@ import WeirTables
     let whole = MemoryDisk()
     whole.inject(DiskFaults())
     _ = Self.run(whole, statements, from: 0, journalBytes: journalBytes)
-    for failing in 1...whole.changeCount {
+    for failing in faultSteps(through: whole.changeCount) {
       let disk = MemoryDisk()
       disk.inject(DiskFaults(failingChange: failing))
       var count = Self.run(disk, statements, from: 0, journalBytes: journalBytes)
