@@ -24,6 +24,8 @@ struct SeriesSnapshot {
   var readPrecision: TimePrecision
   /// Rows before this stored time have expired.
   var firstTime: Int64
+  /// The tables for which `firstTime` holds; nil for all.
+  var retainedPartition: StoreScan.RetainedPartition?
   /// The sources of virtual tables, whose `store` is empty; nil for other tables.
   let virtual: VirtualSnapshot?
 

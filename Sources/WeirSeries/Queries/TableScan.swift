@@ -18,7 +18,7 @@ struct TableScan: RowSource, @unchecked Sendable {
     self.snapshot = snapshot
     let stored = snapshot.storedTimes(of: ticks)
     let wanted = stored == nil ? [] : tables ?? snapshot.tables
-    let times = StoreScan.Times(stored ?? 0...0, expiredBefore: snapshot.firstTime)
+    let times = StoreScan.Times(stored ?? 0...0, expiredBefore: snapshot.firstTime, in: snapshot.retainedPartition)
     store =
       try endsOnly
       ? StoreScan(endsOf: snapshot.store, tables: wanted, times: times)
@@ -33,7 +33,7 @@ struct TableScan: RowSource, @unchecked Sendable {
     self.snapshot = snapshot
     let first = ranges.reduce(Int64.max) { min($0, $1.times.lowerBound) }
     let last = ranges.reduce(Int64.min) { max($0, $1.times.upperBound) }
-    var times = StoreScan.Times(first...last, expiredBefore: snapshot.firstTime)
+    var times = StoreScan.Times(first...last, expiredBefore: snapshot.firstTime, in: snapshot.retainedPartition)
     times.ofTables = ranges
     times.areUnique = areUnique
     store = try StoreScan(snapshot.store, tables: ranges.map(\.table), times: times, threads)

@@ -31,17 +31,35 @@ struct StoreScan {
     var ofTables: [TableTimes] = []
     /// Whether no table has two rows at one time.
     var areUnique = false
+    private let wanted: ClosedRange<Int64>
     private let firstLive: Int64
+    private let partition: RetainedPartition?
 
-    init(_ wanted: ClosedRange<Int64>, expiredBefore first: Int64) {
+    init(_ wanted: ClosedRange<Int64>, expiredBefore first: Int64, in partition: RetainedPartition? = nil) {
+      self.wanted = wanted
+      self.partition = partition
       firstLive = first
       live = first <= wanted.upperBound ? max(first, wanted.lowerBound)...wanted.upperBound : nil
       expired = wanted.lowerBound < first ? wanted.lowerBound...min(first - 1, wanted.upperBound) : nil
     }
 
     func narrowed(to table: Int) -> Times {
-      guard !ofTables.isEmpty else { return self }
-      return Times(ofTables[ofTables.partitionPoint(where: { $0.table < table })].times, expiredBefore: firstLive)
+      guard !ofTables.isEmpty || partition != nil else { return self }
+      let own = ofTables.isEmpty ? wanted : ofTables[ofTables.partitionPoint(where: { $0.table < table })].times
+      guard let partition, !partition.tables.contains(table) else { return Times(own, expiredBefore: firstLive) }
+      return Times(own, expiredBefore: partition.firstTimeOfOthers)
+    }
+  }
+
+  /// The tables whose expired rows the query of a trigger reads. A flush may have removed those of other tables.
+  final class RetainedPartition: Sendable {
+    let tables: Set<Int>
+    /// Rows of other tables before this stored time have expired.
+    let firstTimeOfOthers: Int64
+
+    init(_ tables: [Int], firstTimeOfOthers: Int64) {
+      self.tables = Set(tables)
+      self.firstTimeOfOthers = firstTimeOfOthers
     }
   }
 

@@ -49,7 +49,8 @@ struct StoreSnapshot {
   func ends(of table: Int, _ times: StoreScan.Times) -> (first: Int, last: Int, count: Int)? {
     let order = lines[table].order
     guard let first = order[order.start].map(Int.init), let last = order.last.map(Int.init) else { return nil }
-    if hiddenTimes.isEmpty, let live = times.live, live.contains(time(of: first)), live.contains(time(of: last)) {
+    let live = times.narrowed(to: table).live
+    if hiddenTimes.isEmpty, let live, live.contains(time(of: first)), live.contains(time(of: last)) {
       return (first, last, order.count)
     }
     var rows = RowNumbers()

@@ -23,6 +23,7 @@ extension EventPlan {
     if trigger.windows != nil {
       moment.window = (source, clock.precision.stored(max(0, event.occasion.start)))
       moment.hiddenTimes = { [self] in try ticks(of: event.occasion).map { try hiddenTimes(key, $0, now: event.now) } }
+      moment.partitionTables = { [self] in try tables(of: key) }
     }
     if !key.isEmpty, keys.contains(where: { $0.column == SeriesSource.tableName }) {
       moment.table = { [self] alias in

@@ -31,7 +31,9 @@ final class EventStreamCore: StreamCore {
   /// By the ordinal of a table: the partition that its last row was in; -1 for none.
   private var numbersOfTables: [Int32] = []
   /// By `StreamTarget.groupNumber`: the latest time of a removed group whose results can become final.
+  /// Beyond `RemovedPartitions.countMax` groups, one time under the number `everyGroup` stands for all of them.
   var removedTicks: [Int64: Int64] = [:]
+  private static let everyGroup = Int64.min
   /// Found at the first event.
   private var way: BatchedEventQuery.Way?
   /// The results since the last output.
@@ -113,6 +115,9 @@ final class EventStreamCore: StreamCore {
     {
       let number = StreamTarget.groupNumber(group.key)
       removedTicks[number] = max(latest, removedTicks[number] ?? .min)
+      if removedTicks.count > RemovedPartitions.countMax {
+        removedTicks = [Self.everyGroup: removedTicks.values.reduce(latest, max)]
+      }
     }
     for table in group.tables + groups[last].tables { numbersOfTables[table] = -1 }
     groups[last].tables = []
@@ -218,10 +223,9 @@ final class EventStreamCore: StreamCore {
     guard occasion.start >= ledger.firstStart else { return }
     // An empty interval of a new table must not replace the final result of a dropped one.
     let isEmpty = occasion.event == .close && occasion.rowCount == 0
-    if isEmpty, occasion.start < ledger.expiry, !removedTicks.isEmpty,
-      occasion.start <= removedTicks[StreamTarget.groupNumber(groups[number].key)] ?? .min
-    {
-      return
+    if isEmpty, occasion.start < ledger.expiry, !removedTicks.isEmpty {
+      let own = removedTicks[StreamTarget.groupNumber(groups[number].key)]
+      if occasion.start <= max(own ?? .min, removedTicks[Self.everyGroup] ?? .min) { return }
     }
     if occasion.event == .open ? rules.computesOpenings : rules.computesClosings {
       try run(occasion, number, now)

@@ -15,6 +15,8 @@ struct StreamMoment {
   var window: (source: StreamSource, firstTime: Int64)?
   /// Returns the stored times of the expired rows in that window which the trigger has not counted, by table.
   var hiddenTimes: () throws -> [Int: [ClosedRange<Int64>]]? = { nil }
+  /// Returns the ordinals of the tables in the event's partition.
+  var partitionTables: () throws -> [Int] = { [] }
   /// The names of the trigger's columns that are no tags.
   var valueColumns: Set<String> = []
 
@@ -24,6 +26,7 @@ struct StreamMoment {
       window.firstTime < snapshot.firstTime
     else { return source }
     try snapshot.store.hide(try hiddenTimes() ?? [:])
+    snapshot.retainedPartition = .init(try partitionTables(), firstTimeOfOthers: snapshot.firstTime)
     snapshot.firstTime = window.firstTime
     var source = source
     source.snapshot = snapshot

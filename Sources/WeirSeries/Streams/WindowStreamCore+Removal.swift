@@ -8,7 +8,7 @@ struct RemovedPartitions {
   /// Whether there have been too many. Every partition then counts as one of them.
   var hasOverflowed = false
 
-  private static let countMax = 1 << 14
+  static let countMax = 1 << 14
 
   var isEmpty: Bool { hashes.isEmpty && !hasOverflowed }
 
