@@ -11,7 +11,15 @@ extension Database {
     let numbers = Set(current.tables.values)
     var known: Set<String> = []
     for number in numbers { known.formUnion(try readVersion(of: number).files.map(\.path)) }
-    try Sweep(disk: disk, tables: numbers, database: self) { known.contains($0) }.run(in: path)
+    var directories: Set<String> = []
+    for file in known {
+      var directory = FilePath.parent(of: file)
+      while directory.utf8.count > path.utf8.count, directories.insert(directory).inserted {
+        directory = FilePath.parent(of: directory)
+      }
+    }
+    try Sweep(disk: disk, tables: numbers, database: self, usedDirectories: directories) { known.contains($0) }
+      .run(in: path)
     let pending = current.pending.keys.sorted()
     if !pending.isEmpty { settle(pending) { try readVersion(of: $0) } }
   }
@@ -79,6 +87,8 @@ private struct Sweep {
   let tables: Set<Int>
   /// The database whose manifests decide what stays. They are made durable before a file is removed.
   var database: Database?
+  /// The directories on the paths of the files that manifests list.
+  var usedDirectories: Set<String> = []
   /// Whether a column's file stays.
   let keeps: (String) -> Bool
 
@@ -94,11 +104,15 @@ private struct Sweep {
     var isEmpty = true
     for name in try disk.list(directory) {
       let path = FilePath.join(directory, name)
+      if isTop, hasNoLeftovers(path) {
+        isEmpty = false
+        continue
+      }
       switch try disk.entryKind(of: path) {
       case .directory where Sweep.number(name, before: ".table") != nil:
         if try removeFiles(path) { try disk.removeDirectory(path) } else { isEmpty = false }
       case .directory where !name.contains("."):
-        let isOurs = try holdsTables(path)
+        let isOurs = isTop ? try holdsTables(path) : true
         let isLeft = isOurs ? try run(path, isTop: false) : false
         if isLeft { try disk.removeDirectory(path) } else { isEmpty = false }
       case .file where isTop && isLeftover(name): try remove(path)
@@ -106,6 +120,21 @@ private struct Sweep {
       }
     }
     return isEmpty
+  }
+
+  /// Whether a directory has only files that manifests list, as nearly all have. That takes one listing of each
+  /// directory in it, and no look at a file.
+  private func hasNoLeftovers(_ directory: String) -> Bool {
+    guard usedDirectories.contains(directory) else { return false }
+    do {
+      return try disk.list(directory).allSatisfy { name in
+        let path = FilePath.join(directory, name)
+        return keeps(path) || hasNoLeftovers(path)
+      }
+    } catch {
+      // The sweep finds out what is there instead, and reports its own errors.
+      return false
+    }
   }
 
   /// Whether a directory belongs to a partition: it contains only directories of partitions and tables, and no files of
@@ -141,13 +170,13 @@ private struct Sweep {
       || Sweep.number(name, before: ".manifest.tmp") != nil
   }
 
-  func highestTable(_ directory: String) throws(HostError) -> Int {
+  func highestTable(_ directory: String, isTop: Bool = true) throws(HostError) -> Int {
     var highest = 0
     for name in try disk.list(directory) {
       highest = max(highest, Sweep.number(name, before: ".table") ?? Sweep.number(name, before: ".manifest") ?? 0)
       let path = FilePath.join(directory, name)
-      if !name.contains("."), try disk.status(of: path)?.kind == .directory, try holdsTables(path) {
-        highest = max(highest, try highestTable(path))
+      if !name.contains("."), try disk.status(of: path)?.kind == .directory, isTop ? try holdsTables(path) : true {
+        highest = max(highest, try highestTable(path, isTop: false))
       }
     }
     return highest
