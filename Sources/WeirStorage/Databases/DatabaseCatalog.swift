@@ -117,6 +117,9 @@ package final class DatabaseCatalog: Sendable {
   /// A local database has a lock of its own.
   private func take(_ place: DatabasePlace) throws -> (any FileLock)? {
     if let guardedDisk, !place.isInHome {
+      // The last reader of a dropped file must not remove a directory that is about to be listed.
+      EmptyDirectories.claim(place.path)
+      defer { EmptyDirectories.release(place.path) }
       try onDisk { try checkLinks(below: try guardedDisk.allowedPath(place.path, for: .move), on: guardedDisk) }
     }
     return place.isInHome || home.isReadOnly ? nil : try DatabaseHome.take(place.path, home.disk)
