@@ -26,9 +26,10 @@ package final class RaftStorage {
 
   /// Opens the storage of a server, or makes it. A log that is damaged takes `acceptLoss` first.
   /// - Parameter membership: for a server that starts for the first time: see `PersistentState.init(membership:)`.
+  /// - Parameter segmentBytes: the size of the log's files. Opening also reads the obsolete entries in the first one.
   /// - Throws: `.io` for files that are damaged. Nothing is cut off: acknowledged entries may be in them.
   package static func open(
-    _ directory: String, on disk: any Disk, clock: any Clock, membership: RaftMembership, segmentBytes: Int = 64 << 20
+    _ directory: String, on disk: any Disk, clock: any Clock, membership: RaftMembership, segmentBytes: Int = 4 << 20
   ) throws -> (storage: RaftStorage, state: PersistentState) {
     let loss = try LogLoss.read(directory, on: disk)
     let log = try SegmentedLog(
