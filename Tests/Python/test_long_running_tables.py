@@ -95,6 +95,21 @@ def test_no_empty_directory_stays(tmp_path, removal):
     assert [path for path in (tmp_path / "home/dfs").glob("*/*") if path.is_dir()] == []
 
 
+@pytest.mark.parametrize("statement", ["{}", "transaction {{ other.append!(table(k as id)); {} }}"])
+def test_the_symbol_file_of_an_mvcc_table_forgets_deleted_rows(tmp_path, statement):
+    """Each of the 100,000 strings takes 16 bytes. Later processes go on with the new file."""
+    create = 'mvccTable(1:0, `name`id, [SYMBOL, LONG], "db", "t"); mvccTable(1:0, [`id], [INT], "db", "other"); 0'
+    load = 't = loadMvccTable("db", "t"); other = loadMvccTable("db", "other");'
+    step = 'id = k * 10000 + 0..9999; t.append!(table("order" + (1000000 + id) as name, id));'
+    step += statement.format("delete from t where id < k * 10000 + 9000")
+    check = 'exec sum(name == "order" + (1000000 + id)) from t'
+    weir(tmp_path, create)
+    for steps in ["0:3", "3:4", "4:10"]:
+        assert numbers(weir(tmp_path, f"{load} for (k in {steps}) {{ {step} }}; {check}")) == [1000]
+        assert (tmp_path / "db/t.sym").stat().st_size < 16 * 45_000
+    assert numbers(weir(tmp_path, load + check)) == [1000]
+
+
 def test_partitions_expire_in_a_band_of_ten_days(tmp_path):
     assert numbers(weir(tmp_path, f"{DAYS} setRetentionPolicy(db, 720); {DROPPED}", ENABLED)) == list(range(31, 41))
     assert len([path for path in (tmp_path / "home/dfs").glob("*/*") if path.is_dir()]) == 36

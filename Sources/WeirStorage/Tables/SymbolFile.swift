@@ -6,13 +6,18 @@ import WeirTables
 ///
 /// Unused strings do no harm, so a crash between this file and the manifest needs no recovery.
 final class SymbolFile {
-  let symbols: SymbolDictionary
+  private(set) var symbols: SymbolDictionary
   private let path: String
   private let disk: any Disk
   private let identity: UInt64
   private var log: RecordLog
   /// How many of the strings are on the disk.
   private(set) var storedCount: Int
+  /// Whether the file may still have the strings from before `removeAll`.
+  private var isStale = false
+
+  /// The strings that the file may have beyond two for each value of the table.
+  private static let spareCount = 1 << 15
 
   private init(
     _ symbols: SymbolDictionary, _ path: String, _ disk: any Disk, _ identity: UInt64, _ log: RecordLog,
@@ -48,7 +53,7 @@ final class SymbolFile {
   func store() throws {
     let count = symbols.count
     guard count > storedCount else { return }
-    if log.isBroken {
+    if log.isBroken || isStale {
       try rebuild(count)
     } else {
       try log.append(strings(storedCount..<count))
@@ -56,11 +61,25 @@ final class SymbolFile {
     storedCount = count
   }
 
+  /// Whether most strings are unused in a table with so many SYMBOL values.
+  func isOversized(forValues count: Int) -> Bool { symbols.count > 2 * count + Self.spareCount }
+
+  /// Begins a new dictionary. If the disk refuses, the old strings stay until the next call of `store`.
+  /// - Precondition: the manifest on the disk needs none of them.
+  func removeAll() {
+    symbols = SymbolDictionary()
+    storedCount = 1
+    isStale = true
+    do { try rebuild(1) } catch {
+      // The change is committed, and unused strings do no harm.
+    }
+  }
+
   private func strings(_ codes: Range<Int>) -> [UInt8] {
     SymbolStrings.encoded(codes.map { symbols.text(of: Int32($0)) })
   }
 
-  /// Replaces a file that can no longer be written.
+  /// Replaces the file by one with the first strings of the dictionary.
   private func rebuild(_ count: Int) throws {
     let temporary = path + ".tmp"
     let fresh = try RecordLog.create(temporary, on: disk, identity: identity)
@@ -70,5 +89,6 @@ final class SymbolFile {
       try disk.syncDirectory(FilePath.parent(of: path))
     }
     log = fresh
+    isStale = false
   }
 }

@@ -77,6 +77,7 @@ extension TableFiles {
         try ManifestFile.replace(place.manifest, kind: TableManifest.kind, with: try files.manifest.encoded(), on: disk)
         adopt(files)
         remove(gone)
+        if files.dropsSymbols { symbols.removeAll() }
       } catch {
         isUncertain = true
         adopt(files)

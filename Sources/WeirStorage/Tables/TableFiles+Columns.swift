@@ -9,6 +9,8 @@ struct WrittenFiles {
   let written: [String]
   /// Nil where the present log stays.
   let log: RecordLog?
+  /// Whether no column needs the symbol file any more.
+  let dropsSymbols: Bool
 }
 
 extension TableFiles {
@@ -18,6 +20,15 @@ extension TableFiles {
 
   /// Writes the files of a table's next version. Nothing names them yet.
   func makeFiles(_ table: TableSnapshot, _ change: FileChange) throws -> WrittenFiles {
+    // An oversized symbol file is emptied after a version in which each SYMBOL column has its own strings.
+    let values = table.columns.map { ($0 as? ArrayVector)?.values ?? $0 }
+    let symbolColumns = values.indices.filter { values[$0].storage == .symbol }
+    let dropsSymbols = symbols.isOversized(forValues: symbolColumns.reduce(0) { $0 + values[$1].count })
+    var change = change
+    if dropsSymbols {
+      change = files(touched: Set(change.rewriting + symbolColumns), statementCount: change.statementCount)
+    }
+    let dictionary = dropsSymbols ? nil : symbols.symbols
     var next = manifest
     next.version = version + change.statementCount - (change.startsLog ? 0 : changeCount)
     next.decisions = decisions.withLock { $0 }
@@ -25,7 +36,8 @@ extension TableFiles {
     var newLog: RecordLog?
     do {
       for place in table.columns.indices {
-        try write(table, place, in: &next, isRewritten: change.rewriting.contains(place), change.startsLog, &written)
+        let isRewritten = change.rewriting.contains(place)
+        try write(table, place, in: &next, isRewritten: isRewritten, change.startsLog, dictionary, &written)
       }
       try onDisk { try disk.sync(written) }
       if change.startsLog {
@@ -34,14 +46,14 @@ extension TableFiles {
         written.append(place.log(next.logNumber))
         newLog = try RecordLog.create(place.log(next.logNumber), on: disk, identity: next.logIdentity)
       }
-      try symbols.store()
-      next.symbolCount = symbols.storedCount
+      if !dropsSymbols { try symbols.store() }
+      next.symbolCount = dropsSymbols ? 1 : symbols.storedCount
       try onDisk { try disk.syncDirectory(place.folder) }
     } catch {
       remove(written)
       throw error
     }
-    return WrittenFiles(manifest: next, written: written, log: newLog)
+    return WrittenFiles(manifest: next, written: written, log: newLog, dropsSymbols: dropsSymbols)
   }
 
   /// Makes files that were written the table.
@@ -50,6 +62,7 @@ extension TableFiles {
     let gone = filesGone(with: files)
     adopt(files)
     remove(gone)
+    if files.dropsSymbols { symbols.removeAll() }
     doubt?.end(for: self)
   }
 
@@ -61,7 +74,7 @@ extension TableFiles {
 
   private func write(
     _ table: TableSnapshot, _ index: Int, in next: inout TableManifest, isRewritten: Bool, _ startsLog: Bool,
-    _ written: inout [String]
+    _ dictionary: SymbolDictionary?, _ written: inout [String]
   ) throws {
     let column = table.columns[index]
     let isNew = index >= next.columns.count
@@ -79,7 +92,7 @@ extension TableFiles {
     written.append(place.column(number))
     let rows = first == 0 ? column : column.slice(first, table.rowCount - first)
     let identity = try ColumnFile.write(
-      rows, to: place.column(number), on: disk, symbols: symbols.symbols, syncs: false)
+      rows, to: place.column(number), on: disk, symbols: dictionary, syncs: false)
     next.columns[index].pieces.append(ManifestPiece(number: number, identity: identity, rowCount: rows.count))
   }
 
