@@ -115,6 +115,12 @@ def test_partitions_expire_in_a_band_of_ten_days(tmp_path):
     assert len([path for path in (tmp_path / "home/dfs").glob("*/*") if path.is_dir()]) == 36
 
 
+def test_the_first_check_waits_for_the_end_of_a_transaction(tmp_path):
+    weir(tmp_path, DAYS + "setRetentionPolicy(db, 10 * 24)")
+    run = weir(tmp_path, f'transaction {{ found = existsDatabase("dfs://d") }}; {DROPPED}', ENABLED)
+    assert run.stderr == "" and numbers(run) == list(range(11, 21))
+
+
 def test_a_policy_waits_for_the_setting(tmp_path):
     run = weir(tmp_path, f"{DAYS} setRetentionPolicy(db, 240); {DROPPED}")
     assert numbers(run) == [] and "enableRetention=true" in run.stderr

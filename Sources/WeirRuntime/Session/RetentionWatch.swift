@@ -25,6 +25,8 @@ package final class RetentionWatch: Sendable {
   /// Runs the first check and starts the timer, unless that was done before or the setting is off.
   package func start(at site: Site) {
     guard site.settings.configuration.enablesRetention, !site.settings.isReadOnly else { return }
+    // A transaction cannot change a database, so the first check waits for a use outside of it.
+    do { try TableTransaction.refuse(changesOf: "a database") } catch { return }
     let clock = site.host.clock
     let isFirst = state.withLock { state in
       guard !state.isStarted, !state.isStopped else { return false }
