@@ -13,6 +13,8 @@ extension SeriesSite {
   private static let checkNanoseconds: Int64 = 10_000_000_000
   /// The time between two attempts to free the files of tables that were dropped during a flush.
   private static let releaseNanoseconds: Int64 = 1_000_000_000
+  /// A clock that is further behind that of the machine is a simulated one.
+  private static let clockToleranceNanoseconds: Int64 = 60_000_000_000
   /// The delays of the alarm. It does not spin while a database is claimed, and it notices a clock that was set.
   private static let alarmNanoseconds: ClosedRange<Int64> = 100_000_000...3_600_000_000_000
 
@@ -39,9 +41,17 @@ extension SeriesSite {
     guard !lifetimes.isAdopted, journal != nil || !hasHome, !lock.hasClaims else { return }
     let (rule, start) = (configuredLifetimeRule, lifetimeClock)
     func waits(_ table: SeriesTable) -> Bool { table.lifetimeStart == nil && table.created <= start }
+    // A start in the simulated past counts only until the first start by the real clock.
+    let isEarly = hasHome && Expiry.removalTime(at: .max).clampedDifference(start) > Self.clockToleranceNanoseconds
+    var changes: [LifetimeChange] =
+      rule != .off && !isEarly && !lifetimes.earlyStarts.isEmpty ? [.realStart(start)] : []
     if rule != lifetimes.rule || rule != .off && listedDatabases.contains(where: { $0.tables.contains(where: waits) }) {
-      try commit([.lifetimes(.rule(rule, start: start))])
+      changes.append(.rule(rule, start: start))
+      if rule != .off, isEarly, listedDatabases.contains(where: { $0.memberCount > 0 }) {
+        changes.append(.earlyStart(start))
+      }
     }
+    try commit(changes.map { .lifetimes($0) })
     lifetimes.isAdopted = true
     lifetimes.checks = [:]
     for database in listedDatabases where rule != .off { lifetimes.checks[database.name] = .min }
@@ -64,6 +74,12 @@ extension SeriesSite {
       let tables = database(name)?.tables ?? []
       guard tables.count == starts.count else { throw KernelError.shape("the starts of `ttl` do not fit \(name)") }
       for (table, start) in zip(tables, starts) { table.lifetimeStart = start == .min ? nil : start }
+    case .earlyStart(let start): lifetimes.earlyStarts.insert(start)
+    case .realStart(let start):
+      for table in listedDatabases.flatMap(\.tables) {
+        if let early = table.lifetimeStart, lifetimes.earlyStarts.contains(early) { table.lifetimeStart = start }
+      }
+      lifetimes.earlyStarts = []
     }
   }
 
@@ -74,7 +90,7 @@ extension SeriesSite {
       let starts = database.tables.map { $0.lifetimeStart ?? .min }
       if starts.contains(where: { $0 != .min }) { changes.append(.starts(database: database.name, starts)) }
     }
-    return changes.map { .lifetimes($0) }
+    return (changes + lifetimes.earlyStarts.sorted().map { .earlyStart($0) }).map { .lifetimes($0) }
   }
 
   // MARK: Changes of tables

@@ -128,6 +128,17 @@ def test_a_simulated_clock_drops_no_table_that_the_real_clock_keeps():
             assert [answer.data for answer in weir.run(count, f"{waited}; {count}")] == [1, 1]
 
 
+def test_a_start_in_the_simulated_past_shortens_no_ttl():
+    count = "exec count(*) from information_schema.ins_tables where db_name = 'd'"
+    for flush in ["flush database d", "use d"]:
+        with Process(options=("--simulate-at", str(START))) as weir:
+            weir.run("create database d; create table d.t (ts timestamp, v int) ttl 1; insert into d.t values (1, 1);")
+            for options in [("--simulate-at", str(START + HOUR)), (), ()]:
+                weir.options = options
+                weir.restart(settings=SETTINGS[1])
+                assert weir.run(count, flush)[0].data == 1
+
+
 def test_an_idle_process_drops_tables():
     with Process({"enableRetention": "true", "ttlUnit": 1}) as weir:
         weir.run("create database d; create table d.t (ts timestamp, v int) ttl 2; insert into d.t values (1, 1);")
