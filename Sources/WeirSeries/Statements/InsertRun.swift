@@ -6,7 +6,8 @@ import WeirTables
 /// stored.
 ///
 /// The first pass finds the tables, and the second converts the values. Rows for children of one super table become
-/// one part, so that the journal, the store and the streams handle them as a batch.
+/// one part, so that the journal, the store and the streams handle them as a batch. Script code among the values can
+/// make or alter a later table, so with such values both passes go table by table.
 final class InsertRun {
   /// The rows of an `InsertPart` that is being built. They have one store and one list of columns.
   private final class Draft {
@@ -84,10 +85,10 @@ final class InsertRun {
     let options = try findingTables(then: newOptions)
     let databases = parts.map(\.database) + drafts.map(\.target.database)
     let database = databases.allSatisfy { $0 === databases[0] } ? databases.first : nil
-    let rowCount = parts.reduce(0) { $0 + $1.rows.count } + runs.reduce(0) { $0 + $1.rows.count }
-    // Script code must not run under a claim.
-    if !written.areConstant { try convertValues() }
-    if site.schemaVersion != schemaVersion { try (convertedDrafts + drafts).forEach(requireUnchanged) }
+    let rowCount = parts.reduce(0) { $0 + $1.rows.count } + drafts.reduce(0) { $0 + $1.tables.count }
+    if site.schemaVersion != schemaVersion || !written.areConstant {
+      try (convertedDrafts + drafts).forEach(requireUnchanged)
+    }
     try site.store(rowCount, in: database, further: options) {
       try site.lock.released(convertValues)
       isChecked = true
@@ -100,7 +101,15 @@ final class InsertRun {
   /// - Throws: the error that comes first in the statement, which may be that of a value.
   private func findingTables(then last: () throws -> [SeriesEffect]) throws -> [SeriesEffect] {
     do {
-      for index in written.targets.indices { try addTarget(at: index) }
+      for index in written.targets.indices {
+        let schemaVersion = site.schemaVersion
+        try addTarget(at: index)
+        guard !written.areConstant else { continue }
+        // Script code must not run under a claim either.
+        try convertRuns()
+        lastDatabase = nil
+        if site.schemaVersion != schemaVersion { lastDrafts = [:] }
+      }
       return try last()
     } catch {
       try convertValues()
@@ -114,10 +123,17 @@ final class InsertRun {
     let path = SeriesPath(draft.target.database.name, draft.target.name)
     var hasAllChildren = true
     if case .family(let family) = draft.target {
-      hasAllChildren = draft.tables.allSatisfy { $0 < 0 || family.members[Int($0)] != nil }
+      let database = family.database
+      hasAllChildren =
+        draft.tables.allSatisfy { $0 < 0 || family.members[Int($0)] != nil }
+        && draft.newChildren.allSatisfy { !database.hasTable($0.name) || database.table($0.name)?.family === family }
     }
-    guard hasAllChildren, site.found(path)?.ownStore === draft.target.store, draft.columns == draft.target.columns,
-      draft.newChildren.isEmpty || draft.tags == draft.target.tags
+    // Another name or a longer string does no harm.
+    func fit(_ old: [SeriesColumn], _ new: [SeriesColumn]) -> Bool {
+      old.elementsEqual(new) { $0.type.kind == $1.type.kind && $0.type.length <= $1.type.length }
+    }
+    guard hasAllChildren, site.found(path)?.ownStore === draft.target.store, fit(draft.columns, draft.target.columns),
+      draft.newChildren.isEmpty || fit(draft.tags, draft.target.tags)
     else { throw KernelError.value("a function among the values has altered or dropped \(path)") }
   }
 
@@ -313,16 +329,19 @@ final class InsertRun {
 
   /// Runs the second pass on the rows so far, and turns their drafts into parts.
   private func convertValues() throws {
-    let (waiting, finished) = (runs, drafts)
-    runs = []
+    let finished = drafts
     drafts = []
     lastDrafts = [:]
     lastCreating = 0
-    for run in waiting {
-      do { try convert(run) } catch { throw ScriptError(error, at: run.span) }
-    }
+    try convertRuns()
     parts += try finished.map(part)
     convertedDrafts += finished
+  }
+
+  private func convertRuns() throws {
+    for run in exchange(&runs, with: []) {
+      do { try convert(run) } catch { throw ScriptError(error, at: run.span) }
+    }
   }
 
   private func convert(_ run: Run) throws {
