@@ -28,6 +28,9 @@ final class EdgeSearch {
   /// A query that needs more rows of a group is better served by a scan.
   static let rowCountMax = 1 << 16
 
+  /// The memory of a heap with one rank. Further ranks belong to rows that `rows` has checked.
+  private static let heapBytes = 56
+
   private let binding: QueryBinding
   private let snapshot: SeriesSnapshot
   private let tables: [Int]
@@ -58,6 +61,7 @@ final class EdgeSearch {
   /// - Parameter take: reads the rows of one round, and calls `note` for those that count.
   func read(_ used: Set<Int>, _ goal: Goal, take: (SourceReader) throws -> Void) throws {
     self.goal = goal
+    try BufferPool.checkRoom(rows: goal.groupCount, columns: goal.kindCount, bytesEach: Self.heapBytes)
     heaps = [[Int64]](repeating: [], count: goal.groupCount * goal.kindCount)
     let isCertain = binding.rowFilter == nil
     // One table of each group goes first. Its rows may set a floor that spares the tables whose rows end earlier.
