@@ -45,14 +45,13 @@ final class FlushActivity: Sendable {
   }
 
   /// Runs the flush that has begun on a thread of its own, and ends it.
-  /// - Returns: false when no thread can be started.
+  /// - Throws: when no thread can be started. The flush has not ended then.
   @inline(never)
-  func runInBackground(_ work: @escaping @Sendable () -> Void) -> Bool {
-    let thread = try? threads.start(name: "weir flush", stackBytes: 1 << 20) { [self] in
+  func runInBackground(_ work: @escaping @Sendable () -> Void) throws {
+    _ = try threads.start(name: "weir flush", stackBytes: 1 << 20) { [self] in
       work()
       end()
     }
-    return thread != nil
   }
 
   func setHeldUp(_ isHeldUp: Bool) {

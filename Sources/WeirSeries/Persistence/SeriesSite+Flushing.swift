@@ -38,8 +38,11 @@ extension SeriesSite {
       try journalForWriting()
       job = try beginFlush(.routine)
     } catch { return noteFlushFailure(error) }
-    let isLarge = job.byteCount >= Self.backgroundBytesMin
-    if isLarge, flushes.runInBackground({ [weak self] in self?.runAutomatic(job) }) { return }
+    if job.byteCount >= Self.backgroundBytesMin {
+      do { return try flushes.runInBackground { [weak self] in self?.runAutomatic(job) } } catch {
+        site.notifyOnce(["a statement has to write a flush by itself: \(ScriptError(error, at: .none).text)"])
+      }
+    }
     // No weak capture: where Swift 6.3 inlines a closure with one, it destroys the reference before the call.
     let inPlace = { [self] in
       runAutomatic(job)
