@@ -40,6 +40,8 @@ extension SeriesSite {
   ) throws {
     var (changes, count, present): ([SeriesChange], Int, Int) = ([], 0, 0)
     var grown: [GrownFamily] = []
+    let scanned = scannedDelete(among: effects)
+    var deletions: [StreamDeletion] = []
     let metaContext = topicLogs.hasMeta && !isOfImage ? TopicMeta.Context(effects) : nil
     do {
       // Both steps add or renumber rows of heads, and `changes` holds row numbers.
@@ -48,8 +50,9 @@ extension SeriesSite {
         guard let store = store(changedBy: effects[index]) else { continue }
         if case .insert(let rows) = effects[index] { try separateIfLate(rows, in: store) }
         try lock.released { try store.compactIfSparse() }
-        if !store.segments.isEmpty { try thawRows(of: store, changedBy: effects[index]) }
+        if !store.segments.isEmpty, scanned == nil { try thawRows(of: store, changedBy: effects[index]) }
       }
+      if let (store, ranges) = scanned { deletions = try network.deletions(of: ranges, from: store, now: now) }
       for index in effects.indices {
         present = index
         if case .insert(let rows) = effects[index], !rows.newChildren.isEmpty,
@@ -75,7 +78,8 @@ extension SeriesSite {
       throw error
     }
     if !isOfImage { restartLifetimes(after: effects) }
-    if changes.isEmpty { writeMessages() } else { try announce(changes) }
+    if changes.isEmpty || scanned != nil { writeMessages() } else { try announce(changes) }
+    if scanned != nil { try network.announce(deletions, now: now) }
     try followTags(after: effects)
   }
 
@@ -93,6 +97,17 @@ extension SeriesSite {
     case .delete(let path, _): found(path)?.ownStore
     default: nil
     }
+  }
+
+  /// A delete whose rows streams can read with a scan, so that they need not be thawed: the only effect of its record,
+  /// with one range of times for each table.
+  private func scannedDelete(among effects: [SeriesEffect]) -> (store: RowStore, ranges: [TableTimes])? {
+    guard effects.count == 1, case .delete(let path, let keys) = effects[0], let store = found(path)?.ownStore,
+      !store.hasSecondKey, network.isReadOnlyByStreams(store),
+      keys.allSatisfy({ $0.table < store.lines.count && $0.first.time <= $0.last.time }),
+      zip(keys, keys.dropFirst()).allSatisfy({ $0.table < $1.table }), !keys.isEmpty
+    else { return nil }
+    return (store, keys.map { TableTimes(table: $0.table, times: $0.first.time...$0.last.time) })
   }
 
   /// Moves the rows that an effect replaces or deletes from segments to the head.

@@ -3,74 +3,6 @@ import WeirSyntax
 import WeirTables
 
 extension StatementRun {
-  // MARK: Delete
-
-  /// `delete from t [where …]`: the conditions look at the time, and of a super table at its tags.
-  func delete(_ statement: DeleteStatement) throws {
-    guard let name = statement.table.tableName, statement.grouping == nil else {
-      throw ScriptError(.type, "rows are deleted from a table", at: statement.table.span)
-    }
-    let found = try site.tableOrFamily(name, in: session, for: .delete)
-    let source: SeriesSource
-    let tables: [SeriesTable]
-    switch found {
-    case .table(let table): (source, tables) = (SeriesSource(table, name: nil), [table])
-    case .family(let family): (source, tables) = (SeriesSource(family, name: nil), family.children)
-    }
-    if found.isVirtual { throw KernelError.virtualTable(found.name, "stores no rows") }
-    let context = try source.guarding(context(source.precision), conditions: statement.conditions)
-      .counting(operands: statement.conditions)
-    let scope = DeletionScope(source)
-    let binder = context.binder(scope)
-    let conditions = try statement.conditions.map { binder.condition(try binder.bind($0)) }
-    let isFiner = context.clock.precision > source.precision
-    let times = try (isFiner ? TimeBounds() : TimeBounds(statement.conditions, source, context)).range
-    func delete() throws {
-      try site.admitReaders(to: found.database) { try source.work(reading: times) }
-      var count = 0
-      let gone = try site.lock.released {
-        try tables.flatMap { try keys(of: $0, times, conditions, scope.used, context, counting: &count) }
-      }
-      session.matchedRowCount = count
-      guard let first = tables.first, !gone.isEmpty else { return }
-      try site.commit([.delete(first.family.map(SeriesPath.init) ?? SeriesPath(first), gone)])
-    }
-    // Script code may name other databases.
-    try context.caller?.isUsed == true ? delete() : site.claiming(found.database, delete)
-  }
-
-  /// The ranges of keys for which the conditions hold.
-  private func keys(
-    of table: SeriesTable, _ times: ClosedRange<Int64>, _ conditions: [VectorExpression], _ used: Set<Int>,
-    _ context: QueryContext, counting count: inout Int
-  ) throws -> [KeyRange] {
-    let source = SeriesSource(table, name: nil)
-    let rows = try source.read(used, times)
-    var batch = RowBatch(rows.columns, count: rows.count, now: context.now)
-    for index in used where source.columns[index].type.form == .time {
-      batch.columns[index] = try context.clock.precision.ticks(rows.columns[index], of: source.precision)
-    }
-    let masks = try conditions.map { try $0.values(batch) }
-    // An open window of a stream may still count an expired row, so such rows are deleted too.
-    let (firstTime, shown) = (table.database.firstTime(now: site.now), table.store.shownExpiredTimes[table.ordinal])
-    let ticks = rows.columns[0]
-    var runs: [Range<Int>] = []
-    for row in 0..<rows.count where masks.allSatisfy({ mask in mask.pointer(Int64.self)[row] == 1 }) {
-      let first = runs.last?.upperBound == row ? runs.removeLast().lowerBound : row
-      runs.append(first..<row + 1)
-      let time = source.precision.stored(ticks.integer(at: row))
-      if time >= firstTime || shown?.contains(time) == true { count += 1 }
-    }
-    func key(_ row: Int) -> RowKey {
-      RowKey(
-        time: source.precision.stored(Scalar(rows.columns[0], at: row).tick),
-        second: source.hasSecondKey ? Scalar(rows.columns[1], at: row) : .null)
-    }
-    return runs.map { KeyRange(table: table.ordinal, first: key($0.lowerBound), last: key($0.upperBound - 1)) }
-  }
-
-  // MARK: Alter
-
   func alterTable(_ alter: AlterTableStatement) throws {
     if !alter.furtherTags.isEmpty { return try setTagsOfSeveralTables(alter) }
     let found = try site.tableOrFamily(alter.table, in: session, for: .describe)
@@ -287,36 +219,4 @@ private struct NormalTable: AlteredTable {
   func dropColumn(_ index: Int) { table.dropColumn(index) }
   func renameColumn(_ index: Int, to name: String) { table.renameColumn(index, to: name) }
   func changeType(_ index: Int, to type: DataType) { table.changeType(index, to: type) }
-}
-
-/// The names that the conditions of `delete` can use: the time, and the tags.
-private final class DeletionScope: ExpressionScope {
-  private let source: SeriesSource
-  private let valueCount: Int
-  private(set) var used: Set<Int> = [0]
-
-  init(_ source: SeriesSource) {
-    self.source = source
-    valueCount =
-      switch source.kind {
-      case .table(let table): table.columns.count
-      case .family(let family): family.columns.count
-      case .rows: 0
-      }
-  }
-
-  func whole(_ expression: Expression) -> VectorExpression? { nil }
-
-  var columnNames: [String] { source.columns.map(\.name) }
-
-  func column(_ name: Identifier, of table: String?) throws -> VectorExpression? {
-    let wanted = name.seriesText
-    let isTime = wanted == "_rowts" || wanted == "_c0"
-    guard let place = isTime ? 0 : source.columns.firstIndex(where: { $0.name == wanted }) else { return nil }
-    guard place == 0 || place >= valueCount else {
-      throw KernelError.value("rows are deleted by their time and by tags, not by `\(wanted)`")
-    }
-    used.insert(place)
-    return .column(place, source.columns[place].type)
-  }
 }

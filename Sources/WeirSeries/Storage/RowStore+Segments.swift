@@ -90,7 +90,7 @@ extension RowStore {
     segments.removeAll { $0.liveCount == 0 }
     let shortened = wanted.filter { table, ranges in ranges.contains { $0.contains(lines[table].sealedTime) } }
     // All times are read before the first is set, because reading can fail.
-    let lastTimes = try shortened.map { try lastSealedTime(of: $0.key) }
+    let lastTimes = try lastSealedTimes(of: shortened.map(\.key))
     for (table, time) in zip(shortened.map(\.key), lastTimes) { setSealedTime(time, of: table) }
   }
 
@@ -105,13 +105,17 @@ extension RowStore {
     announcedCount = count
   }
 
-  private func lastSealedTime(of table: Int) throws -> Int64 {
-    var last = Int64.min
-    for view in segments.reversed() where view.times.upperBound > last {
+  /// - Parameter tables: ascending, so that neighbours share a decoded block.
+  private func lastSealedTimes(of tables: [Int]) throws -> [Int64] {
+    var last = [Int64](repeating: .min, count: tables.count)
+    for view in segments.reversed() where last.contains(where: { $0 < view.times.upperBound }) {
       let index = try view.segment.index()
-      guard let run = index.run(of: table), let rows = view.liveRows(in: run.rows).last else { continue }
       var cursor = SegmentIndex.Cursor(index)
-      last = max(last, try cursor.time(of: rows.upperBound - 1))
+      for (position, table) in tables.enumerated() where last[position] < view.times.upperBound {
+        guard let run = index.run(of: table), let end = view.liveRows(in: run.rows).last?.upperBound else { continue }
+        last[position] = max(
+          last[position], end == run.rows.upperBound ? run.times.upperBound : try cursor.time(of: end - 1))
+      }
     }
     return last
   }

@@ -325,10 +325,15 @@ final class RowStore {
         lines[table].order.remove(at: lines[table].order.position { self.key(of: Int($0)) < key })
       }
     } else {
-      let removed = Set(rows)
       var all = RowNumbers()
       lines[table].order.select(from: lines[table].order.start, to: lines[table].order.end, into: &all)
-      lines[table].order.become((0..<all.count).lazy.map { all[$0] }.filter { !removed.contains($0) }.map { Int32($0) })
+      // The rows mostly come in the order of their keys, and then need no set.
+      var (kept, rest): ([Int32], ArraySlice<Int>) = ([], rows[...])
+      for index in 0..<all.count {
+        if all[index] == rest.first { rest.removeFirst() } else { kept.append(Int32(all[index])) }
+      }
+      let others = Set(rest)
+      lines[table].order.become(others.isEmpty ? kept : kept.filter { !others.contains(Int($0)) })
     }
     deadCount += rows.count
     setSealedTime(lines[table].sealedTime, of: table)

@@ -227,6 +227,12 @@ final class StreamNetwork {
     readers[ObjectIdentifier(store)] != nil || virtualReaders.reads(store) || topicLogs.reads(store)
   }
 
+  /// Whether a store has readers, and all of them are streams on the store itself.
+  func isReadOnlyByStreams(_ store: RowStore) -> Bool {
+    guard let known = readers[ObjectIdentifier(store)] else { return false }
+    return known.feeds.isEmpty && !virtualReaders.reads(store) && !topicLogs.reads(store)
+  }
+
   /// Moves rows from segments to the head of a store. Streams must not take them for new ones.
   func thaw(_ times: RowStore.TimeRanges, of store: RowStore, now: Int64) throws {
     guard !times.isEmpty else { return }
@@ -288,6 +294,30 @@ final class StreamNetwork {
     let mayWait = store.isNoted && virtualReaders.isEmpty && topicLogs.isEmpty
     if mayWait, (store.count - store.announcedCount) % StreamNetwork.rowsMax != 0 { return }
     try announce([SeriesChange(store: store, inserted: store.count - 1..<store.count)], now: now)
+  }
+
+  /// Prepares the streams of a store for a delete that has not been applied yet.
+  /// - Parameter ranges: by ascending table.
+  /// - Precondition: `isReadOnlyByStreams`.
+  func deletions(of ranges: [TableTimes], from store: RowStore, now: Int64) throws -> [StreamDeletion] {
+    try announceRows(of: store, now: now)
+    guard let known = readers[ObjectIdentifier(store)] else { return [] }
+    return try lock.released {
+      var deletions = try known.whole.map { try StreamDeletion(ranges, for: $0) }
+      for range in known.ofChild.isEmpty ? [] : ranges {
+        deletions += try (known.ofChild[Int32(range.table)] ?? []).map { try StreamDeletion([range], for: $0) }
+      }
+      return deletions
+    }
+  }
+
+  /// Hands on the rows of that delete, once it has been applied.
+  func announce(_ deletions: [StreamDeletion], now: Int64) throws {
+    for deletion in deletions {
+      lock.released { deletion.give(now: now) }
+      note(deletion.stream)
+    }
+    for deletion in deletions where writesAtOnce(deletion.stream) { try publish(deletion.stream, now: now) }
   }
 
   /// Tells subscribers that the rows of a table go with it. Streams keep their output, and forget the rows.
