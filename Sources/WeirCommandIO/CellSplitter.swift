@@ -7,8 +7,8 @@ import WeirTables
 /// run as it arrives. From then on a cell runs when the next cell line or the end of the input is seen.
 package struct CellSplitter {
   package enum Piece: Equatable, Sendable {
-    /// A statement before the first cell line.
-    case statement(String)
+    /// A statement before the first cell line, with the number of lines before it and of characters in its line.
+    case statement(String, linesBefore: Int, columnsBefore: Int)
     case cell(name: String, text: String)
   }
 
@@ -20,6 +20,8 @@ package struct CellSplitter {
   private var cellName: String?
   /// The line that is being read.
   private var line: [UInt8] = []
+  /// The position after the last statement.
+  private var (linesBefore, columnsBefore) = (0, 0)
 
   package init() {}
 
@@ -29,7 +31,8 @@ package struct CellSplitter {
     for byte in bytes {
       line.append(byte)
       if cellName == nil {
-        pieces += statements.take(CollectionOfOne(byte)).compactMap { Self.statement($0.bytes[...]) }
+        let complete = statements.take(CollectionOfOne(byte))
+        pieces += complete.compactMap { statement($0.bytes[...]) }
       } else {
         cell.append(byte)
       }
@@ -55,14 +58,22 @@ package struct CellSplitter {
     defer { cell = [] }
     if let cellName { return [.cell(name: cellName, text: ForeignBytes.text(Array(cell.dropLast(count))))] }
     guard let rest = statements.finish() else { return [] }
-    return Self.statement(rest.bytes.dropLast(count)).map { [$0] } ?? []
+    return statement(rest.bytes.dropLast(count)).map { [$0] } ?? []
   }
 
-  /// Lines are counted from the first one that has text.
-  private static func statement(_ bytes: ArraySlice<UInt8>) -> Piece? {
+  private mutating func statement(_ bytes: ArraySlice<UInt8>) -> Piece? {
     let text = bytes.drop { $0 <= 0x20 }
+    advance(over: bytes[..<text.startIndex])
+    defer { advance(over: text) }
     if text.allSatisfy({ $0 <= 0x20 || $0 == UInt8(ascii: ";") }) { return nil }
-    return .statement(ForeignBytes.text(Array(text)))
+    return .statement(ForeignBytes.text(Array(text)), linesBefore: linesBefore, columnsBefore: columnsBefore)
+  }
+
+  private mutating func advance(over bytes: ArraySlice<UInt8>) {
+    for byte in bytes where byte & 0xC0 != 0x80 {
+      if byte == UInt8(ascii: "\n") { linesBefore += 1 }
+      columnsBefore = byte == UInt8(ascii: "\n") ? 0 : columnsBefore + 1
+    }
   }
 
   /// The name in a line of the form `//%% cell NAME`.

@@ -25,15 +25,15 @@ import WeirCommandIO
 
   @Test func aStatementIsReadyWithItsSemicolon() {
     var splitter = CellSplitter()
-    #expect(splitter.add("a;b".utf8) == [.statement("a;")])
-    #expect(splitter.add(";".utf8) == [.statement("b;")])
+    #expect(splitter.add("a;b".utf8) == [.statement("a;", linesBefore: 0, columnsBefore: 0)])
+    #expect(splitter.add(";".utf8) == [.statement("b;", linesBefore: 0, columnsBefore: 2)])
   }
 
   private func cut(_ chunks: [String]) -> [String] {
     var splitter = CellSplitter()
     return (chunks.flatMap { splitter.add($0.utf8) } + splitter.finish()).map { piece in
       switch piece {
-      case .statement(let text): text
+      case .statement(let text, _, _): text
       case .cell(let name, let text): "\(name)|\(text)"
       }
     }

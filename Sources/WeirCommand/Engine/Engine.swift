@@ -66,8 +66,11 @@ package struct SourceUnit: Equatable, Sendable {
   package var text: String
   /// The name of the file, for errors.
   package var name: String
+  /// The lines of the file before the text.
+  package var linesBefore: Int
 
-  package init(text: String, name: String) {
+  package init(text: String, name: String, linesBefore: Int = 0) {
+    self.linesBefore = linesBefore
     self.text = text
     self.name = name
   }

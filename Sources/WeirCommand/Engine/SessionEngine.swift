@@ -34,7 +34,7 @@ final class SessionEngine: Engine, @unchecked Sendable {
     sink.output = output
     client.cancellation.reset()
     do {
-      try nodes.run { try $0.run(unit.text, name: unit.name) }
+      try nodes.run { try $0.run(unit.text, name: unit.name, linesBefore: unit.linesBefore) }
       return .completed
     } catch {
       let errors = ScriptError.list(error)

@@ -69,8 +69,10 @@ private struct JSONRun {
 
   private func run(_ piece: CellSplitter.Piece) -> Outcome {
     switch piece {
-    case .statement(let text):
-      return tool.run(SourceUnit(text: text, name: name), on: engine, into: output)
+    case .statement(let text, let linesBefore, let columnsBefore):
+      // Blanks stand for the start of the line. The limit keeps a line of very many statements from quadratic time.
+      let padded = String(repeating: " ", count: min(columnsBefore, 4096)) + text
+      return tool.run(SourceUnit(text: padded, name: name, linesBefore: linesBefore), on: engine, into: output)
     case .cell(let cell, let text):
       output.beginCell(cell)
       return tool.run(SourceUnit(text: text, name: cell), on: engine, into: output)
