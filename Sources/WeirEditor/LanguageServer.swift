@@ -9,6 +9,7 @@ package final class LanguageServer {
     package var moduleDirectories: [String] = []
     /// Whether functions that only Weir has get a warning.
     package var isPortable = false
+    package var indent = IndentUnit.standard
     /// Explains a keyword.
     package var topic: (_ word: String) -> EditorHelp? = { _ in nil }
     /// Lists the scripts below a folder.
@@ -33,6 +34,9 @@ package final class LanguageServer {
   private var hasExited = false
   /// Whether the client shows Markdown, and symbols as a tree.
   private(set) var client = (showsMarkdown: true, nestsSymbols: false)
+
+  /// The editor's own tab size is ignored, so that a formatted file passes `weir fmt --check`.
+  private(set) var indent = IndentUnit.standard
 
   /// - Parameter send: takes a message to the client.
   package init(host: Host, options: Options, send: @escaping (JSONValue) -> Void) {
@@ -147,6 +151,12 @@ package final class LanguageServer {
     case (_, "textDocument/hover"): return try cursor(parameters).flatMap(hover) ?? .null
     case (_, "textDocument/definition"): return try cursor(parameters).flatMap(definition) ?? .null
     case (_, "textDocument/documentHighlight"): return try cursor(parameters).flatMap(highlights) ?? .null
+    case (_, "textDocument/formatting"), (_, "textDocument/rangeFormatting"):
+      guard let document = try workspace.document(uri(in: parameters)) else { return .null }
+      return try formatting(of: document, in: parameters.member("range"))
+    case (_, "textDocument/codeAction"):
+      guard let document = try workspace.document(uri(in: parameters)) else { return .null }
+      return try quickFixes(of: document, in: parameters.member("range"))
     case (_, "textDocument/references"):
       let withDefinition = parameters.member(at: "context", "includeDeclaration")?.isTrue ?? true
       return try cursor(parameters).flatMap { references(at: $0, withDefinition: withDefinition) } ?? .null
@@ -183,6 +193,12 @@ package final class LanguageServer {
       FilePath.normalized(FilePath.join(base, $0))
     }
     workspace.isPortable = options.isPortable || settings?.member("portable")?.isTrue == true
+    indent = options.indent
+    if let setting = settings?.member("indent"), !setting.isNull {
+      let unit = IndentUnit(setting.text ?? setting.serialized)
+      if unit == nil { log("`indent` takes a number from 1 to 8 or \"tab\", not \(setting.serialized)") }
+      indent = unit ?? indent
+    }
     let abilities = parameters.member(at: "capabilities", "textDocument")
     let formats = abilities?.member(at: "hover", "contentFormat")?.elements?.compactMap(\.text)
     client.showsMarkdown = formats?.contains("markdown") ?? true
@@ -198,7 +214,8 @@ package final class LanguageServer {
       "positionEncoding": "utf-16", "textDocumentSync": synchronization, "completionProvider": completion,
       "signatureHelpProvider": signatures, "hoverProvider": true, "definitionProvider": true,
       "referencesProvider": true, "documentHighlightProvider": true, "documentSymbolProvider": true,
-      "renameProvider": true,
+      "renameProvider": true, "documentFormattingProvider": true, "documentRangeFormattingProvider": true,
+      "codeActionProvider": ["codeActionKinds": ["quickfix"]],
     ]
   }
 

@@ -88,7 +88,7 @@ async def test_edits_of_a_long_file_reach_the_functions_that_they_affect(client)
         return [start(item) for item in client.diagnostics[uri]]
 
     assert await change(2, 2003, 14, " + nope") == [(2003, 17)]
-    assert await change(3, 3, 14, "s") == [(3, 9), (2003, 17)]
+    assert await change(3, 3, 14, "s") == [(3, 9), (2003, 17), (2, 2)]
     request = types.CompletionParams(cursor["text_document"], types.Position(3003, 13))
     assert "local" in {item.label for item in (await client.text_document_completion_async(request)).items}
     assert (await change(4, 0, 8, "s"))[:3] == [(2, 10), (3, 9), (6, 10)]

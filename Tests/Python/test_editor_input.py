@@ -146,7 +146,7 @@ def test_check_takes_folders(tmp_path):
         ("each(def(x) { s = s + x }, 1 2)", True),
         ("def f(v) { seen = false; each(def(x) { seen = true }, v); return seen }", True),
         ("each(def(x) { s = 2 * x; return s }, 1 2)", False),
-        ("def f(x) { s = x }", False),
+        ("def f(x) { s = x; return s }", False),
         ("cumimax(1 2)", False),
     ],
 )

@@ -93,7 +93,7 @@ package struct ScriptFailure: Sendable {
   package var code: String
   /// The error message in one line, without its location.
   package var message: String
-  /// Counted from the start of the unit; 0 when unknown.
+  /// Counted from the start of the unit, after its `linesBefore`; 0 when unknown.
   package var line: Int
   /// Nil where the error lies in another text than the unit.
   package var range: TextRange?
@@ -148,10 +148,13 @@ package struct TextRange: Equatable, Sendable {
 
 /// What `--check` found.
 package struct CheckFinding: Sendable {
-  package var severity: AnalysisFinding.Severity
+  /// The severities of `AnalysisFinding`, and that of a `ScriptHint`.
+  package enum Severity: String, Sendable { case error, note, warning, hint }
+
+  package var severity: Severity
   package var failure: ScriptFailure
 
-  package init(_ severity: AnalysisFinding.Severity, _ failure: ScriptFailure) {
+  package init(_ severity: Severity, _ failure: ScriptFailure) {
     self.severity = severity
     self.failure = failure
   }

@@ -223,10 +223,17 @@ final class SessionEngine: Engine, @unchecked Sendable {
       session.modules.clear()
     }
     let analysis = session.analyze(unit.text, name: unit.name)
-    let findings = analysis.unexpected(analysis.findings + (options.isPortable ? analysis.portabilityWarnings : []))
-    return findings.sorted { $0.error.span.start < $1.error.span.start }.map { finding in
-      let label = finding.severity == .error ? nil : finding.severity.rawValue
-      return CheckFinding(finding.severity, failure(finding.error, in: unit, severity: label))
+    let all = analysis.findings + (options.isPortable ? analysis.portabilityWarnings : [])
+    var findings = analysis.source.unexpected(all, \.error).map { finding -> (CheckFinding.Severity, ScriptError) in
+      switch finding.severity {
+      case .error: (.error, finding.error)
+      case .note: (.note, finding.error)
+      case .warning: (.warning, finding.error)
+      }
+    }
+    findings += analysis.hints().map { (.hint, $0.error) }
+    return findings.sorted { $0.1.span.start < $1.1.span.start }.map { severity, error in
+      CheckFinding(severity, failure(error, in: unit, severity: severity == .error ? nil : severity.rawValue))
     }
   }
 }

@@ -45,7 +45,7 @@ extension CommandLineTool {
   private func fails(_ finding: CheckFinding) -> Bool {
     guard settings.isStrict else { return finding.severity == .error }
     // The warnings of `--portable` are those about something unsupported.
-    return finding.severity != .warning || finding.failure.code == "SYSTEM_Unsupported"
+    return [.error, .note].contains(finding.severity) || finding.failure.code == "SYSTEM_Unsupported"
   }
 
   /// For a script in a folder: the folders `modules` from the script up to that folder and in the working directory,

@@ -9,6 +9,7 @@ extension Subcommand {
       details: "Serves an editor by the Language Server Protocol, on standard input and output. It runs no script.",
       options: editorOptions
     ) { tool, arguments throws(UsageError) in try tool.serveEditor(arguments) },
+    formatting,
     assistant,
   ]
 
@@ -16,7 +17,7 @@ extension Subcommand {
   private static var editorOptions: [SubcommandOption] {
     let own: [SubcommandOption] = [
       .moduleDirectory, SubcommandOption("--portable", "warn of functions, arguments and SQL that only Weir has"),
-      .ignored("--stdio"), .ignored("--clientProcessId PID"),
+      .indent, .ignored("--stdio"), .ignored("--clientProcessId PID"),
     ]
     let ofScripts = CommandOption.all.filter { RunSettings.kinds.contains($0.kind) }
     return own + ofScripts.map { .ignored($0.usage) }.filter { option in !own.contains { $0.name == option.name } }
@@ -32,6 +33,7 @@ extension CommandLineTool {
     options.version = version
     options.moduleDirectories = own.moduleDirectories
     options.isPortable = settings.isPortable || arguments["--portable"] != nil
+    options.indent = try arguments.indent()
     options.topic = LanguageTopic.editorHelp
     options.scripts = { try ScriptFolder.files(in: $0, endings: Self.scriptEndings, on: host.disk) }
     if streams.input.isTerminal { streams.report("weir: waiting for the messages of an editor; Ctrl-D ends") }

@@ -5,6 +5,7 @@ final class EditorDocument {
   /// An analysis and its input.
   struct Revision {
     let analysis: ScriptAnalysis
+    let hints: [ScriptHint]
     let bytes: [UInt8]
     /// The function bodies that were replaced by blanks for this analysis.
     let skipped: [Range<Int>]

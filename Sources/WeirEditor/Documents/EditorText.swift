@@ -21,6 +21,19 @@ struct EditorText {
 
   var string: String { String(decoding: bytes, as: UTF8.self) }
 
+  /// The byte ranges of the lines, without their line ends.
+  var lines: [Range<Int>] {
+    zip(lineStarts, lineStarts.dropFirst().map { $0 - 1 } + [bytes.count]).map { start, end in
+      start..<(end > start && bytes[end - 1] == 13 ? end - 1 : end)
+    }
+  }
+
+  /// The byte offsets of a range.
+  func offsets(of range: JSONValue?) throws(EditorRequestError) -> Range<Int> {
+    let (start, end) = (try offset(of: range?.member("start")), try offset(of: range?.member("end")))
+    return min(start, end)..<max(start, end)
+  }
+
   /// The byte offset of a position. One beyond the end of its line or of the text means that end.
   func offset(of position: JSONValue?) throws(EditorRequestError) -> Int {
     guard let line = position?.member("line")?.wholeNumber, let character = position?.member("character")?.wholeNumber,
@@ -58,9 +71,8 @@ struct EditorText {
       throw EditorRequestError(.invalidParams, "a change needs a text")
     }
     guard let range = change.member("range"), !range.isNull else { return EditorText(Array(text.utf8)) }
-    let (start, end) = (try offset(of: range.member("start")), try offset(of: range.member("end")))
     var changed = bytes
-    changed.replaceSubrange(min(start, end)..<max(start, end), with: text.utf8)
+    changed.replaceSubrange(try offsets(of: range), with: text.utf8)
     return EditorText(changed)
   }
 }

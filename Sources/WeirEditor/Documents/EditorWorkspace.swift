@@ -142,17 +142,20 @@ final class EditorWorkspace {
       for index in body where bytes[index] != 10 { bytes[index] = 32 }
     }
     let analysis = session.analyze(String(decoding: bytes, as: UTF8.self), name: document.path, options: options)
-    let clean = bytes.count < Self.partialBytesMin ? [] : bodies + cleanBodies(in: analysis)
+    let hints = analysis.hints()
+    let clean = bytes.count < Self.partialBytesMin ? [] : bodies + cleanBodies(in: analysis, hints)
     retired = document.revision
-    document.revision = .init(analysis: analysis, bytes: document.text.bytes, skipped: bodies, cleanBodies: clean)
+    document.revision = .init(
+      analysis: analysis, hints: hints, bytes: document.text.bytes, skipped: bodies, cleanBodies: clean)
     (document.isCurrent, document.dependencies) = (true, dependencies)
     return analysis
   }
 
   /// The statements of the functions that have no findings and define no tables.
-  private func cleanBodies(in analysis: ScriptAnalysis) -> [Range<Int>] {
+  private func cleanBodies(in analysis: ScriptAnalysis, _ hints: [ScriptHint]) -> [Range<Int>] {
     let outline = analysis.outline
-    let marks = findings(of: analysis).map(\.error.span.start) + outline.filter { $0.kind == .table }.map(\.span.start)
+    let spans = findings(of: analysis).map(\.error.span) + hints.map(\.span)
+    let marks = spans.map(\.start) + outline.filter { $0.kind == .table }.map(\.span.start)
     // The search below takes a step for each mark and function.
     guard marks.count < 500 else { return [] }
     return outline.compactMap { symbol in

@@ -16,7 +16,7 @@ extension LanguageServer {
     }
     let analysis = workspace.partialAnalysis(of: document)
     let findings = workspace.findings(of: analysis)
-    return placed(findings, in: analysis).prefix(Self.diagnosticsMax).map { finding, span, message in
+    let shown = placed(findings, in: analysis).prefix(Self.diagnosticsMax).map { finding, span, message -> JSONValue in
       let error = finding.error
       let related = error.notes.filter { $0.span != span }.compactMap { note -> JSONValue? in
         location(of: note.span, in: analysis, document).map { ["location": $0, "message": .string(note.text)] }
@@ -27,12 +27,23 @@ extension LanguageServer {
         "relatedInformation": related.isEmpty ? nil : .array(related),
       ]
     }
+    let hints = (document.revision?.hints ?? []).prefix(Self.diagnosticsMax - shown.count)
+    return shown + hints.map { diagnostic(of: $0, in: document) }
+  }
+
+  /// A misspelling is a warning (2), and any other hint has the lowest severity (4). The tag 1 dims unnecessary code.
+  func diagnostic(of hint: ScriptHint, in document: EditorDocument) -> JSONValue {
+    [
+      "range": document.text.range(of: hint.span), "severity": .whole(hint.suggestion == nil ? 4 : 2),
+      "code": .string(hint.rule.rawValue), "source": "weir", "message": .string(hint.error.description),
+      "tags": hint.rule == .unknownColumn ? nil : .array([.whole(1)]),
+    ]
   }
 
   /// The findings to show, in the order of their locations in the document.
   private func placed(_ findings: [AnalysisFinding], in analysis: ScriptAnalysis) -> [PlacedFinding] {
     var reportedImports: Set<SourceSpan> = []
-    let entries = analysis.unexpected(findings).compactMap { finding -> PlacedFinding? in
+    let entries = analysis.source.unexpected(findings, \.error).compactMap { finding -> PlacedFinding? in
       let error = finding.error
       guard error.span.file != analysis.source.file else { return (finding, error.span, error.description) }
       // The first error of a module or included file is shown at the statement that reads the file.
@@ -56,26 +67,29 @@ extension LanguageServer {
   }
 }
 
-extension ScriptAnalysis {
+extension SourceText {
   /// Leaves out the findings that their test case asks for: all with `syntaxError=1`, and with `exception=1` all but
   /// syntax errors and unknown names.
-  package func unexpected(_ findings: [AnalysisFinding]) -> [AnalysisFinding] {
+  package func unexpected<Finding>(_ findings: [Finding], _ error: (Finding) -> ScriptError) -> [Finding] {
     guard !findings.isEmpty else { return [] }
     var (end, left) = (0, findings)
-    for part in TestCaseSplitter.parts(of: String(decoding: source.bytes, as: UTF8.self)) {
+    for part in TestCaseSplitter.parts(of: String(decoding: bytes, as: UTF8.self)) {
       let range = end..<end + part.text.utf8.count
       end = range.upperBound
       let head = part.text.prefix { !$0.isNewline }.filter { !$0.isWhitespace }
       let wantsSyntaxError = head.contains("syntaxError=1")
       guard head.hasPrefix("@testing"), wantsSyntaxError || head.contains("exception=1") else { continue }
       left.removeAll { finding in
-        finding.error.span.file == source.file && range.contains(Int(finding.error.span.start))
-          && (wantsSyntaxError || ![.syntax, .name].contains(finding.error.kind))
+        let error = error(finding)
+        return error.span.file == file && range.contains(Int(error.span.start))
+          && (wantsSyntaxError || ![.syntax, .name].contains(error.kind))
       }
     }
     return left
   }
+}
 
+extension ScriptAnalysis {
   /// A warning for each function, argument and form of SQL that DolphinDB does not have, and for each limit of
   /// TDengine.
   package var portabilityWarnings: [AnalysisFinding] {
