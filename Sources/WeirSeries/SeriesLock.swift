@@ -10,6 +10,7 @@ import WeirHost
 /// - A statement that meets a claimed database later *lends* the lock: only tasks with a claim may take it meanwhile.
 ///   Those never wait for a database, so there is no deadlock.
 /// - Before long work, the task offers a `DatabaseVersion`. Queries then read that, and do not wait for the claim.
+/// - Long work that only reads needs no claim: the task leaves the lock with a version of its own (`unlocked`).
 final class SeriesLock: @unchecked Sendable {
   // Unchecked: everything that changes is read and written under `lock`.
 
@@ -188,7 +189,31 @@ final class SeriesLock: @unchecked Sendable {
     }
   }
 
+  /// Whether the holder may call `unlocked`.
+  var mayUnlock: Bool { holder.depth == 1 && holder.claim == nil }
+
+  private static let ownVersion = TaskLocal<DatabaseVersion>()
+
+  /// Runs work in the middle of a statement as if that had ended. There, `version(of:)` gives a version that no other
+  /// task has. Afterwards the statement waits for all claims, and any database may have changed.
+  /// - Parameter work: changes no database.
+  func unlocked(reading version: DatabaseVersion, _ work: () throws -> Void) rethrows {
+    precondition(mayUnlock, "a nested statement and a claim cannot leave the lock")
+    var own = takeHolder()
+    lock.release()
+    defer {
+      lock.take()
+      waitInQueue(for: .all)
+      holder = own
+    }
+    own.deferredWork.take()?()
+    // In a simulation, the seed decides here which other tasks run meanwhile.
+    monitor.withLock { monitor.wait(milliseconds: 0) }
+    try Self.ownVersion.withValue(version, work)
+  }
+
   func version(of database: String) -> SeriesDatabase? {
+    if let own = Self.ownVersion.value?.database, own.name == database { return own }
     guard let reading = holder.reading, reading.depth == holder.depth else { return nil }
     return reading.versions.first { $0.database.name == database }?.database
   }

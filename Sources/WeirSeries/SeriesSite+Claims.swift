@@ -36,7 +36,7 @@ extension SeriesSite {
     guard lock.holder.claim == database.name else { return }
     let directory = segments
     let version = try lock.released { () -> DatabaseVersion? in
-      guard try rowCount() >= Self.claimedRowsMin + 16 * database.memberCount else { return nil }
+      guard database.isWorthVersion(rowCount: try rowCount()) else { return nil }
       return DatabaseVersion(of: database, without: newTable, directory)
     }
     if let version { lock.offer(version) }

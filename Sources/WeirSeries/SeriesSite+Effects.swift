@@ -127,6 +127,7 @@ extension SeriesSite {
     default: break
     }
     network.virtualReaders.note(effect, now: now)
+    for load in network.loads { load.note(effect) { found($0)?.store } }
     switch effect {
     case .createDatabase(let name, let precision, let delay):
       add(SeriesDatabase(name, precision: precision, created: now, syncDelay: delay))

@@ -277,6 +277,13 @@ package final class SeriesSite: @unchecked Sendable {
       }
     }
 
+    var store: RowStore {
+      switch self {
+      case .table(let table): table.store
+      case .family(let family): family.store
+      }
+    }
+
     /// The rows that belong to no other table; nil for a child.
     var ownStore: RowStore? {
       switch self {
@@ -319,6 +326,7 @@ package final class SeriesSite: @unchecked Sendable {
     listedDatabases.append(database)
   }
 
+  /// - Precondition: the caller lets the network `note` the stream once the journal has it.
   func add(_ stream: SeriesStream) throws {
     try limitLateRows(of: stream)
     stream.isHeld = isRepeating && attempts?.holdsStreams == true
@@ -328,7 +336,6 @@ package final class SeriesSite: @unchecked Sendable {
     }
     try network.add(stream)
     try openOutbox(of: stream)
-    network.note(stream)
   }
 
   func limitLateRows(of stream: SeriesStream) throws {

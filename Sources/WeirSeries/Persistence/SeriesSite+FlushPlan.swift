@@ -81,12 +81,15 @@ extension SeriesSite {
     let (readers, now) = (Dictionary(grouping: network.streams) { ObjectIdentifier($0.source.store) }, now)
     let read = readers.isEmpty ? [] : database.stores.filter { readers[ObjectIdentifier($0)] != nil }
     try admitReaders(to: database) { read.reduce(0) { $0 + $1.count } }
+    let loading = Set(network.loads.map { ObjectIdentifier($0.source.store) })
     var plans: [StorePlan] = []
     try lock.released {
       let stores = database.stores
       for store in stores {
         let (seals, expires) = (store.meteredBytes >= sealedBytesMin, store.hasRows(before: firstTime))
         var retained = RetainedTimes()
+        // A stream that is taking in its history may need any row.
+        if loading.contains(ObjectIdentifier(store)) { retained.add(.min...firstTick, of: nil, database.precision) }
         for stream in readers[ObjectIdentifier(store)] ?? [] {
           if seals { stream.evictClosedWindows() }
           if expires { stream.expireRows(before: firstTick, retaining: &retained, now: now) }

@@ -278,6 +278,7 @@ extension SeriesSite {
     if replayedFormat < 6 { stream.target.isOwned = stream.target.destination.created == saved.created }
     try restore(stream)
     try add(stream)
+    network.note(stream)
     return stream
   }
 

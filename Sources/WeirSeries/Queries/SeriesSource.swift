@@ -112,6 +112,20 @@ package struct SeriesSource {
       + [Column(name: tableName, table: table, type: .text, isListed: false)]
   }
 
+  /// The same columns of the table's copy in a `DatabaseVersion`; nil where that has no such table.
+  func copy(in database: SeriesDatabase) -> SeriesSource? {
+    let copied: Kind? =
+      switch kind {
+      case .table(let table): database.table(table.name).map { .table($0) }
+      case .family(let family): database.superTable(family.name).map { .family($0) }
+      case .rows: nil
+      }
+    guard let copied else { return nil }
+    var source = self
+    source.kind = copied
+    return source
+  }
+
   /// The source's rows with their times in another precision.
   /// - Precondition: a table has its snapshot, and its precision is no finer.
   func counting(in wanted: TimePrecision) throws -> SeriesSource {

@@ -10,25 +10,52 @@ extension StatementRun {
   }
 
   func createStream(_ create: CreateStreamStatement) throws {
+    guard try !createStream(create, admitsWriters: true) else { return }
+    let again = StatementRun(site, session, variables).withRules(ofFormat2: isFormat2)
+    _ = try again.createStream(create, admitsWriters: false)
+  }
+
+  private func hasStream(namedBy create: CreateStreamStatement) -> Bool {
     let home = database(of: create)
+    return site.streams.contains { other in
+      other.name == create.name.seriesText && (other.database == home || !(other.hasLocalName || create.hasLocalName))
+    }
+  }
+
+  /// - Parameter admitsWriters: whether other statements may run while the stream takes in a long history.
+  /// - Returns: false, with nothing done, if one of these has changed what the stream was built for.
+  private func createStream(_ create: CreateStreamStatement, admitsWriters: Bool) throws -> Bool {
     if let written = create.database, create.hasLocalName, site.database(written.seriesText) == nil {
       throw ScriptError(missing: .database, "Database not exist: \(written.text)", at: written.span)
     }
-    let isTaken = site.streams.contains { other in
-      other.name == create.name.seriesText && (other.database == home || !(other.hasLocalName || create.hasLocalName))
-    }
-    if isTaken {
-      if create.ifNotExists { return }
+    if hasStream(namedBy: create) {
+      if create.ifNotExists { return true }
       throw KernelError(.name, "Stream already exists: \(create.name.text)")
     }
     let stream = try StreamBuilder(self, create).build()
     try site.requireRights(for: stream)
-    (stream.number, stream.bindings, bindings.isBinding) = (site.nextStreamNumber, bindings, false)
+    (stream.bindings, bindings.isBinding) = (bindings, false)
     let target = stream.target.destination
     let isNew = !target.isAttached && !target.name.isEmpty
-    let replaced = site.lostStreams.filter { $0.name == stream.name && $0.belongs(to: stream.database) }.map(\.number)
-    // The journal gets the stream only after it has taken in the history without an error.
     try site.network.publish(now: site.now)
+    var load: HistoryLoad?
+    if admitsWriters, site.admitsWriters(duringHistoryOf: stream) {
+      load = try site.loadHistory(of: stream)
+      guard load != nil, !hasStream(namedBy: create), !isNew || !target.database.hasTable(target.name) else {
+        return false
+      }
+      try site.requireFree(stream.target, for: stream.source, hasTrigger: stream.core is EventStreamCore)
+    }
+    try add(stream, withNewTarget: isNew, after: load)
+    return true
+  }
+
+  /// The journal gets the stream only after it has taken in the history without an error.
+  /// - Parameter load: nil if the stream has not begun with its history.
+  private func add(_ stream: SeriesStream, withNewTarget isNew: Bool, after load: HistoryLoad?) throws {
+    let target = stream.target.destination
+    let replaced = site.lostStreams.filter { $0.name == stream.name && $0.belongs(to: stream.database) }.map(\.number)
+    stream.number = site.nextStreamNumber
     if isNew { target.attach() }
     stream.target.isOwned = isNew
     func takeBack() {
@@ -42,8 +69,12 @@ extension StatementRun {
     func start() throws {
       do {
         let now = site.now
-        stream.begin(now: now)
-        if stream.options.fillsHistory { try site.lock.released { try stream.takeHistory(now: now) } }
+        if let steps = load?.takeSteps() {
+          try site.lock.released { try stream.take(missed: steps) }
+        } else {
+          stream.begin(now: now)
+          if stream.options.fillsHistory { try site.lock.released { try stream.takeHistory(now: now) } }
+        }
         try stream.createChildren(now: now)
         try site.record(
           replaced.map { .stream($0, .drop) } + (isNew ? [target.creation] : []) + [
@@ -56,6 +87,11 @@ extension StatementRun {
       site.lostStreams.removeAll { replaced.contains($0.number) }
       site.reportRefusedReceivers(of: stream)
       try publish(stream)
+      guard load?.needsCheckpoint == true else { return }
+      SeriesSite.whole {
+        site.lock.released(stream.evictClosedWindows)
+        site.recordCheckpoint(of: stream)
+      }
     }
     guard stream.options.fillsHistory, let database = site.database(stream.sourceDatabase) else { return try start() }
     try site.claiming(database) {

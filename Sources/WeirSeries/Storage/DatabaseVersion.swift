@@ -1,7 +1,8 @@
 import WeirTables
 
 /// A copy of a database that queries read while a long statement changes the original. It shares all rows and files, so
-/// making it costs a little for each table. Like the original, it is used under the lock of the site.
+/// making it costs a little for each table. Like the original, it is used under the lock of the site,
+/// unless it belongs to one task (`SeriesLock.unlocked`).
 final class DatabaseVersion {
   let database: SeriesDatabase
   private let directory: SegmentDirectory
@@ -37,6 +38,11 @@ final class DatabaseVersion {
     database.removeAll()
     directory.unpin(pinned)
   }
+}
+
+extension SeriesDatabase {
+  /// Whether work on so many rows takes clearly longer than copying the list of tables.
+  func isWorthVersion(rowCount: Int) -> Bool { rowCount >= SeriesSite.claimedRowsMin + 16 * memberCount }
 }
 
 extension RowStore {

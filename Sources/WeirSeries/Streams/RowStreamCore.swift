@@ -3,7 +3,7 @@ import WeirTables
 
 /// A stream without windows: one output row for each row of the source.
 final class RowStreamCore: StreamCore {
-  private let source: StreamSource
+  let source: StreamSource
   private let filter: VectorExpression?
   private let keys: [VectorExpression]
   /// The first one is the time of the output row.

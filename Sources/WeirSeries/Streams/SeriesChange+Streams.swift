@@ -31,6 +31,12 @@ extension SeriesChange {
     StreamChange(inserted: RowNumbers(inserted), replaced: replaced, deleted: deleted)
   }
 
+  /// The change to the tables of one source.
+  func part(of source: StreamSource) -> StreamChange {
+    guard let table = source.table, table.family != nil else { return whole }
+    return parts(isWanted: { $0 == table.ordinal }).first?.1 ?? StreamChange()
+  }
+
   /// Rows that came again with the values that they had, and those that they replaced: together no change.
   func repeatedRows() -> Set<Int> {
     var repeated: Set<Int> = []

@@ -34,8 +34,7 @@ extension SeriesSite {
           stream.target.report("rows expired while the stream was held: windows older than `keep` were not written")
           network.note(stream)
         }
-        guard stream.suspension == nil, journal != nil else { return }
-        recordApplied([.stream(stream.number, .checkpoint(stream.checkpoint(), format: SeriesJournal.format))])
+        recordCheckpoint(of: stream)
       }
     }
     guard let reason = stream.suspension else { return }

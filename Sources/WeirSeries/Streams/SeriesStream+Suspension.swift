@@ -30,7 +30,9 @@ extension SeriesStream {
   /// - Returns: nil for a suspended stream, which notes only their timestamps.
   func input(of change: StreamChange, sharing shared: SharedRows?, now: Int64) -> StreamInput? {
     if suspension == nil {
-      do { return try read(change, sharing: shared) } catch { handle(IncompleteState(cause: error), now: now) }
+      do { return try source.input(of: change, sharing: shared) } catch {
+        handle(IncompleteState(cause: error), now: now)
+      }
     }
     let tick = source.earliestTick(of: change)
     let removesRows = !change.deleted.isEmpty || !change.replaced.isEmpty

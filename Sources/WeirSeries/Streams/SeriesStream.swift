@@ -231,24 +231,6 @@ final class SeriesStream {
     if isPaused, !worksWhilePaused { limitBacklog(now: now) }
   }
 
-  func read(_ change: StreamChange, sharing shared: SharedRows?) throws -> StreamInput {
-    let inserted = try source.read(change.inserted, sharing: shared)
-    guard !change.replaced.isEmpty || !change.deleted.isEmpty else {
-      return StreamInput(deleted: nil, replaced: nil, inserted: inserted, stored: inserted)
-    }
-    // Rows that came and went within the change have no effect.
-    let new = change.inserted.isEmpty ? Int.max : change.inserted[0]
-    let gone = Set(change.replaced + change.deleted)
-    let stored = RowNumbers(change.inserted.map { $0 }.filter { !gone.contains($0) })
-    func old(_ rows: [Int]) throws -> SeriesSource.Rows? {
-      let rows = rows.filter { $0 < new }
-      return rows.isEmpty ? nil : try source.read(RowNumbers(rows))
-    }
-    return StreamInput(
-      deleted: try old(change.deleted), replaced: try old(change.replaced), inserted: inserted,
-      stored: stored.count == change.inserted.count ? inserted : try source.read(stored))
-  }
-
   /// - Throws: any error of the core, after which the stream must not be used.
   func takeHistory(now: Int64) throws {
     if isHeld { return try replayHistory(now: now) }

@@ -119,9 +119,17 @@ final class EventQuery {
     return selectsAll ? nil : names.union(collector.names.map { $0.lowercased() })
   }
 
-  /// Whether all tables that it names are in one database.
+  /// Whether all tables that it and its subqueries name are in one database.
   func readsOnly(_ database: String) -> Bool {
-    statement.sourceNames.allSatisfy { name in
+    var names: [QualifiedName] = []
+    Expression(.select(statement), span: statement.span).forEachPart { part in
+      switch part.kind {
+      case .select(let query), .exists(let query), .quantified(_, let query): names += query.sourceNames
+      default: break
+      }
+      return true
+    }
+    return names.allSatisfy { name in
       name.last.text.hasPrefix("%%") || (name.parts.count == 2 ? name.parts[0].seriesText : owner.database) == database
     }
   }

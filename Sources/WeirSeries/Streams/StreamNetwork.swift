@@ -18,6 +18,8 @@ final class StreamNetwork {
   /// By the store that they read.
   private var readers: [ObjectIdentifier: StoreReaders] = [:]
   private(set) var feeds: [SeriesFeed] = []
+  /// Those of the new streams that are taking in their history.
+  private(set) var loads: [HistoryLoad] = []
   /// Whether `deliveries` may have work, which it still has when the last feed has ended.
   private(set) var hasHadFeeds = false
   /// Whether `mayWithdrawResults` can hold for a row that follows all others of its table.
@@ -73,6 +75,7 @@ final class StreamNetwork {
     var ofChild: [Int32: [SeriesStream]] = [:]
     /// Subscribed tables, which are told of each statement.
     var feeds: [SeriesFeed] = []
+    var loads: [HistoryLoad] = []
     /// Whether one of them needs each statement.
     var needsStatements = false
     /// The longest `StreamCore.reach` among them.
@@ -82,7 +85,7 @@ final class StreamNetwork {
     /// How many rows may wait to be handed on.
     var rowsMax: Int { max(StreamNetwork.rowsMax, ofChild.count * StreamNetwork.childRowsMax) }
 
-    var isEmpty: Bool { whole.isEmpty && ofChild.isEmpty && feeds.isEmpty }
+    var isEmpty: Bool { whole.isEmpty && ofChild.isEmpty && feeds.isEmpty && loads.isEmpty }
     var all: [SeriesStream] { whole + ofChild.values.joined() }
   }
 
@@ -176,6 +179,24 @@ final class StreamNetwork {
     noteNeed(of: ObjectIdentifier(store))
   }
 
+  func add(_ load: HistoryLoad, now: Int64) throws {
+    let store = load.source.store
+    try announceRows(of: store, now: now)
+    store.announcedCount = store.count
+    loads.append(load)
+    update(ObjectIdentifier(store)) { readers in
+      readers.loads.append(load)
+      readers.reach = max(readers.reach, load.reach)
+    }
+    if load.needsStatements { noteNeed(of: ObjectIdentifier(store)) }
+  }
+
+  func remove(_ load: HistoryLoad) {
+    loads.removeAll { $0 === load }
+    update(ObjectIdentifier(load.source.store)) { $0.loads.removeAll { $0 === load } }
+    findNeeds()
+  }
+
   /// Removes some feeds. Their subscriptions end after the rows that are on their way.
   /// - Parameter reason: returns why a feed ends; nil for one that stays.
   func endFeeds(at site: Site, because reason: (SeriesFeed) -> String?) {
@@ -213,6 +234,7 @@ final class StreamNetwork {
     for (store, known) in readers where !known.feeds.isEmpty || known.all.contains(where: \.dependsOnStatements) {
       noteNeed(of: store)
     }
+    for load in loads where load.needsStatements { noteNeed(of: ObjectIdentifier(load.source.store)) }
   }
 
   private func readersOfTarget(_ stream: SeriesStream) -> StoreReaders? {
@@ -230,7 +252,7 @@ final class StreamNetwork {
   /// Whether a store has readers, and all of them are streams on the store itself.
   func isReadOnlyByStreams(_ store: RowStore) -> Bool {
     guard let known = readers[ObjectIdentifier(store)] else { return false }
-    return known.feeds.isEmpty && !virtualReaders.reads(store) && !topicLogs.reads(store)
+    return known.feeds.isEmpty && known.loads.isEmpty && !virtualReaders.reads(store) && !topicLogs.reads(store)
   }
 
   /// Moves rows from segments to the head of a store. Streams must not take them for new ones.
@@ -421,7 +443,10 @@ final class StreamNetwork {
     } else {
       for stream in known.whole { tell(stream, change.whole) }
     }
-    for feed in known.feeds { self.tell(feed, change, repeated, now: now) }
+    for feed in known.feeds {
+      deliver(try feed.rows(of: change.part(of: feed.source).without(repeated), now: now), to: feed)
+    }
+    for load in known.loads { load.note(change.part(of: load.source), repeated: repeated, now: now, lock) }
     if !known.ofChild.isEmpty {
       for (table, part) in lock.released({ change.parts { known.ofChild[$0] != nil } }) {
         for stream in known.ofChild[table] ?? [] { tell(stream, part) }
@@ -429,14 +454,6 @@ final class StreamNetwork {
     }
     for stream in told { note(stream) }
     return told
-  }
-
-  private func tell(_ feed: SeriesFeed, _ change: SeriesChange, _ repeated: Set<Int>, now: Int64) {
-    var part = change.whole
-    if let table = feed.source.table, table.family != nil {
-      part = change.parts(isWanted: { $0 == table.ordinal }).first?.1 ?? StreamChange()
-    }
-    deliver(try feed.rows(of: part.without(repeated), now: now), to: feed)
   }
 
   /// An error reaches the statement after its rows have reached all streams.

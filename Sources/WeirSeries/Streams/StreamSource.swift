@@ -4,12 +4,12 @@ import WeirTables
 final class StreamSource {
   /// The columns as they were when the stream was made. Rows are brought into this order, whatever the table has
   /// become.
-  let source: SeriesSource
+  private(set) var source: SeriesSource
   /// Indices of the columns that the stream needs of each row.
   let used: Set<Int>
-  let family: SuperTable?
-  let table: SeriesTable?
-  let store: RowStore
+  private(set) var family: SuperTable?
+  private(set) var table: SeriesTable?
+  private(set) var store: RowStore
   /// The step that the core is taking, and later ones, whose changes the table has already.
   var pendingSteps: ArraySlice<StreamStep> = []
   let ledger = RowLedger()
@@ -31,6 +31,14 @@ final class StreamSource {
     case .family(let family): (table, self.family, store) = (nil, family, family.store)
     case .rows: preconditionFailure("a stream reads a table")
     }
+  }
+
+  /// Goes on with a copy of the table in a `DatabaseVersion`, or with the original.
+  func redirect(to other: SeriesSource) {
+    source = other
+    if case .table(let own) = other.kind { table = own } else { family = other.superTable }
+    store = other.store ?? store
+    version = -1
   }
 
   /// The super table that it reads, or whose child.
@@ -75,6 +83,25 @@ final class StreamSource {
       }
     }
     return SeriesSource.Rows(columns: values, tables: tables)
+  }
+
+  /// The rows of a change of the head.
+  func input(of change: StreamChange, sharing shared: SharedRows? = nil) throws -> StreamInput {
+    let inserted = try read(change.inserted, sharing: shared)
+    guard !change.replaced.isEmpty || !change.deleted.isEmpty else {
+      return StreamInput(deleted: nil, replaced: nil, inserted: inserted, stored: inserted)
+    }
+    // Rows that came and went within the change have no effect.
+    let new = change.inserted.isEmpty ? Int.max : change.inserted[0]
+    let gone = Set(change.replaced + change.deleted)
+    let stored = RowNumbers(change.inserted.map { $0 }.filter { !gone.contains($0) })
+    func old(_ rows: [Int]) throws -> SeriesSource.Rows? {
+      let rows = rows.filter { $0 < new }
+      return rows.isEmpty ? nil : try read(RowNumbers(rows))
+    }
+    return StreamInput(
+      deleted: try old(change.deleted), replaced: try old(change.replaced), inserted: inserted,
+      stored: stored.count == change.inserted.count ? inserted : try read(stored))
   }
 
   private func values(of column: SeriesColumn, at place: Int, in rows: RowNumbers) throws -> Vector {

@@ -3,21 +3,21 @@ import WeirTables
 /// Says which partition each row belongs to. Partitions have numbers in the order in which their first rows come.
 final class PartitionFinder {
   private let encoder: RowEncoder
-  private let source: SeriesSource
+  /// Nil unless all keys follow from the child table.
+  private var source: SeriesSource?
   private(set) var numbers = PartitionNumbers()
   /// Where all keys follow from the child table: the partition of each child, by its ordinal; -1 for none yet.
   private var ofChild: [Int32] = []
   private var tagVersion = 0
-  private let family: SuperTable?
+  private var family: SuperTable? { source?.superTable }
 
   init(_ encoder: RowEncoder, _ source: SeriesSource) {
-    (self.encoder, self.source) = (encoder, source)
-    if case .family(let family) = source.kind, encoder.keysFollowFromChild, !encoder.keys.isEmpty {
-      self.family = family
-    } else {
-      family = nil
-    }
+    self.encoder = encoder
+    if case .family = source.kind, encoder.keysFollowFromChild, !encoder.keys.isEmpty { self.source = source }
   }
+
+  /// See `StreamSource.redirect`.
+  func redirect(to other: SeriesSource) { if source != nil { source = other } }
 
   func restore(_ numbers: PartitionNumbers) {
     self.numbers = numbers
@@ -68,7 +68,7 @@ final class PartitionFinder {
   /// The ordinals of the children by the number of their partition, as far as it has one.
   /// - Returns: nil where a child can have rows in several partitions, or all are in one.
   func tablesOfPartitions() throws -> [Int: [Int]]? {
-    guard family != nil else { return nil }
+    guard let source else { return nil }
     let tables = source.ordinals
     let batch = try SeriesSnapshot(source, tables: []).childRows(tables, now: 0)
     var found: [Int: [Int]] = [:]
@@ -87,7 +87,7 @@ final class PartitionFinder {
   /// One row for each of some children, with its name and tags. The other columns are empty.
   private func columns(of children: [Int], _ family: SuperTable) throws -> [Vector] {
     let tags = try family.childColumns().map { try $0.gather(children) }
-    return try source.columns.map { column in
+    return try (source?.columns ?? []).map { column in
       if column.name == SeriesSource.tableName { return tags[0] }
       return try family.tags.index(of: column.name).map { tags[$0 + 1] } ?? Vector.empty(.long)
     }
