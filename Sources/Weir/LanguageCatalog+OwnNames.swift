@@ -24,7 +24,7 @@ extension LanguageCatalog {
     getStreamTopology mqtt::getBadMessages
 
     cumimax cumimin explainAccess getMvccStat isDict isMatrix isPair isScalar isSet isTable isTuple isVector
-    saveChart scriptDirectory
+    errorTrace saveChart scriptDirectory
     """.split(whereSeparator: \.isWhitespace).map(String.init))
 
   /// The names among `ownNames` that DolphinDB's clients and tools send, so its server has them.

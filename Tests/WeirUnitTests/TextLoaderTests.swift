@@ -79,7 +79,7 @@ private func readsText(_ example: ReadCase) throws {
   ("a,b\n1\n", "'t.csv', line 2: 1 cell where the first record has 2: '1'"),
   ("a,b\n1,2\n\n1,2,3\n", "'t.csv', line 4: 3 cells where the first record has 2: '1,2,3'"),
   ("a\nx\n\"y\n", "'t.csv', line 3: a quoted cell is never closed"),
-  ("a\0b\n", "'t.csv' is no text file: it holds zero bytes"),
+  ("a\0b\n", "'t.csv' is no text file: line 1 has a NUL character (byte 0x00)"),
 ])
 func refusesText(_ text: String, _ message: String) {
   let error = #expect(throws: KernelError.self) {

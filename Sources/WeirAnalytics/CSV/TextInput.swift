@@ -21,10 +21,11 @@ package struct TextInput: Sendable {
     self.path = path
     text = try DecodedText(original, path: path, encoding: encoding)
     isCopy = text.file !== original
-    guard !probe.contains(0) else {
-      throw original.hasLostBytes
-        ? DecodedText.shorterError(path) : KernelError(.io, "'\(path)' is no text file: it holds zero bytes")
-    }
+    guard let nul = probe.firstIndex(of: 0) else { return }
+    if original.hasLostBytes { throw DecodedText.shorterError(path) }
+    throw KernelError(
+      .io, "'\(path)' is no text file: line \(probe[..<nul].count { $0 == 10 } + 1) has a NUL character (byte 0x00)",
+      hint: "if it is a text, remove these bytes with `tr -d '\\000'`")
   }
 
   private var probe: Slice<TextBytes> { text.bytes.prefix(TextInput.probeBytes) }

@@ -1,6 +1,6 @@
 import WeirTables
 
-// Notices about guesses, and about columns that stay strings although they look like values.
+// Notices about guesses, renamed columns, and about columns that stay strings although they look like values.
 extension TextLoader {
   private static let noticesMax = 8
 
@@ -15,11 +15,24 @@ extension TextLoader {
       let location = loaders.lazy.compactMap { $0.location(of: cell.address) }.first
       notices.append("\(location ?? "'\(loaders[0].path)'"): \(text)")
     }
+    if let renamed = loaders.first?.renamingNotice(columns) { notices.insert(renamed, at: 0) }
     notices = loaders.flatMap { $0.input.notices() } + notices + loaders.compactMap(\.emptyRecordsNotice)
     guard notices.count > noticesMax else { return notices }
     return notices.prefix(noticesMax) + [
       "'\(loaders[0].path)': \(notices.count - noticesMax) more notices are left out"
     ]
+  }
+
+  /// Names the first columns whose names differ from the header. Columns of a schema or a target table are left out.
+  private func renamingNotice(_ columns: [TextColumn]) -> String? {
+    let changes = columns.compactMap { column -> String? in
+      guard column.sample != nil, !column.isPreferred, writtenNames.indices.contains(column.index) else { return nil }
+      let written = ForeignBytes.text(writtenNames[column.index])
+      return written.isEmpty || written == column.name ? nil : "\(written.debugDescription) to `\(column.name)`"
+    }
+    guard !changes.isEmpty else { return nil }
+    let more = changes.count > 3 ? ", and \(changes.count - 3) more" : ""
+    return "'\(path)': columns are renamed to unique identifiers: \(changes.prefix(3).joined(separator: ", "))\(more)"
   }
 
   /// The file and line of a byte; nil when it belongs to another file.

@@ -23,7 +23,7 @@ package struct TextLoader {
   let threads: any Threads
   package private(set) var names: [String]
   /// The cells of the header as they are written; none for a part of a file.
-  private var writtenNames: [[UInt8]] = []
+  private(set) var writtenNames: [[UInt8]] = []
   /// Where the first record that is data begins.
   let body: UnsafePointer<UInt8>
   /// Lines before the first piece.

@@ -39,6 +39,9 @@ package struct RecordColumns {
   /// The column after that of the last member. Messages mostly list their members in the order of the columns.
   private var expected = 0
   private var failure: (any Error)?
+  private var hasSkippedMember = false
+  /// Whether an object of the last JSON message lacks a column, while the message has a member of another name.
+  package private(set) var mayHaveMisspelling = false
 
   package init(_ fields: [Field], times: RecordTimes) throws {
     self.fields = fields
@@ -63,6 +66,8 @@ package struct RecordColumns {
   package mutating func add(json bytes: TextBytes) throws {
     depth = 0
     failure = nil
+    hasSkippedMember = false
+    mayHaveMisspelling = false
     try addWhole { records in
       try JSONParser.read(bytes, into: &records)
       if let failure = records.failure { throw failure }
@@ -173,7 +178,7 @@ extension RecordColumns: JSONBuilder {
     guard depth == recordDepth else { return }
     let isExpected = expected < names.count && names[expected].elementsEqual(bytes)
     column = isExpected ? expected : names.firstIndex { $0.elementsEqual(bytes) }
-    if let column { expected = column + 1 }
+    if let column { expected = column + 1 } else { hasSkippedMember = true }
   }
 
   private mutating func add(value bytes: TextBytes, isQuoted: Bool) {
@@ -204,6 +209,7 @@ extension RecordColumns: JSONBuilder {
       missingCount += 1
     }
     if missingCount == columns.count { fail("an object has none of the parser's columns") }
+    if missingCount > 0, hasSkippedMember { mayHaveMisspelling = true }
     rowCount += 1
     expected = 0
   }

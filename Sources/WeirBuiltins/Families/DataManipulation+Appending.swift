@@ -80,6 +80,7 @@ extension StandardCatalog {
 /// Changes a variable's value in place.
 enum Mutation {
   static func append(_ call: borrowing Call) throws -> Cell {
+    if call[0].heapKind != .vector { try call.checkColumnOrder(of: 1, into: call[0]) }
     if let spilled = call[1].spilledResult {
       if let table = call[0].databaseTable {
         _ = try spilled.append(to: table)

@@ -13,10 +13,12 @@ extension StandardCatalog {
     }.takingRowByRow(1),
     Builtin("binsrch(X, Y)") { call in
       let values = try call.vector(0)
+      try call.checkSorted(values)
       return try Searching.mapped(call, 1) { try VectorSearch.sortedPlaces(of: $0, in: values) }
     }.takingRowByRow(1),
     Builtin("asof(X, Y)") { call in
       let values = try call[0].matrix?.rowLabels ?? call.vector(0)
+      try call.checkSorted(values)
       return try Searching.mapped(call, 1) { try VectorSearch.lastPlaces(notAbove: $0, in: values) }
     }.takingRowByRow(1),
     Builtin("searchK(X, k)", isAggregate: true) { call in try Searching.kthLeast(call) },

@@ -131,16 +131,24 @@ enum Layout {
       let tables = places.compactMap { tuple.cell(at: $0).table }
       guard tables.count == places.count, let first = tables.first else { throw call.expected(0, "tables") }
       if call.has(1), let target = call[1].table {
+        checkOrder(of: tables, into: target, call)
         for table in tables { try target.append(table.snapshot.columns) }
         return call[1].copy()
       }
+      if try !call.bool(2, default: false) { checkOrder(of: tables, into: first, call) }
       return .table(
         Table(
           try united(first.snapshot, tables.dropFirst().map { $0.snapshot }, byName: try call.bool(2, default: false))))
     }
-    return .table(
-      Table(
-        try united(try call.table(0).snapshot, [try call.table(1).snapshot], byName: try call.bool(2, default: false))))
+    let (first, second, byName) = (try call.table(0), try call.table(1), try call.bool(2, default: false))
+    if !byName { checkOrder(of: [second], into: first, call) }
+    return .table(Table(try united(first.snapshot, [second.snapshot], byName: byName)))
+  }
+
+  private static func checkOrder(of tables: [Table], into target: Table, _ call: borrowing Call) {
+    guard call.isCheckDue() else { return }
+    let names = target.columnNames
+    for table in tables { call.session.checkColumnOrder(table.columnNames, into: names, at: call.span) }
   }
 
   private static func united(_ first: TableSnapshot, _ others: [TableSnapshot], byName: Bool) throws -> TableSnapshot {

@@ -22,7 +22,9 @@ extension StandardCatalog {
       let database = try DatabasePaths.database(call, 0)
       let rows = try call.table(1).snapshot
       _ = try call.bool(3, default: true)
-      try call.session.databases.table(try call.string(2), in: database).append(rows.columns)
+      let table = try call.session.databases.table(try call.string(2), in: database)
+      try call.session.checkColumnOrder(rows.names, into: table, at: call.span)
+      try table.append(rows.columns)
       return .missing
     },
     Builtin("saveDatabase(dbHandle)") { call in

@@ -73,6 +73,7 @@ extension StandardCatalog {
       return .matrix(result)
     }
     let sorted = try call.vector(0)
+    try call.checkSorted(sorted)
     if call[1].isScalar { return try ElementPositions.lowerBound(sorted, try call.vectorOrScalar(1)).cell(at: 0) }
     return try OperatorKernel.mapElements(call[1], call.name) { try ElementPositions.lowerBound(sorted, $0) }
   }

@@ -8,7 +8,7 @@ extension StandardCatalog {
       let text = try call.string(1)
       return try mapping(call) { values in
         values.type.isTemporal
-          ? try temporalTexts(values, try TemporalPattern(text), call)
+          ? try temporalTexts(values, try call.datePattern(1), call)
           : try decimalTexts(values, try DecimalPattern(text), call)
       }
     },

@@ -39,6 +39,12 @@ extension StandardCatalog {
       call.session.cancellation.requestExit(Int32(status))
       throw Interruption.error
     },
+    Builtin("errorTrace(error)") { call in
+      guard let error = call.session.caughtErrors.error(for: call[0]) else {
+        throw call.invalid(0, "must be one of the last \(CaughtErrors.countMax) errors that this session has caught")
+      }
+      return .string(DiagnosticRenderer.render(error, in: call.session.sources))
+    },
     Builtin("matchedRowCount()") { call in .int(call.session.matchedRowCount) },
     Builtin("version()") { call in .string(call.session.isRemote ? WeirVersion.textForClients : WeirVersion.text) },
     Builtin("undef(obj, [objType])") { call in

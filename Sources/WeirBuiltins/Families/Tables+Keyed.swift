@@ -47,6 +47,7 @@ extension StandardCatalog {
   }
 
   private static func upsert(_ call: borrowing Call) throws -> (inserted: Int, updated: Int) {
+    try call.checkColumnOrder(of: 1, into: call[0])
     if let stored = call[0].databaseTable {
       let keys = call.has(3) && !call[3].isVoid ? try call.strings(3) : []
       let sortColumns = call.has(4) && !call[4].isVoid ? try call.strings(4) : []

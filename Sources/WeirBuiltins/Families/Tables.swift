@@ -171,6 +171,7 @@ extension StandardCatalog {
 
   private static func insert(_ call: borrowing Call, into target: borrowing Cell) throws -> Int {
     guard let table = target.rowTarget else { throw call.expected(0, "a table") }
+    if call.count == 2 { try call.checkColumnOrder(of: 1, into: target) }
     if let spilled = call[1].spilledResult {
       if table.segmented != nil { return try spilled.append(to: table) }
       call.arguments[1] = .table(try spilled.table())

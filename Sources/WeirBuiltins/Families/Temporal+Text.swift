@@ -6,7 +6,7 @@ import WeirTables
 extension StandardCatalog {
   static let temporalText: [Builtin] = [
     Builtin("temporalParse(X, format)", aliases: ["datetimeParse"], axis: .elementwise) { call in
-      let pattern = try TemporalPattern(try call.string(1))
+      let pattern = try call.datePattern(1)
       return try mapping(call) { texts in
         guard texts.rowType.isLiteral || texts.rowType == .void || texts.rowType == .char else {
           throw call.expected(0, "a string")
@@ -15,7 +15,7 @@ extension StandardCatalog {
       }
     }.joiningScalars,
     Builtin("temporalFormat(X, format)", aliases: ["datetimeFormat"], axis: .elementwise) { call in
-      let pattern = try TemporalPattern(try call.string(1))
+      let pattern = try call.datePattern(1)
       return try mapping(call) { try temporalTexts($0, pattern, call) }
     },
   ]

@@ -64,6 +64,24 @@ struct JSONColumn {
     return fits
   }
 
+  /// Warns of an object that has filled a column with a null because it misspells the key.
+  static func checkKeys(
+    _ columns: [JSONColumn], _ objects: [[JSONValue.Member]], isExact: Bool, _ call: borrowing Call
+  ) {
+    let incomplete = objects.indices.lazy.filter { row in columns.contains { $0.values.isNull(at: row) } }
+    guard !incomplete.isEmpty, call.isCheckDue() else { return }
+    let spelling = { (name: String) in isExact ? name : name.lowercased() }
+    var checked: Set<[String]> = []
+    for row in incomplete.prefix(1000) {
+      let keys = objects[row].map { spelling($0.name) }
+      guard checked.insert(keys).inserted else { continue }
+      if let (text, hint) = Misspelling.warning(keys: keys, columns: columns.map { spelling($0.name) }) {
+        return call.warn(text, hint: hint)
+      }
+      if checked.count == 16 { return }
+    }
+  }
+
   /// A column for each name in `objects`, in the order in which they come: INT, LONG or DOUBLE for numbers, BOOL, else
   /// STRING; for arrays a column of lists of such a type. Where some values are arrays and others are not, and for
   /// objects, the column holds their JSON.

@@ -10,10 +10,11 @@ enum JSONFiles {
   /// - Parameters:
   ///   - schema: gives the types. It selects the keys of objects by name, and names the elements of arrays.
   ///   - hasHeader: whether the first of the rows that are arrays has the names of the columns.
-  ///   - zone: timestamps with an offset become its wall clock; nil for UTC.
+  ///   - call: timestamps with an offset become the wall clock of its session's zone, or UTC without one.
   static func table(
-    _ inputs: [TextInput], schema: Table?, hasHeader: Bool, zone: TimeZone?
+    _ inputs: [TextInput], schema: Table?, hasHeader: Bool, _ call: borrowing Call
   ) throws -> (table: Table, notices: [String]) {
+    let zone = call.session.timeSeriesZone
     var notices = inputs.flatMap { $0.notices() }
     let objects: [[JSONValue.Member]] = try inputs.flatMap {
       try $0.isJSONArrays
@@ -24,6 +25,7 @@ enum JSONFiles {
     for index in columns.indices { columns[index].zone = zone }
     guard !columns.isEmpty else { throw KernelError(.io, "'\(inputs[0].path)' has no records") }
     _ = try JSONColumn.fill(columns, objects, isExact: true)
+    if schema != nil { JSONColumn.checkKeys(columns, objects, isExact: true, call) }
     if schema == nil { notices += mixedColumnNotices(objects, path: inputs[0].path) }
     let vectors = try columns.map { column -> Vector in
       guard schema == nil, let (values, shiftedRow) = try TemporalKind.column(of: column.values, zone: zone) else {

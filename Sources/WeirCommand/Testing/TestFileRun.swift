@@ -69,9 +69,9 @@ final class TestFileRun {
     let start = clock.monotonicNanoseconds()
     let outcome = Result { try TimeLimit.watching(.seconds(seconds), engine.session.cancellation, on: .system, body) }
     guard Double(clock.monotonicNanoseconds() - start) >= seconds * 1e9 else { return try outcome.get() }
-    var late = ScriptError(.interrupted, "the time limit of \(Cell.double(seconds).text) s is over", at: .none)
-    if case .failure(let error) = outcome { late.span = ScriptError.list(error)[0].span }
-    throw late
+    let text = "the time limit of \(Cell.double(seconds).text) s is over"
+    if case .failure(let error) = outcome { throw ScriptError.interruption(text, causing: error) }
+    throw ScriptError(.interrupted, text, at: .none)
   }
 
   private func add(_ result: TestCaseResult, _ sources: SourceLibrary) {

@@ -8,10 +8,11 @@ package enum DiagnosticRenderer {
   ) -> String {
     let label = style.label("\(severity ?? "\(error.kind.rawValue) error"):")
     var lines = excerpt(error.span, in: sources, heading: "\(label) \(readable(error.description))", style)
+    lines += calls(error, in: sources).map(readable)
     for note in error.notes {
       lines += excerpt(note.span, in: sources, heading: "note: \(readable(note.text))", style)
     }
-    return (lines + calls(error, in: sources).map(readable)).joined(separator: "\n")
+    return lines.joined(separator: "\n")
   }
 
   /// The most characters in a line of a message. Longer ones quote a value.

@@ -1,5 +1,6 @@
 import Synchronization
 import WeirHost
+import WeirSyntax
 import WeirTables
 
 /// What every call and every turn of a loop looks at: the cells of all frames, one behind the other, how deep the
@@ -33,6 +34,9 @@ struct ExecutionState {
   var typedLoopThreshold = TypedLoop.defaultThreshold
   /// The statements of loops that were compiled to typed instructions so far.
   var typedStatementCount = 0
+  /// The location of the latest call of a built-in, for its warnings.
+  var callSpan = SourceSpan.none
+  var checks = CheckSchedule()
 
   /// The cells of the first segment: enough for about 1,000 nested calls.
   private static let firstCapacity = 1 << 13
@@ -53,6 +57,7 @@ struct ExecutionState {
   func deallocate() {
     base.deallocate()
     secondSegment?.deallocate()
+    checks.deallocate()
   }
 
   /// `size` cells, which the caller initialises.

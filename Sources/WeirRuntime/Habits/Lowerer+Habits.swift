@@ -1,7 +1,7 @@
 import WeirSyntax
 
-// Habits of standard SQL that show in the text: quotes around a column's name, a doubled apostrophe, and `not` before
-// a comparison.
+// Habits of standard SQL that show in the text: quotes around a column's name, a doubled apostrophe, `not` before a
+// comparison, and `count(1)`.
 extension Lowerer {
   /// Checks one expression, without its parts. The expressions of a query come here when it runs, with its columns.
   func reportHabits(in expression: Expression, _ columns: QueryColumns?) {
@@ -20,6 +20,13 @@ extension Lowerer {
     case .isNull(let value, _): reportQuotedColumn(value, comparedWith: [], columns)
     case .infix(let value, let name, let list) where isElementTest(name):
       reportQuotedColumn(value, comparedWith: [list], columns)
+    case .call(let callee, let arguments) where arguments.count == 1:
+      guard let name = callee.plainName, name == "count" || name == "sum",
+        let number = arguments[0].value?.integerLiteral
+      else { return }
+      session.reportHabit(
+        at: expression.span, "`\(name)(\(number))` takes the number once, and not once for each row",
+        hint: "`count(*)` counts the rows")
     default: return
     }
   }

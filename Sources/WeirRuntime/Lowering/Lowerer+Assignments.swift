@@ -4,6 +4,7 @@ import WeirTables
 extension Lowerer {
   func lowerAssignment(_ assignment: Assignment, _ scope: Scope, at span: SourceSpan) -> Action {
     let value = lower(assignment.value, scope)
+    checkReturn(value, use: ReturnEvidence.medium)
     guard assignment.targets.count == 1 else {
       for target in assignment.targets { checkContainer(target, scope) }
       return DestructureAction(assignment.targets.compactMap { target($0, scope) }, value, span: span)

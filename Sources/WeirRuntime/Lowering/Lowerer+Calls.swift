@@ -201,7 +201,12 @@ extension Lowerer {
         ? Lowerer.captureHint(local.name) : "declare the parameter `mutable \(local.name)`, or change a copy"
       bound[index] = ReadOnlyArgumentNode(local, function: function.name, hint: hint)
     }
-    if let script = function as? ScriptFunction { return ScriptCallNode(script, bound, span: span) }
+    checkReturns(in: bound, of: function)
+    if let script = function as? ScriptFunction {
+      let call = ScriptCallNode(script, bound, span: span)
+      if scope.columns != nil { checkReturn(call, use: ReturnEvidence.strong) }
+      return call
+    }
     if let builtin = function as? BuiltinFunction, bound.count == 1, let argument = bound[0],
       let call = UnaryCallNode(builtin, argument, span: span)
     {

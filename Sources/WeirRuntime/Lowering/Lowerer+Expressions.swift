@@ -86,6 +86,7 @@ extension Lowerer {
   // MARK: Operators
 
   func lowerBinary(_ operation: BinaryOperator, _ left: Node, _ right: Node, at span: SourceSpan) -> Node {
+    checkOperands(of: operation, left, right)
     switch operation {
     case .and: return LogicalNode(.and, left: left, right: right, span: span)
     case .or: return LogicalNode(.or, left: left, right: right, span: span)

@@ -141,6 +141,7 @@ extension Lowerer {
   /// An unknown name: a documented function that is not built, or an error before the unit runs.
   func unknownFunction(_ name: String, _ scope: Scope, at span: SourceSpan, isCalled: Bool = false) -> Node {
     if let function = session.catalog.unbuilt.function(name) { return ConstantNode(.function(function), span: span) }
+    if namesOfFailedModules.contains(name) { return ConstantNode(.void, span: span) }
     return failed(
       .name, "Cannot recognize the token \(name)", at: span, hint: suggestion(for: name, scope, isCalled: isCalled))
   }

@@ -46,6 +46,7 @@ extension Lowerer {
     case .function(let definition): return lowerDefinition(definition, scope, at: span)
     case .ifElse(let branches, let otherwise):
       let lowered = branches.map { (condition: lower($0.condition, scope), body: block($0.body, scope, at: span)) }
+      for branch in lowered { checkReturn(branch.condition, use: ReturnEvidence.strong) }
       let last = otherwise.map { block($0, scope, at: span) }
       guard lowered.count == 1 else { return BranchesAction(lowered, otherwise: last, span: span) }
       return IfAction(lowered[0].condition, then: lowered[0].body, otherwise: last, span: span)

@@ -34,6 +34,9 @@ package final class Lowerer {
   var methodNames: Set<String>
   /// The classes that the unit defines anywhere.
   var classNames: Set<String> = []
+  /// The modules with errors, and the names that their files define. Uses of them give no further errors.
+  var failedModules: Set<String> = []
+  var namesOfFailedModules: Set<String> = []
   package private(set) var errors: [ScriptError] = []
   /// Whether an unknown name is left to be found when the statement runs.
   var allowsLateNames = false

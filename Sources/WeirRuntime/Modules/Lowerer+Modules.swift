@@ -40,12 +40,26 @@ extension Lowerer {
       methodNames.formUnion(session.methodNames)
       guard used.errors.isEmpty else { throw UnitErrors(used.errors) }
     } catch {
-      for var error in ScriptError.list(error) {
+      noteFailure(ofModule: words.map(\.text).joined(separator: "::"))
+      for var error in ScriptError.list(error) where !hasReported(error) {
         if error.span != span { error.notes.append(.init(text: "the module is used here", span: span)) }
         report(error)
       }
     }
     return EmptyAction(span: span)
+  }
+
+  func noteFailure(ofModule name: String) {
+    failedModules.insert(name)
+    namesOfFailedModules.formUnion(session.modules.definedNames(inModule: name))
+  }
+
+  /// Each `use` reads a module with errors again, so texts are compared by their names.
+  private func hasReported(_ error: ScriptError) -> Bool {
+    errors.contains { known in
+      known.span.range == error.span.range && known.text == error.text
+        && session.sources[known.span]?.name == session.sources[error.span]?.name
+    }
   }
 
   /// `module a::b` as the first statement of a unit: the definitions of the unit belong to the module.
@@ -66,6 +80,7 @@ extension Lowerer {
       return ConstantNode(.function(own), span: span)
     }
     guard let named = moduleName == module?.name ? module : session.knownModule(moduleName) else {
+      if failedModules.contains(moduleName) { return ConstantNode(.void, span: span) }
       if let function = session.catalog.function("\(moduleName)::\(name.text)") {
         return ConstantNode(.function(function), span: span)
       }
@@ -80,6 +95,7 @@ extension Lowerer {
           : "write `use \(moduleName)` before")
     }
     guard let function = named.functions[name.text] else {
+      if namesOfFailedModules.contains(name.text) { return ConstantNode(.void, span: span) }
       let known = moduleName == module?.name ? unitFunctions : named.functions
       let hint = Suggestion.nearest(to: name.text, among: known.keys.sorted()).map { "did you mean `\($0)`?" }
       return failed(.name, "the module `\(moduleName)` has no function `\(name.text)`", at: span, hint: hint)

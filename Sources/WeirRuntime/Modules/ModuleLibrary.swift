@@ -20,6 +20,8 @@ package final class ModuleLibrary {
   private var received: [String: ModuleText] = [:]
   /// Texts of modules that came without a file.
   private(set) var texts: [String: String] = [:]
+  /// The text that was last read for each module, also if it has errors.
+  private var lastSources: [String: SourceText] = [:]
   /// The names of the modules that are being read, outermost first.
   private var loading: [String] = []
   /// Set in a session that analyses texts and runs none: modules are then loaded in spite of their errors.
@@ -188,8 +190,17 @@ package final class ModuleLibrary {
   /// - Throws: `UnitErrors`.
   private func read(_ source: SourceText, _ path: [String], _ session: SessionContext) throws -> ModuleText {
     let (statements, errors) = UnitReader(session, isModule: true).readSound(source)
+    lastSources[path.joined(separator: "::")] = source
     guard errors.isEmpty || analysis != nil else { throw UnitErrors(errors) }
     return ModuleText(path: path, statements: statements, errors: errors)
+  }
+
+  /// The words after `def`, `defg` and `class` in the text of a module, which need not parse.
+  func definedNames(inModule name: String) -> [String] {
+    guard let source = lastSources[name] else { return [] }
+    let text = String(decoding: source.bytes, as: UTF8.self)
+    let words = text.split { !$0.isLetter && !$0.isNumber && !"_!".contains($0) }
+    return zip(words, words.dropFirst()).filter { ["def", "defg", "class"].contains($0.0) }.map { String($0.1) }
   }
 
   /// - Throws: `UnitErrors`.
@@ -205,6 +216,7 @@ package final class ModuleLibrary {
     }
     let lowerer = Lowerer(session: session, module: module)
     lowerer.unitDatabases = expectedDatabases
+    if !text.errors.isEmpty { lowerer.noteFailure(ofModule: text.name) }
     lowerer.lowerModule(text.statements)
     guard lowerer.errors.isEmpty || analysis != nil else { throw UnitErrors(lowerer.errors) }
     module.errors = Array((text.errors + lowerer.errors).prefix(ModuleLibrary.errorsMax))

@@ -140,7 +140,7 @@ package struct UnitReader {
       session.modules.expectedDatabases.formUnion(databases)
       defer { session.modules.expectedDatabases = outer }
       do { return try session.modules.load(path.map(\.text), session, at: .none).functions.keys.map { $0 } } catch {
-        return []
+        return session.modules.definedNames(inModule: path.map(\.text).joined(separator: "::"))
       }
     }
   }

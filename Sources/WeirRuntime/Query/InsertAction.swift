@@ -44,11 +44,21 @@ final class InsertAction: Action {
   private func insertOtherForm(_ frame: Frame, _ table: any RowTarget) throws -> Int {
     if let query {
       let value = try query.eval(frame)
+      try checkOrder(of: value, table, frame)
       if let spilled = value.spilledResult { return try spilled.append(to: table) { try prepared($0, table) } }
       return try insert(try QuerySource.snapshot(value, at: query.span).columns, table)
     }
     if values.count > 1 { return try insert(try rowGroups(frame, table), table) }
     return try table.appendValues(try completed(try group(frame, table), table))
+  }
+
+  /// Warns when the columns of a table are in another order than those that they go into.
+  private func checkOrder(of rows: borrowing Cell, _ table: any RowTarget, _ frame: Frame) throws {
+    guard frame.state.isCheckDue(at: span, for: UInt64(UInt(bitPattern: ObjectIdentifier(table)))),
+      let names = rows.namesOfRows
+    else { return }
+    guard columns.isEmpty else { return frame.session.checkColumnOrder(names, into: columns, at: span) }
+    try frame.session.checkColumnOrder(names, into: table, at: span)
   }
 
   /// - Returns: how many rows came in.
@@ -135,6 +145,7 @@ final class InsertAction: Action {
     let targets = try self.targets(in: table)
     if group.count == 1, group[0] != nil {
       let value = try member(0, 0, targets, frame)
+      try checkOrder(of: value, table, frame)
       if let table = value.table { return AnyVector(vectors: table.snapshot.columns) }
       if let tuple = value.tuple { return tuple }
       let one = AnyVector(capacity: 1)

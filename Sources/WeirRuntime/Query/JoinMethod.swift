@@ -206,6 +206,7 @@ extension TableJoin {
     }
     if call.has(4), !call[4].isVoid { join.leftMask = try SelectionVector.mask(call[4], count: left.rowCount) }
     if call.has(5), !call[5].isVoid { join.rightMask = try SelectionVector.mask(call[5], count: right.rowCount) }
+    try join.checkOrder(at: call.span)
     return .table(try join.rows().table())
   }
 }

@@ -114,7 +114,10 @@ package struct MergePlan {
     else { return false }
     scalars += operands
     add(expression, call.arguments, form)
-    if try call.arguments.allSatisfy({ try query.binder.bind($0).columns.isEmpty }) { hasConstants = true }
+    if try call.arguments.allSatisfy({ try query.binder.bind($0).columns.isEmpty }) {
+      hasConstants = true
+      query.binder.lowerer.reportHabits(in: expression, query.binder.columns)
+    }
     return true
   }
 

@@ -206,8 +206,9 @@ package final class JoinSource {
       session: frame.session)
     var result: SourceRows
     if let window {
-      result = try WindowJoinExecution(window, join, frame, window.scope).rows()
+      result = try WindowJoinExecution(window, join, frame, window.scope).rows(at: span)
     } else {
+      try join.checkOrder(at: span)
       join.leftMask = try JoinSource.mask(terms.left, of: left, frame)
       join.rightMask = try JoinSource.mask(terms.right, of: right, frame)
       for key in terms.computedKeys {

@@ -18,7 +18,9 @@ struct WindowJoinExecution {
       try window.rightColumns.flatMap { try JoinSource.names($0, frame) })
   }
 
-  func rows() throws -> SourceRows {
+  /// - Parameter span: the location of the join.
+  func rows(at span: SourceSpan) throws -> SourceRows {
+    try join.checkOrder(at: span)
     frame.session.profile?.note(join.way)
     let last = join.keys[join.keys.count - 1]
     let windows = try WindowJoin(

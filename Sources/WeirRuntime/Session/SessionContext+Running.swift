@@ -57,7 +57,7 @@ extension SessionContext {
       return try body()
     } catch {
       guard cancellation.isRequested else { throw error }
-      throw ScriptError(.interrupted, Interruption.error.text, at: ScriptError.list(error)[0].span)
+      throw ScriptError.interruption(Interruption.error.text, causing: error)
     }
   }
 
@@ -71,6 +71,7 @@ extension SessionContext {
   /// Prepares the calling thread for `body`, which may call any number of functions.
   package func enterFromOutside<Value: ~Copyable>(_ body: () throws -> Value) rethrows -> Value {
     measureStack()
+    state.pointee.callSpan = .none
     defer { leases.end() }
     return try asTask(body)
   }

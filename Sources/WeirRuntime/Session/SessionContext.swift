@@ -94,8 +94,8 @@ package final class SessionContext: TableReader {
   package let rowOrigin = RowOrigin()
   /// Whether `withoutUserFunctions` has refused a call.
   var hasRefusedCall = false
-  /// The habits of standard SQL that this session has reported.
-  var reportedHabits = ReportedHabits()
+  var givenWarnings = GivenWarnings()
+  package internal(set) var caughtErrors = CaughtErrors()
   /// Functions sent along with a function from another session, and not named by any script here yet.
   var received: [String: FunctionDefinition] = [:]
   /// The same for classes.

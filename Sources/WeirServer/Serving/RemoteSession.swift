@@ -109,7 +109,7 @@ package final class RemoteSession: @unchecked Sendable {
     guard let timeLimit, state.withLock({ $0.isOverTime }) else { return error }
     let seconds = Int(exactly: timeLimit).map(String.init) ?? String(timeLimit)
     let text = "the request has exceeded the time limit of \(seconds) s (--time-limit)"
-    return ScriptError(.interrupted, text, at: ScriptError(error, at: .none).span)
+    return ScriptError.interruption(text, causing: error)
   }
 
   private func begin() throws -> Int {

@@ -14,6 +14,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     /// The columns of the rows that come by each input, without rows.
     let inputs: [TableSnapshot]
     let output: EngineOutput
+    let origin: WarningOrigin
     /// The text of the metrics.
     var metrics = ""
     /// Arguments that `getStreamEngineStat` shows, by the names of its columns.
@@ -72,6 +73,9 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// See `EngineCore.wakeTime`; `Int64.max` for never.
   private let nextWake = Atomic(Int64.max)
   private let board: EngineBoard
+  private let origin: WarningOrigin
+  /// The count of dropped rows above which there is a warning; `Int.max` after it.
+  private var toleratedDropCount = 0
   /// The creator, whose rights apply to metrics and output whoever appends the rows.
   private let author: Principal
 
@@ -90,6 +94,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     author = session.principal.copy()
     (clock, threads) = (session.host.clock, session.host.threads)
     board = EngineBoard.of(session)
+    origin = definition.origin
     rowCounts = definition.inputs.map { _ in 0 }
     (snapshots, signature, pipeline) = (definition.snapshots, definition.signature, definition.pipeline)
     rowWidth = definition.kind.isJoin ? nil : definition.inputs.first?.columns.count
@@ -103,6 +108,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     if let counts = try snapshots.restore(states, signature: signature), counts.count == rowCounts.count {
       rowCounts = counts
     }
+    toleratedDropCount = core.droppedRowCount
   }
 
   var displayText: String { "<\(engineKind.rawValue) \(name)>" }
@@ -285,7 +291,13 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     rowCount: Int, message: Int64? = nil, writesResults: Bool = true, _ quietStep: () throws -> Bool,
     otherwise step: (EngineResults) throws -> Void
   ) throws {
+    var hasDropped = false
+    defer { if hasDropped { warnOfDroppedRows() } }
     try running {
+      defer {
+        hasDropped = core.droppedRowCount > toleratedDropCount
+        if hasDropped { toleratedDropCount = .max }
+      }
       if try quietStep() { return nil }
       return try waits.collecting {
         let start = output.isTimed ? clock.monotonicNanoseconds() : 0
@@ -315,6 +327,14 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
 
   private func run(rowCount: Int, _ step: (EngineResults) throws -> Void) throws {
     try run(rowCount: rowCount, { false }, otherwise: step)
+  }
+
+  @inline(never)
+  private func warnOfDroppedRows() {
+    let delay = engineKind == .timeSeries || engineKind == .dailyTimeSeries ? ", or raise `acceptedDelay`" : ""
+    origin.warn(
+      "the engine `\(name)` drops rows that are late or have no time, and counts them as `numDropped`",
+      hint: "sort the rows by time\(delay)")
   }
 
   private func note(_ error: any Error) { lastError.withLock { $0 = ScriptError(error, at: .none).text } }

@@ -13,12 +13,12 @@ extension Call {
     _ kind: EngineKind, _ inputs: [TableSnapshot], timing: EngineOutput.Timing = .none, handsOn: Bool = false,
     _ core: (borrowing Call) throws -> any EngineCore
   ) throws -> Cell {
-    let name = try engineName()
+    let (name, span, origin) = (try engineName(), self.span, WarningOrigin(self))
     let board = EngineBoard.of(session)
     guard !board.contains(name) else { throw EngineBoard.taken(name) }
     let isTimed = timing != .none ? try flag("outputElapsedMicroseconds") : false
     let output = handsOn ? EngineOutput() : try output(isTimed ? timing : .none)
-    var definition = StreamEngine.Definition(name: name, kind: kind, inputs: inputs, output: output)
+    var definition = StreamEngine.Definition(name: name, kind: kind, inputs: inputs, output: output, origin: origin)
     let texts = ["metrics", "metrics1", "metrics2"].filter { hasParameter($0) && isGiven($0) }
     definition.metrics = texts.map { codeText(self[index(of: $0)]) }.joined(separator: ", ")
     for setting in kind.settings where hasParameter(setting.parameter) {
@@ -32,6 +32,7 @@ extension Call {
     definition.snapshots = try snapshots(of: name)
     definition.signature = signature(kind, inputs, metrics: definition.metrics)
     let engine = try StreamEngine(definition, try TrialRun.silently { try core(self) }, in: session)
+    if !handsOn { try checkOutputOrder(of: engine.core, metrics: texts, timing: isTimed ? timing : .none, at: span) }
     try board.add(engine)
     try (session.output as? any EngineObserver)?.didCreate(outline(of: engine, core), in: session)
     return .engine(engine)

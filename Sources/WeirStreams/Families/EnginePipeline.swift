@@ -189,10 +189,12 @@ struct EnginePipeline {
     let board = EngineBoard.of(call.session)
     for index in parts.indices where board.contains("\(name)\(index)") { throw EngineBoard.taken("\(name)\(index)") }
     var output = try call.output(.none)
+    let (origin, names) = (WarningOrigin(call), try call.shape("outputTable").names)
+    call.checkMetricOrder(["metrics"], into: names, count: nil, at: call.span)
     var engines: [StreamEngine] = []
     for (index, part) in parts.enumerated().reversed() {
       var definition = StreamEngine.Definition(
-        name: "\(name)\(index)", kind: part.kind, inputs: [part.input], output: output)
+        name: "\(name)\(index)", kind: part.kind, inputs: [part.input], output: output, origin: origin)
       (definition.metrics, definition.pipeline) = (part.metrics, name)
       if index == 0 {
         definition.snapshots = try call.snapshots(of: definition.name)

@@ -41,6 +41,7 @@ extension StreamCatalog {
       guard [.reactiveState, .timeSeries, .dailyTimeSeries].contains(engine.engineKind) else {
         throw KernelError.unsupported("a \(engine.engineKind.rawValue) cannot be warmed up")
       }
+      try call.checkColumnOrder(of: 1, into: call[0])
       try engine.warmUp(try call.table(1).snapshot.columns)
       return .missing
     },
@@ -54,7 +55,9 @@ extension StreamCatalog {
         if new.windowDuration == nil { new.windowSize = try call.positive("windowSize") }
       }
       new.fills = try call.windowFills()
-      try engine.add(new, text: call.codeText(call[1]), as: try call.shape("newMetricsSchema"))
+      let columns = try call.shape("newMetricsSchema")
+      call.checkMetricOrder(["newMetrics"], into: columns.names, count: columns.names.count, at: call.span)
+      try engine.add(new, text: call.codeText(call[1]), as: columns)
       return .missing
     },
     Builtin("appendMsg(engine, msgBody, msgId)") { call in
@@ -62,6 +65,7 @@ extension StreamCatalog {
       guard let columns = call[1].table?.snapshot.columns ?? call.columnTuple(1) else {
         throw call.expected(1, "a table or a tuple of columns")
       }
+      try call.checkColumnOrder(of: 1, into: call[0])
       return .int(try engine.append(columns, message: Int64(try call.int(2))))
     },
     Builtin("peekAppend(engine, data)") { call in

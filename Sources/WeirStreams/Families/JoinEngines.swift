@@ -111,7 +111,9 @@ extension StreamCatalog {
       if let tuple = call[2].tuple {
         _ = try input.appendValues(tuple)
       } else {
-        _ = try input.append(try call.table(2).snapshotForQuery().columns)
+        let rows = try call.table(2).snapshotForQuery()
+        if call.isCheckDue() { try call.session.checkColumnOrder(rows.names, into: input, at: call.span) }
+        _ = try input.append(rows.columns)
       }
       return .missing
     },

@@ -43,10 +43,20 @@ enum SubscriptionArguments {
       let isWide = try call.session.catalog.wideFeed?(name, call.session) === table
       try checkStart(call, offset: offset, options, isWide: isWide)
     }
+    if let target = appendedTarget(of: call[Place.handler]) {
+      try call.session.checkColumnOrder(table.columnNames, into: target, at: call.span)
+    }
     return SubscriptionRequest(
       tableName: name, table: table, actionName: try actionName(call), offset: offset,
       handler: try handler(call, needsOffset: options.needsOffset),
       filter: try filter(call, Place.filter, filterColumn), options: options, remote: remote)
+  }
+
+  /// The table or engine of a handler such as `t` or `append!{t}`, which gets the rows as they are.
+  private static func appendedTarget(of handler: borrowing Cell) -> (any RowTarget)? {
+    guard let partial = handler.function as? PartialFunction else { return handler.rowTarget }
+    guard ["append!", "tableInsert", "upsert!"].contains(partial.target.name) else { return nil }
+    return partial.boundValues().first?.cell.rowTarget
   }
 
   /// A time-series or wide table publishes only the writes of this process, and counts their offsets from 0.

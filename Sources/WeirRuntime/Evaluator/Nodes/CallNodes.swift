@@ -123,6 +123,7 @@ final class CallNode: Node {
     if fuses, (0..<count).contains(where: { slab[$0].isHeap }) {
       return try ChainEvaluation.call(function, slab, count: count, frame, feedsChain)
     }
+    frame.state.pointee.callSpan = span
     return try function.invoke(Call(slab, count: count, state: frame.state, function: function, argumentNames: names))
   }
 
@@ -185,6 +186,7 @@ final class CallNode: Node {
       taken += 1
     }
     try frame.session.checkArgumentCount(function, slab, count)
+    frame.state.pointee.callSpan = span
     return try function.invoke(Call(slab, count: count, state: frame.state, function: function, argumentNames: names))
   }
 }

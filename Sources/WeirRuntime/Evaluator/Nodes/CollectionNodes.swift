@@ -130,6 +130,9 @@ final class ElementNode: Node {
   private var isPlain: Bool
   /// Whether target and index are variables or constants.
   private let isOfVariables: Bool
+  /// For `MissingKey`.
+  private let hasConstantIndex: Bool
+  private var isCompared = false
 
   init(_ target: Node, _ index: Node, span: SourceSpan) {
     self.target = Operand(target)
@@ -141,8 +144,12 @@ final class ElementNode: Node {
     }
     isPlain = ends == nil
     isOfVariables = self.target.isInPlace && self.index.isInPlace
+    hasConstantIndex = index is ConstantNode
     super.init(span: span)
   }
+
+  /// The element is an operand of `<` or its kin. A column as the index has keys that may well be absent.
+  func noteComparison() { isCompared = !(index.node is ColumnNode) }
 
   override func feedAggregate() {
     feedsAggregate = true
@@ -250,7 +257,11 @@ final class ElementNode: Node {
   private func read(_ value: borrowing Cell, _ index: borrowing Cell, _ frame: Frame) throws -> Cell {
     do {
       guard value.heapKind == .function || index.heapKind == .function || index.heapKind == .code else {
-        return try Indexing.read(value, index)
+        let element = try Indexing.read(value, index)
+        if hasConstantIndex || isCompared, value.heapKind == .dictionary, element.isNull {
+          try MissingKey.check(index, in: value, isConstant: hasConstantIndex, isCompared: isCompared, at: span, frame)
+        }
+        return element
       }
       let slab = ArgumentSlab(count: 1)
       slab[0] = index.copy()
@@ -314,6 +325,8 @@ extension RawCell {
 final class MemberNode: Node {
   let target: Node
   let name: String
+  /// For `MissingKey`.
+  var isCompared = false
 
   init(_ target: Node, _ name: String, span: SourceSpan) {
     self.target = target
@@ -325,7 +338,12 @@ final class MemberNode: Node {
     let value = try target.eval(frame)
     do {
       if let instance = value.instance { return try instance.member(name) }
-      if let member = try Indexing.member(value, name) { return member }
+      if let member = try Indexing.member(value, name) {
+        if value.heapKind == .dictionary, member.isNull {
+          try MissingKey.check(.string(name), in: value, isConstant: true, isCompared: isCompared, at: span, frame)
+        }
+        return member
+      }
       throw ScriptError(
         .name, "\(ValueDescription.short(value)) has no member `\(name)`", at: span,
         hint: TextAsTable.hint(value, member: name) ?? frame.session.hint(for: name, asMemberOf: value, at: target.span)

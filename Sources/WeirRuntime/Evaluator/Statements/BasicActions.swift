@@ -156,7 +156,8 @@ final class ThrowAction: Action {
   override func run(_ frame: Frame) throws -> Completion {
     let value = try node.eval(frame)
     if let pair = value.pair, pair.elements.type.isLiteral {
-      throw ScriptError(.user, pair.elements.text(at: 1), at: span)
+      let error = ScriptError(.user, pair.elements.text(at: 1), at: span)
+      throw frame.session.caughtErrors.error(for: value).map(error.continuing) ?? error
     }
     guard value.isScalar else {
       throw ScriptError(.type, "throw needs a string, got \(ValueDescription.short(value))", at: span)
@@ -185,7 +186,12 @@ final class TryAction: Action {
       // An interrupt is the user's, not the script's to catch.
       if caught.kind == .interrupted { throw caught }
       try exception.assign(frame, .pair(PairObject(try StringVector([caught.code, caught.text]))))
-      return try handler.run(frame)
+      frame.session.caughtErrors.add(caught)
+      do { return try handler.run(frame) } catch let thrown as ScriptError {
+        // The handler passes the error on when it throws its text, alone or within a longer one.
+        let isPassedOn = thrown.kind == .user && !caught.text.isEmpty && thrown.text.contains(caught.text)
+        throw isPassedOn ? thrown.continuing(caught) : thrown
+      }
     }
   }
 }

@@ -1,0 +1,54 @@
+import WeirRuntime
+import WeirTables
+
+/// Finds date patterns that are written as in another language. Their letters stand for themselves here, or for other
+/// fields.
+private enum DatePatternCheck {
+  /// Parts of patterns of `strftime`, SQL and .NET with their translations. The first one that fits is taken.
+  private static let translations: [(foreign: Substring, own: Substring)] = """
+    %Y=yyyy %y=yy %m=MM %d=dd %H=HH %I=hh %M=mm %S=ss %f=nnnnnn %p=a %b=MMM %F=yyyy-MM-dd %T=HH:mm:ss \
+    YYYY=yyyy YY=yy DD=dd MON=MMM HH24=HH HH12=hh MI=mm :MI=:mm :MM=:mm SSS=SSS :SSS=:SSS :SS=:ss .fff=.SSS
+    """.split(separator: " ").map { entry in
+      let sides = entry.split(separator: "=")
+      return (sides[0], sides[1])
+    }
+
+  /// The pattern that is probably meant; the same one when nothing is wrong.
+  static func translation(of pattern: String) -> String {
+    var (rest, result) = (pattern[...], "")
+    while let next = rest.first {
+      // In `yyyy:MM:dd` the letters after the colon are the month.
+      let found = translations.first { rest.hasPrefix($0.foreign) && ($0.foreign != ":MM" || hasHour(result)) }
+      result += found?.own ?? "\(next)"
+      rest = rest.dropFirst(found?.foreign.count ?? 1)
+    }
+    // In `yyyy-mm-dd` the minutes are meant as the month.
+    guard result.contains("yy"), !result.contains("M"), let minutes = result.firstRange(of: "mm"),
+      !hasHour(String(result[..<minutes.lowerBound]))
+    else { return result }
+    result.replaceSubrange(minutes, with: "MM")
+    return result
+  }
+
+  private static func hasHour(_ pattern: String) -> Bool { pattern.contains { $0 == "H" || $0 == "h" } }
+}
+
+extension Call {
+  /// The date pattern in an argument, with a warning if it is written as in another language.
+  func datePattern(_ index: Int) throws -> TemporalPattern {
+    let text = try string(index)
+    if isCheckDue() { checkDatePattern(text) }
+    return try TemporalPattern(text)
+  }
+
+  /// Checks the column `format` of a schema.
+  func checkDatePatterns(in schema: Table) {
+    guard isCheckDue(), case let rows = schema.snapshot, let index = rows.columnIndex("format") else { return }
+    for row in 0..<rows.rowCount { checkDatePattern(rows.columns[index].text(at: row)) }
+  }
+
+  private func checkDatePattern(_ text: String) {
+    guard text.utf8.count <= 100, case let meant = DatePatternCheck.translation(of: text), meant != text else { return }
+    warn("the letters of the date pattern \"\(text)\" mean something else in this language", hint: "write \"\(meant)\"")
+  }
+}

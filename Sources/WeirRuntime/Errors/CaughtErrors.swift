@@ -1,0 +1,43 @@
+import WeirTables
+
+/// The last errors that `try` has caught in a session. A script gets only the code and the text of an error, by which
+/// `throw` and `errorTrace` find its stack trace here.
+package struct CaughtErrors {
+  package static let countMax = 16
+
+  private var errors: [ScriptError] = []
+
+  mutating func add(_ error: ScriptError) {
+    if errors.count == Self.countMax { errors.removeFirst() }
+    errors.append(error)
+  }
+
+  /// The latest error for which `catch` has given this value.
+  package func error(for value: borrowing Cell) -> ScriptError? {
+    guard let parts = value.pair?.elements, parts.type.isLiteral else { return nil }
+    let (code, text) = (parts.text(at: 0), parts.text(at: 1))
+    return errors.last { $0.text == text && $0.code == code }
+  }
+}
+
+extension ScriptError {
+  /// A recursion may throw an error again at each level.
+  private static let notesMax = 4
+
+  /// The error of a `throw` that passes `cause` on, with the location and the stack trace of `cause`.
+  func continuing(_ cause: ScriptError) -> ScriptError {
+    guard span != cause.span else { return self }
+    var error = ScriptError(kind, text, at: cause.span, hint: text.hasSuffix(cause.text) ? cause.hint : nil)
+    error.calls = cause.calls
+    error.notes = cause.notes.prefix(Self.notesMax - 1) + [Note(text: "caught, and thrown again here", span: span)]
+    return error
+  }
+
+  /// An interruption with the location and the stack trace of the error that it has caused.
+  package static func interruption(_ text: String, causing error: any Error) -> ScriptError {
+    let caused = list(error)[0]
+    var interruption = ScriptError(.interrupted, text, at: caused.span)
+    interruption.calls = caused.calls
+    return interruption
+  }
+}

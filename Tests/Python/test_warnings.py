@@ -1,0 +1,104 @@
+"""Warnings about valid code that gives wrong numbers, and the notices about the text of CSV files."""
+
+import re
+from pathlib import Path
+
+import pytest
+
+from test_notices import weir
+
+SETUP = """t = table(1:0, `price`qty, [DOUBLE, INT]); u = table(300 400 as qty, 5.99 6.5 as price)
+ticks = table(1:0, `time`sym`price`qty, [TIMESTAMP, SYMBOL, DOUBLE, INT]); limits = {"amount": 100, "bid1": 1}
+late = table(timestamp(5000 1000) as time, `A`A as sym, 1.0 2.0 as price, 1 2 as qty)
+def out(names) { return table(1:0, `time`sym <- names, [TIMESTAMP, SYMBOL] <- take(DOUBLE, size(names))) }
+def dropped(x) { x * 2 }; def stored(x) { y = x * 2 }; def partly(x) { if (x[0] > 0) return x; else -x }
+def effect(x) { print("") }; schema = table([`heat] as name, [`INT] as type)
+"""
+ORDER, METRIC, LATE, RETURN = "`qty` goes into `price`", "goes into the column", "drops rows", "without `return`"
+KEY, SORT, PATTERN, JSON = "has no key", "is not sorted by `time`", 'write "yyyy-MM-dd', 'the key "Heat"'
+SERIES = "createTimeSeriesEngine(`e, 1000, 1000, {}, ticks, out({}), `time, keyColumn=`sym)"
+ON_DISK = 'p = database("dfs://d", HASH, [INT, 2]).createPartitionedTable(t, `p, `qty); '
+
+# The source location of the warning is marked with a `@`.
+MISTAKES = [
+    ("for (i in 0:40) @t.append!(u)", ORDER),
+    ("@tableInsert(t, u)", ORDER),
+    ("@insert into t select qty, price from u", ORDER),
+    ("@insert into t (price, qty) select qty, price from u", ORDER),
+    ("k = keyedTable(`qty, t); @upsert!(k, u)", ORDER),
+    ("@unionAll(t, u)", ORDER),
+    ("@each(append!{t}, [u, u])", ORDER),
+    (ON_DISK + "v = table([1.0] as qty, [2] as price); @p.append!(v)", ORDER),
+    ("share(streamTable(u), `s); @subscribeTable(, `s, `a, 0, append!{t}, true); flushStreaming()", ORDER),
+    (SERIES.format("<[@avg(price), sum(qty)]>", "`volume`avgPrice"), METRIC),
+    (SERIES.format("<[@min(price), max(price)]>", "`high`low"), METRIC),
+    (SERIES.format("<[@sum(qty), avg(price)]>", "`price`qty"), METRIC),
+    ("createReactiveStateEngine(`e, <[@prev(qty) as b, prev(price) as a]>, ticks, table(1:0, `sym`a`b, "
+     "[SYMBOL, DOUBLE, DOUBLE]), `sym)", METRIC),
+    ("e = @" + SERIES.format("<sum(qty)>", "[`v]") + "; e.append!(late); e.append!(late)", LATE),
+    ("e = @createSessionWindowEngine(`e, 9, <sum(qty)>, ticks, out([`v]), `time, , `sym); e.append!(late)", LATE),
+    ("e = @createAsofJoinEngine(`e, ticks, ticks, out([`v]), <ticks.qty>, `sym, `time); appendForJoin(e, true, late)",
+     LATE),
+    ("select * from u where @dropped(qty) > 0", RETURN),
+    ("select @stored(qty) as s from u", RETURN),
+    ("x = @partly([-1]); y = partly([-2])", RETURN),
+    ("x = @effect(1) + 1", RETURN),
+    ("x = each(@dropped, 1 2)", RETURN),
+    ('select * from u where qty > @limits["ammount"]', 'did you mean "amount"?'),
+    ('name = "size"; select * from u where qty > @limits[name]', KEY),
+    ("for (i in 0:40) x = @limits.Amount", KEY),
+    ("@aj(late, late, `sym`time)", SORT),
+    ("select * from @wj(late, late, -5:0, <sum(qty)>, `sym`time)", SORT),
+    ("n = 20000; r = table(take(0..6, n) as sym, 1..n as time); r[`time, 9000] = 0; x = @aj(r, r, `sym`time)", SORT),
+    ("@asof(4 2 3, 5)", "not in ascending order"),
+    ('@temporalParse("2024-03-15", "%Y-%m-%d")', PATTERN),
+    ('@temporalFormat(2024.03.15, "YYYY-MM-DD")', PATTERN),
+    ('@format(now(), "yyyy-mm-dd HH:MM")', PATTERN + ' HH:mm"'),
+    ("""@parseJsonTable('{"heat": 1}{"Heat": 97}', schema)""", JSON),
+    ("""f = @mqtt::createJsonParser([INT, INT], `id`heat); for (i in 0:3) f('{"id": 1, "Heat": 97}')""", JSON),
+    ("select @count(1) from u", "`count(*)`"),
+    ("select @count(1) from u group by qty", "`count(*)`"),
+    (ON_DISK + "p.append!(table([1.0] as price, [2] as qty)); select @count(1) from p", "`count(*)`"),
+]  # fmt: skip
+
+
+@pytest.mark.parametrize(("statement", "text"), MISTAKES)
+def test_a_mistake_gives_one_warning_with_its_location(tmp_path: Path, statement: str, text: str) -> None:
+    run = weir(tmp_path, SETUP + statement.replace("@", ""))
+    assert run.returncode == 0, run.stderr
+    assert re.fullmatch(rf"weir: -c:7:{statement.index('@') + 1}: warning: .*{re.escape(text)}.*\n", run.stderr)
+
+
+def test_scripts_that_mean_what_they_say_get_no_warning(tmp_path: Path) -> None:
+    bars = SERIES.format("<[first(price), max(price), avg(qty), wavg(price, qty)]>", "`open`high`size`avgPrice")
+    script = f"""
+    t.append!(table([1.0] as PRICE, [2] as n)); insert into t select qty as price, price as qty from u
+    unionAll(t, u, true); table(1:0, `col1`col2, [INT, INT]).append!(table([1] as col0, [2] as col1))
+    e = {bars}; e.append!(select * from late order by time)
+    dropped(1); x = effect(1); each(stored, 1 2); def find1(v) {{ for (a in v) if (a > 1) return a }}; find1(1 2) + 1
+    limits["bid2"]; limits["other"]; best = dict(STRING, INT); for (s in `A`B) if (1 > best[s]) best[s] = 1
+    r = table(`A`A`B`B as sym, 1 2 NULL 1 as time); aj(r, r, `sym`time); asof(1 1 2, 1)
+    temporalFormat(now(), "yyyy:MM:dd HH:mm:ss.SSS"); format(0.5, "0.0%"); temporalParse("09:30", "mm:ss")
+    mqtt::createJsonParser([INT, INT], `id`accX)('{{"id": 1, "accY": 2}}')
+    select count(qty), sum(qty > 1) from u
+    create database d; use d; create table m (ts timestamp, v int); select count(1) from m;
+    """
+    run = weir(tmp_path, SETUP + script)
+    assert (run.returncode, run.stderr) == (0, "")
+
+
+def test_a_warning_leaves_the_result_as_it_is(tmp_path: Path) -> None:
+    assert weir(tmp_path, SETUP + "n = tableInsert(t, u); t.price; exec count(1) from t").stdout == "[300,400]\n1\n"
+
+
+def test_renamed_columns_of_a_csv_file_get_one_notice(tmp_path: Path) -> None:
+    (tmp_path / "a.csv").write_text(",Adj Close,qty,qty\n0,1.5,2,3\n")
+    run = weir(tmp_path, 'for (i in 0:2) t = loadText("a.csv"); select * from "a.csv"')
+    changes = '"Adj Close" to `Adj_Close`, "qty" to `qty_1`'
+    assert run.stderr == f"weir: 'a.csv': columns are renamed to unique identifiers: {changes}\n"
+    assert weir(tmp_path, 'loadText("a.csv", , table(`a`b`c`d as name, take(`DOUBLE, 4) as type))').stderr == ""
+
+
+def test_a_nul_in_a_csv_file_is_named_with_its_line(tmp_path: Path) -> None:
+    (tmp_path / "a.csv").write_bytes(b"a,b\n1,2\n3,\x004\n")
+    assert "line 3 has a NUL character" in weir(tmp_path, 'loadText("a.csv")').stderr
