@@ -27,6 +27,8 @@ package struct ScriptError: Error, Sendable {
   /// See `KernelError.isPassing`.
   package var isPassing = false
   package var missing: KernelError.Missing?
+  /// The calls that the error has ended, the innermost first; empty unless the site has a debugger.
+  package var frames: [ScriptFrame] = []
 
   @inline(never)
   package init(missing: KernelError.Missing, _ text: String, at span: SourceSpan, hint: String? = nil) {

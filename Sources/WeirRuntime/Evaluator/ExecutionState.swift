@@ -25,7 +25,13 @@ struct ExecutionState {
   private let flag: UnsafeMutablePointer<Atomic<Bool>>
   private let attention: UnsafeMutablePointer<Atomic<Bool>>
   /// Set by `SessionContext.withoutUserFunctions`.
-  var refusesUserFunctions = false
+  var refusesUserFunctions = false { didSet { watchesCalls = refusesUserFunctions || isProbed } }
+  /// Whether statements run with the probes of a tool.
+  var isProbed = false { didSet { watchesCalls = refusesUserFunctions || isProbed } }
+  /// Either of the two, so that an ordinary call tests one flag.
+  private(set) var watchesCalls = false
+  /// The stack of the task that runs the session; nil without the profiler.
+  var samples: UnsafeMutablePointer<SampleStack>?
   /// Whether `<` and its kin give null for a null operand: `nullAsMinValueForComparison=false`.
   var propagatesNulls = false
   /// Turns of loops so far.

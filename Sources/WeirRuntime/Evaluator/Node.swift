@@ -72,8 +72,18 @@ enum Completion {
 /// A statement ready to run.
 class Action {
   let span: SourceSpan
+  /// The span of the whole statement, for the probes; `.none` where `span` is all that is known.
+  private var statementSpan = SourceSpan.none
 
   init(span: SourceSpan) { self.span = span }
+
+  final var location: SourceSpan { statementSpan == .none ? span : statementSpan }
+
+  /// Records the span of the statement. A block of one statement keeps the span of that statement.
+  final func locating(at span: SourceSpan) -> Action {
+    if statementSpan == .none { statementSpan = span }
+    return self
+  }
 
   func run(_ frame: Frame) throws -> Completion { preconditionFailure("run is not overridden in \(type(of: self))") }
 

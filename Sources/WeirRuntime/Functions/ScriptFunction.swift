@@ -1,3 +1,4 @@
+import Synchronization
 import WeirSyntax
 import WeirTables
 
@@ -12,6 +13,7 @@ final class FunctionCode {
       let statements = (body as? BlockAction)?.members ?? [body].compactMap { $0 }
       let only = statements.count == 1 ? statements[0] as? ReturnAction : nil
       resultReference = only.map { .passUnretained($0.node) }
+      probedReference.store(nil, ordering: .releasing)
     }
   }
   /// The value of a body that only returns one: it needs neither a statement nor the return slot.
@@ -20,6 +22,10 @@ final class FunctionCode {
   private(set) var bodyReference: Unmanaged<Action>?
   /// `body` when it is a block, whose statements a call runs itself.
   private(set) var blockReference: Unmanaged<BlockAction>?
+  /// `body` with probes; nil until a tool asks for it.
+  let probedReference = Atomic<Unmanaged<ProbeBlock>?>(nil)
+  /// Keeps that block, and those of earlier bodies, which may still be running.
+  var probedBodies: [ProbeBlock] = []
   /// The default value of each parameter; nil for none.
   var defaults: [ConstantNode?] = [] {
     didSet { hasOptionalParameters = !defaults.isEmpty }
@@ -31,8 +37,10 @@ final class FunctionCode {
   var captureSlots: [Int] = []
   /// Their names, in the same order.
   var captureNames: [String] = []
-  /// The parameters and variables, which hide functions of their names.
-  var variableNames: Set<String> = []
+  /// The slots of the parameters and variables, which hide functions of their names.
+  var slots: [String: Int] = [:]
+  /// The name of the class of a method, else that of the module.
+  var owner: String?
   var definition: FunctionDefinition
   /// The name of the module that the text belongs to.
   let module: String?
@@ -129,21 +137,42 @@ package final class ScriptFunction: Function, @unchecked Sendable {
   @inline(__always)
   func run(_ frame: Frame, isComplete: Bool = false) throws -> Cell {
     try frame.state.pointee.check()
-    if frame.state.pointee.refusesUserFunctions { try frame.session.checkUserFunction() }
-    if !isComplete {
-      if code.hasOptionalParameters { try fillDefaults(frame) }
-      try checkRequired(frame)
-    }
-    if captures != nil { fillCaptures(frame) }
+    if frame.state.pointee.watchesCalls { return try runWatched(frame, isComplete: isComplete) }
+    try prepare(frame, isComplete: isComplete)
     if let result = code.resultReference {
-      do { return try result.eval(frame) } catch { throw name.isEmpty ? error : leaving(error) }
+      do { return try result.eval(frame) } catch { throw name.isEmpty ? error : leaving(error, frame) }
     }
     guard let body = code.bodyReference else { throw undefined() }
     do {
       let completion = if let block = code.blockReference { try block.run(frame) } else { try body.run(frame) }
       guard case .returned = completion else { return .nothing }
-    } catch { throw leaving(error) }
+    } catch { throw leaving(error, frame) }
     return exchange(frame.locals + returnSlot, .missing)
+  }
+
+  /// Refuses the call, or runs the body with probes.
+  @inline(never)
+  private func runWatched(_ frame: Frame, isComplete: Bool) throws -> Cell {
+    if frame.state.pointee.refusesUserFunctions { try frame.session.checkUserFunction() }
+    try prepare(frame, isComplete: isComplete)
+    guard let body = code.probedReference.load(ordering: .acquiring) ?? addProbes(frame) else { throw undefined() }
+    do {
+      guard case .returned = try body.enter(frame, .passUnretained(code)) else { return .nothing }
+    } catch { throw name.isEmpty && code.resultReference != nil ? error : leaving(error, frame) }
+    return exchange(frame.locals + returnSlot, .missing)
+  }
+
+  @inline(never)
+  private func addProbes(_ frame: Frame) -> Unmanaged<ProbeBlock>? { frame.session.probes.flatMap(code.addProbes) }
+
+  /// Fills in the default values and the captured variables.
+  @inline(__always)
+  private func prepare(_ frame: Frame, isComplete: Bool) throws {
+    if !isComplete {
+      if code.hasOptionalParameters { try fillDefaults(frame) }
+      try checkRequired(frame)
+    }
+    if captures != nil { fillCaptures(frame) }
   }
 
   @inline(never)
@@ -153,7 +182,9 @@ package final class ScriptFunction: Function, @unchecked Sendable {
   }
 
   @inline(never)
-  private func leaving(_ error: any Error) -> any Error { (error as? ScriptError)?.leaving(name) ?? error }
+  private func leaving(_ error: any Error, _ frame: Frame) -> any Error {
+    (error as? ScriptError)?.keeping(frame, of: code).leaving(name) ?? error
+  }
 
   @inline(never)
   private func undefined() -> KernelError { KernelError(.name, "the function `\(name)` is declared but not defined") }

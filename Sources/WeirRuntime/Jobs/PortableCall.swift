@@ -54,7 +54,9 @@ package struct PortableCall: @unchecked Sendable {
   /// - Parameter session: a new one.
   package func run(in session: SessionContext) throws -> Cell {
     try session.receive(definitions)
-    return try function.called(with: arguments.map { try $0.copy() }, in: session)
+    do { return try function.called(with: arguments.map { try $0.copy() }, in: session) } catch {
+      throw session.reportingFailure(error)
+    }
   }
 }
 

@@ -92,7 +92,10 @@ extension Lowerer {
     code.frameSize = scope.frameSize
     code.captureSlots = scope.captures.map(\.slot)
     code.captureNames = scope.captures.map(\.name)
-    code.variableNames = scope.variableNames
+    code.slots = scope.slots
+    code.owner = scope.classContext?.classObject.name ?? code.module
+    // Coverage also needs the statements of functions that are never called.
+    if session.state.pointee.isProbed, !isProbing, let probes = session.probes { _ = code.addProbes(probes) }
   }
 
   /// Names that occur twice, and parameters without a default behind one with.

@@ -10,7 +10,7 @@ extension Lowerer {
   func lower(_ written: Statement, _ scope: Scope) -> Action { lower(resolved: resolved(written, scope), scope) }
 
   func lower(resolved statement: Statement, _ scope: Scope) -> Action {
-    guard let recorder else { return lowerStatement(statement, scope) }
+    guard let recorder else { return lowerStatement(statement, scope).locating(at: statement.span) }
     return lowerObserved(statement, scope, recorder)
   }
 

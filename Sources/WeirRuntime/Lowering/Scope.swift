@@ -9,7 +9,7 @@ package final class Scope {
   let isTopLevel: Bool
   /// The module whose text this is part of; nil for a script.
   let module: Module?
-  private var slots: [String: Int] = [:]
+  private(set) var slots: [String: Int] = [:]
   /// For each parameter, the span from the first to the last place at which the function names it.
   private var parameterUses: [String: SourceSpan] = [:]
   /// Parameters that the function may not change, and captured variables.
@@ -86,9 +86,6 @@ package final class Scope {
   }
 
   func isCaptured(_ name: String) -> Bool { captures.contains { $0.name == name } }
-
-  /// The parameters and variables of this function.
-  var variableNames: Set<String> { Set(slots.keys) }
 
   /// The names that are visible here, for suggestions.
   var visibleNames: [String] { slots.keys + (enclosing?.visibleNames ?? []) }

@@ -53,7 +53,7 @@ final class StatelessCheck {
   }
 
   private func check(_ function: ScriptFunction, rowNames: Set<String>) throws {
-    var body = Body(function: function, variables: Set(function.code.variableNames), rowNames: rowNames)
+    var body = Body(function: function, variables: Set(function.code.slots.keys), rowNames: rowNames)
     let statements = StatelessCheck.simpleStatements(of: function.definition.body)
     spreadRows(statements, &body)
     for statement in statements { try check(statement, body) }

@@ -77,7 +77,7 @@ struct DefinitionSources {
   /// - Parameter code: the function of the text, whose variables hide functions.
   mutating func addFunctions(namedIn text: String, except code: FunctionCode? = nil) throws {
     for name in names(in: text) {
-      if let code, code.variableNames.contains(name) || code.definition.name?.text == name { continue }
+      if let code, code.slots[name] != nil || code.definition.name?.text == name { continue }
       if let module = session.modules.imported.first(where: { $0.functions[name] != nil }) {
         try use(module)
       } else if let function = session.function(named: name) ?? functionInAnyCase(name) {

@@ -123,7 +123,7 @@ extension SessionContext {
   }
 
   func run(_ actions: [Action], _ frame: Frame) throws {
-    for action in actions {
+    for action in probed(actions) {
       defer { leases.end() }
       try site.services.settle()
       synchronizeVectors()
@@ -154,7 +154,7 @@ extension Lowerer {
       beginModule(path, statements)
       rest.removeFirst()
     }
-    return rest.map { lowerTopLevel($0, scope) }
+    return rest.map { lowerTopLevel($0, scope).locating(at: $0.span) }
   }
 
   /// A statement of the script itself: the value of an expression is shown.

@@ -75,6 +75,10 @@ package final class SessionContext: TableReader {
   var profile: QueryProfile?
   /// The number of rows that the last statement added, removed or matched.
   package var matchedRowCount = 0
+  /// The probes of the site's debugger, profiler or coverage; nil without such a tool.
+  package let probes: ScriptProbes?
+  /// The topic and the rows that a handler is working on in this session; nil while no debugger is on.
+  package var batch: (topic: String, rows: EmbeddedValue)?
   /// What calls and loops look at.
   let state: UnsafeMutablePointer<ExecutionState>
   /// The shared objects of the site.
@@ -125,6 +129,7 @@ package final class SessionContext: TableReader {
     self.output = output
     self.cancellation = cancellation
     self.site = site
+    probes = site.settings.probes
     principal = Principal(Identity(), judgedBy: site.users)
     number = site.makeSessionNumber()
     random = site.host.entropy.makeRandom(for: "session")
@@ -233,7 +238,10 @@ package final class SessionContext: TableReader {
   }
 
   /// Finds out how far the stack of this thread reaches; called before anything runs on it.
-  package func measureStack() { state.pointee.stackLimit = NestingLimit.stackLimit }
+  package func measureStack() {
+    state.pointee.stackLimit = NestingLimit.stackLimit
+    if let probes { attach(probes) }
+  }
 
   /// The object shared under `name`.
   /// - Throws: `.name` when there is none.

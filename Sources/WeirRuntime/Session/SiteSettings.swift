@@ -23,6 +23,8 @@ package struct SiteSettings: Sendable {
   package var remote = RemoteSettings()
   /// Opens the connections of `xdb` and `notify`; nil in a program that does not link the socket library.
   package var connector: ServerLink.Connector?
+  /// The probes of the debugger, the profiler or coverage; nil without such a tool.
+  package var probes: ScriptProbes?
 
   package init(home: String? = nil, isReadOnly: Bool = false, configuration: Configuration = Configuration()) {
     (self.home, self.isReadOnly, self.configuration) = (home, isReadOnly, configuration)

@@ -1,3 +1,4 @@
+import Synchronization
 import WeirHost
 import WeirRuntime
 import WeirTables
@@ -74,7 +75,13 @@ final class HandlerRunner: @unchecked Sendable {
       let slab = ArgumentSlab(count: options.needsOffset ? 2 : 1)
       slab[0] = try block.message(asTable: options.messageAsTable)
       if options.needsOffset { slab[1] = .integer(Int64(block.offsets.upperBound - 1), .long) }
-      _ = try session.callFromOutside(function, slab.cells, count: slab.count)
+      if let probes = session.probes, probes.isOn.load(ordering: .relaxed), probes.observer != nil {
+        session.batch = (topic, EmbeddedValue(slab[0].copy()))
+      }
+      defer { session.batch = nil }
+      do { _ = try session.callFromOutside(function, slab.cells, count: slab.count) } catch {
+        throw session.reportingFailure(error)
+      }
     }
   }
 

@@ -7,6 +7,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   // Unchecked: everything that changes is read and written under the monitor.
   let monitor = Monitor()
   let host: Host
+  private let probes: ScriptProbes?
   let limits: StreamLimits
   /// Writes lines for the person at the terminal.
   let notify: @Sendable (String) -> Void
@@ -47,6 +48,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
 
   private init(_ session: SessionContext) throws {
     host = session.site.host
+    probes = session.probes
     limits = try StreamLimits(session.site.settings.configuration)
     notify = session.site.settings.notify
     offsetDirectory = try PersistenceSettings(session.site.settings).offsetDirectory
@@ -72,7 +74,8 @@ package final class StreamHub: SiteService, @unchecked Sendable {
     return arrivalCount
   }
 
-  var now: Int64 { host.clock.monotonicNanoseconds() }
+  /// The monotonic time without the pauses of the debugger: a handler at a breakpoint does not count as slow.
+  var now: Int64 { probes?.runningNanoseconds(on: host.clock) ?? host.clock.monotonicNanoseconds() }
 
   /// A statement waits no longer for one call of a handler.
   static let patienceNanoseconds: Int64 = 1_000_000_000

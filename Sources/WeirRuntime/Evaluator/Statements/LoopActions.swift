@@ -81,7 +81,7 @@ final class ForAction: Action {
   /// The last variable, which gets the values of the cursor.
   let variable: Place
   /// The variables before it, which the cursor assigns itself.
-  private let others: [Place]
+  let others: [Place]
   let source: Node
   let body: Action
   /// The source as `a..b` or `a:b`, for which no vector or pair is made.

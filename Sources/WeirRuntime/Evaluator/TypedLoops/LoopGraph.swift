@@ -64,6 +64,10 @@ struct LoopGraph {
     }
     switch action {
     case let block as BlockAction: return block.members.reversed().reduce(next) { add($1, next: $0, exits) }
+    case let block as ProbeBlock:
+      return block.loopMembers.reversed().reduce(next) { next, member in
+        member is ProbeBlock ? add(.statement(member, next: next, exits: exits)) : add(member, next: next, exits)
+      }
     case let choice as IfAction: return add([(choice.condition, choice.then)], choice.otherwise, next: next, exits)
     case let choice as BranchesAction: return add(choice.branches, choice.otherwise, next: next, exits)
     case let loop as DoWhileAction: return turns(of: loop, exit: next)

@@ -121,6 +121,7 @@ struct StepCompiler {
       let operand = try value(action.value.node)
       try assign(try call(action.operation, try read(action.place), operand), to: action.place)
     case let action as VariableElementAction: try compile(action)
+    case let block as ProbeBlock where block.members.count == 1: try compile(block.members[0].action)
     case let action as ElementAssignAction:
       guard case .element(let container, let indices, nil) = action.target else { throw Unsupported() }
       let (new, matrix) = (try value(action.value), try value(container))
