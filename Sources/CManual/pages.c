@@ -21,6 +21,9 @@ static const WeirManualPage pages[] = {
   {"failover-clients", (const unsigned char[]){
 #embed "../../docs/failover-clients.md" suffix(, 0)
   }},
+  {"find-a-bug", (const unsigned char[]){
+#embed "../../docs/find-a-bug.md" suffix(, 0)
+  }},
   {"language", (const unsigned char[]){
 #embed "../../docs/language.md" suffix(, 0)
   }},
@@ -80,6 +83,9 @@ static const WeirManualPage pages[] = {
   }},
   {"testing", (const unsigned char[]){
 #embed "../../docs/testing.md" suffix(, 0)
+  }},
+  {"debugging", (const unsigned char[]){
+#embed "../../docs/debugging.md" suffix(, 0)
   }},
   {"editors", (const unsigned char[]){
 #embed "../../docs/editors.md" suffix(, 0)

@@ -1,10 +1,27 @@
-// Starts `weir lsp` for the scripts that are open.
+// Starts `weir lsp` for the scripts that are open, and `weir dap` to debug one.
 const vscode = require("vscode");
 const { LanguageClient } = require("vscode-languageclient/node");
 
 let client;
 
-exports.activate = () => {
+const adapters = {
+  createDebugAdapterDescriptor: ({ configuration, workspaceFolder }) =>
+    new vscode.DebugAdapterExecutable(vscode.workspace.getConfiguration("weir").get("path"), ["dap"], {
+      cwd: configuration.cwd ?? workspaceFolder?.uri.fsPath,
+    }),
+};
+
+// Without a launch.json, F5 debugs the open file.
+const configurations = {
+  resolveDebugConfiguration: (_, given) =>
+    given.type ? given : { ...given, type: "weir", request: "launch", name: "Debug the script", program: "${file}" },
+};
+
+exports.activate = (context) => {
+  context.subscriptions.push(
+    vscode.debug.registerDebugAdapterDescriptorFactory("weir", adapters),
+    vscode.debug.registerDebugConfigurationProvider("weir", configurations),
+  );
   const settings = vscode.workspace.getConfiguration("weir");
   const server = { command: settings.get("path"), args: ["lsp"] };
   client = new LanguageClient("weir", "Weir", server, {

@@ -7,6 +7,7 @@ package struct CommandOption: Sendable {
     case text, json, mode, check, moduleDirectory, home, readOnly, stay, simulate, configuration, noInit, completions,
       manual, cluster,
       version, help, simulateAt, portable, strict, licenses
+    case debug, profile, profileStacks
   }
 
   /// What follows an option on the command line.
@@ -88,6 +89,15 @@ package struct CommandOption: Sendable {
       kind: .simulateAt, names: ["--simulate-at"], operand: .moment,
       summary: "use a simulated clock that starts at MOMENT in the local time zone. Write 2015.11.11T08:00:00, or "
         + "milliseconds since 1970"),
+    CommandOption(
+      kind: .debug, names: ["--debug"], operand: .none,
+      summary: "run the script in the debugger, which reads its commands from standard input"),
+    CommandOption(
+      kind: .profile, names: ["--profile"], operand: .none,
+      summary: "report the time of functions and lines on standard error, with those of jobs and handlers"),
+    CommandOption(
+      kind: .profileStacks, names: ["--profile-stacks"], operand: .file,
+      summary: "profile, and also write folded stacks for a flame graph to FILE"),
     CommandOption(
       kind: .configuration, names: ["--config"], operand: .file,
       summary: "read settings from FILE, one name=value per line, such as newValuePartitionPolicy=skip"),

@@ -22,6 +22,10 @@ package struct RunSettings: Equatable, Sendable {
   package var simulationStart: SimulationStart?
   /// How values are shown; nil for the way of the product.
   package var mode: ValueView.Mode?
+  package var isDebugged = false
+  package var isProfiled = false
+  /// The file for the profiler's folded stacks.
+  package var stacksPath: String?
 
   package init() {}
 
@@ -40,6 +44,8 @@ package struct RunSettings: Equatable, Sendable {
       switch option.operand {
       case .none where option.kind == .portable: isPortable = true
       case .none where option.kind == .strict: isStrict = true
+      case .none where option.kind == .debug: isDebugged = true
+      case .none where option.kind == .profile: isProfiled = true
       case .none: if option.kind == .stay { stays = true } else { isReadOnly = true }
       case .number: simulationSeed = try Self.number(of: word)
       default:
@@ -60,7 +66,7 @@ package struct RunSettings: Equatable, Sendable {
   /// The kinds of options that these settings hold.
   static let kinds: Set<CommandOption.Kind> = [
     .moduleDirectory, .home, .readOnly, .stay, .simulate, .simulateAt, .configuration, .mode, .cluster, .portable,
-    .strict,
+    .strict, .debug, .profile, .profileStacks,
   ]
 
   static let usualSeed: UInt64 = 1
@@ -90,6 +96,9 @@ package struct RunSettings: Equatable, Sendable {
     case .simulateAt: simulationStart = try SimulationStart(parsing: word)
     case .configuration: configurationPath = word
     case .cluster: clusterPath = word
+    case .profileStacks:
+      stacksPath = word
+      isProfiled = true
     case .mode:
       guard let known = ValueView.Mode(rawValue: word) else {
         throw UsageError(

@@ -39,6 +39,7 @@ final class SessionEngine: Engine, @unchecked Sendable {
     } catch {
       let errors = ScriptError.list(error)
       if let status = client.cancellation.exitStatus { return .ended(ExitCode(rawValue: status)) }
+      Debugger.of(session)?.scriptDidFail(error, in: session)
       if errors[0].kind == .interrupted {
         // A job that computes without end would never give its turn back.
         if session.host.isSimulated { session.site.jobs.cancelAll() }
@@ -93,7 +94,8 @@ final class SessionEngine: Engine, @unchecked Sendable {
   private func drainJobs(of session: SessionContext) -> [ScriptError] {
     let notify = session.site.settings.notify
     do {
-      try session.site.jobs.drain(watchedOn: .system) { names in
+      try session.site.jobs.drain(watchedOn: .system) { [debugger = Debugger.of(session)] names in
+        if debugger?.hasStoppedTask == true { return }
         let which = names.count == 1 ? "the job `\(names[0])`" : "\(names.count) jobs"
         notify("weir: waiting for \(which) to end; Ctrl-C stops it")
       }

@@ -170,7 +170,9 @@ package struct Prompt {
     let clock = tool.host.clock
     let start = clock.monotonicNanoseconds()
     output.begin()
-    let outcome = tool.interrupts.whileCalling({ [engine] in engine.interrupt() }) { engine.run(unit, into: output) }
+    let outcome = tool.interrupts.whileCalling({ [engine] in engine.interrupt() }) {
+      debugging { engine.run(unit, into: output) }
+    }
     let nanoseconds = clock.monotonicNanoseconds() - start - output.end()
     tool.report(outcome)
     if case .ended(let code) = outcome { (state.hasQuit, state.exitCode) = (true, code) }

@@ -7,10 +7,10 @@ import WeirTables
 package struct CommandLineTool: Sendable {
   package internal(set) var host: Host
   package let streams: Streams
-  package let interrupts: Interrupts
+  package internal(set) var interrupts: Interrupts
   /// The project's version, as in `0.1.0`.
   package let version: String
-  package let makeEngine: EngineFactory
+  package internal(set) var makeEngine: EngineFactory
   var settings = RunSettings()
   var site = SiteSettings()
   /// Whether `serve` prints the address of its page.
@@ -39,7 +39,7 @@ package struct CommandLineTool: Sendable {
       }
       let invocation = try Invocation(parsing: rest, isScript: isScript)
       if tool.settings.isStrict { try invocation.requireChecking() }
-      if let failure = tool.readConfiguration() { status = failure } else { status = try tool.run(invocation) }
+      if let failure = tool.readConfiguration() { status = failure } else { status = try tool.runWithTools(invocation) }
     } catch {
       streams.report("weir: \(error)\nTry 'weir --help'.")
       status = .usage
@@ -85,7 +85,7 @@ package struct CommandLineTool: Sendable {
     return configuration
   }
 
-  private func run(_ invocation: Invocation) throws(UsageError) -> ExitCode {
+  func run(_ invocation: Invocation) throws(UsageError) -> ExitCode {
     switch invocation {
     case .version: write("weir \(version)\n")
     case .help: write(helpText)
@@ -95,7 +95,8 @@ package struct CommandLineTool: Sendable {
     case .completions(let shell): write(ShellCompletions.script(for: shell))
     case .manual: write(ManualPage.text(version: version))
     case .interactive(let readsInit):
-      streams.input.isTerminal ? prompt(readsInit: readsInit) : runScript(.standardInput, arguments: [])
+      streams.input.isTerminal
+        ? withPromptDebugger.prompt(readsInit: readsInit) : runScript(.standardInput, arguments: [])
     case .run(let source, let arguments, .console): runScript(source, arguments: arguments)
     case .run(let source, let arguments, .json): runJSON(source, arguments: arguments)
     }

@@ -10,6 +10,7 @@ extension Subcommand {
       options: editorOptions
     ) { tool, arguments throws(UsageError) in try tool.serveEditor(arguments) },
     formatting,
+    debugAdapter,
     assistant,
   ]
 
@@ -38,8 +39,7 @@ extension CommandLineTool {
     options.scripts = { try ScriptFolder.files(in: $0, endings: Self.scriptEndings, on: host.disk) }
     if streams.input.isTerminal { streams.report("weir: waiting for the messages of an editor; Ctrl-D ends") }
     let server = LanguageServer(host: host, options: options) { message in
-      let text = message.serialized
-      streams.output.write("Content-Length: \(text.utf8.count)\r\n\r\n\(text)")
+      streams.output.write(message.framed)
       streams.output.flush()
     }
     do {

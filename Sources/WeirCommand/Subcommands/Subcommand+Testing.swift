@@ -3,19 +3,21 @@ extension Subcommand {
     Subcommand(
       word: "test",
       usage: "weir test [--filter TEXT]... [--junit FILE] [--json] [--time-limit SECONDS] [--isolate] "
-        + "[--simulate[=SEED]] [--portable] PATH...",
+        + "[--coverage[=FILE]] [--simulate[=SEED]] [--portable] PATH...",
       summary: "runs the `@testing` cases of files and folders, with their subfolders.",
       details: "Runs the `@testing` cases of files and folders. The exit status is 1 when a case fails.",
       options: [
         SubcommandOption("--filter TEXT", "run only the cases whose names contain TEXT; may be repeated"),
         SubcommandOption("--junit FILE", "write a report in JUnit's XML"),
+        SubcommandOption(
+          "--coverage[=FILE]", "report the lines that ran, and write LCOV to FILE; the default is lcov.info"),
         SubcommandOption("--json", "write one JSON record per line"),
         SubcommandOption("--time-limit SECONDS", "fail a case that takes longer"),
         SubcommandOption("--isolate", "give each file a temporary home"),
         SubcommandOption("--simulate[=SEED]", "run in simulated time"), .portable, .home, .moduleDirectory,
       ]
     ) { tool, arguments throws(UsageError) in
-      TestRun(tool: tool, request: try TestRequest(arguments)).run()
+      try TestRun(tool: tool, request: try TestRequest(arguments)).run()
     }
   ]
 }

@@ -4,6 +4,8 @@ struct TestRequest {
   /// A case runs if its name contains one of these strings. Without any, all cases run.
   private(set) var filters: [String] = []
   private(set) var junitPath: String?
+  /// The file for LCOV; nil without `--coverage`.
+  private(set) var coveragePath: String?
   private(set) var format = OutputFormat.console
   /// The real time that each case may take; nil for no limit.
   private(set) var limitSeconds: Double?
@@ -22,6 +24,7 @@ struct TestRequest {
       switch option.name {
       case "--filter": filters.append(try option.nonemptyValue())
       case "--junit": junitPath = try option.nonemptyValue()
+      case "--coverage": coveragePath = option.value.isEmpty ? "lcov.info" : option.value
       case "--time-limit":
         guard let seconds = Double(option.value), seconds > 0, seconds <= 1e9 else {
           throw UsageError(description: "'--time-limit' takes a positive number of seconds, not '\(option.value)'")
@@ -35,8 +38,9 @@ struct TestRequest {
       }
     }
     settings = try RunSettings(taking: &runOptions)
-    if let junitPath, Self.endings.contains(where: junitPath.hasSuffix) {
-      throw UsageError(description: "'--junit' needs the name of the report, and would overwrite '\(junitPath)'")
+    for case (let option, let path?) in [("--junit", junitPath), ("--coverage", coveragePath)]
+    where Self.endings.contains(where: path.hasSuffix) {
+      throw UsageError(description: "'\(option)' needs the name of the report, and would overwrite '\(path)'")
     }
     if isolates, settings.home != nil {
       throw UsageError(description: "'--isolate' makes a home for each file, so it cannot go with '--home'")

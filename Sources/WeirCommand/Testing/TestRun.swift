@@ -4,8 +4,18 @@ import WeirTables
 
 /// One run of `weir test`: finds the files, runs them one after the other, and writes the reports.
 struct TestRun {
-  let tool: CommandLineTool
-  let request: TestRequest
+  private let tool: CommandLineTool
+  private let request: TestRequest
+
+  init(tool: CommandLineTool, request: TestRequest) throws(UsageError) {
+    var tool = tool
+    if request.coveragePath != nil {
+      guard tool.site.probes == nil else { throw UsageError(description: "'--coverage' cannot go with '--profile'") }
+      tool.site.probes = ScriptProbes(.counting)
+    }
+    self.tool = tool
+    self.request = request
+  }
 
   func run() -> ExitCode {
     let scripts: [(path: String, root: String)]
@@ -26,7 +36,7 @@ struct TestRun {
       tool.streams.report("weir: found no test case\(filter) in \(request.paths.joined(separator: ", "))")
     }
     if status == .success, files.isEmpty || files.contains(where: { $0.failedCount > 0 }) { status = .scriptError }
-    return writeJUnit(files) || status == .interrupted ? status : .inputOutput
+    return writeReports(files) || status == .interrupted ? status : .inputOutput
   }
 
   /// Each file once, with the argument that it was found under.
@@ -112,12 +122,17 @@ struct TestRun {
     return EngineSettings(host: host, arguments: [], moduleDirectories: directories, site: site)
   }
 
-  /// - Returns: false if the report cannot be written.
-  private func writeJUnit(_ files: [TestedFile]) -> Bool {
-    guard let path = request.junitPath else { return true }
+  /// - Returns: false if a report cannot be written.
+  private func writeReports(_ files: [TestedFile]) -> Bool {
     do throws(HostError) {
-      try tool.host.disk.makeDirectories(FilePath.parent(of: path))
-      try tool.host.disk.write(Array(JUnitReport.text(files).utf8), to: path)
+      if let path = request.junitPath { try tool.write(report: JUnitReport.text(files), to: path) }
+      if let path = request.coveragePath, let probes = tool.site.probes {
+        let coverage = try CoverageReport(probes, on: tool.host.disk)
+        if request.format == .console {
+          tool.streams.output.writeLine("\n" + ControlCharacters.escaped(coverage.summary))
+        }
+        try tool.write(report: coverage.lcov, to: path)
+      }
       return true
     } catch {
       tool.streams.report("weir: \(error)")

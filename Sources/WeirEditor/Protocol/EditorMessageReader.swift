@@ -1,7 +1,10 @@
-/// Cuts a stream of bytes into the messages of the Language Server Protocol: header lines, an empty line, and a body of
-/// `Content-Length` bytes. After a malformed header it goes on at the next `Content-Length`.
-struct EditorMessageReader {
-  enum Message {
+import WeirAnalytics
+
+/// Cuts a stream of bytes into the messages of the Language Server Protocol or the Debug Adapter Protocol: header
+/// lines, an empty line, and a body of `Content-Length` bytes. After a malformed header it goes on at the next
+/// `Content-Length`.
+package struct EditorMessageReader {
+  package enum Message {
     case body(String)
     case malformed(reason: String)
   }
@@ -15,14 +18,16 @@ struct EditorMessageReader {
   /// The length of the body that begins at `start`; nil while a header is awaited.
   private var bodyLength: Int?
 
-  mutating func add(_ bytes: [UInt8]) {
+  package init() {}
+
+  package mutating func add(_ bytes: [UInt8]) {
     pending.removeFirst(start)
     start = 0
     pending += bytes
   }
 
   /// Nil when more bytes are needed.
-  mutating func next() -> Message? {
+  package mutating func next() -> Message? {
     if bodyLength == nil, let failure = readHeader() { return .malformed(reason: failure) }
     guard let length = bodyLength, pending.count - start >= length else { return nil }
     defer { (start, bodyLength) = (start + length, nil) }
@@ -56,5 +61,13 @@ struct EditorMessageReader {
       isLineStart = pending[index] == 10
     }
     return nil
+  }
+}
+
+extension JSONValue {
+  /// The message with its header.
+  package var framed: String {
+    let text = serialized
+    return "Content-Length: \(text.utf8.count)\r\n\r\n\(text)"
   }
 }

@@ -1,9 +1,9 @@
 import WeirHost
 
 /// Converts between `file:` URIs (RFC 8089) and paths.
-enum EditorURI {
+package enum EditorURI {
   /// Nil for another scheme, such as the `untitled:` of a new buffer.
-  static func path(of uri: String) -> String? {
+  package static func path(of uri: String) -> String? {
     guard uri.hasPrefix("file:") else { return nil }
     var rest = Array(uri.utf8.dropFirst("file:".count))[...]
     if rest.starts(with: "//".utf8) { rest = rest.dropFirst(2).drop { $0 != UInt8(ascii: "/") } }
@@ -16,7 +16,7 @@ enum EditorURI {
     return bytes.isEmpty ? nil : FilePath.normalized(String(decoding: bytes, as: UTF8.self))
   }
 
-  static func uri(of path: String) -> String {
+  package static func uri(of path: String) -> String {
     path.utf8.reduce(into: "file://") { uri, byte in
       let isPlain = (byte | 32) &- 97 < 26 || byte &- 48 < 10 || "/-._~".utf8.contains(byte)
       uri +=

@@ -103,6 +103,17 @@ struct DotCommand: Sendable {
       name: "read", otherNames: ["i"], arguments: "FILE", operand: .file, summary: "run a script in this session"
     ) { $0.readScript($1) },
     DotCommand(
+      name: "debug", arguments: "[STATEMENT]", operand: .expression,
+      summary: "open the frames of the last error in the debugger, or step through STATEMENT"
+    ) { $0.debug($1) },
+    DotCommand(
+      name: "break", arguments: "[WHERE]", operand: .function,
+      summary: "stop at a function or at FILE:LINE; `if CONDITION` may follow. Without WHERE, list the breakpoints"
+    ) { $0.setBreakpoint($1) },
+    DotCommand(
+      name: "unbreak", arguments: "[NUMBER]", operand: .text, summary: "remove one breakpoint, or all"
+    ) { $0.clearBreakpoints($1) },
+    DotCommand(
       name: "watch", arguments: "SECONDS EXPRESSION", operand: .expression,
       summary: "evaluate EXPRESSION every SECONDS seconds, until Ctrl-C"
     ) { $0.watch($1) },
