@@ -12,9 +12,9 @@ enum BoxView {
     let natural = table.widths
     let widths = ColumnWidths.fitted(
       natural, least: natural.map { min($0, cellWidthMin) }, room: view.width - 1 - 3 * natural.count)
-    var lines = [
-      rule("┌", "┬", "┐", widths), line(table.headers, widths, table.isNumeric), rule("├", "┼", "┤", widths),
-    ]
+    var lines = [rule("┌", "┬", "┐", widths), line(table.headers, widths, table.isNumeric)]
+    if !table.types.isEmpty { lines.append(line(table.types, widths, table.isNumeric)) }
+    lines.append(rule("├", "┼", "┤", widths))
     for row in table.lines { lines.append(line(row, widths, table.isNumeric)) }
     lines.append(rule("└", "┴", "┘", widths))
     return (lines + table.sizeLines(view)).joined(separator: "\n")

@@ -4,6 +4,8 @@ import WeirTables
 /// A value that has rows and columns, as texts.
 struct RowsOfText {
   var headers: [String]
+  /// The type of each column of a table, for a view that shows types; else empty.
+  var types: [String] = []
   /// The displayed rows, each with as many cells as there are headers.
   var rows: [[String]]
   /// Columns of numbers, which are aligned on the right.
@@ -24,11 +26,15 @@ struct RowsOfText {
       $0.storage != .array && ($0.type.isNumeric || $0.type.isDecimal) && $0.type != .bool
     }
     let isSeries = value.table?.snapshot.isTimeSeries == true && view.showsSeriesCells
+    let showsNulls = view.showsTypes && view.mode != .markdown && value.table != nil
+    if showsNulls { types = columns.vectors.map(ConsoleDisplay.typeName) }
     rows = try (0..<shown.indices.count).mapRows { place in
       let row = shown.indices[place]
       return columns.vectors.map { column in
-        (isSeries ? ConsoleDisplay.seriesCell(column, at: row) : nil)
-          ?? ControlCharacters.escaped(ConsoleDisplay.cellText(column.cell(at: row)))
+        let special =
+          isSeries
+          ? ConsoleDisplay.seriesCell(column, at: row) : showsNulls ? ConsoleDisplay.nullCell(column, at: row) : nil
+        return special ?? ControlCharacters.escaped(ConsoleDisplay.cellText(column.cell(at: row)))
       }
     }
     size = TableSize(
@@ -47,7 +53,8 @@ struct RowsOfText {
   /// How many columns of the terminal each column takes.
   var widths: [Int] {
     headers.indices.map { column in
-      max(TextWidth.of(headers[column]), rows.map { TextWidth.of($0[column]) }.max() ?? 0, shown.gap == nil ? 1 : 3)
+      let header = max(TextWidth.of(headers[column]), types.isEmpty ? 0 : types[column].utf8.count)
+      return max(header, rows.map { TextWidth.of($0[column]) }.max() ?? 0, shown.gap == nil ? 1 : 3)
     }
   }
 
@@ -66,6 +73,7 @@ struct RowsOfText {
     }
     guard count < headers.count else { return }
     headers = headers.prefix(count) + [Self.leftOut]
+    if !types.isEmpty { types = types.prefix(count) + [""] }
     rows = rows.map { $0.prefix(count) + [Self.leftOut] }
     isNumeric = isNumeric.prefix(count) + [false]
     size.shownColumns = count

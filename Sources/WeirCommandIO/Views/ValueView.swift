@@ -31,6 +31,8 @@ package struct ValueView: Sendable {
   package var sizeNote: String?
   /// As of `DisplayOptions`.
   package var showsSeriesCells = false
+  /// As of `DisplayOptions`. The mode `vertical` shows nulls but no types, and `markdown` shows neither.
+  package var showsTypes = false
   /// The characters after which a cell of the mode `console` is cut.
   package var cellWidth = DisplayOptions.standard.cellWidth
 
@@ -89,6 +91,7 @@ package struct ValueView: Sendable {
     // A cell that is wider than the screen would break every line.
     options.cellWidth = min(cellWidth, max(8, width - 4))
     options.showsSeriesCells = showsSeriesCells
+    options.showsTypes = showsTypes
     switch rows {
     case .all: options.elementsMax = .max
     case .most(let count): options.elementsMax = count
@@ -117,10 +120,10 @@ package struct ValueView: Sendable {
   /// Header, rules, the line for rows that are left out, and the size.
   private var linesAroundRows: Int {
     switch mode {
-    case .box: 6
+    case .box: showsTypes ? 7 : 6
     case .markdown: 5
     case .vertical: 2
-    default: 4
+    default: showsTypes ? 5 : 4
     }
   }
 }

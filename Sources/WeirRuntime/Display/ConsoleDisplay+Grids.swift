@@ -6,11 +6,13 @@ extension ConsoleDisplay {
     guard !snapshot.columns.isEmpty else { return "" }
     let shown = ShownRows(count: snapshot.rowCount, most: options.rowsMax, withEnd: options.sizeNote != nil)
     let isSeries = options.showsSeriesCells && snapshot.isTimeSeries
+    let showsTypes = options.showsTypes && !options.isInside
     let columns = zip(snapshot.names, snapshot.shownColumns).map { name, column in
       let cells = shown.indices.map { row in
-        (isSeries ? seriesCell(column, at: row) : nil) ?? gridCell(column.cell(at: row), options)
+        (isSeries ? seriesCell(column, at: row) : showsTypes ? nullCell(column, at: row) : nil)
+          ?? gridCell(column.cell(at: row), options)
       }
-      return TextGrid.Column(header: gridText(name), cells: cells)
+      return TextGrid.Column(header: gridText(name), type: showsTypes ? typeName(of: column) : nil, cells: cells)
     }
     return TextGrid(columns: columns, rowCount: snapshot.rowCount, gap: shown.gap).text(options)
   }
@@ -38,6 +40,17 @@ extension ConsoleDisplay {
     let cell = column.cell(at: row)
     if cell.isNull { return "NULL" }
     return column.type == .float ? NumberText.shortest(Float(cell.rawDouble)) : nil
+  }
+
+  /// `NULL` for a cell that is null; nil for any other.
+  package static func nullCell(_ column: Vector, at row: Int) -> String? {
+    let cell = column.cell(at: row)
+    return cell.isScalar && cell.isNull ? "NULL" : nil
+  }
+
+  /// The type of a column, such as `INT`, or `INT[]` for an array vector.
+  package static func typeName(of column: Vector) -> String {
+    column.type.name + (column.storage == .array ? "[]" : "")
   }
 
   /// A string as a cell or a header shows it: in one line, with control characters escaped.

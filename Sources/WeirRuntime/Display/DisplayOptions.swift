@@ -13,6 +13,8 @@ package struct DisplayOptions: Sendable {
   package var sizeNote: String?
   /// Whether results of time-series queries show their cells by `ConsoleDisplay.seriesCell`.
   package var showsSeriesCells = false
+  /// Whether a table shows the type of each column below its name, and `NULL` in the cells that are null.
+  package var showsTypes = false
   /// The value stands inside another one, which has no line for its size.
   var isInside = false
 

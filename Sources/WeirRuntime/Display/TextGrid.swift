@@ -5,6 +5,8 @@ import WeirTables
 struct TextGrid {
   struct Column {
     var header: String
+    /// A second line of the header; nil in all columns or in none.
+    var type: String?
     /// As many as every other column has.
     var cells: [String]
   }
@@ -26,7 +28,7 @@ struct TextGrid {
     let labelWidth = labels.map { ($0.map(TextWidth.of).max() ?? 0) }
     let prefix = labelWidth.map { String(repeating: " ", count: $0 + 1) } ?? ""
     let natural = columns.map { column in
-      max(TextWidth.of(column.header), column.cells.map(TextWidth.of).max() ?? 0, 1)
+      max(TextWidth.of(column.header), column.type?.utf8.count ?? 0, column.cells.map(TextWidth.of).max() ?? 0, 1)
     }
     // Scripts without a terminal show texts as they are.
     let least = options.sizeNote == nil ? natural : natural.map { $0 > Self.wholeWidthMax ? Self.cutWidthMin : $0 }
@@ -41,9 +43,9 @@ struct TextGrid {
       let padded = zip(cells, widths).map { TextWidth.padded(TextWidth.cut($0, to: $1), to: $1) }
       return (isCut ? padded + ["..."] : padded).joined(separator: " ")
     }
-    var lines = [
-      prefix + line(shown.map(\.header)), prefix + line(widths.map { String(repeating: "-", count: $0) }),
-    ]
+    var lines = [prefix + line(shown.map(\.header))]
+    if shown.first?.type != nil { lines.append(prefix + line(shown.map { $0.type ?? "" })) }
+    lines.append(prefix + line(widths.map { String(repeating: "-", count: $0) }))
     let shownRows = columns.first?.cells.count ?? 0
     for row in 0..<shownRows {
       if row == gap { lines.append("...") }
