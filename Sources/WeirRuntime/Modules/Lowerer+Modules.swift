@@ -36,6 +36,7 @@ extension Lowerer {
     }
     do {
       let used = try session.modules.load(words.map(\.text), session, at: span)
+      if module == nil, session.modules.analysis == nil { session.modules.reportEdits(to: session) }
       add(import: used)
       methodNames.formUnion(session.methodNames)
       guard used.errors.isEmpty else { throw UnitErrors(used.errors) }

@@ -25,6 +25,9 @@ package final class Module {
   /// The errors of a module that an analysis has loaded; each `use` reports them.
   var errors: [ScriptError] = []
 
+  /// The file that this session has read the module from; nil for a module from anywhere else.
+  var file: ModuleFile?
+
   init(_ text: ModuleText) { self.text = text }
 
   package var name: String { text.name }

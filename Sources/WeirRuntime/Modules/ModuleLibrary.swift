@@ -5,7 +5,7 @@ import WeirTables
 
 /// The modules of a session: search directories, loaded modules, and those in use.
 ///
-/// A loaded module stays loaded until `clear`: `use` does not read its file again.
+/// A loaded module stays loaded until `clear` or `reload`: `use` does not read its file again.
 package final class ModuleLibrary {
   /// The search directories for module files, in order.
   package var directories = ["modules"]
@@ -70,8 +70,12 @@ package final class ModuleLibrary {
     loading.append(name)
     defer { loading.removeLast() }
     var text = received.removeValue(forKey: name)
-    if text == nil, let source = try source(name, path, session, at: span) { text = try read(source, path, session) }
+    var file: ModuleFile?
+    if text == nil, let source = try source(name, path, &file, session, at: span) {
+      text = try read(source, path, session)
+    }
     let module = try lower(text ?? ModuleText(path: path, statements: [], isBuiltIn: true), session)
+    module.file = file
     session.lendRights(to: module)
     return module
   }
@@ -95,9 +99,46 @@ package final class ModuleLibrary {
     _ = try searching(directory) { try load(name.split(separator: ":").map(String.init), session, at: .none) }
   }
 
+  /// Gives a notice for each loaded module whose file has been edited, once for each edit.
+  package func reportEdits(to session: SessionContext) {
+    for module in all where module.file?.checkForEdit(on: session.host.disk) == true {
+      session.notify(
+        "weir: the module `\(module.name)` has been edited, and the old code is still in use; "
+          + "type `.reload` at the prompt, or call `clearCachedModules()` before `use`")
+    }
+  }
+
+  /// Whether a loaded module was read from the file with this canonical path.
+  package func hasFile(_ path: String) -> Bool { loaded.values.contains { $0.file?.path == path } }
+
+  /// Loads the edited modules again. All modules from files are read again with them, because they may call each other.
+  /// - Returns: the new versions of the edited modules.
+  /// - Throws: the errors of `load`. All modules then keep their old code.
+  package func reload(_ session: SessionContext) throws -> [Module] {
+    let fromFiles = all.filter { $0.file != nil }
+    for module in fromFiles { _ = module.file?.checkForEdit(on: session.host.disk) }
+    guard fromFiles.contains(where: { $0.file?.isEdited == true }) else { return [] }
+    let before = (loaded, imported)
+    for module in fromFiles { loaded[module.name] = nil }
+    var edited: [Module] = []
+    do {
+      for old in fromFiles {
+        // `loadModule` may have named a directory that is not searched otherwise.
+        let directory = old.path.reduce(old.file?.path ?? "") { path, _ in FilePath.parent(of: path) }
+        let module = try searching(directory) { try load(old.path, session, at: .none) }
+        if old.file?.isEdited == true { edited.append(module) }
+      }
+    } catch {
+      (loaded, imported) = before
+      throw error
+    }
+    return edited
+  }
+
+  /// - Parameter origin: is set for a module that is read from a file.
   /// - Returns: nil for a module of built-ins.
   private func source(
-    _ name: String, _ path: [String], _ session: SessionContext, at span: SourceSpan
+    _ name: String, _ path: [String], _ origin: inout ModuleFile?, _ session: SessionContext, at span: SourceSpan
   ) throws -> SourceText? {
     if let text = texts[name] { return session.addSource(text, name: name) }
     let file = path.joined(separator: "/") + ModuleLibrary.textEnding
@@ -107,7 +148,9 @@ package final class ModuleLibrary {
         if try analysis == nil || session.host.disk.exists(candidate) { break }
       }
       if let found = try self.file(path, [ModuleLibrary.textEnding, ModuleLibrary.packedEnding], session.host.disk) {
-        let bytes = try session.host.disk.contents(of: found)
+        let opened = try ModuleFile(found, on: session.host.disk)
+        origin = opened
+        let bytes = opened.bytes
         let isPacked = found.hasSuffix(ModuleLibrary.packedEnding)
         let text = try DecodedText.string(isPacked ? try PackedModule.decode(bytes, in: found) : bytes, path: found)
         return session.addSource(text, name: found)
