@@ -6,6 +6,8 @@ import WeirTables
 /// The engines of a site by name. A sub-engine of event processing has an inner board, whose names hide the site's.
 package final class EngineBoard: SiteService, Sendable {
   private let engines = Mutex<[String: any NamedEngine]>([:])
+  /// The runs of script files that have created engines, by the names of the engines.
+  private let creators = Mutex<[String: ScriptReading]>([:])
   private let clock: EngineClock
   /// The site's board; nil when this is that board.
   private let outer: EngineBoard?
@@ -32,15 +34,24 @@ package final class EngineBoard: SiteService, Sendable {
 
   /// - Throws: `.name` when another engine has the name, `.io` when the engine needs a thread and there is none.
   package func add(_ engine: any NamedEngine) throws {
+    try requireFree(engine.name)
     if engine.usesClock { try clock.watch(engine, waking: waking) }
     let isAdded = engines.withLock { engines in
       guard engines[engine.name] == nil else { return false }
       engines[engine.name] = engine
       return true
     }
-    guard !isAdded else { return }
+    guard !isAdded else { return creators.withLock { $0[engine.name] = ScriptReading.current.value } }
     clock.forget(engine)
     throw EngineBoard.taken(engine.name)
+  }
+
+  /// Drops the engine with this name if an earlier run of the running script file has created it.
+  /// - Throws: `.name` when any other engine has the name, and the errors of `didDrop`.
+  func requireFree(_ name: String) throws {
+    guard let existing = own(name) else { return }
+    guard creators.withLock({ $0[name]?.isSuperseded == true }) else { throw EngineBoard.taken(name) }
+    try remove(existing.pipeline ?? name)
   }
 
   package static func taken(_ name: String) -> KernelError {
@@ -79,6 +90,7 @@ package final class EngineBoard: SiteService, Sendable {
       return removed
     }
     guard !removed.isEmpty else { throw EngineBoard.unknown(name) }
+    creators.withLock { for engine in removed { $0[engine.name] = nil } }
     for engine in removed { clock.forget(engine) }
     for engine in removed { try engine.didDrop() }
   }

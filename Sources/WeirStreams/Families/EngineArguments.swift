@@ -15,7 +15,7 @@ extension Call {
   ) throws -> Cell {
     let (name, span, origin) = (try engineName(), self.span, WarningOrigin(self))
     let board = EngineBoard.of(session)
-    guard !board.contains(name) else { throw EngineBoard.taken(name) }
+    try board.requireFree(name)
     let isTimed = timing != .none ? try flag("outputElapsedMicroseconds") : false
     let output = handsOn ? EngineOutput() : try output(isTimed ? timing : .none)
     var definition = StreamEngine.Definition(name: name, kind: kind, inputs: inputs, output: output, origin: origin)

@@ -37,6 +37,8 @@ enum SubscriptionArguments {
     let filterColumn = remote.map { $0.filterColumn } ?? hub.filterColumn(of: table)
     var options = try options(call)
     options.targets = StreamNode.ids(fedBy: call[Place.handler], in: call.session)
+    options.handlerText = StreamHub.text(ofHandler: call[Place.handler])
+    options.creator = ScriptReading.current.value
     let offset = try offset(call)
     let isTimeSeries = remote == nil && call.session.shared.value(name) == nil
     if isTimeSeries {

@@ -109,6 +109,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   func add(_ request: SubscriptionRequest, in session: SessionContext) throws -> Subscription {
     try (session.output as? any EngineObserver)?.didSubscribe(SubscriptionOutline(request, in: session), in: session)
     let topic = request.topic(at: session.site)
+    try endSuperseded(topic)
     let runner = HandlerRunner(request, topic: topic, for: session)
     let store = try storedOffset(topic, request, session.site)
     let subscription = try monitor.withLock {

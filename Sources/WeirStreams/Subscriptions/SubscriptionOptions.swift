@@ -16,6 +16,10 @@ struct SubscriptionOptions: Sendable {
   var needsOffset = false
   /// The ids of the `StreamNode`s that the handler was given or names.
   var targets: [String] = []
+  /// The source text of the handler; empty unless it is a function of a script.
+  var handlerText = ""
+  /// The run of a script file that has subscribed.
+  var creator: ScriptReading?
   /// The size of the queue of a `StreamReader`; nil for a subscription that a worker serves.
   var readerRowsMax: Int?
 }
