@@ -24,7 +24,14 @@ static unsigned char complete(EditLine *line, int character) {
 // Alt-Enter: a further line of the same entry.
 static unsigned char add_line(EditLine *line, int character) {
   (void)character;
-  return el_insertstr(line, "\n") == 0 ? CC_REFRESH : CC_ERROR;
+  if (el_insertstr(line, "\n") != 0) return CC_ERROR;
+  void *data = NULL;
+  el_get(line, EL_CLIENTDATA, &data);
+  const LineInfo *info = el_line(line);
+  char *before = strndup(info->buffer, (size_t)(info->cursor - info->buffer));
+  if (before != NULL) weir_edit_indent(data, before);
+  free(before);
+  return CC_REFRESH;
 }
 
 void weir_edit_bind_keys(struct weir_edit *editor) {

@@ -17,31 +17,9 @@ static uint64_t take_wakes(struct weir_edit *editor) {
   return read(editor->wake, &count, sizeof count) == sizeof count ? count : 0;
 }
 
-// The rows of the screen between the prompt and the cursor.
-static int rows_above_cursor(struct weir_edit *editor, const LineInfo *info) {
-  int columns = weir_edit_columns(editor);
-  int rows = 0;
-  int column = (int)strlen(editor->prompt);
-  mbstate_t state;
-  memset(&state, 0, sizeof state);
-  for (const char *place = info->buffer; place < info->cursor;) {
-    wchar_t character;
-    size_t used = mbrtowc(&character, place, (size_t)(info->cursor - place), &state);
-    if (used == 0 || used > (size_t)(info->cursor - place)) break;
-    place += used;
-    int width = wcwidth(character);
-    if (character == L'\n' || column + width > columns) {
-      rows += 1;
-      column = 0;
-    }
-    if (width > 0) column += width;
-  }
-  return rows + (column >= columns);
-}
-
 // Takes the line off the screen, lets others write there, and draws the line again below.
 static void make_room(EditLine *line, struct weir_edit *editor) {
-  int rows = rows_above_cursor(editor, el_line(line));
+  int rows = weir_edit_rows_above_cursor(editor);
   if (rows > 0) fprintf(editor->output, "\x1b[%dA", rows);
   fputs("\r\x1b[J", editor->output);
   fflush(editor->output);
@@ -49,10 +27,36 @@ static void make_room(EditLine *line, struct weir_edit *editor) {
   el_set(line, EL_REFRESH);
 }
 
+static ptrdiff_t byte_count(EditLine *line) {
+  const LineInfo *info = el_line(line);
+  return info->lastchar - info->buffer;
+}
+
+static bool is_empty(EditLine *line) { return byte_count(line) == 0; }
+
+// Whether Ctrl-R looks for an entry: libedit writes what it looks for into the line, below the entry.
+static bool is_searching(EditLine *line) {
+  const LineInfo *info = el_line(line);
+  const char *start = info->lastchar;
+  while (start > info->buffer && start[-1] != '\n') start--;
+  if (start == info->buffer || info->lastchar - start < 4) return false;
+  return (memcmp(start, "bck", 3) == 0 || memcmp(start, "fwd", 3) == 0) && (start[3] == ':' || start[3] == '?');
+}
+
+bool weir_edit_has_more_input(struct weir_edit *editor) {
+  struct pollfd ready = {.fd = fileno(editor->input), .events = POLLIN};
+  return poll(&ready, 1, 0) > 0;
+}
+
+static void paint(EditLine *line, struct weir_edit *editor) {
+  if (!is_searching(line)) weir_edit_paint(editor);
+}
+
 // 1 when a byte has come, 0 at the end, -1 with EINTR after an interrupt.
 static int read_byte(EditLine *line, struct weir_edit *editor, char *byte) {
   int descriptor = fileno(editor->input);
   for (;;) {
+    if (editor->highlighter != NULL && !editor->is_pasting && !weir_edit_has_more_input(editor)) paint(line, editor);
     struct pollfd ready[2] = {{.fd = descriptor, .events = POLLIN}, {.fd = editor->wake, .events = POLLIN}};
     int count_ready = poll(ready, 2, -1);
     bool was_signalled = count_ready < 0 && errno == EINTR;
@@ -77,25 +81,6 @@ static int read_byte(EditLine *line, struct weir_edit *editor, char *byte) {
   }
 }
 
-static bool is_empty(EditLine *line) {
-  const LineInfo *info = el_line(line);
-  return info->lastchar == info->buffer;
-}
-
-// Whether Ctrl-R looks for an entry: libedit writes what it looks for into the line, below the entry.
-static bool is_searching(EditLine *line) {
-  const LineInfo *info = el_line(line);
-  const char *start = info->lastchar;
-  while (start > info->buffer && start[-1] != '\n') start--;
-  if (start == info->buffer || info->lastchar - start < 4) return false;
-  return (memcmp(start, "bck", 3) == 0 || memcmp(start, "fwd", 3) == 0) && (start[3] == ':' || start[3] == '?');
-}
-
-static bool has_more_input(struct weir_edit *editor) {
-  struct pollfd ready = {.fd = fileno(editor->input), .events = POLLIN};
-  return poll(&ready, 1, 0) > 0;
-}
-
 int weir_edit_read_character(EditLine *line, wchar_t *character) {
   void *data = NULL;
   el_get(line, EL_CLIENTDATA, &data);
@@ -113,11 +98,16 @@ int weir_edit_read_character(EditLine *line, wchar_t *character) {
     int count = read_byte(line, editor, &byte);
     // A Ctrl-D that was pressed while a statement ran: the terminal, which edited by itself then, keeps a zero for it.
     if (count > 0 && byte == 0 && is_empty(line)) byte = 4;
+    // Ctrl-D on a line that has only its indentation works as on an empty one.
+    if (count > 0 && byte == 4 && !is_empty(line) && weir_edit_bare_indent(editor) == byte_count(line)) count = 0;
+    // A line that was typed ahead has not been painted yet.
+    if (count > 0 && (byte == '\n' || byte == '\r') && !editor->is_pasting) paint(line, editor);
     // What may end the line: the program that runs next must not find the terminal changed.
     if (count <= 0 || byte == '\n' || byte == '\r' || byte == 4) weir_edit_stop_marks(editor);
     if (count <= 0) return count;
     // The search ends with this key, and would leave the rest of an arrow key to be inserted.
-    if (byte == ESCAPE) editor->repeats_escape = is_searching(line) && has_more_input(editor);
+    if (byte == ESCAPE) editor->repeats_escape = is_searching(line) && weir_edit_has_more_input(editor);
+    byte = weir_edit_unindent(editor, byte);
     size_t used = mbrtowc(character, &byte, 1, &state);
     if (used == (size_t)-2) continue;
     // A byte that is no UTF-8 is dropped, and the next one starts anew.

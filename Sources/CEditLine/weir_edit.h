@@ -25,6 +25,8 @@ struct weir_edit {
   bool repeats_escape;
   /// The terminal has been asked to put marks around what is pasted.
   bool marks_pastes;
+  /// The text between those marks is being read.
+  bool is_pasting;
   /// What the arrow keys look for in the history.
   struct {
     /// The entry that they put into the line last; NULL before they are pressed, and another text means that they begin
@@ -37,6 +39,13 @@ struct weir_edit {
     /// How many entries back; 0 is the draft.
     int index;
   } recall;
+  void *style_context;
+  weir_edit_highlighter highlighter;
+  weir_edit_indenter indenter;
+  /// A part of the line has been coloured, so later changes have to be painted too.
+  bool is_painted;
+  /// The editor has indented the line, and may take that back.
+  bool is_indented;
   void *writer_context;
   weir_edit_writer writer;
   void *completer_context;
@@ -47,6 +56,24 @@ struct weir_edit {
 
 /// Reads one character for libedit, or gives up when there is an interrupt.
 int weir_edit_read_character(EditLine *line, wchar_t *character);
+
+/// Whether keys are waiting, as when text is typed ahead or pasted without marks.
+bool weir_edit_has_more_input(struct weir_edit *editor);
+
+/// The rows of the screen between the prompt and the cursor.
+int weir_edit_rows_above_cursor(struct weir_edit *editor);
+
+/// Draws the line again in colours, over what libedit has drawn.
+void weir_edit_paint(struct weir_edit *editor);
+
+/// Types the indentation for a line that follows `before`.
+void weir_edit_indent(struct weir_edit *editor, const char *before);
+
+/// The number of spaces before the cursor, if the editor has indented this line and it has nothing else; otherwise 0.
+int weir_edit_bare_indent(struct weir_edit *editor);
+
+/// The key that libedit gets for `key`. A closing bracket on an indented line first removes one level.
+char weir_edit_unindent(struct weir_edit *editor, char key);
 
 /// Switches the marks around pasted text on while a line is edited.
 void weir_edit_ask_for_marks(struct weir_edit *editor);

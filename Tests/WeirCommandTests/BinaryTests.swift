@@ -109,7 +109,7 @@ import WeirHost
     try terminal.expect("weir> ")
     for (first, second) in [
       ("delete from t", "// one of them\nwhere id = 1;"), ("update t set id = 7", "where id = 2;"),
-      ("x = select id", "from t"), ("select * from t,", "t"),
+      ("x = select id", "from t;"), ("select * from t,", "t;"),
     ] {
       terminal.type(first + "\n")
       try terminal.expect("  ... ")
@@ -169,10 +169,13 @@ import WeirHost
     terminal.type("t = table([\"价格\", \"b|\"] as name, [1.5, NULL] as n)\n")
     try terminal.expect("weir> ")
     let shown = [
-      ("console", ["name n  ", "---- ---", "价格 1.5", "b|      "]),
+      ("console", ["name   n     ", "STRING DOUBLE", "------ ------", "价格   1.5   ", "b|     NULL  "]),
       (
         "box",
-        ["┌──────┬─────┐", "│ name │   n │", "├──────┼─────┤", "│ 价格 │ 1.5 │", "│ b|   │     │", "└──────┴─────┘"]
+        [
+          "┌────────┬────────┐", "│ name   │      n │", "│ STRING │ DOUBLE │", "├────────┼────────┤",
+          "│ 价格   │    1.5 │", "│ b|     │   NULL │", "└────────┴────────┘",
+        ]
       ),
       ("csv", ["name,n", "价格,1.5", "b|,"]),
       ("tsv", ["name\tn"]),
@@ -189,7 +192,7 @@ import WeirHost
       for line in lines where !line.contains("\t") { try terminal.expect("\n\(line)\r") }
       try terminal.expect("weir> ")
     }
-    terminal.type(".mode csv\nselect * from t where n > 100\n")
+    terminal.type(".mode csv\nselect * from t where n > 100;\n")
     try terminal.expect("\nname,n\r\nweir> ")
     terminal.type("\u{4}")
     #expect(try terminal.waitForExit() == 0)
@@ -225,7 +228,7 @@ import WeirHost
     for (line, shown) in [
       ("show tables", "\ntable_name"), ("describe d1", "\nfield "), (".schema d1", "\nts       TIMESTAMP\r"),
       (".schema power.d1", "\nts       TIMESTAMP\r"), (".tables", "\nd1    table  0     ts, current\r"),
-      (".databases", "\npower     d1     0     ts, current\r"), ("select count(*) as n from d\t;", "\nn\r"),
+      (".databases", "\npower     d1     0     ts, current\r"), ("select count(*) as n from d\t;", "\nn   \r"),
     ] {
       terminal.type(line + "\n")
       try terminal.expect(shown)
@@ -259,7 +262,7 @@ import WeirHost
     terminal.type("t\n")
     try terminal.expect("\n1    1.234568\r")
     try terminal.expect("\n...\r")
-    try terminal.expect("\n5000 1.234568\r\n5000 rows × 2 columns (18 shown); .last shows all\r\nweir> ")
+    try terminal.expect("\n5000 1.234568\r\n5000 rows × 2 columns (17 shown); .last shows all\r\nweir> ")
     // A wide one loses columns, whatever the mode.
     terminal.type("w = table(1 2 as first); for (i in 1..40) { w[`column + string(i)] = 1 2 }\n")
     try terminal.expect("weir> ")
@@ -279,8 +282,8 @@ import WeirHost
     try terminal.expect("weir> ")
     terminal.type("select n * 10 as m\n")
     try terminal.expect("  ... ")
-    terminal.type("from t\n")
-    try terminal.expect("\n20\r")
+    terminal.type("from t;\n")
+    try terminal.expect("\n20 \r")
     try terminal.expect("weir> ")
     // Without columns there is nothing to wait for, and an empty line ends the waiting.
     terminal.type("select 1 + 1 as two\n")
@@ -323,9 +326,9 @@ import WeirHost
     terminal.type("trades = table(1 2 as priceOfAll, `a`b as sym)\n")
     try terminal.expect("weir> ")
     // The table stands behind the cursor.
-    terminal.type("select  from trades\u{1}\u{1B}f \tpriceO\t\n")
+    terminal.type("select  from trades;\u{1}\u{1B}f \tpriceO\t\n")
     try terminal.expect("priceOfAll  sym")
-    try terminal.expect("\r\npriceOfAll\r\n----------\r\n")
+    try terminal.expect("\r\npriceOfAll\r\nINT       \r\n----------\r\n")
     try terminal.expect("weir> ")
     terminal.type("mavg(\t")
     try terminal.expect("mavg(X, window, [minPeriods])\r\n")

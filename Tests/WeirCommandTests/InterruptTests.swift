@@ -22,9 +22,9 @@ import WeirHost
   static let statements = [
     "do { 1 } while(true)", "x = sort(rand(1.0, 50000000))", "x = isort(v)", "x = repeat(\"ab,\", 20000000)",
     "x = split(text, \",\")", "x = rand(100.0, 50000000)",
-    "x = cumsum(rand(100, 50000000))", "x = select avg(v) from t group by k",
-    "x = select med(v), mode(j) from t group by k, j", "x = select sum(v) from t pivot by k, j",
-    "x = select rank(v) from t context by k", "x = ej(t, table(0..999 as k, 0..999 as w), `k)",
+    "x = cumsum(rand(100, 50000000))", "x = select avg(v) from t group by k;",
+    "x = select med(v), mode(j) from t group by k, j;", "x = select sum(v) from t pivot by k, j;",
+    "x = select rank(v) from t context by k;", "x = ej(t, table(0..999 as k, 0..999 as w), `k)",
     "x = aj(t, table(sort(v) as v, 1..n as w), `v)", "x = string(v)",
     "x = mavg(v, 20)", "x = mmed(v, 1001)", "x = cumrank(v)", "x = inverse(q)", "x = schur(m)", "x = svd(m)",
     "x = cholesky(q)", "x = eig(q)", "x = det(m) + det(q)",

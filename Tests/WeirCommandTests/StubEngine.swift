@@ -33,6 +33,10 @@ final class StubEngine: Engine {
   func chooseNode(_ name: String?) -> Bool { false }
   var node: String? { nil }
 
+  func reloadModules(into output: any UnitOutput) -> Outcome { .completed }
+  func isModuleFile(_ path: String) -> Bool { false }
+  func keepModuleDirectories(relativeTo directory: String) {}
+
   func stay() {}
   func finish(isWanted: Bool) -> [ScriptFailure] { [] }
   func takeJobFailures() -> [ScriptFailure] { [] }
@@ -112,6 +116,8 @@ private struct StubInspection: Inspection {
         name: "avg", signature: "avg(X)", summary: "The mean.", examples: ["avg(1 2)\n1.5"], isBuiltIn: true),
     ]
   }
+
+  var moduleFunctionNames: [String] { [] }
 
   func variables() -> [VariableEntry] { [VariableEntry(name: "v", kind: "INT vector", size: "3")] }
 

@@ -23,6 +23,13 @@ typedef void (*weir_edit_completer)(void *_Nullable context, const char *_Nonnul
 /// Called by the thread that reads when others want to write to the terminal.
 typedef void (*weir_edit_writer)(void *_Nullable context);
 
+/// Sets `colours[i]` to the SGR code of byte i of `text`, such as 32 for green. All are 0, for no colour, before.
+typedef void (*weir_edit_highlighter)(
+    void *_Nullable context, const char *_Nonnull text, unsigned char *_Nonnull colours);
+
+/// Returns the levels of indentation for a new line that follows `before`.
+typedef int (*weir_edit_indenter)(void *_Nullable context, const char *_Nonnull before);
+
 /// Selects a UTF-8 locale; false when the system has none. Without it libedit drops all characters beyond ASCII.
 bool weir_edit_use_utf8(void);
 
@@ -49,6 +56,11 @@ void weir_edit_remember(struct weir_edit *_Nonnull editor, const char *_Nonnull 
 void weir_edit_set_completer(
     struct weir_edit *_Nonnull editor, void *_Nullable context, weir_edit_completer _Nonnull completer);
 
+/// Colours the line, and indents new lines. Either function may be NULL.
+void weir_edit_set_style(
+    struct weir_edit *_Nonnull editor, void *_Nullable context, weir_edit_highlighter _Nullable highlighter,
+    weir_edit_indenter _Nullable indenter);
+
 /// Replaces `byte_count` bytes before the cursor.
 void weir_edit_replace(struct weir_edit *_Nonnull editor, ptrdiff_t byte_count, const char *_Nonnull text);
 
@@ -58,3 +70,10 @@ void weir_edit_beep(struct weir_edit *_Nonnull editor);
 
 /// The terminal's width.
 int weir_edit_columns(struct weir_edit *_Nonnull editor);
+
+/// Lends the terminal to a command of /bin/sh, which also gets Ctrl-C. Returns its exit status, 128 plus the number of
+/// the signal that ended it, or -1 when it cannot be started.
+int weir_edit_run_shell(const char *_Nonnull command);
+
+/// Changes the working directory of the process. Returns NULL, or the system's message for the failure.
+const char *_Nullable weir_edit_change_directory(const char *_Nonnull path);

@@ -23,7 +23,7 @@ package protocol Engine: AnyObject, Sendable {
   func takeJobFailures() -> [ScriptFailure]
 
   /// Whether `text` is the beginning of something longer: an open bracket, string or comment, an unfinished statement,
-  /// a query whose table is still to come, an `update` or `delete` without its `;`.
+  /// a query whose table is still to come, a `select`, `update` or `delete` without its `;`.
   func needsMoreInput(_ text: String) -> Bool
 
   /// Whether `line` begins another statement, while a change of all rows at the end of `text` could still get its
@@ -41,6 +41,15 @@ package protocol Engine: AnyObject, Sendable {
   /// - Returns: the offset of the row that comes next.
   /// - Throws: when there is no such table.
   func showRows(of table: String, from offset: Int?, into output: any UnitOutput) throws -> Int
+
+  /// Loads the edited modules again, and tells `output` their names. After an error, all keep their old code.
+  func reloadModules(into output: any UnitOutput) -> Outcome
+
+  /// Whether a loaded module was read from the file with this canonical path.
+  func isModuleFile(_ path: String) -> Bool
+
+  /// Goes on searching the module directories of a working directory that is about to be left.
+  func keepModuleDirectories(relativeTo directory: String)
 
   /// Starts the nodes of the Raft groups in a configuration.
   func startCluster(_ configuration: Configuration, seed: UInt64) throws
@@ -68,9 +77,21 @@ package struct SourceUnit: Equatable, Sendable {
   package var name: String
   /// The lines of the file before the text.
   package var linesBefore: Int
+  package var origin: Origin
 
-  package init(text: String, name: String, linesBefore: Int = 0) {
+  package enum Origin: Equatable, Sendable {
+    case script
+    /// An entry at the prompt, in which `_` is the last value.
+    case typed
+    /// An entry that comes from `.edit`.
+    case edited
+    /// The file of `.read`, with its canonical path.
+    case read(path: String)
+  }
+
+  package init(text: String, name: String, linesBefore: Int = 0, origin: Origin = .script) {
     self.linesBefore = linesBefore
+    self.origin = origin
     self.text = text
     self.name = name
   }

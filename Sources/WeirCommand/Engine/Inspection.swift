@@ -5,6 +5,12 @@ package protocol Inspection {
   /// Everything that can be called: what scripts defined, then the built-in functions, each in alphabetical order.
   func functions() -> [FunctionEntry]
 
+  /// A function by its name, which may have a module. A function of a script comes with its comment and its source.
+  func function(named name: String) -> FunctionEntry?
+
+  /// The functions of the loaded modules, as in `a::b::f`.
+  var moduleFunctionNames: [String] { get }
+
   /// In the order in which they were made.
   func variables() -> [VariableEntry]
 
@@ -23,6 +29,8 @@ package protocol Inspection {
 }
 
 extension Inspection {
+  package func function(named name: String) -> FunctionEntry? { functions().first { $0.name == name } }
+
   /// Whether a script has given `name` to something.
   func hasOwnName(_ name: String) -> Bool {
     variables().contains { $0.name == name } || functions().contains { $0.name == name && !$0.isBuiltIn }
@@ -44,7 +52,7 @@ package struct FunctionEntry: Sendable {
   package var name: String
   /// As in `msum(X, window, [minPeriods])`.
   package var signature: String
-  /// The first paragraph of the description; empty for functions of scripts.
+  /// The first paragraph of the description, or the comment above a function of a script.
   package var summary: String
   /// Scripts with their results.
   package var examples: [String]
@@ -53,6 +61,8 @@ package struct FunctionEntry: Sendable {
   package var isBuiltIn: Bool
   /// What other languages call it.
   package var foreignNames: [String]
+  /// The definition of a function of a script, and its file and line; those are nil for one that was typed.
+  package var source: (text: String, location: String?)?
 
   package init(
     name: String, signature: String, summary: String, examples: [String] = [], help: FunctionHelp? = nil,

@@ -2,6 +2,7 @@ import Weir
 import WeirCluster
 import WeirCommandIO
 import WeirEditor
+import WeirHost
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -18,6 +19,7 @@ final class SessionEngine: Engine, @unchecked Sendable {
   /// The session that runs units.
   var session: SessionContext { nodes.current }
   private let sink = UnitSink()
+  private let editing = EditingSession()
   private let moduleDirectories: [String]
   private let errorStyle: @Sendable () -> DiagnosticStyle
 
@@ -31,10 +33,37 @@ final class SessionEngine: Engine, @unchecked Sendable {
   }
 
   func run(_ unit: SourceUnit, into output: any UnitOutput) -> Outcome {
+    run(unit, into: output) { session in
+      if unit.origin == .script { return try session.run(unit.text, name: unit.name, linesBefore: unit.linesBefore) }
+      try editing.run(unit, in: session, lastValue: sink.last)
+    }
+  }
+
+  func reloadModules(into output: any UnitOutput) -> Outcome {
+    run(SourceUnit(text: "", name: "<input>"), into: output) { session in
+      let text = try editing.reloadModules(in: session)
+      output.print(text, jsonValue: JSONDisplay.value(.string(text)))
+    }
+  }
+
+  func isModuleFile(_ path: String) -> Bool { session.modules.hasFile(path) }
+
+  func keepModuleDirectories(relativeTo directory: String) {
+    let present = client.modules.directories
+    let absolute = present.map { FilePath.join(directory, $0) }
+    // The default directory also follows the working directory.
+    let all = present.filter { $0 == "modules" } + absolute
+    client.modules.directories = all.indices.filter { all.firstIndex(of: all[$0]) == $0 }.map { all[$0] }
+  }
+
+  /// Runs `body` in the present session, and describes its errors as those of `unit`.
+  private func run(
+    _ unit: SourceUnit, into output: any UnitOutput, _ body: (SessionContext) throws -> Void
+  ) -> Outcome {
     sink.output = output
     client.cancellation.reset()
     do {
-      try nodes.run { try $0.run(unit.text, name: unit.name, linesBefore: unit.linesBefore) }
+      try nodes.run(body)
       return .completed
     } catch {
       let errors = ScriptError.list(error)
@@ -163,7 +192,7 @@ final class SessionEngine: Engine, @unchecked Sendable {
 
   func needsMoreInput(_ text: String) -> Bool {
     let parsed = parse(entry: text)
-    return parsed.needsMoreInput || parsed.endsInFunctionHead
+    return parsed.needsMoreInput || parsed.endsInFunctionHead || parsed.endsInOpenQuery(session.timeSeriesNames)
       || parsed.awaitsClause {
         session.functions[$0] != nil || session.catalog.function($0) != nil || session.globals.isDefined($0)
       }
@@ -242,21 +271,15 @@ final class SessionEngine: Engine, @unchecked Sendable {
 
 /// Passes the output of a session to the output of the running unit.
 private final class UnitSink: ShellOutput {
-  /// A cell where only copyable values can be.
-  final class Shown {
-    let cell: Cell
-    init(_ cell: consuming Cell) { self.cell = cell }
-  }
-
   var output: (any UnitOutput)?
   /// The value that was displayed last.
-  private(set) var last: Shown?
+  private(set) var last: EmbeddedValue?
   var isVertical = false
   var cellWidth: Int?
 
   func show(_ value: borrowing Cell, in session: SessionContext) throws {
     guard let output else { return }
-    if output.keepsLast { last = Shown(value.copy()) }
+    if output.keepsLast { last = EmbeddedValue(value.copy()) }
     switch output.format {
     case .json: output.show(JSONDisplay.value(value))
     case .console:

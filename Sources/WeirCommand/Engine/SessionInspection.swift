@@ -1,5 +1,7 @@
 import Weir
+import WeirEditor
 import WeirRuntime
+import WeirSyntax
 import WeirTables
 
 /// Reads the information from the session.
@@ -16,6 +18,28 @@ struct SessionInspection: Inspection {
     let foreign = foreignNames()
     let builtIn = session.catalog.declarations.flatMap { Self.entries($0, foreign) } + unbuilt()
     return scripted + builtIn.sorted { $0.name < $1.name }
+  }
+
+  func function(named name: String) -> FunctionEntry? {
+    // A variable may hold a function, too.
+    let held = session.globals.value(name)?.function as? ScriptFunction
+    guard let function = session.function(named: name) as? ScriptFunction ?? held else {
+      // After `use mqtt`, its built-in functions also have short names.
+      let qualified = session.function(named: name).flatMap { $0.name.hasSuffix("::" + name) ? $0.name : nil }
+      let all = functions()
+      return all.first { $0.name == qualified } ?? all.first { $0.name == name }
+    }
+    let (source, span) = (function.definition.source, function.definition.span)
+    var entry = FunctionEntry(
+      name: name, signature: Self.signature(name, function), summary: source.comment(above: span), isBuiltIn: false)
+    let annotations = function.definition.annotations.map { "@\($0.name.text)\n" }.joined()
+    let location = source.name.hasPrefix("<") ? nil : "\(source.name), line \(source.position(of: span.start).line)"
+    entry.source = (annotations + source.text(span), location)
+    return entry
+  }
+
+  var moduleFunctionNames: [String] {
+    session.modules.all.flatMap { module in module.functions.keys.map { module.name + "::" + $0 } }
   }
 
   /// By the name of the function that does the same here.
@@ -159,7 +183,7 @@ struct SessionInspection: Inspection {
 
   private static func entry(_ name: String, _ kind: String, _ shape: TableSnapshot, rowCount: Int) -> TableEntry {
     let columns = zip(shape.names, shape.columns).map { name, column in
-      (name: name, type: column.type.name + (column.storage == .array ? "[]" : ""))
+      (name: name, type: ConsoleDisplay.typeName(of: column))
     }
     return TableEntry(name: name, kind: kind, rowCount: rowCount, columns: columns)
   }

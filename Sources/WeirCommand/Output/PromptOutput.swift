@@ -34,7 +34,7 @@ package final class PromptOutput: UnitOutput, @unchecked Sendable {
   private static let linesAroundResult = 2
 
   package var view: ValueView {
-    if let file = state.file {
+    if let file = state.file ?? state.outputFile {
       let named = ValueView.Mode(fileName: file) ?? state.mode
       return .whole(named == .csv && state.mode == .spreadsheet ? .spreadsheet : named)
     }
@@ -47,6 +47,7 @@ package final class PromptOutput: UnitOutput, @unchecked Sendable {
     let rows = showsAll ? .all : state.rows ?? .lines(screen.rows - Self.linesAroundResult)
     var view = ValueView(mode: state.mode, rows: rows, width: width, sizeNote: Self.sizeNote)
     view.showsSeriesCells = true
+    view.showsTypes = true
     return view
   }
 
@@ -59,7 +60,7 @@ package final class PromptOutput: UnitOutput, @unchecked Sendable {
 
   func begin() {
     pagedNanoseconds = 0
-    if tool.streams.output.isTerminal { separator.reset() }
+    if tool.streams.output.isTerminal, state.outputFile == nil { separator.reset() }
     progress?.begin()
   }
 
@@ -78,20 +79,52 @@ package final class PromptOutput: UnitOutput, @unchecked Sendable {
   package func show(_ text: String) {
     let mode = view.mode
     guard let file = state.file else {
-      if let text = separator.separated(text, mode) { page(text) }
+      if let text = separator.separated(text, mode) { write(text) }
       return
     }
     state.file = nil
     do {
       let bytes = ValueSeparator().separated(text, mode).map { ForeignBytes.bytes(of: $0 + "\n") } ?? []
       try TextDestination(file, on: tool.host.disk).replace(head: bytes)
+    } catch { fail(error) }
+  }
+
+  private func fail(_ error: any Error) {
+    tool.streams.report("weir: \((error as? KernelError)?.text ?? "\(error)")")
+    failure = .inputOutput
+  }
+
+  /// Empties a file, and sends all further output there.
+  /// - Parameter path: nil for the screen.
+  func redirect(to path: String?) throws {
+    separator.reset()
+    guard let path else {
+      state.outputFile = nil
+      return
+    }
+    guard !path.lowercased().hasSuffix(".gz") else {
+      throw KernelError.unsupported("`.output` cannot compress; `.once \(path)` can")
+    }
+    try TextDestination(path, on: tool.host.disk).replace(head: [])
+    // The working directory may change.
+    state.outputFile = FilePath.join(try tool.host.disk.canonical("."), path)
+  }
+
+  /// Writes a text to the file of `.output`, or else shows it. After a failure, output returns to the screen.
+  func write(_ text: String) {
+    guard let file = state.outputFile else { return page(text) }
+    do {
+      let bytes = ForeignBytes.bytes(of: text + "\n")
+      try UserFile(file, on: tool.host.disk).append(head: []) { try bytes.withUnsafeBytes($0) }
     } catch {
-      tool.streams.report("weir: \((error as? KernelError)?.text ?? "\(error)")")
-      failure = .inputOutput
+      state.outputFile = nil
+      fail(error)
+      page(text)
     }
   }
 
   package func print(_ text: String, jsonValue: @autoclosure () -> String) {
+    if state.outputFile != nil { return write(text) }
     progress?.erase()
     tool.streams.output.writeLine(text)
   }
@@ -105,7 +138,7 @@ package final class PromptOutput: UnitOutput, @unchecked Sendable {
   }
 
   /// Shows a text, in a pager when it is larger than the screen.
-  func page(_ text: String) {
+  private func page(_ text: String) {
     progress?.erase()
     guard let pager, let screen = tool.streams.output.screen, isLarger(text, than: screen) else {
       return tool.streams.output.writeLine(text)

@@ -3,10 +3,11 @@ import WeirHost
 extension CommandLineTool {
   /// A dialogue at the terminal.
   func prompt(readsInit: Bool) -> ExitCode {
-    let engine = engine()
+    let engine = withAbsoluteHome.engine()
     if let failure = startCluster(on: engine) { return failure }
     let completer = Completer(engine: engine, disk: host.disk)
     let editor = EditLineEditor(input: streams.input, completions: { completer.completions(of: $0) })
+    editor?.useStyle(isColoured: PromptEnvironment.wantsColours)
     if streams.output.isTerminal { streams.output.writeLine("weir \(version). .help lists commands, Ctrl-D leaves.") }
     if streams.output.isTerminal, settings.clusterPath != nil {
       streams.output.writeLine("The cluster runs. .nodes lists its nodes, .node NAME goes to one.")
@@ -20,9 +21,18 @@ extension CommandLineTool {
     }
     let history = History(disk: host.disk, path: editor == nil ? nil : PromptEnvironment.historyPath)
     let prompt = Prompt(
-      tool: self, engine: engine, editor: editor ?? PlainLineEditor(streams.input, screen: streams.output),
+      tool: withAbsoluteHome, engine: engine, editor: editor ?? PlainLineEditor(streams.input, screen: streams.output),
       history: history, environment: PromptEnvironment.current())
     return prompt.run(initial: readsInit ? initUnit() : nil)
+  }
+
+  /// The tool with a data directory that stays the same after `.cd`.
+  private var withAbsoluteHome: CommandLineTool {
+    // Without a working directory the path stays as it is, and `.cd` refuses to leave it.
+    guard let home = site.home, let directory = try? host.disk.canonical(".") else { return self }
+    var tool = self
+    tool.site.home = FilePath.join(directory, home)
+    return tool
   }
 
   /// The init file, when there is one; a file that cannot be read is reported and left out.

@@ -31,8 +31,11 @@ package struct Prompt {
   ///
   /// - Parameter initial: what is run before the first entry is read.
   package func run(initial: SourceUnit? = nil) -> ExitCode {
-    for entry in history.load() { editor.remember(entry) }
+    state.entries = history.load()
+    for entry in state.entries { editor.remember(entry) }
+    state.inheritedFiles = openFiles()
     if let initial { _ = runEntries(of: initial) }
+    state.isTyped = true
     tool.streams.output.flush()
     // Also between two statements: a Ctrl-C that comes a moment too late for one clears the next line.
     tool.interrupts.whileCalling({ [editor] in editor.interrupt() }) {
@@ -52,10 +55,16 @@ package struct Prompt {
   }
 
   private func submit(_ entry: String) {
-    editor.remember(entry)
-    history.append(entry)
+    remember(entry)
     runEntry(entry)
     reportJobs()
+  }
+
+  /// Adds an entry to the history.
+  func remember(_ entry: String) {
+    editor.remember(entry)
+    history.append(entry)
+    state.entries.append(entry)
   }
 
   /// Jobs end beside the dialogue: their errors are shown behind the next entry.
@@ -69,24 +78,41 @@ package struct Prompt {
       case .interrupted: return ""
       case .end: return entry.isEmpty ? nil : ""
       case .line(let line):
+        // `.edit` takes the unfinished entry with it.
+        if !entry.isEmpty, let command = DotCommand.split(line), DotCommand.named(command.name)?.name == "edit",
+          (command.rest ?? "").isBlank
+        {
+          state.lastScript = entry
+          return line
+        }
         if !entry.isEmpty, engine.leavesChangeOpen(line, below: entry) {
           for lines in [entry, line] { editor.remember(lines) }
           complain("nothing has run: the line above changes all rows; `;` or an empty line behind it says that it shall")
           return ""
         }
         // A command ends a statement that only waits for its `;`.
-        if !entry.isEmpty, DotCommand.stands(in: line), !engine.needsMoreInput(entry + "\n") {
+        if !entry.isEmpty, DotCommand.begins(line), !engine.needsMoreInput(entry + "\n") {
           submit(entry)
           entry = ""
         }
         entry += entry.isEmpty ? line : "\n" + line
         // An empty line at the end has only told that the statement is whole.
-        if isWhole(entry) { return String(entry.reversed().drop { $0 == "\n" }.reversed()) }
+        if isWhole(entry) { return entry.withoutBlankLinesAtEnd }
+        explainWaiting(for: entry)
       }
     }
   }
 
-  private func isWhole(_ entry: String) -> Bool { spokenCommand(entry) != nil || !engine.needsMoreInput(entry) }
+  /// Tells once how to run a statement that is complete but may still get a clause.
+  private func explainWaiting(for entry: String) {
+    guard !state.hasExplainedWaiting, !engine.needsMoreInput(entry + "\n") else { return }
+    state.hasExplainedWaiting = true
+    tool.streams.report("(Continue the statement, or run it with `;` or an empty line.)")
+  }
+
+  private func isWhole(_ entry: String) -> Bool {
+    spokenCommand(entry) != nil || DotCommand.question(entry) != nil || !engine.needsMoreInput(entry)
+  }
 
   /// The command that a line is: one with a dot, or words that say the same and mean nothing to the session.
   private func spokenCommand(_ line: String) -> (name: String, rest: String?)? {
@@ -99,10 +125,15 @@ package struct Prompt {
 
   /// A command takes one line; what was pasted below it is an entry of its own.
   private func runEntry(_ entry: String) {
+    if let question = DotCommand.question(entry) {
+      _ = runCommand(question.name, question.rest)
+      return
+    }
     let lines = entry.split(separator: "\n", maxSplits: 1, omittingEmptySubsequences: false)
     guard let first = lines.first, let command = spokenCommand(String(first)) else {
+      state.lastScript = entry
       if let word = QueryWords.first(of: entry), !engine.inspection.hasOwnName(word) { return explainClause(word) }
-      _ = run(SourceUnit(text: entry, name: "<input>"))
+      _ = run(SourceUnit(text: entry, name: "<input>", origin: .typed))
       return
     }
     _ = runCommand(command.name, command.rest ?? "")
@@ -127,10 +158,13 @@ package struct Prompt {
     state.commandStatus = .success
     let operand = String(rest.reversed().drop { $0.isWhitespace || $0 == ";" }.reversed())
     if let command = DotCommand.named(name) {
-      if command.operand == .none, !operand.isEmpty {
+      if command.needsTerminal, !state.isTyped {
+        complain("`.\(command.name)` works only when it is typed at the prompt")
+      } else if command.operand == .none, !operand.isEmpty {
         complain("`.\(name)` has nothing behind it, not `\(operand)`")
       } else {
-        command.run(self, operand)
+        // A semicolon belongs to a shell command, as in `find . -exec wc {} \;`.
+        command.run(self, command.operand == .shell ? rest : operand)
       }
     } else {
       let nearest = Suggestion.nearest(to: name, among: DotCommand.all.map(\.name))
@@ -189,13 +223,13 @@ package struct Prompt {
   }
 
   /// Shows the answer of a command.
-  func say(_ text: String) { output.page(ControlCharacters.escaped(text)) }
+  func say(_ text: String) { output.write(ControlCharacters.escaped(text)) }
 
   /// Shows rows of text in columns, with lines that end between words.
   func say(_ rows: [[String]]) { say(TextColumns.text(rows, width: width)) }
 
   /// Columns of the terminal; as many as wanted where there is none.
-  var width: Int { tool.streams.output.screen?.columns ?? .max }
+  var width: Int { state.outputFile == nil ? tool.streams.output.screen?.columns ?? .max : .max }
 
   /// Tells why a command failed.
   func complain(_ text: String) {
@@ -208,4 +242,10 @@ package struct Prompt {
 
 extension String {
   fileprivate var isBlank: Bool { utf8.allSatisfy { $0 <= 0x20 } }
+
+  fileprivate var withoutBlankLinesAtEnd: String {
+    var lines = split(separator: "\n", omittingEmptySubsequences: false)
+    while lines.last?.allSatisfy(\.isWhitespace) == true { lines.removeLast() }
+    return lines.joined(separator: "\n")
+  }
 }

@@ -3,6 +3,8 @@ import WeirHost
 /// The environment variables that the command reads. The manual lists them.
 package enum PromptEnvironment: String, CaseIterable, Sendable {
   case pager = "PAGER"
+  case visual = "VISUAL"
+  case editor = "EDITOR"
   case noColor = "NO_COLOR"
   case threads = "WEIR_THREADS"
   case databases = "WEIR_HOME"
@@ -14,6 +16,8 @@ package enum PromptEnvironment: String, CaseIterable, Sendable {
     switch self {
     case .pager:
       "shows results at the prompt that are taller than the screen; less where it is not set, nothing where it is empty"
+    case .visual: "the editor of .edit"
+    case .editor: "the editor of .edit where VISUAL is not set; vi where neither is"
     case .noColor: "no colours, when it is set and not empty"
     case .threads: "how many threads a statement may use; the number of cores where it is not set"
     case .databases: "where databases are kept, time-series ones too, unless --home names a directory"
@@ -46,11 +50,14 @@ package enum PromptEnvironment: String, CaseIterable, Sendable {
     }
   }
 
-  /// Whether errors are shown in colours on a terminal.
+  /// Whether errors and input are shown in colours on a terminal.
   static var wantsColours: Bool { (noColor.value ?? "").isEmpty && unknownTerminal != nil }
 
   /// The terminal, for one that should be able to edit lines.
   static var unknownTerminal: String? { SystemProcess.environment("TERM").flatMap { $0 == "dumb" ? nil : $0 } }
+
+  /// The shell command of `.edit`, without the file.
+  static var editorCommand: String { [visual, editor].compactMap(\.value).first { !$0.isEmpty } ?? "vi" }
 
   static var historyPath: String? { homePath(".weir_history") }
 

@@ -119,7 +119,7 @@ package struct EditorHelp {
 
 extension SourceText {
   /// The comment directly above a definition, without its signs.
-  fileprivate func comment(above span: SourceSpan) -> String {
+  package func comment(above span: SourceSpan) -> String {
     var (number, lines, isInBlock) = (position(of: span.start).line - 1, [Substring](), false)
     while number > 0, lines.count < 60 {
       var text = line(number).drop(while: \.isWhitespace)

@@ -9,6 +9,8 @@ struct DotCommand: Sendable {
     case function
     case table
     case file
+    /// A command of the shell.
+    case shell
     case expression
     case oneOf([String])
   }
@@ -24,6 +26,8 @@ struct DotCommand: Sendable {
   let arguments: String
   let operand: Operand
   let summary: String
+  /// Whether it works only when it is typed at a terminal, and never in a file or in piped input.
+  var needsTerminal = false
   let run: @Sendable (Prompt, String) -> Void
 
   static let all: [DotCommand] = [
@@ -31,6 +35,10 @@ struct DotCommand: Sendable {
       name: "help", otherNames: ["h"], words: ["help"], arguments: "[NAME]", operand: .function,
       summary: "describe a function, keyword or command; ?NAME does the same. Without a name, list the commands"
     ) { $0.help($1) },
+    DotCommand(
+      name: "source", otherNames: ["sf"], arguments: "NAME", operand: .function,
+      summary: "show the source code of a function; NAME?? does the same"
+    ) { $0.showSource($1) },
     DotCommand(
       name: "search", arguments: "WORDS", operand: .text,
       summary: "search the functions and the manual. Names from SQL, pandas, numpy and kdb+ are understood"
@@ -100,6 +108,10 @@ struct DotCommand: Sendable {
       summary: "write the next value to FILE. Its extension (csv, tsv, json, jsonl, md) or .mode sets the format"
     ) { $0.writeNext($1) },
     DotCommand(
+      name: "output", arguments: "[FILE]", operand: .file,
+      summary: "write all further output to FILE. Without a file, return to the screen"
+    ) { $0.redirectOutput($1) },
+    DotCommand(
       name: "read", otherNames: ["i"], arguments: "FILE", operand: .file, summary: "run a script in this session"
     ) { $0.readScript($1) },
     DotCommand(
@@ -113,6 +125,25 @@ struct DotCommand: Sendable {
     DotCommand(
       name: "unbreak", arguments: "[NUMBER]", operand: .text, summary: "remove one breakpoint, or all"
     ) { $0.clearBreakpoints($1) },
+    DotCommand(
+      name: "edit", otherNames: ["e"], arguments: "[FILE]", operand: .file,
+      summary: "open the last entry or FILE in $EDITOR, and run it if you save it", needsTerminal: true
+    ) { $0.edit($1) },
+    DotCommand(
+      name: "reload", arguments: "", operand: .none, summary: "load the modules again whose files have been edited"
+    ) { prompt, _ in prompt.reloadModules() },
+    DotCommand(
+      name: "history", otherNames: ["s"], arguments: "[N|all]", operand: .oneOf(["all"]),
+      summary: "list the last N entries; the default is 20"
+    ) { $0.listHistory($1) },
+    DotCommand(
+      name: "shell", otherNames: ["system"], arguments: "[COMMAND]", operand: .shell,
+      summary: "run a shell command. Without a command, start a shell", needsTerminal: true
+    ) { $0.runShell($1) },
+    DotCommand(
+      name: "cd", arguments: "[DIRECTORY]", operand: .file,
+      summary: "change the working directory. Without a directory, show it", needsTerminal: true
+    ) { $0.changeDirectory($1) },
     DotCommand(
       name: "watch", arguments: "SECONDS EXPRESSION", operand: .expression,
       summary: "evaluate EXPRESSION every SECONDS seconds, until Ctrl-C"
@@ -140,6 +171,8 @@ struct DotCommand: Sendable {
   /// No statement begins with a dot or a backslash and a letter, or with a question mark. A semicolon may end the line.
   static func split(_ line: String) -> (name: String, rest: String?)? {
     let text = line.drop { $0 == " " }
+    if text.hasPrefix("??") { return ("source", String(text.dropFirst(2))) }
+    if text.hasPrefix("\\!") { return ("shell", String(text.dropFirst(2))) }
     if text.hasPrefix("?") || text.hasPrefix("\\?") { return ("help", String(text.drop { $0 == "\\" }.dropFirst())) }
     guard text.hasPrefix(".") || text.hasPrefix("\\"), text.dropFirst().first.map({ $0.isLetter }) ?? (text == ".")
     else { return nil }
@@ -148,6 +181,20 @@ struct DotCommand: Sendable {
     if name.contains("(") { return nil }
     let rest = text.dropFirst(1 + name.count)
     return (String(name), rest.isEmpty ? nil : String(rest.drop { $0 == " " }))
+  }
+
+  /// The command for an entry that is only a name with question marks: `mavg?` is `.help`, and `f??` is `.source`.
+  static func question(_ entry: String) -> (name: String, rest: String)? {
+    let text = entry.drop { $0 == " " }
+    let name = text.prefix { $0.isLetter || $0.isNumber || "_:!".contains($0) }
+    let marks = text.dropFirst(name.count).filter { $0 != " " }
+    guard name.first?.isLetter == true, marks == "?" || marks == "??" else { return nil }
+    return (marks == "?" ? "help" : "source", String(name))
+  }
+
+  /// Whether a typed line begins with a command.
+  static func begins(_ line: String) -> Bool {
+    !line.hasPrefix("?") && !line.hasPrefix(" ") && split(line).flatMap { named($0.name) } != nil
   }
 
   /// The command that a line without a dot asks for, such as `exit` or `describe trades`, if its first word is no name.

@@ -1,4 +1,5 @@
 import Weir
+import WeirHost
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -13,7 +14,7 @@ extension Prompt {
     let functions = engine.inspection.functions()
     let topics = LanguageTopic.all(named: name).map { FunctionEntry($0) } + FunctionEntry.seriesFunctions(named: name)
     let topic = topics.isEmpty ? nil : topics.map(help).joined(separator: "\n\n")
-    if let entry = functions.first(where: { $0.name == name }) {
+    if let entry = engine.inspection.function(named: name) {
       return say(([help(entry)] + (topic.map { [$0] } ?? [])).joined(separator: "\n\n"))
     }
     if let topic { return say(topic) }
@@ -28,22 +29,47 @@ extension Prompt {
     if let variable = engine.inspection.variables().first(where: { $0.name == name }) {
       return say("`\(name)` is a variable: \(variable.kind)")
     }
-    let nearest = Suggestion.nearest(to: name, among: functions.map(\.name) + LanguageTopic.all.map(\.name))
+    complain(aboutFunction: name, among: functions.map(\.name) + LanguageTopic.all.map(\.name))
+  }
+
+  func showSource(_ name: String) {
+    guard !name.isEmpty else { return complain(".source needs a function; .funcs lists yours") }
+    guard let entry = engine.inspection.function(named: name) else {
+      if (try? tool.host.disk.status(of: name))?.kind == .file {
+        return complain("`\(name)` is a file, not a function; `.read \(name)` runs it")
+      }
+      return complain(aboutFunction: name, among: engine.inspection.functions().map(\.name))
+    }
+    guard let source = entry.source else { return say("`\(name)` has no source code in a script.\n\n\(help(entry))") }
+    let comment = entry.summary.split(separator: "\n").map { "// \($0)" }
+    say((comment + [source.text]).joined(separator: "\n"))
+  }
+
+  private func complain(aboutFunction name: String, among known: [String]) {
+    let nearest = Suggestion.nearest(to: name, among: known)
     complain(
       "there is no function `\(name)`\(nearest.map { "; did you mean `\($0)`?" } ?? "; .search looks for words")")
   }
 
   private func help(_ entry: FunctionEntry) -> String {
     var lines = [entry.signature]
-    if !entry.summary.isEmpty { lines.append("  \(entry.summary)") }
-    if !entry.isBuiltIn { lines.append("  Defined in this session.") }
+    lines += entry.summary.split(separator: "\n").map { "  \($0)" }
+    if !entry.isBuiltIn { lines.append("  Defined in \(entry.source?.location ?? "this session").") }
     var parts = [paragraphs(lines)] + entry.details.map { paragraphs(["  " + $0]) }
     if let parameters = entry.help?.allParameters, !parameters.isEmpty {
       let items = parameters.map { "  " + TextWidth.wrapped($0.line, to: width - 4).joined(separator: "\n    ") }
       parts.append((["Parameters:"] + items).joined(separator: "\n"))
     }
+    if let source = entry.source {
+      let lines = source.text.split(separator: "\n", omittingEmptySubsequences: false).map { "  \($0)" }
+      let rest =
+        lines.count > Self.sourceLinesMax ? ["  ... `.source \(entry.name)` shows all \(lines.count) lines"] : []
+      parts.append((["Source:"] + lines.prefix(Self.sourceLinesMax) + rest).joined(separator: "\n"))
+    }
     return (parts + entry.examples.map(example)).joined(separator: "\n\n")
   }
+
+  private static let sourceLinesMax = 12
 
   private func example(_ text: String) -> String {
     let lines = text.split(separator: "\n", omittingEmptySubsequences: false)

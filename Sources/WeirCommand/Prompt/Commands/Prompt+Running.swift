@@ -15,7 +15,10 @@ extension Prompt {
     let name = path.filter { $0 != "\"" }
     guard !name.isEmpty else { return complain(".read needs a file") }
     do throws(ScriptReadError) {
-      state.commandStatus = run(try tool.reader.read(.file(name)))
+      var unit = try tool.reader.read(.file(name))
+      // A pipe has no canonical path.
+      unit.origin = .read(path: (try? tool.host.disk.canonical(name)) ?? name)
+      state.commandStatus = run(unit)
     } catch {
       tool.streams.report("weir: \(error)")
       state.commandStatus = .inputOutput

@@ -50,4 +50,9 @@ extension Prompt {
     if name.isEmpty { return complain(".once needs a file") }
     state.file = name
   }
+
+  func redirectOutput(_ path: String) {
+    let name = path.filter { $0 != "\"" }
+    do { try output.redirect(to: name.isEmpty || name == "stdout" ? nil : name) } catch { complain(error) }
+  }
 }

@@ -36,7 +36,9 @@ extension Prompt {
     say(TextColumns.paragraphs(["", "Last errors:"] + errors.split(separator: "\n").map(String.init), width: width))
   }
 
-  private var isForPeople: Bool { [.console, .box].contains(state.mode) && state.file == nil }
+  private var isForPeople: Bool {
+    [.console, .box].contains(state.mode) && state.file == nil && state.outputFile == nil
+  }
 
   /// The text of an expression's value; nil after an error, which is reported.
   private func value(of expression: String) -> String? {

@@ -17,10 +17,9 @@ package struct Completer: Sendable {
     let context = CompletionContext(request)
     switch context.place {
     case .nowhere: return Completions(replacedBytes: 0, candidates: [])
-    case .file: return files(context.prefix)
-    case .key:
-      let keys = engine.completions(at: context)
-      return keys.candidates.isEmpty ? files(context.prefix) : keys
+    case .file, .key:
+      let known = engine.completions(at: context)
+      return known.candidates.isEmpty ? files(context.prefix) : known
     case .name, .member, .table: return engine.completions(at: context)
     }
   }
@@ -34,18 +33,19 @@ package struct Completer: Sendable {
     switch command.operand {
     case .none, .text: return Completions(replacedBytes: 0, candidates: [])
     case .file: return files(rest)
+    case .shell: return files(String(rest.reversed().prefix { $0 != " " }.reversed()))
     case .oneOf(let words): return matching(words, rest)
     case .function:
-      return matching(
-        engine.inspection.functions().map(\.name) + (rest.hasPrefix(".") ? DotCommand.all.map { ".\($0.name)" } : []),
-        rest)
+      let commands = rest.hasPrefix(".") ? DotCommand.all.map { ".\($0.name)" } : []
+      let functions = engine.inspection.functions().map(\.name) + engine.inspection.moduleFunctionNames
+      return matching(functions + commands, rest)
     case .table: return matching(engine.inspection.tables().map(\.name), rest)
     case .expression: return engine.completions(at: CompletionContext(request))
     }
   }
 
   private func matching(_ words: [String], _ prefix: String) -> Completions {
-    Completions(replacedBytes: prefix.utf8.count, candidates: words.filter { $0.hasPrefix(prefix) }.sorted())
+    Completions(replacedBytes: prefix.utf8.count, candidates: Set(words.filter { $0.hasPrefix(prefix) }).sorted())
   }
 
   /// The files and directories whose paths begin with `path`; those that begin with a dot only when it is written.

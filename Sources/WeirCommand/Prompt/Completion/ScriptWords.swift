@@ -10,6 +10,8 @@ package struct ScriptWords: Sendable {
   }
 
   package private(set) var items: [Item] = []
+  /// The closed strings and `` `words ``, without their quotes.
+  package private(set) var strings: [Item] = []
   /// Where the string that is still open at the end begins, behind its quote; nil outside of strings.
   package private(set) var openString: Int?
   /// The text ends inside a comment.
@@ -26,7 +28,10 @@ package struct ScriptWords: Sendable {
       case UInt8(ascii: "/") where next == byte: position = skipComment(bytes, position + 2, end: [0x0A])
       case UInt8(ascii: "/") where next == UInt8(ascii: "*"):
         position = skipComment(bytes, position + 2, end: Array("*/".utf8))
-      case UInt8(ascii: "`"): position = wordEnd(bytes, position + 1)
+      case UInt8(ascii: "`"):
+        let end = wordEnd(bytes, position + 1)
+        addString(bytes, position + 1..<end)
+        position = end
       case _ where Self.isWordByte(byte):
         let end = wordEnd(bytes, position)
         items.append(
@@ -44,8 +49,12 @@ package struct ScriptWords: Sendable {
     while position < bytes.count, bytes[position] != bytes[start] {
       position += bytes[position] == UInt8(ascii: "\\") ? 2 : 1
     }
-    if position >= bytes.count { openString = start + 1 }
+    if position >= bytes.count { openString = start + 1 } else { addString(bytes, start + 1..<position) }
     return position + 1
+  }
+
+  private mutating func addString(_ bytes: [UInt8], _ range: Range<Int>) {
+    strings.append(Item(text: String(decoding: bytes[range], as: UTF8.self), isWord: false, start: range.lowerBound))
   }
 
   private mutating func skipComment(_ bytes: [UInt8], _ start: Int, end: [UInt8]) -> Int {

@@ -1,0 +1,17 @@
+// What the prompt does as a shell does.
+#define _GNU_SOURCE
+#include "weir_edit.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+int weir_edit_run_shell(const char *command) {
+  int status = system(command);
+  if (status < 0) return -1;
+  return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+}
+
+const char *weir_edit_change_directory(const char *path) { return chdir(path) == 0 ? NULL : strerror(errno); }
