@@ -490,3 +490,56 @@ def test_a_dropped_file_becomes_a_table(console: Console) -> None:
     console.wait()
     console.run("sum(my_orders.qty)")
     expect(console.results).to_have_text("100")
+
+
+def test_an_import_takes_a_layout_and_a_pattern_and_is_corrected(console: Console) -> None:
+    console.button("Import").click()
+    dialog = console.page.locator("#list")
+    content = f"Report\nof 2024\nday|{MARKUP}\n3/5/2024|1,5\n4/6/2024|2,5\n".encode()
+    dialog.locator("[type=file]").set_input_files({"name": "days.csv", "mimeType": "text/csv", "buffer": content})
+
+    def enter(label: str, text: str) -> None:
+        dialog.get_by_label(label).fill(text)
+        dialog.get_by_label(label).press("Enter")
+
+    enter("Lines to skip", "2000")
+    expect(dialog.get_by_role("alert")).to_contain_text("skipRows")
+    enter("Lines to skip", "2")
+    expect(dialog.get_by_role("alert")).to_be_hidden()
+    dialog.get_by_label("Delimiter").select_option("|")
+    expect(dialog).to_contain_text("2 rows × 2 columns")
+    dialog.get_by_label("Type of day").select_option("DATE")
+    for pattern, first in [("d/M/yyyy", "2024.05.03"), ("M/d/yyyy", "2024.03.05")]:
+        enter("Date pattern of day", pattern)
+        expect(dialog.locator("code").first).to_contain_text(first)
+        console.button("Make the table").click()
+        expect(console.results.locator("tbody")).to_contain_text(first)
+        assert f'["{pattern}", ""] as format' in console.editor.input_value()
+        assert 'delimiter="|", schema=columnTypes, skipRows=2)' in console.editor.input_value()
+        console.page.locator("#show-import").click()
+        console.button("Correct days, from days.csv").click()
+        expect(dialog.get_by_label("Date pattern of day")).to_have_value(pattern)
+    assert console.page.locator("img[src=x]").count() == 0
+
+
+def test_the_catalog_and_the_cards_follow_arriving_rows(server: Server, browser: Browser, console: Console) -> None:
+    console.run("""
+        create database p; create table p.readings (ts timestamp, a int);
+        create stream s into p.sums as select _wstart, sum(a) from p.readings interval(1s);
+        share table(1:0, [`a], [INT]) as common""")
+    counts = [console.page.locator("#catalog button[class]", has_text=name) for name in ("readings", "common")]
+    for entry in counts:
+        expect(entry.locator("small")).to_have_text("0")
+    console.show("Streams")
+    writer = Console(console_rig.new_page(browser)).open(server)
+    writer.run("insert into p.readings values (now, 1) (now + 1a, 2) (now + 2a, 3); insert into common values(1 2 3)")
+    for entry in counts:
+        expect(entry.locator("small")).to_have_text("3")
+    # The buttons stay while only counts change.
+    button = counts[1].element_handle()
+    writer.run("insert into common values(4)")
+    writer.page.close()
+    expect(counts[1].locator("small")).to_have_text("4")
+    expect(console.page.locator('.node[data-name="p.readings"] .counts')).to_have_text("3 rows")
+    expect(console.page.locator('.node[data-name="p.readings"] .rate')).to_contain_text("rows/s")
+    assert button.evaluate("button => button.isConnected")

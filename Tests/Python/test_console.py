@@ -395,6 +395,26 @@ def test_an_import_corrects_a_column_with_an_odd_name(connect: Connect, tmp_path
     assert (table["columns"][0]["type"], table["rows"][0][0]) == ("DOUBLE", "7")
 
 
+@pytest.mark.parametrize("delimiter", ["\t", " ", "\\"])
+def test_an_import_takes_a_layout_and_date_patterns(server: Server, connect: Connect, delimiter: str) -> None:
+    page, content = connect(), f"exported, by; me\nday{delimiter}n\n3/5/2024{delimiter}1\n".encode()
+    schema = [{"name": "day", "type": "DATE", "format": "d/M/yyyy"}, {"name": "n", "type": "INT"}]
+    options = {"delimiter": delimiter, "skipRows": 1, "schema": schema, "variable": "t"}
+    assert upload(page, "a.csv", content, **options)["table"]["rows"] == [["2024.05.03", "1"]]
+    schema[0]["format"] = "M/d/yyyy"
+    assert "already" in upload(page, "a.csv", content, **options, replaces="other")
+    script = upload(page, "a.csv", content, **options, replaces="t")["script"]
+    (server.directory / "a.csv").write_bytes(content)
+    assert [output["text"] for output in page.run(f"t.day[0]\n{script}t.day[0]")] == ["2024.03.05"] * 2
+    assert "skipRows" in upload(page, "a.csv", content, skipRows=-1) + upload(page, "a.csv", content, skipRows="1")
+
+
+@pytest.mark.parametrize("line", [".shell touch made", "\\! touch made", ".edit made", ".cd /"])
+def test_the_console_has_no_shell(server: Server, connect: Connect, line: str) -> None:
+    assert "only at the prompt" in connect().refusal("run", script=line)
+    assert not (server.directory / "made").exists()
+
+
 def test_an_import_refuses_bad_input_and_leaves_no_file(
     connect: Connect, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -2,6 +2,12 @@
 
 import { byId, compact, counted, html } from "./dom.js";
 
+const describe = ({ kind, rowCount }) => (rowCount === undefined ? kind : `${kind}, ${counted(rowCount, "row")}`);
+
+/** A text that is equal for catalogs that differ only in the sizes of their tables. */
+const withoutCounts = (content) =>
+  JSON.stringify(content, (key, value) => (key === "rowCount" || (key === "size" && / x /.test(value)) ? 0 : value));
+
 export class Catalog {
   #content = null;
   #isSlow = false;
@@ -9,6 +15,11 @@ export class Catalog {
   #opened = new Set();
   /** The columns and row counts that a query has found, by source. */
   #queried = new Map();
+  /** By source: the elements that show a row count. */
+  #counters = new Map();
+  /** When the last catalog came, and the earliest time at which `follow` asks for another. */
+  #time = 0;
+  #nextTime = 0;
 
   /** `show` runs a script, `insert` types a name into the editor, and `onLoad` gets each new catalog. */
   constructor(connection, { show, insert, onLoad }) {
@@ -24,18 +35,46 @@ export class Catalog {
     else byId("catalog-reload").classList.add("due");
   }
 
-  async load() {
-    const start = performance.now();
+  /** Follows the rows that arrive. It takes at most a twentieth of the session's time. */
+  async follow() {
+    if (this.#content && !this.#isSlow && performance.now() >= this.#nextTime) await this.load(true);
+  }
+
+  /** The rows of the time-series table `database.table`, and the time of that count; undefined if it is not listed. */
+  count(qualifiedName) {
+    for (const { name, tables } of this.#content?.groups ?? []) {
+      const table =
+        qualifiedName.startsWith(`${name}.`) && tables.find((one) => `${name}.${one.name}` === qualifiedName);
+      if (table && table.rowCount !== undefined) return { count: table.rowCount, time: this.#time };
+    }
+  }
+
+  async load(isFollowing = false) {
+    const [start, before] = [performance.now(), withoutCounts(this.#content)];
     byId("catalog-reload").classList.remove("due");
     try {
       this.#content = await this.connection.request("catalog");
     } catch (error) {
+      this.#content = null;
       return byId("catalog").replaceChildren(html("p", { class: "bad" }, error.message));
     }
     const isLarge = this.#content.groups.some(({ tables, count }) => count > tables.length);
     this.#isSlow = isLarge && performance.now() - start > 1000;
+    this.#time = performance.now();
+    this.#nextTime = this.#time + Math.min(20 * (this.#time - start), 60_000);
+    // New buttons would lose a click that has begun.
+    if (isFollowing && withoutCounts(this.#content) === before) return this.#drawCounts();
     this.#draw();
     this.onLoad(this.#content);
+  }
+
+  #drawCounts() {
+    for (const table of this.#content.groups.flatMap(({ tables }) => tables)) {
+      const { button, line } = this.#counters.get(table.source) ?? {};
+      if (!button || table.rowCount === undefined) continue;
+      button.title = line.textContent = describe(table);
+      button.lastChild.textContent = compact(table.rowCount);
+    }
   }
 
   #press(event) {
@@ -49,6 +88,7 @@ export class Catalog {
   #draw() {
     if (!this.#content) return;
     const { groups, variables, functions, failures } = this.#content;
+    this.#counters.clear();
     const word = byId("catalog-filter").value.toLowerCase();
     const matches = (name) => name.toLowerCase().includes(word);
     const section = (name, items, note) =>
@@ -96,7 +136,7 @@ export class Catalog {
       if (!this.#opened.delete(source)) this.#open(listed);
       this.#draw();
     };
-    const title = rowCount === undefined ? kind : `${kind}, ${counted(rowCount, "row")}`;
+    const title = describe({ kind, rowCount });
     const attributes = {
       class: /stream/i.test(kind) ? "table flowing" : "table",
       title,
@@ -110,7 +150,9 @@ export class Catalog {
         this.#entry(`${source} ${column.name}`, { click: () => this.insert(column.name) }, column.name, column.type),
       );
     const button = this.#entry(source, attributes, name, rowCount === undefined ? "" : compact(rowCount));
-    return html("li", {}, button, isOpen && html("ul", {}, html("li", { class: "kind" }, title), columns.map(column)));
+    const line = html("li", { class: "kind" }, title);
+    this.#counters.set(source, { button, line });
+    return html("li", {}, button, isOpen && html("ul", {}, line, columns.map(column)));
   }
 
   /** Shows the first rows. The columns and the size of a wide or search table come from queries. */

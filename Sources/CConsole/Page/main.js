@@ -64,6 +64,7 @@ const streams = new Streams(connection, byId("streams"), {
   isWanted: () => state.isReady && !byId("streams").hidden,
   show: (script) => run(script),
   offer: offer("streams"),
+  countRows: (name) => catalog.count(name),
 });
 const cluster = new Cluster(connection, byId("cluster"), { isReady: () => state.isReady, offer: offer("cluster") });
 new Importer(connection, {
@@ -480,6 +481,11 @@ addEventListener("beforeunload", (event) => {
   if (state.hasVariables || tabs.hasUnkeptText) event.preventDefault();
 });
 poll(500, () => state.isReady, fetchNotices);
+poll(
+  1000,
+  () => state.isReady && !state.running,
+  () => catalog.follow(),
+);
 
 setEditorShare(stored.get("editorShare", 28));
 byId("results").append(

@@ -77,9 +77,9 @@ export class Streams {
   #cards = new Map();
   #lines = [];
 
-  /** `show` runs a script; `offer` is the button of an example. */
-  constructor(connection, element, { isWanted, show, offer }) {
-    Object.assign(this, { connection, element, show, offer });
+  /** `show` runs a script; `offer` is the button of an example; `countRows` is `Catalog.count`. */
+  constructor(connection, element, { isWanted, show, offer, countRows }) {
+    Object.assign(this, { connection, element, show, offer, countRows });
     this.errors = html("ul", { class: "errors" });
     this.update = poll(1000, isWanted, () => this.#update());
     new ResizeObserver(() => this.#fit()).observe(element);
@@ -107,9 +107,11 @@ export class Streams {
   }
 
   #sample(nodes) {
-    const time = performance.now();
-    const sample = ({ id, rowCount }) => {
-      const [old, count] = [this.#samples.get(id), Number(rowCount)];
+    const now = performance.now();
+    const sample = (node) => {
+      const { id, rowCount } = node;
+      const old = this.#samples.get(id);
+      const { count, time } = this.#listed(node) ?? { count: Number(rowCount), time: now };
       // After a pause of the view, or with a new node of the same name, the rates begin again.
       if (!old || count < old.count || time - old.time > 10_000) return [id, { count, time, rates: [] }];
       if (time - old.time < 500) return [id, old];
@@ -120,7 +122,12 @@ export class Streams {
     };
     // The size of any other table says nothing about the rows that replace others.
     const isCounted = ({ kind, detail, rowCount }) => rowCount !== null && (kind !== "table" || /stream/i.test(detail));
-    this.#samples = new Map(nodes.filter(isCounted).map(sample));
+    this.#samples = new Map(nodes.filter((node) => isCounted(node) || this.#listed(node)).map(sample));
+  }
+
+  /** The topology does not count the rows of time-series tables, but the catalog does. */
+  #listed({ kind, name, rowCount }) {
+    return kind === "table" && rowCount === null ? this.countRows(name) : undefined;
   }
 
   /** Rows a second; undefined for a node without counts. */
@@ -179,7 +186,9 @@ export class Streams {
     return card;
   }
 
-  #fill(card, { id, kind, name, detail, rowCount, backlog, lateRows, failedRows, lastError }) {
+  #fill(card, node) {
+    const { id, kind, name, detail, backlog, lateRows, failedRows, lastError } = node;
+    const rowCount = this.#listed(node)?.count ?? node.rowCount;
     const rates = this.#samples.get(id)?.rates;
     const count = (label, value, tone) =>
       value !== null && html("span", { class: Number(value) > 0 && tone }, `${compact(value)} ${label}`);

@@ -13,10 +13,16 @@ import WeirTables
 struct FileImport {
   private let fileName: String
   private let bytes: ArraySlice<UInt8>
-  /// The names and types that replace the guess; empty for none.
-  private let schema: [(name: String, type: String)]
+  /// The names, types and date patterns that replace the guess; empty for none.
+  private let schema: [(name: String, type: String, format: String)]
+  /// The delimiter of a text file; empty for the detected one.
+  private let delimiter: String
+  /// The lines that are skipped at the start of a text file.
+  private let skippedRows: Int
   /// The variable to make; nil for a preview.
   private let variable: String?
+  /// Whether the variable may exist, because an earlier import of this file has made it.
+  private let replaces: Bool
 
   static let bytesMax = 64 << 20
 
@@ -27,11 +33,17 @@ struct FileImport {
     self.fileName = fileName
     self.bytes = bytes
     variable = request.member("variable")?.text
+    replaces = variable != nil && request.member("replaces")?.text == variable
+    delimiter = request.member("delimiter")?.text ?? ""
+    guard let skippedRows = request.member("skipRows").map(\.wholeNumber) ?? 0 else {
+      throw KernelError.value("`skipRows` must be a whole number")
+    }
+    self.skippedRows = skippedRows
     schema = try (request.member("schema")?.elements ?? []).map { column in
       guard let name = column.member("name")?.text, let type = column.member("type")?.text else {
         throw KernelError.value("a column of `schema` needs `name` and `type`")
       }
-      return (name, type)
+      return (name, type, column.member("format")?.text ?? "")
     }
   }
 
@@ -42,12 +54,21 @@ struct FileImport {
       ? "feather::load" : "loadText"
   }
 
+  private var isText: Bool { loader == "loadText" }
+
+  /// The columns of the table that is passed as `schema`.
+  private var schemaColumns: [(name: String, texts: [String])] {
+    let formats = schema.map(\.format)
+    return [("name", schema.map(\.name)), ("type", schema.map(\.type))]
+      + (formats.allSatisfy(\.isEmpty) ? [] : [("format", formats)])
+  }
+
   /// - Returns: the columns and first rows, the nulls of each column, the notices, and the script for a variable.
   func run(in remote: RemoteSession) throws -> JSONValue {
     let notices = NoticeChannel(hasClient: true)
     return try notices.actingByDefault {
       try remote.perform { session in
-        if let variable { try Self.requireFree(variable, in: session) }
+        if let variable { try requireFree(variable, in: session) }
         let (table, path) = try load(for: session)
         guard let rows = table.cell.table?.snapshot, let result = try ConsoleResult(table.cell) else {
           throw KernelError.value("'\(fileName)' has no table")
@@ -59,18 +80,19 @@ struct FileImport {
         return [
           "table": try result.description(id: 0), "nullCounts": .array(nullCounts.map(JSONValue.whole)),
           "notices": .array(notices.take().map { .string(namingFile(in: $0.text, insteadOf: path)) }),
-          "script": variable.map { .string(script(making: $0)) },
+          "isText": .bool(isText), "script": variable.map { .string(script(making: $0)) },
         ]
       }
     }
   }
 
-  private static func requireFree(_ name: String, in session: SessionContext) throws {
+  private func requireFree(_ name: String, in session: SessionContext) throws {
     guard SessionContext.isIdentifier(name), session.function(named: name) == nil,
       parseUnit(SourceText(name: "", text: "\(name) = 1; \(name)"), options: ParserOptions(.withoutSession))
         .diagnostics.isEmpty
     else { throw KernelError(.name, "`\(name.cut(toBytes: 100))` cannot be the name of a variable") }
-    guard !session.globals.isDefined(name), session.shared.value(name) == nil else {
+    let isReplaceable = replaces && !session.globals.constants.contains(name)
+    guard !session.globals.isDefined(name) || isReplaceable, session.shared.value(name) == nil else {
       throw KernelError(.name, "there is a variable `\(name)` already; choose another name")
     }
   }
@@ -94,22 +116,29 @@ struct FileImport {
     let reader = SessionFactory(catalog: session.catalog)
       .makeSession(at: session.site, cancellation: session.cancellation)
     reader.timeSeriesZone = session.timeSeriesZone
-    let columns = [try StringVector(schema.map(\.name)), try StringVector(schema.map(\.type))]
+    let columns: [Vector] = try schemaColumns.map { try StringVector($0.texts) }
     reader.globals.set("filePath", .string(path))
-    reader.globals.set("columnTypes", .table(try Table(names: ["name", "type"], columns: columns)))
-    try reader.run("loaded = " + call(path: "filePath"), name: "import")
+    reader.globals.set("fieldDelimiter", .string(delimiter))
+    reader.globals.set("columnTypes", .table(try Table(names: schemaColumns.map(\.name), columns: columns)))
+    try reader.run("loaded = " + call(path: "filePath", delimiter: "fieldDelimiter"), name: "import")
     return EmbeddedValue(reader.globals.value("loaded") ?? .void)
   }
 
-  private func call(path: String) -> String {
-    "\(loader)(\(path)\(schema.isEmpty ? "" : ", schema=columnTypes"))"
+  /// The parameters are the expressions that stand for these values in the script.
+  private func call(path: String, delimiter delimiterText: String) -> String {
+    var arguments = [path]
+    if isText, !delimiter.isEmpty { arguments.append("delimiter=\(delimiterText)") }
+    if !schema.isEmpty { arguments.append("schema=columnTypes") }
+    if isText, skippedRows != 0 { arguments.append("skipRows=\(skippedRows)") }
+    return "\(loader)(\(arguments.joined(separator: ", ")))"
   }
 
   private func script(making variable: String) -> String {
-    let list = { (texts: [String]) in "[" + texts.map(ConsoleCatalog.literal).joined(separator: ", ") + "]" }
-    let types = "columnTypes = table(\(list(schema.map(\.name))) as name,\n    \(list(schema.map(\.type))) as type)\n"
-    return "// To run this again, write the path at which the server can read the file.\n"
-      + (schema.isEmpty ? "" : types) + "\(variable) = \(call(path: ConsoleCatalog.literal(fileName)))\n"
+    let lists = schemaColumns.map { "[\($0.texts.map(ConsoleCatalog.literal).joined(separator: ", "))] as \($0.name)" }
+    let types = schema.isEmpty ? "" : "columnTypes = table(\(lists.joined(separator: ",\n    ")))\n"
+    let quoted = delimiter == "\t" ? #""\t""# : ConsoleCatalog.literal(delimiter)
+    return "// To correct this import, click \"Import\". To run this script, write the path at which the server can\n"
+      + "// read the file.\n\(types)\(variable) = \(call(path: ConsoleCatalog.literal(fileName), delimiter: quoted))\n"
   }
 
   /// A message with the user's name of the file.
