@@ -229,7 +229,7 @@ def test_the_tutorial(server, tmp_path):
         server.start(*options.removesuffix(" --home plant").split())
         subprocess.run(sensors, check=True, **shell)
         eventually(lambda: '"peak": 99' in (tmp_path / "alerts").read_text())
-        assert re.findall("WINDOW_[A-Z]+", (tmp_path / "alerts").read_text()) == ["WINDOW_OPEN", "WINDOW_CLOSE"]
+        assert re.findall("m1 WINDOW_([A-Z]+)", (tmp_path / "alerts").read_text()) == ["OPEN", "CLOSE"]
         nodes = client(server).run("getStreamTopology()").set_index("kind")
         assert (nodes.targets["source"], nodes.source["stream"]) == ("table:plant.motors",) * 2
         assert nodes.targets["stream"].split("\n") == ["table:plant.incidents", nodes.id["sink"]]
