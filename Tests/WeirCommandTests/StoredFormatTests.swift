@@ -99,6 +99,12 @@ import WeirHost
     #expect(try sandbox.run("weir \(folder)/read.dos | diff \(folder)/expected.txt -") == "")
   }
 
+  @Test func theRemovedPartitionsOfAStreamOpen() throws {
+    let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/removed'")
+    #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
+    #expect(try sandbox.run("weir \(folder)/read.dos 2>notices | diff \(folder)/expected.txt -") == "")
+  }
+
   @Test func theStartsOfLifetimesOpen() throws {
     let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/lifetimes'")
     #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
