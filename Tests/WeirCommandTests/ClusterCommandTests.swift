@@ -10,8 +10,8 @@ import WeirHost
   @Test(arguments: [[], ["--simulate"]])
   func theExampleKeepsItsRowsWhenTheLeaderCrashes(options: [String]) throws {
     let terminal = try Executable.start(options + Self.cluster + [Self.examples + "/cluster/ha_stream_table.txt"])
-    try terminal.expect("2018.08.01T09:30:00.000 A   100 10.5", withinSeconds: 60)
-    try terminal.expect("2018.08.01T09:30:01.000 B   200 20.5")
+    try terminal.expect("2018.08.01T09:30:00.000 A      100 10.5", withinSeconds: 60)
+    try terminal.expect("2018.08.01T09:30:01.000 B      200 20.5")
     #expect(try terminal.waitForExit() == 0)
   }
 
