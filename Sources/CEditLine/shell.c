@@ -1,4 +1,4 @@
-// What the prompt does as a shell does.
+// The commands that the prompt shares with a shell.
 #define _GNU_SOURCE
 #include "weir_edit.h"
 

@@ -112,7 +112,7 @@ package struct SeriesSource {
       + [Column(name: tableName, table: table, type: .text, isListed: false)]
   }
 
-  /// The same columns of the table's copy in a `DatabaseVersion`; nil where that has no such table.
+  /// Returns this source on the table's copy in a `DatabaseVersion`; nil where that has no such table.
   func copy(in database: SeriesDatabase) -> SeriesSource? {
     let copied: Kind? =
       switch kind {

@@ -18,7 +18,7 @@ final class StreamNetwork {
   /// By the store that they read.
   private var readers: [ObjectIdentifier: StoreReaders] = [:]
   private(set) var feeds: [SeriesFeed] = []
-  /// Those of the new streams that are taking in their history.
+  /// The loads of the new streams that are taking in their history.
   private(set) var loads: [HistoryLoad] = []
   /// Whether `deliveries` may have work, which it still has when the last feed has ended.
   private(set) var hasHadFeeds = false

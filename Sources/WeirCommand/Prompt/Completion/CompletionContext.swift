@@ -16,7 +16,7 @@ package struct CompletionContext: Equatable, Sendable {
   }
 
   package var place: Place
-  /// What is written of the word at the cursor with its module, and for a file of its path.
+  /// The typed part of the word at the cursor, with its module, or of a file's path.
   package var prefix: String
   /// The names behind `from`, `update`, `delete from` and `insert into` of the statement: the tables whose columns are
   /// in sight.
