@@ -84,6 +84,9 @@ static const WeirManualPage pages[] = {
   {"testing", (const unsigned char[]){
 #embed "../../docs/testing.md" suffix(, 0)
   }},
+  {"warnings", (const unsigned char[]){
+#embed "../../docs/warnings.md" suffix(, 0)
+  }},
   {"debugging", (const unsigned char[]){
 #embed "../../docs/debugging.md" suffix(, 0)
   }},
