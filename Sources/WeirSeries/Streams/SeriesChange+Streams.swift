@@ -46,6 +46,10 @@ extension SeriesChange {
       }
       repeated.formUnion([old, new])
     }
+    // A key may have come several times.
+    for row in replaced where row >= inserted.lowerBound && store.successor(of: row).map(repeated.contains) == true {
+      repeated.insert(row)
+    }
     return repeated
   }
 
