@@ -123,10 +123,7 @@ extension WindowStreamCore {
       (own.deleted, own.replaced) = (try input.deleted.flatMap(removed), try input.replaced.flatMap(removed))
       return own
     }
-    // The versions of a removed row may be in any partition if its table has had other tags, or its values are keys.
-    let isSpread = [input.deleted, input.replaced].contains { rows in
-      rows?.tables.contains { hasSpreadKeys || ledger.formerTags[$0] != nil } == true
-    }
+    let isSpread = [input.deleted, input.replaced].contains { $0.map(spreadTables)?.isEmpty == false }
     if isSpread { for partition in partitions { _ = bounds(partition) } }
     let ignored = try part(isFinal: true)
     let isIgnoring = ignored.earliestTick < .max

@@ -242,11 +242,12 @@ extension WindowStreamCore {
       let (isDeleted, isRemoved) = (kind == 0, kind < 2)
       let isRegular = !isRemoved || batch.earliestTick > max(ledger.lastMarkedTick, ledger.lastRetaggedTick)
       let rows = isRegular ? try filtered(batch, tick) : batch
+      let spread = isRemoved ? spreadTables(of: rows) : []
       for (key, partition) in zip(rows.ledgerKeys(query.encoder), try knownPartitions(of: rows, now: now)) {
         let (time, horizon) = (key.time, horizons[partition])
         let isIgnored = options.ignoresExpired && !isDeleted && time < limit && !hasOpenAnchor(in: partition)
         if isIgnored, !mayCountLateRows || time < horizon?.firstTick ?? .max { continue }
-        if isRemoved, ledger.formerTags[key.table] != nil || hasSpreadKeys { earliestOfAll = min(earliestOfAll, time) }
+        if spread.contains(key.table) { earliestOfAll = min(earliestOfAll, time) }
         guard let horizon, time < horizon.safeTick else { continue }
         // Only its window tells whether the row is in a final one.
         let isSilent = deletesSilently && !movesLaterBorders && (ledger.expiry == .min || query.program.rule.isInterval)

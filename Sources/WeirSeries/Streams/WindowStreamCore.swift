@@ -107,8 +107,18 @@ final class WindowStreamCore: StreamCore {
   var countsRowsAgain: Bool {
     !options.ignoresExpired && !options.ignoresUpdates && !readsClock && !clockRule.isForced
   }
-  /// Whether the versions of one row may be in several partitions.
-  var hasSpreadKeys: Bool { options.ignoresUpdates && query.keyColumns.contains { $0 < query.source.valueCount } }
+
+  /// Whether an update can give a row another partition.
+  private var hasValueKeys: Bool { query.keyColumns.contains { $0 < query.source.valueCount } }
+
+  /// The tables of the removed rows that may have been counted in other partitions: under former tags, or before an
+  /// update that was ignored.
+  func spreadTables(of removed: SeriesSource.Rows) -> Set<Word> {
+    let retagged = ledger.formerTags.isEmpty ? [] : Set(removed.tables.filter { ledger.formerTags[$0] != nil })
+    guard options.ignoresUpdates || options.ignoresExpired, hasValueKeys else { return retagged }
+    if options.ignoresUpdates || !allowsHorizons { return Set(removed.tables) }
+    return retagged.union(removed.ledgerKeys(query.encoder).lazy.filter(ledger.hasOwnMark).map(\.table))
+  }
 
   /// The index of `tbname` among the keys of the partitions.
   var tableKeyIndex: Int? { query.keys.firstIndex { $0.expression.column == source.source.columns.count - 1 } }
@@ -230,13 +240,11 @@ final class WindowStreamCore: StreamCore {
   func apply(_ input: StreamInput, now: Int64) throws {
     // Rows of one statement do not make each other late.
     var intake = Intake(limit: threshold, now: clock.precision.ticks(ofNanoseconds: now))
-    intake.hasSpreadKeys = hasSpreadKeys
     intake.partition = selected
     if let deleted = input.deleted {
-      // Where rows stay under former tags, an update may have left its earlier version in another partition.
       var intake = intake
       if selected == nil, options.ignoresUpdates || options.ignoresExpired {
-        intake.spreadTables = Set(ledger.formerTags.keys)
+        intake.spreadTables = spreadTables(of: deleted)
       }
       try remove(deleted, intake)
     }

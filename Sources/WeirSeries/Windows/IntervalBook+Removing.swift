@@ -20,7 +20,7 @@ extension IntervalBook {
         let partition = partitions[done]
         done += 1
         if isSpared { continue }
-        if intake.hasSpreadKeys || intake.spreadTables.contains(rows[number][1]) {
+        if intake.spreadTables.contains(rows[number][1]) {
           for other in lines.indices { _ = remove(number, from: other) }
           continue
         }

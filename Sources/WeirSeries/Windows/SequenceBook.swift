@@ -158,7 +158,7 @@ final class SequenceBook: WindowBook {
       RowBatch(rows.columns, count: rows.count, now: intake.now), tables: rows.tables)
     try encoded.forEach { row, key in
       try Interruption.check()
-      if intake.hasSpreadKeys || intake.spreadTables.contains(row[1]) {
+      if intake.spreadTables.contains(row[1]) {
         for partition in lines.indices { _ = remove(row, from: partition, intake) }
         return
       }

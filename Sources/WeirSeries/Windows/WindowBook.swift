@@ -24,9 +24,7 @@ struct Intake {
   var ignoresExpired = false
   /// Tells rows with equal keys apart; nil where a row takes the place of the one with its key.
   var firstCopy: Word?
-  /// Rows with one key may be in several partitions. One that is removed is looked for in all of them.
-  var hasSpreadKeys = false
-  /// The tables whose rows are like that, because they have had other tags.
+  /// The tables whose rows may have versions in several partitions. One that is removed is looked for in all of them.
   var spreadTables: Set<Word> = []
   /// The partition of all rows; nil where their keys tell it.
   var partition: Int?
