@@ -84,6 +84,7 @@ class Plan:
         self.threads = chance.choice(["1", "2", "4"])
         # The type of the columns `s` and `v`. The line protocol writes BIGINT.
         self.integer = "bigint" if self.is_served else chance.choice([*SMALLEST, *["bigint"] * 5])
+        self.repeats_keys = chance.random() < 0.4
         self.steps: list[Step] = []
         self.streams: dict[str, Definition] = {}
         self.paused, self.orphans, self.topics = set(), set(), {}
@@ -225,7 +226,9 @@ class Plan:
                 database.add_child(table, host, g)
             row = database.store(table, time, given)
             inserted.append(row)
-            parts.append(self._line(row, given) if as_lines else self._values(row, given, usings.get(table, "")))
+            for version in [*self._earlier_versions(given), given]:
+                using = usings.get(table, "")
+                parts.append(self._line(row, version) if as_lines else self._values(row, version, using))
         if as_lines and parts:
             request = Lines({"us": "u"}.get(self.precision, self.precision), "\n".join(text for _, text in parts))
         elif parts:
@@ -235,6 +238,13 @@ class Plan:
         if parts:
             reads = any(row.time < database.first_kept for row in inserted)
             self._add(request, Change(inserted=inserted), reads=reads)
+
+    def _earlier_versions(self, given: dict) -> list[dict]:
+        """Other values for the key of a row, earlier in its statement. Only topics and `ignore update 1` see them."""
+        is_seen = self.topics or any(stream.has_ignore_update for stream in self.streams.values())
+        if not self.repeats_keys or is_seen or self._chance.random() < 0.5:
+            return []
+        return [{name: 7 if name in ("s", "v") else value for name, value in given.items()}]
 
     def _values(self, row: Row, given: dict, using: str) -> tuple[str, str]:
         cells = ", ".join("null" if value in (None, "") else repr(value) for value in given.values())
