@@ -67,7 +67,7 @@ class Run:
         try:
             self._execute()
             tables, topics, streams = SourceCheck(self), TopicCheck(), StreamCheck()
-            expected, latest = {}, {}
+            expected, latest, lagging = {}, {}, set()
             for index, answers in self.answers.items():
                 self.index, step = index, self.plan.steps[index]
                 tables.check(step, answers)
@@ -78,7 +78,8 @@ class Run:
                     for stream in step.streams:
                         if stream.reading() in latest and stream.name not in step.paused:
                             expected[stream.reading()] = latest[stream.reading()]
-                    compare_runs(step, expected, answers)
+                    lagging = lagging_streams(step, lagging)
+                    compare_runs(step, expected, answers, lagging)
                 elif "model" not in SWITCHED_OFF:
                     streams.check(step, answers)
                 check_status(step, answers, step.paused if plain else frozenset())
@@ -268,12 +269,20 @@ def visible(stream: Definition, step: Step, answers: dict) -> list[tuple]:
     return [row for row in rows if row[start] >= step.first_kept] if stream.database == "d" else rows
 
 
-def compare_runs(step: Step, plain: dict, disturbed: dict) -> None:
-    behind = set()
+def lagging_streams(step: Step, before: set[str]) -> set[str]:
+    """The streams that lack rows of a paused stream. One that is paused itself lacks them until it is resumed."""
+    behind, lagging = set(), before & step.paused
     for stream in step.streams:
-        if stream.name in step.paused or stream.source in behind:
+        if stream.source in behind:
+            lagging.add(stream.name)
+        if stream.name in step.paused or stream.name in lagging:
             behind.add(stream.target)
-        if stream.source in behind or (stream.name in step.paused and stream.has_delete_output):
+    return lagging
+
+
+def compare_runs(step: Step, plain: dict, disturbed: dict, lagging: set[str]) -> None:
+    for stream in step.streams:
+        if stream.name in lagging or (stream.name in step.paused and stream.has_delete_output):
             continue
         if stream.reading() in disturbed:
             expected, found = visible(stream, step, plain), visible(stream, step, disturbed)

@@ -118,12 +118,13 @@ class NewerModel(StreamModel):
             group = self.groups[partition]
             retagged = {key: row._replace(**{tag: value}) for key, row in group.counted.items() if row.table == table}
             new = stream.partition(group.tables[table]._replace(**{tag: value}))
+            if partition in self.doubts:
+                # If it is open whether a row counts, it is also open whether it moves.
+                self.doubt(new, self.doubts[partition])
             if "tbname" in stream.keys:
                 self.groups[new] = self.groups.pop(partition)
                 group.counted, group.tables = retagged, {table: group.tables[table]._replace(**{tag: value})}
                 group.windows = self._windows(new)
-                if partition in self.doubts:
-                    self.doubt(new, self.doubts[partition])
                 continue
             moved = {row.key for window in group.windows.values() if not window.is_closed for row in window.rows}
             rows = [row for key, row in retagged.items() if key in moved] + self._filtered(partition, table, stored)
