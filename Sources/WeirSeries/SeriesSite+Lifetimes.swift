@@ -13,8 +13,6 @@ extension SeriesSite {
   private static let checkNanoseconds: Int64 = 10_000_000_000
   /// The time between two attempts to free the files of tables that were dropped during a flush.
   private static let releaseNanoseconds: Int64 = 1_000_000_000
-  /// A clock that is further behind that of the machine is a simulated one.
-  private static let clockToleranceNanoseconds: Int64 = 60_000_000_000
   /// The delays of the alarm. It does not spin while a database is claimed, and it notices a clock that was set.
   private static let alarmNanoseconds: ClosedRange<Int64> = 100_000_000...3_600_000_000_000
 
@@ -33,25 +31,23 @@ extension SeriesSite {
   /// The time by which tables are dropped. A simulated clock that runs ahead drops nothing on disk.
   private var lifetimeClock: Int64 { hasHome ? Expiry.removalTime(at: now) : now }
 
+  /// The time of this start, from which the `ttl` of earlier tables counts. On a disk that outlives the process it is
+  /// that of the machine's clock, because a simulated past would shorten their lifetimes.
+  private var startTime: Int64 {
+    home.map { $0.disk is MemoryDisk } == false ? Expiry.removalTime(at: .max) : lifetimeClock
+  }
+
   // MARK: The rule
 
   /// Records the rule of the settings, once, if the journal has another or a table waits for its start. A data
   /// directory without a journal gets the rule with its first record.
   func adoptLifetimeRule() throws {
     guard !lifetimes.isAdopted, journal != nil || !hasHome, !lock.hasClaims else { return }
-    let (rule, start) = (configuredLifetimeRule, lifetimeClock)
+    let (rule, start) = (configuredLifetimeRule, startTime)
     func waits(_ table: SeriesTable) -> Bool { table.lifetimeStart == nil && table.created <= start }
-    // A start in the simulated past counts only until the first start by the real clock.
-    let isEarly = hasHome && Expiry.removalTime(at: .max).clampedDifference(start) > Self.clockToleranceNanoseconds
-    var changes: [LifetimeChange] =
-      rule != .off && !isEarly && !lifetimes.earlyStarts.isEmpty ? [.realStart(start)] : []
     if rule != lifetimes.rule || rule != .off && listedDatabases.contains(where: { $0.tables.contains(where: waits) }) {
-      changes.append(.rule(rule, start: start))
-      if rule != .off, isEarly, listedDatabases.contains(where: { $0.memberCount > 0 }) {
-        changes.append(.earlyStart(start))
-      }
+      try commit([.lifetimes(.rule(rule, start: start))])
     }
-    try commit(changes.map { .lifetimes($0) })
     lifetimes.isAdopted = true
     lifetimes.checks = [:]
     for database in listedDatabases where rule != .off { lifetimes.checks[database.name] = .min }
@@ -66,7 +62,7 @@ extension SeriesSite {
       let restarts = rule == .sinceLastChange && lifetimes.rule != rule
       lifetimes.rule = rule
       guard rule != .off else { return }
-      // Only a simulated clock is earlier than the creation of a table. Its start would shorten the lifetime.
+      // A table may have been created in a simulated future. An earlier start would shorten its lifetime.
       for table in listedDatabases.flatMap(\.tables) where table.created <= start {
         if restarts || table.lifetimeStart == nil { table.lifetimeStart = max(table.lifetimeStart ?? start, start) }
       }
@@ -74,12 +70,6 @@ extension SeriesSite {
       let tables = database(name)?.tables ?? []
       guard tables.count == starts.count else { throw KernelError.shape("the starts of `ttl` do not fit \(name)") }
       for (table, start) in zip(tables, starts) { table.lifetimeStart = start == .min ? nil : start }
-    case .earlyStart(let start): lifetimes.earlyStarts.insert(start)
-    case .realStart(let start):
-      for table in listedDatabases.flatMap(\.tables) {
-        if let early = table.lifetimeStart, lifetimes.earlyStarts.contains(early) { table.lifetimeStart = start }
-      }
-      lifetimes.earlyStarts = []
     }
   }
 
@@ -90,7 +80,7 @@ extension SeriesSite {
       let starts = database.tables.map { $0.lifetimeStart ?? .min }
       if starts.contains(where: { $0 != .min }) { changes.append(.starts(database: database.name, starts)) }
     }
-    return (changes + lifetimes.earlyStarts.sorted().map { .earlyStart($0) }).map { .lifetimes($0) }
+    return changes.map { .lifetimes($0) }
   }
 
   // MARK: Changes of tables

@@ -137,6 +137,32 @@ def test_a_simulated_clock_drops_only_what_the_real_one_would(tmp_path):
     assert numbers(weir(tmp_path, script, ENABLED, ["--simulate", "--simulate-at", start])) == [-1, *range(31, 41)]
 
 
+@pytest.mark.parametrize(
+    ("before", "after"), [("", ENABLED), (ENABLED, ENABLED + "\nttlChangeOnWrite=true")], ids=["first", "new rule"]
+)
+def test_a_ttl_counts_from_the_real_time_of_a_simulated_start(tmp_path, before, after):
+    count = "print(exec count(*) from information_schema.ins_tables where db_name = 'd');"
+    weir(tmp_path, "create database d; create table d.t (ts timestamp, v int) ttl 1", before, ["--simulate"])
+    month = f"{count} sleep(15 * 86400000); flush database d; sleep(15 * 86400000); {count}"
+    assert numbers(weir(tmp_path, month, after, ["--simulate"])) == [1, 1]
+    assert numbers(weir(tmp_path, count, after)) == [1]
+    assert numbers(weir(tmp_path, f"sleep(1000); {count}", after + "\nttlUnit=1")) == [0]
+
+
+def test_tags_stay_with_their_tables_while_thousands_come_and_go(tmp_path):
+    script = """create database d; use d; create stable m (ts timestamp, v int) tags (g int);
+        create table first using m tags (-1);
+        for (k in 0..4) {
+          ids = string(k * 1000 + 0..999)
+          runScript("create table " + concat("p" + ids + " using m tags (" + ids + ")", " "))
+          runScript("insert into first values (1, 1) p" + ids[7] + " values (1, 2)")
+          print(exec sum(g * v) from m)
+          runScript("drop table " + concat("p" + ids, ", "))
+        }
+        insert into last using m tags (9) values (1, 3); print(exec sum(g * v) from m)"""
+    assert numbers(weir(tmp_path, script)) == [13, 2013, 4013, 6013, 8013, 26]
+
+
 def test_hours_expire_at_a_later_level(tmp_path):
     script = """now = datehour(now()); rows = table(1 2 1 2 as id, now - 0 10 100 300 as hour, 0 10 100 300 as age)
         db = database("dfs://d", COMPO, [database("", HASH, [INT, 2]), database("", VALUE, [now])])

@@ -13,8 +13,6 @@ final class TableLifetimes {
 
   /// The rule that the journal has recorded last, so that replay gives the same starts under any settings.
   var rule = Rule.off
-  /// The starts that a simulated clock has given to existing tables while it was behind the real one.
-  var earlyStarts: Set<Int64> = []
   /// Whether `rule` is that of this process's settings.
   var isAdopted = false
   /// By database, the time at which its tables are examined next, in nanoseconds since 1970.
@@ -26,7 +24,6 @@ final class TableLifetimes {
 
   func reset() {
     rule = .off
-    earlyStarts = []
     isAdopted = false
     checks = [:]
     nextCheck = .min
@@ -40,16 +37,10 @@ enum LifetimeChange {
   case rule(TableLifetimes.Rule, start: Int64)
   /// In an image: the start of each of `SeriesDatabase.tables`, with `.min` for none.
   case starts(database: String, [Int64])
-  /// Adds one of `TableLifetimes.earlyStarts`.
-  case earlyStart(Int64)
-  /// The tables with an early start get this one instead.
-  case realStart(Int64)
 }
 
 extension LifetimeChange: SavedState {
   private static let startsKind = UInt8.max
-  private static let earlyStartKind = UInt8.max - 1
-  private static let realStartKind = UInt8.max - 2
 
   func save(_ encoder: inout ByteEncoder) {
     switch self {
@@ -60,12 +51,6 @@ extension LifetimeChange: SavedState {
       encoder.add(Self.startsKind)
       encoder.add(database)
       encoder.add(words: starts)
-    case .earlyStart(let start):
-      encoder.add(Self.earlyStartKind)
-      encoder.add(start)
-    case .realStart(let start):
-      encoder.add(Self.realStartKind)
-      encoder.add(start)
     }
   }
 
@@ -74,10 +59,6 @@ extension LifetimeChange: SavedState {
     let kind = try decoder.number(UInt8.self)
     if kind == Self.startsKind {
       self = .starts(database: try decoder.text(), try decoder.words())
-    } else if kind == Self.earlyStartKind {
-      self = .earlyStart(try decoder.number())
-    } else if kind == Self.realStartKind {
-      self = .realStart(try decoder.number())
     } else if let rule = TableLifetimes.Rule(rawValue: kind) {
       self = .rule(rule, start: try decoder.number())
     } else {
