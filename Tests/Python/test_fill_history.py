@@ -110,6 +110,13 @@ def test_a_change_of_the_source_comes_before_the_history(tmp_path: Path, changes
     assert during_history(tmp_path, stream, changes) == simulate(tmp_path / "serial", serial)
 
 
+def test_the_drop_of_another_database_does_not_restart_the_history(tmp_path: Path) -> None:
+    """A second attempt would take the late row as history, and count it."""
+    stream, changes = STREAMS["closed"], "create database e; drop database e;" + CHANGES["late rows"]
+    serial = DEFINITIONS + HISTORY + f"create stream s {stream};" + changes + SHOW
+    assert during_history(tmp_path, stream, changes) == simulate(tmp_path / "serial", serial)
+
+
 @pytest.mark.parametrize(
     "changes, error",
     [

@@ -58,7 +58,7 @@ final class HistoryLoad {
     case .dropTable(let path), .alter(let path, _), .setTags(let path, _):
       guard let changed = store(path) else { return }
       if changed === source.store || changed === target { outdate() }
-    case .dropDatabase: outdate()
+    case .dropDatabase(let name): if name == source.store.database || name == target.database { outdate() }
     case .setRetention(let database, _): if database == source.store.database { outdate() }
     default: return
     }
