@@ -67,8 +67,10 @@ final class SeriesLock: @unchecked Sendable {
   var isHeldByThisTask: Bool { lock.isHeldByThisTask }
   var hasClaims: Bool { !claims.isEmpty }
 
-  /// Whether the holder may begin a claim. A statement that waits for all databases must not starve.
-  var admitsClaim: Bool { holder.depth == 1 && holder.claim == nil && !queue.contains { $0.scope.isAll } }
+  /// Whether the holder may call `claiming` and `unlocked`.
+  var mayUnlock: Bool { holder.depth == 1 && holder.claim == nil }
+  /// Whether a statement waits for the end of all claims.
+  var isAwaitedAsWhole: Bool { queue.contains { $0.scope.isAll } }
 
   /// Whether the holder may touch a database without waiting. With a claim it touches no other.
   func mayTouch(_ database: String) -> Bool {
@@ -141,7 +143,7 @@ final class SeriesLock: @unchecked Sendable {
     wakeAll()
   }
 
-  /// - Precondition: `admitsClaim`, and no other task has claimed the database.
+  /// - Precondition: `mayUnlock`, and no other task has claimed the database.
   func claiming<Value>(_ database: String, _ body: () throws -> Value) rethrows -> Value {
     claims.append(database)
     holder.claim = database
@@ -178,6 +180,9 @@ final class SeriesLock: @unchecked Sendable {
     wakeAll()
   }
 
+  /// Whether queries read a version of the database that the holder has claimed.
+  var hasOfferedVersion: Bool { versions.contains { $0.database.name == holder.claim } }
+
   /// Runs `body` with the lock. There, `version(of:)` gives the versions of claimed databases.
   /// - Parameter body: changes no database.
   func reading<Value>(_ databases: [String] = [], _ body: () throws -> Value) rethrows -> Value {
@@ -188,9 +193,6 @@ final class SeriesLock: @unchecked Sendable {
       return try body()
     }
   }
-
-  /// Whether the holder may call `unlocked`.
-  var mayUnlock: Bool { holder.depth == 1 && holder.claim == nil }
 
   private static let ownVersion = TaskLocal<DatabaseVersion>()
 

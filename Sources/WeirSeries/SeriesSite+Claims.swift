@@ -7,16 +7,20 @@ extension SeriesSite {
   static let claimedRowsMin = 1 << 13
 
   /// Runs `body` with a claim on a database where that is safe, and otherwise under the lock.
-  /// - Parameter body: touches no other database. After it, other statements may have changed this one.
-  func claiming<Value>(_ database: SeriesDatabase, _ body: () throws -> Value) throws -> Value {
+  /// - Parameters:
+  ///   - isLong: whether `body` would hold up queries for long without a claim.
+  ///   - body: touches no other database. After it, other statements may have changed this one.
+  func claiming<Value>(
+    _ database: SeriesDatabase, isLong: @autoclosure () throws -> Bool = false, _ body: () throws -> Value
+  ) throws -> Value {
     // The query of a stream may reach another database through a virtual table.
     if database.readsOtherDatabases, !network.streams.isEmpty { return try body() }
     // A record may need the journal converted, and an image needs all databases.
     if journal?.hasEarlierFormat == true { return try body() }
-    // Overlapping claims would put off a flush for ever.
-    guard lock.admitsClaim, !isRepeating, journal?.isWritable != false, !(isFlushDue && lock.hasClaims),
-      network.isIsolated(database.name),
-      !network.runsQueries(database.name) || !database.mayReadOthers
+    // A steady flow of overlapping claims would put off a flush, or a statement on all databases, for ever.
+    let delaysOthers = lock.isAwaitedAsWhole || isFlushDue && lock.hasClaims
+    guard lock.mayUnlock, !isRepeating, journal?.isWritable != false, network.isIsolated(database.name),
+      !network.runsQueries(database.name) || !database.mayReadOthers, try !delaysOthers || isLong()
     else { return try body() }
     return try lock.claiming(database.name) {
       let result = Result { try body() }
@@ -66,7 +70,13 @@ extension SeriesSite {
 
   /// The databases of some tables.
   func scope(of tables: [QualifiedName], in session: SessionContext) -> SeriesLock.Scope {
-    let names = tables.compactMap { $0.parts.count == 2 ? $0.parts[0].seriesText : session.timeSeriesDatabase }
+    let used = session.timeSeriesDatabase
+    // An insert names thousands of tables, and waiting statements compare their scopes name by name.
+    var names: [String] = []
+    for table in tables {
+      guard let name = table.parts.count == 2 ? table.parts[0].seriesText : used else { continue }
+      if !names.contains(name) { names.append(name) }
+    }
     return names.contains(where: InformationSchema.names.contains) ? .all : .databases(names)
   }
 

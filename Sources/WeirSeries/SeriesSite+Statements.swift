@@ -51,7 +51,8 @@ extension SeriesSite: TimeSeriesStatements {
     _ statement: Statement, _ variables: CapturedVariables, in session: SessionContext
   ) throws -> Cell {
     let values: InsertValues? = if case .insert(let insert) = statement.kind { InsertValues(insert) } else { nil }
-    return try withLock(on: scope(of: statement, in: session), reads: values == nil) {
+    let needed = values.map { scope(of: $0.targets.compactMap(\.name), in: session) }
+    return try withLock(on: needed ?? scope(of: statement, in: session), reads: values == nil) {
       if !statement.onlyReads { try requireNoCall() }
       if session.isPortable { try requirePortable(statement, in: session) }
       if let values {

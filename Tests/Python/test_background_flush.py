@@ -275,3 +275,27 @@ def test_segment_indexes_have_a_bound(server: Server) -> None:
     for _ in range(2):
         assert server.rows('sum(each(k -> exec sum(v) from seriesTable("d.t" + k), 0..199))') == [[12_000]]
         assert 0 < metric(server, "index_bytes") <= 2**30 // 160
+
+
+def test_queries_do_not_wait_for_a_delete_while_a_statement_awaits_all_databases(server: Server) -> None:
+    """`show` waits for the first delete. The second one begins meanwhile, and must still let queries in."""
+    start(server, "")
+    for name in "de":
+        server.rows(f"create database {name}; create stable {name}.m (ts timestamp, v int) tags (g int)")
+        server.rows(append(f"{name}.m", 0, 100_000))
+    slow = "delete from {}.m where md5(md5(cast(ts as varchar(20)))) != ''"
+    clients, answers = [], []
+    with ThreadPoolExecutor(3) as pool:
+        for statement in [slow.format("e"), "show databases", slow.format("d")]:
+            time.sleep(0.01)
+            clients.append(pool.submit(server.rows, statement))
+        first = time.monotonic()
+        while not clients[2].done():
+            answers.append((time.monotonic(), server.rows("select count(*) from d.m")))
+            time.sleep(0.002)
+        margin = (time.monotonic() - first) / 5
+    for client in clients:
+        client.result()
+    # A query that had to wait would find no rows.
+    assert any(first + margin < sent and rows == [[100_000]] for sent, rows in answers)
+    assert server.rows("select count(*) from d.m") == [[0]]

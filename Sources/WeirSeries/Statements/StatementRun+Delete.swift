@@ -19,15 +19,19 @@ extension StatementRun {
     let context = try source.guarding(context(source.precision), conditions: statement.conditions)
       .counting(operands: statement.conditions)
     let search = try DeletionSearch(statement.conditions, source, context)
+    func work() throws -> Int { try source.work(reading: search.ticks) }
     func delete() throws {
-      try site.admitReaders(to: found.database) { try source.work(reading: search.ticks) }
+      try site.admitReaders(to: found.database, rowCount: work)
       try site.lock.released(search.run)
       session.matchedRowCount = search.visibleCount
       guard !search.ranges.isEmpty else { return }
       try site.commit([.delete(source.superTable.map(SeriesPath.init) ?? found.path, search.ranges)])
+      // Otherwise the next query would have to write the output of streams, and all others would wait for it.
+      if site.lock.hasOfferedVersion { try SeriesSite.whole { try site.network.publish(now: site.now) } }
     }
     // Script code may name other databases.
-    try context.caller?.isUsed == true ? delete() : site.claiming(found.database, delete)
+    guard context.caller?.isUsed != true else { return try delete() }
+    try site.claiming(found.database, isLong: found.database.isWorthVersion(rowCount: try work()), delete)
   }
 }
 

@@ -94,7 +94,7 @@ extension StatementRun {
       }
     }
     guard stream.options.fillsHistory, let database = site.database(stream.sourceDatabase) else { return try start() }
-    try site.claiming(database) {
+    try site.claiming(database, isLong: true) {
       try site.admitReaders(to: database, without: isNew ? target.name : nil) { stream.source.store.rowCount }
       try start()
     }

@@ -21,7 +21,7 @@ extension SeriesSite {
   /// - Throws: `.value` when the stream is suspended again. The next call goes on after the batches that were written.
   func rebuild(_ stream: SeriesStream, ignoresUntreated: Bool) throws {
     guard let database = database(stream.sourceDatabase) else { return }
-    try claiming(database) {
+    try claiming(database, isLong: true) {
       try SeriesSite.whole {
         try network.publish(now: now)
         try admitReaders(to: database) { stream.source.store.rowCount }
