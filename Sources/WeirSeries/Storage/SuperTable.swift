@@ -15,9 +15,14 @@ package final class SuperTable {
   /// By their ordinal; nil for those that were dropped.
   private(set) var members: [SeriesTable?] = []
   private var tagColumns: [Vector]?
+  /// The dropped children whose strings `tagColumns` still holds.
+  private var staleCount = 0
   private var index: ChildIndex?
   /// For the last dictionary of symbols that has named children: the ordinal for each code, or -1 where none is known.
   private var symbolOrdinals: (dictionary: SymbolDictionary, byCode: [Int32])?
+
+  /// Building the columns visits every ordinal, so at least this many drops come between two builds.
+  private static let spareStaleCount = 4096
 
   init(
     _ name: String, in database: SeriesDatabase, columns: [SeriesColumn], tags: [SeriesColumn], hasSecondKey: Bool,
@@ -130,6 +135,9 @@ package final class SuperTable {
     (index, symbolOrdinals) = (nil, nil)
     members[child.ordinal] = nil
     store.removeAll(of: child.ordinal)
+    staleCount += 1
+    // Only new columns free these strings.
+    if staleCount > database.memberCount + Self.spareStaleCount { tagColumns = nil }
     // Others hold the columns as they were.
     tagColumns = tagColumns?.map { $0.sharingHeader() }
     do {
@@ -158,6 +166,7 @@ package final class SuperTable {
         try Vector.of(members.map { $0?.tags[index] ?? .null }, tags[index].type.form)
       }
     tagColumns = columns
+    staleCount = 0
     return columns
   }
 
