@@ -57,6 +57,9 @@ package enum NumberLiteralParser {
 
   /// The constant a number token stands for.
   static func decode(_ text: String, isNegative: Bool) -> Constant {
+    if let value = shortValue(text, isNegative: isNegative) {
+      return .number(NumberLiteral(text: text, isNegative: isNegative, value: value))
+    }
     if radix(text[...]) != nil {
       return whole(text, isNegative: isNegative)
     }
@@ -67,6 +70,24 @@ package enum NumberLiteralParser {
       NumberLiteral(text: text, isNegative: isNegative, value: value(body, suffix: last, isNegative: isNegative)))
   }
 
+  /// The value of at most 15 digits and perhaps a point; nil for any other text. Doubles hold these digits and the
+  /// power of ten exactly, so their quotient is rounded correctly.
+  private static func shortValue(_ text: String, isNegative: Bool) -> NumberValue? {
+    guard text.utf8.count <= 15 else { return nil }
+    var (digits, divisor) = (Int64(0), 0.0)
+    for byte in text.utf8 {
+      if isDigit(byte) {
+        digits = digits &* 10 &+ Int64(byte &- UInt8(ascii: "0"))
+        divisor *= 10
+      } else {
+        guard byte == UInt8(ascii: ".") else { return nil }
+        divisor = 1
+      }
+    }
+    guard divisor > 0 else { return integer(isNegative ? -digits : digits) }
+    return .double(Double(digits) / (isNegative ? -divisor : divisor))
+  }
+
   /// Without a suffix: an integer or a DOUBLE.
   private static func plain(_ text: String, isNegative: Bool) -> Constant {
     if text.utf8.allSatisfy(isDigit) { return whole(text, isNegative: isNegative) }
@@ -74,11 +95,14 @@ package enum NumberLiteralParser {
     return .number(NumberLiteral(text: text, isNegative: isNegative, value: .double(value)))
   }
 
-  /// An INT if it fits, else a LONG. Beyond LONG it has no value; a time-series statement may still read its digits.
   private static func whole(_ text: String, isNegative: Bool) -> Constant {
-    let whole = Int64(written: isNegative ? "-" + text : text)
-    let value = notMinimum(whole.flatMap { Int32(exactly: $0) }).map { NumberValue.int($0) } ?? .long(notMinimum(whole))
+    let value = integer(Int64(written: isNegative ? "-" + text : text))
     return .number(NumberLiteral(text: text, isNegative: isNegative, value: value))
+  }
+
+  /// An INT if it fits, else a LONG. Beyond LONG it has no value; a time-series statement may still read its digits.
+  private static func integer(_ whole: Int64?) -> NumberValue {
+    notMinimum(whole.flatMap { Int32(exactly: $0) }).map { .int($0) } ?? .long(notMinimum(whole))
   }
 
   private static func value(_ body: String, suffix: UInt8, isNegative: Bool) -> NumberValue {

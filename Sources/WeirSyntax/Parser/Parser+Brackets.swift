@@ -29,10 +29,22 @@ extension Parser {
   }
 
   private mutating func parseElement(canHaveName: Bool) throws(SyntaxError) -> Expression {
+    if isLoneConstant() {
+      try enter()
+      defer { nesting -= 1 }
+      let start = current.start
+      return Expression(.constant(try parseConstant()), span: span(from: start))
+    }
     let element = try parseSetOperations(behind: try parseExpression())
     guard canHaveName, take(.as) else { return element }
     let name = try parseAlias()
     return Expression(.named(element, name), span: element.span.through(name.span))
+  }
+
+  /// Whether a constant is the whole element, as most values of an `insert` are. It needs no search for operators.
+  private func isLoneConstant() -> Bool {
+    let next = peek(isAt(.subtract) ? 2 : 1).kind
+    return (next == .comma || next == .rightParenthesis) && startsConstant()
   }
 
   /// Expressions between commas, each of which may be left out; the bracket pair around them is taken.
