@@ -61,6 +61,13 @@ def test_an_example_runs_twice_and_has_no_marks(console: Console, title: str) ->
     expect(console.page.locator(".marks span")).to_have_text(["nothingHasThisName"])
 
 
+def test_a_hint_is_no_warning_and_hides_no_error(console: Console) -> None:
+    console.editor.fill("def f() { unread = 1 }\ndef g() { return 1; print(nothingHasThisName) }\n\n")
+    expect(console.page.locator(".marks .hint")).to_have_text(["unread"])
+    expect(console.page.locator(".marks .error")).to_have_text(["nothingHasThisName"])
+    expect(console.page.locator("#hint .bad")).to_contain_text("Line 2")
+
+
 def test_runs_the_statement_or_the_selection(console: Console) -> None:
     console.editor.fill("1 + 1\nselect a * 7 as b\nfrom table(6 as a)\n30 + 3")
     console.editor.press("ArrowUp")

@@ -149,13 +149,16 @@ export class Language {
       .map(({ range, severity, message }) => ({
         from: offset(range.start),
         to: offset(range.end),
-        kind: severity === 1 ? "error" : "warning",
+        kind: { 1: "error", 4: "hint" }[severity] ?? "warning",
         message,
       }));
+    // A hint about unreachable code must not cover the errors in it.
+    const covers = (hint) => marks.some(({ from, kind }) => kind !== "hint" && from >= hint.from && from < hint.to);
     // The word that is being completed is not wrong yet.
+    const isOpen = ({ to }) => this.#isCompleting && to === this.editor.cursor;
     this.editor.mark(
       "language",
-      marks.filter(({ to }) => !this.#isCompleting || to !== this.editor.cursor),
+      marks.filter((mark) => !isOpen(mark) && !(mark.kind === "hint" && covers(mark))),
     );
     this.#later("hint", 0, () => this.#hint());
   }
@@ -276,7 +279,8 @@ export class Language {
   async #hint() {
     const help = await this.#ask("textDocument/signatureHelp", this.#at(this.editor.cursor));
     const lineOf = (offset) => this.editor.position(offset).line;
-    const { marks, cursor } = this.editor;
+    const { cursor } = this.editor;
+    const marks = this.editor.marks.sort((a, b) => (a.kind === "hint") - (b.kind === "hint"));
     const mark = marks.find(({ from }) => lineOf(from) === lineOf(cursor)) ?? marks[0];
     if (help) {
       const { label, parameters } = help.signatures[0];
@@ -293,7 +297,8 @@ export class Language {
       );
     } else if (mark) {
       const text = `Line ${lineOf(mark.from) + 1}: ${mark.message}`;
-      byId("hint").replaceChildren(html("span", { class: mark.kind === "error" ? "bad" : "warn", title: text }, text));
+      const tone = { error: "bad", warning: "warn" }[mark.kind];
+      byId("hint").replaceChildren(html("span", { class: tone, title: text }, text));
     } else {
       byId("hint").replaceChildren();
     }
