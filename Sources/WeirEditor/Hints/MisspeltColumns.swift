@@ -1,5 +1,6 @@
 import WeirRuntime
 import WeirSyntax
+import WeirTables
 
 /// Finds names that resemble a column of a table whose columns the text shows.
 ///
@@ -30,8 +31,18 @@ struct MisspeltColumns {
       }
     }
     queries.sort { $0.span.start < $1.span.start }
+    // For each query, the index of the outermost one around it.
+    var roots: [Int] = []
+    for (index, query) in queries.enumerated() {
+      roots.append(roots.last.flatMap { query.span.start < queries[$0].span.end ? $0 : nil } ?? index)
+    }
+    /// The queries that begin before a span, from the last outermost one on.
+    func nest(before span: SourceSpan) -> ArraySlice<(span: SourceSpan, tables: [Expression])> {
+      let end = queries.partitionPoint { $0.span.start <= span.start }
+      return end == 0 ? [] : queries[roots[end - 1]..<end]
+    }
     func tables(around span: SourceSpan) -> [Expression] {
-      queries.last { $0.span.start <= span.start && span.end <= $0.span.end }?.tables ?? []
+      nest(before: span).last { span.end <= $0.span.end }?.tables ?? []
     }
     for expression in nodes.expressions {
       switch expression.kind {
@@ -57,7 +68,7 @@ struct MisspeltColumns {
       let isQuotedElsewhere = names.quoted[word]?.contains { $0 + 1 != name.span.start } == true
       guard !word.hasPrefix("_"), !known.contains(word), !isQuotedElsewhere, !tables.isEmpty else { return nil }
       // In `t = select a from t`, the query does not read its own result.
-      let outermost = queries.first { $0.span.range.contains(Int(name.span.start)) }?.span ?? name.span
+      let outermost = nest(before: name.span).first { name.span.start < $0.span.end }?.span ?? name.span
       guard let columns = columns(of: tables, at: outermost.start), columns.named(name.text) == nil,
         let meant = NameIndex.nearest(to: name.text, among: columns.map(\.name))
       else { return nil }
