@@ -14,6 +14,9 @@ package final class ScriptReading: Sendable {
 
   package init(path: String) { self.path = path }
 
+  /// Whether the calling task runs the same file.
+  var isOfRunningFile: Bool { ScriptReading.current.value?.path == path }
+
   /// Whether the calling task is a later run of the same file.
-  var isSuperseded: Bool { ScriptReading.current.value.map { $0 !== self && $0.path == path } ?? false }
+  var isSuperseded: Bool { isOfRunningFile && ScriptReading.current.value !== self }
 }

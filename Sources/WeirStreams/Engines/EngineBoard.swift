@@ -47,11 +47,16 @@ package final class EngineBoard: SiteService, Sendable {
   }
 
   /// Drops the engine with this name if an earlier run of the running script file has created it.
+  /// - Returns: whether it has dropped one.
   /// - Throws: `.name` when any other engine has the name, and the errors of `didDrop`.
-  func requireFree(_ name: String) throws {
-    guard let existing = own(name) else { return }
+  @discardableResult
+  func requireFree(_ name: String) throws -> Bool {
+    guard let existing = own(name) else { return false }
     guard creators.withLock({ $0[name]?.isSuperseded == true }) else { throw EngineBoard.taken(name) }
-    try remove(existing.pipeline ?? name)
+    // Another engine may have the name of the pipeline.
+    let dropped = existing.pipeline.map { pipeline in allNamed.filter { $0.pipeline == pipeline } } ?? [existing]
+    for engine in dropped { try remove(engine.name) }
+    return true
   }
 
   package static func taken(_ name: String) -> KernelError {

@@ -15,7 +15,7 @@ extension Call {
   ) throws -> Cell {
     let (name, span, origin) = (try engineName(), self.span, WarningOrigin(self))
     let board = EngineBoard.of(session)
-    try board.requireFree(name)
+    try session.requireFree(engineName: name)
     let isTimed = timing != .none ? try flag("outputElapsedMicroseconds") : false
     let output = handsOn ? EngineOutput() : try output(isTimed ? timing : .none)
     var definition = StreamEngine.Definition(name: name, kind: kind, inputs: inputs, output: output, origin: origin)

@@ -187,7 +187,7 @@ struct EnginePipeline {
   /// Makes the engines from the last to the first, because each writes to the one behind it.
   func make(_ call: borrowing Call) throws -> Cell {
     let board = EngineBoard.of(call.session)
-    for index in parts.indices { try board.requireFree("\(name)\(index)") }
+    for index in parts.indices { try call.session.requireFree(engineName: "\(name)\(index)") }
     var output = try call.output(.none)
     let (origin, names) = (WarningOrigin(call), try call.shape("outputTable").names)
     call.checkMetricOrder(["metrics"], into: names, count: nil, at: call.span)

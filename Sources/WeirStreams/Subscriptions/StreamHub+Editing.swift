@@ -23,4 +23,25 @@ extension StreamHub {
     guard monitor.withLock({ topics[topic]?.options.creator?.isSuperseded == true }) else { return }
     _ = try unsubscribe(topic, because: "its script is run again")
   }
+
+  /// The topics of the subscriptions that were given an engine, without those that the running script file has made.
+  fileprivate func otherTopics(feeding name: String) -> [String] {
+    let id = StreamNode.Kind.engine.id(name)
+    return monitor.withLock {
+      subscriptions.filter { $0.options.targets.contains(id) && $0.options.creator?.isOfRunningFile != true }
+        .map(\.topic)
+    }
+  }
+}
+
+extension SessionContext {
+  /// Calls `EngineBoard.requireFree`, and gives a notice for each subscription that keeps the dropped engine.
+  func requireFree(engineName name: String) throws {
+    guard try EngineBoard.of(self).requireFree(name) else { return }
+    for topic in StreamHub.existing(at: site)?.otherTopics(feeding: name) ?? [] {
+      notify(
+        ControlCharacters.escaped(
+          "weir: the subscription \(topic) was made for the old engine `\(name)`; unsubscribe and subscribe again"))
+    }
+  }
 }
