@@ -99,6 +99,25 @@ def test_a_select_waits_for_its_clauses(start):
     assert re.search(r"\n4 .*is off", terminal.run(".timer"), re.DOTALL)
 
 
+def test_an_insert_waits_for_the_clauses_of_its_query(start):
+    terminal = start()
+    terminal.run("t = table(1 2 as a)")
+    for last, size in [("where a > 1;", "3"), ("wher a > 1", "3")]:
+        terminal.type("insert into t select * from t\n", r"\.\.\. $")
+        terminal.run(last)
+        assert terminal.run("t.size()") == size
+
+
+def test_the_next_statement_or_command_ends_a_query(start):
+    terminal = start()
+    terminal.run("t = table(1 2 as a); 0")
+    for line, shown in [("exec sum(a) from _", "\n3"), ("abs?", "abs(X)"), ("?abs", "abs(X)"), ("describe t", "INT")]:
+        terminal.type("select * from t\n", r"\.\.\. $")
+        assert shown in terminal.run(line).split("2 rows", 1)[1]
+    terminal.type("delete from t\n", r"\.\.\. $")
+    assert "nothing has run" in terminal.run("abs?")
+
+
 def test_tables_show_types_and_nulls_only_at_a_terminal(start, tmp_path):
     script = 'table([1, NULL] as a, ["価格", ""] as s, array(INT[], 0).append!([1 2, 3 4]) as v)'
     terminal = start()
@@ -206,6 +225,17 @@ def test_a_script_with_an_engine_is_read_again(start, tmp_path, ticks):
     assert terminal.run("insert into ticks values(`a, 1); out.v") == "[20,30]"
     (tmp_path / "other.dos").write_text(ENGINE.format(ticks="more", factor=1))
     assert "already exists" in terminal.run(".read other.dos")
+
+
+def test_a_script_replaces_only_its_own_engines(start, tmp_path):
+    terminal = start()
+    terminal.run("share streamTable(1:0, `sym`v, [SYMBOL, INT]) as ticks")
+    terminal.run('createReactiveStateEngine("p", <v>, ticks, table(1:0, `sym`v, [SYMBOL, INT]), `sym)')
+    (tmp_path / "job.dos").write_text('e = streamEngineParser("p", <cumsum(v)>, ticks, ticks[0:0], `sym)')
+    terminal.run(".read job.dos")
+    terminal.run("subscribeTable(, `ticks, `mine, -1, e, true)")
+    assert re.fullmatch("weir: .*ticks/mine was made for the old engine `p0`.*", terminal.run(".read job.dos"))
+    assert "error" not in terminal.run("getStreamEngine(`p)")
 
 
 def test_an_edited_module_gets_a_notice_and_is_reloaded(start, tmp_path):

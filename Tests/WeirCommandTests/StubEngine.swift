@@ -44,6 +44,8 @@ final class StubEngine: Engine {
 
   func leavesChangeOpen(_ line: String, below text: String) -> Bool { false }
 
+  func endsQuery(_ line: String, below text: String) -> Bool { false }
+
   func completions(at context: CompletionContext) -> Completions {
     let names = ["avg", "avgPrice", "größe", "sum"].filter { $0.hasPrefix(context.prefix) }
     let hint = inspection.functions().first { $0.name == context.prefix }.map { "\($0.signature)\n  \($0.summary)" }

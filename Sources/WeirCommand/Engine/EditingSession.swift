@@ -24,10 +24,6 @@ final class EditingSession {
     switch unit.origin {
     case .script: try body()
     case .typed: try Self.lend(lastValue, to: unit, in: session, body)
-    case .edited:
-      try ScriptReading.current.withValue(ScriptReading(path: unit.name)) {
-        try Self.lend(lastValue, to: unit, in: session, body)
-      }
     case .read(let path): try ScriptReading.current.withValue(ScriptReading(path: path), body)
     }
   }

@@ -30,6 +30,9 @@ package protocol Engine: AnyObject, Sendable {
   /// condition.
   func leavesChangeOpen(_ line: String, below text: String) -> Bool
 
+  /// Whether `line` is another statement, below a query that only waits for its `;`.
+  func endsQuery(_ line: String, below text: String) -> Bool
+
   /// Names that could stand at the cursor.
   func completions(at context: CompletionContext) -> Completions
 
@@ -83,8 +86,6 @@ package struct SourceUnit: Equatable, Sendable {
     case script
     /// An entry at the prompt, in which `_` is the last value.
     case typed
-    /// An entry that comes from `.edit`.
-    case edited
     /// The file of `.read`, with its canonical path.
     case read(path: String)
   }

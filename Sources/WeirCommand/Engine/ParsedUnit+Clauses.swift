@@ -17,20 +17,29 @@ extension ParsedUnit {
   /// lines. A semicolon or an empty line ends it.
   func endsInOpenQuery(_ names: TimeSeriesNames) -> Bool {
     guard diagnostics.isEmpty, let statement = unit.statements.last else { return false }
-    let value: Expression
-    switch statement.kind {
-    case .expression(let expression): value = expression
-    case .assignment(let assignment): value = assignment.value
-    default: return false
-    }
     let bytes = unit.source.bytes
-    guard case .select(let query) = value.kind, query.source != nil,
+    guard let query = statement.lastQuery, query.source != nil,
       !query.isExec || bytes[Int(statement.span.start)..<Int(statement.span.end)].contains(0x0A),
       let last = tokenize(unit.source, names).dropLast().last, last.end <= query.span.end
     else { return false }
     // Comments may follow.
     let lines = bytes[Int(last.end)...].split(separator: 0x0A, omittingEmptySubsequences: false)
     return lines.count == 1 || lines[lines.count - 1].contains { $0 > 0x20 }
+  }
+}
+
+extension Statement {
+  /// The query with which the statement may end.
+  fileprivate var lastQuery: SelectStatement? {
+    var value: Expression?
+    switch kind {
+    case .expression(let expression): value = expression
+    case .assignment(let assignment): value = assignment.value
+    case .timer(_, let body): return body.last?.lastQuery
+    case .insert(let insert): if case .query(let query)? = insert.targets.last?.rows { return query }
+    default: break
+    }
+    return if case .select(let query)? = value?.kind { query } else { nil }
   }
 }
 

@@ -202,8 +202,17 @@ final class SessionEngine: Engine, @unchecked Sendable {
     let above = parse(entry: text)
     guard above.diagnostics.isEmpty, case .condition? = above.openEnd, !line.drop(while: \.isWhitespace).hasPrefix(";")
     else { return false }
-    if let command = DotCommand.split(line), DotCommand.named(command.name) != nil { return true }
+    if DotCommand.begins(line) { return true }
     return parse(entry: text + "\n" + line).unit.statements.count > above.unit.statements.count
+  }
+
+  func endsQuery(_ line: String, below text: String) -> Bool {
+    let above = parse(entry: text)
+    // A misspelt clause looks like another statement, and its error has to stop the insert.
+    if case .insert? = above.unit.statements.last?.kind { return false }
+    guard above.endsInOpenQuery(session.timeSeriesNames) else { return false }
+    let whole = parse(entry: text + "\n" + line)
+    return whole.diagnostics.isEmpty && whole.unit.statements.count > above.unit.statements.count
   }
 
   func showLast(into output: any UnitOutput) throws -> Bool {

@@ -90,8 +90,10 @@ package struct Prompt {
           complain("nothing has run: the line above changes all rows; `;` or an empty line behind it says that it shall")
           return ""
         }
-        // A command ends a statement that only waits for its `;`.
-        if !entry.isEmpty, DotCommand.begins(line), !engine.needsMoreInput(entry + "\n") {
+        // A command ends a statement that only waits for its `;`, and another statement ends such a query.
+        if !entry.isEmpty,
+          DotCommand.begins(line) ? !engine.needsMoreInput(entry + "\n") : engine.endsQuery(line, below: entry)
+        {
           submit(entry)
           entry = ""
         }

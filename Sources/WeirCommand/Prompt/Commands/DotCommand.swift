@@ -194,7 +194,7 @@ struct DotCommand: Sendable {
 
   /// Whether a typed line begins with a command.
   static func begins(_ line: String) -> Bool {
-    !line.hasPrefix("?") && !line.hasPrefix(" ") && split(line).flatMap { named($0.name) } != nil
+    question(line) != nil || split(line).flatMap { named($0.name) } != nil
   }
 
   /// The command that a line without a dot asks for, such as `exit` or `describe trades`, if its first word is no name.

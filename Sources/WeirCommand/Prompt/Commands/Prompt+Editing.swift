@@ -55,7 +55,7 @@ extension Prompt {
     state.lastScript = text
     remember(text)
     tool.streams.report(text)
-    state.commandStatus = run(SourceUnit(text: text, name: "<input>", origin: .edited))
+    state.commandStatus = run(SourceUnit(text: text, name: "<input>", origin: .typed))
   }
 
   /// Opens a file in the user's editor.
