@@ -181,10 +181,14 @@ extension SeriesSite: TimeSeriesStatements {
       case .query(let query, let variables): try stored(query, variables)
       case .table(let name): try stored(try everything(of: name, in: session), [:])
       }
-    try withLock(on: scope, reads: false) {
-      try BulkInsert(self, session, zone: zone).insert(
-        new, into: try target(), columns: columns.isEmpty ? nil : columns)
+    let filled = try withLock(on: scope, reads: false) { () -> [String] in
+      let found = try target()
+      try BulkInsert(self, session, zone: zone).insert(new, into: found, columns: columns.isEmpty ? nil : columns)
+      // Without a list of columns, a supertable takes them by their names.
+      guard columns.isEmpty, case .table(let own) = found else { return columns }
+      return own.columns.map(\.name)
     }
+    session.checkColumnOrder(new.names, into: filled, at: table.last.span)
   }
 
   /// - Precondition: the task holds the lock.

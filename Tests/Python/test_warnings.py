@@ -18,6 +18,7 @@ ORDER, METRIC, LATE, RETURN = "`qty` goes into `price`", "goes into the column",
 KEY, SORT, PATTERN, JSON = "has no key", "is not sorted by `time`", 'write "yyyy-MM-dd', 'the key "Heat"'
 SERIES = "createTimeSeriesEngine(`e, 1000, 1000, {}, ticks, out({}), `time, keyColumn=`sym)"
 ON_DISK = 'p = database("dfs://d", HASH, [INT, 2]).createPartitionedTable(t, `p, `qty); '
+TDENGINE = "create database d; use d; create table m (ts timestamp, price int, qty int); "
 
 # The source location of the warning is marked with a `@`.
 MISTAKES = [
@@ -28,6 +29,12 @@ MISTAKES = [
     ("k = keyedTable(`qty, t); @upsert!(k, u)", ORDER),
     ("@unionAll(t, u)", ORDER),
     ("@each(append!{t}, [u, u])", ORDER),
+    ("qty = 1; price = 2.5; for (i in 0:40) @insert into t values (qty, price)", ORDER),
+    ("@insert into t (price, qty) values (u.qty, u.price)", ORDER),
+    ("select price, qty from u union all @select * from u", ORDER),
+    ("select count(*) from (select price, qty from u except @select qty, price from u)", ORDER),
+    (TDENGINE + "insert into @m select ts, qty, price from m;", ORDER),
+    (TDENGINE + "select price, qty from m union all @select qty, price from m;", ORDER),
     (ON_DISK + "v = table([1.0] as qty, [2] as price); @p.append!(v)", ORDER),
     ("share(streamTable(u), `s); @subscribeTable(, `s, `a, 0, append!{t}, true); flushStreaming()", ORDER),
     (SERIES.format("<[@avg(price), sum(qty)]>", "`volume`avgPrice"), METRIC),
@@ -44,9 +51,13 @@ MISTAKES = [
     ("x = @partly([-1]); y = partly([-2])", RETURN),
     ("x = @effect(1) + 1", RETURN),
     ("x = each(@dropped, 1 2)", RETURN),
+    ("x = each(@def (v) { v * 2 }, 1 2)", RETURN),
+    ("def outer1(v) { return @dropped(v) }", RETURN),
     ('select * from u where qty > @limits["ammount"]', 'did you mean "amount"?'),
     ('name = "size"; select * from u where qty > @limits[name]', KEY),
     ("for (i in 0:40) x = @limits.Amount", KEY),
+    ('select * from u where qty > 2 * @limits["most"]', KEY),
+    ('u[u.qty > @limits["most"]]', KEY),
     ("@aj(late, late, `sym`time)", SORT),
     ("select * from @wj(late, late, -5:0, <sum(qty)>, `sym`time)", SORT),
     ("n = 20000; r = table(take(0..6, n) as sym, 1..n as time); r[`time, 9000] = 0; x = @aj(r, r, `sym`time)", SORT),
@@ -54,6 +65,10 @@ MISTAKES = [
     ('@temporalParse("2024-03-15", "%Y-%m-%d")', PATTERN),
     ('@temporalFormat(2024.03.15, "YYYY-MM-DD")', PATTERN),
     ('@format(now(), "yyyy-mm-dd HH:MM")', PATTERN + ' HH:mm"'),
+    ('@temporalFormat(now(), "yyyy-MM-dd hh:mm")', PATTERN + ' HH:mm"'),
+    ("""@temporalParse("2024-03-15T10", "yyyy-MM-dd'T'HH")""", PATTERN + 'THH"'),
+    ('@temporalParse("15 March 2024", "%d %B %Y")', "`.manual date-patterns`"),
+    ('@temporalParse(["", "2024-03-15", "2024-03-16"], "yyyy/MM/dd")', 'the first string is "2024-03-15"'),
     ("""@parseJsonTable('{"heat": 1}{"Heat": 97}', schema)""", JSON),
     ("""f = @mqtt::createJsonParser([INT, INT], `id`heat); for (i in 0:3) f('{"id": 1, "Heat": 97}')""", JSON),
     ("select @count(1) from u", "`count(*)`"),
@@ -80,6 +95,8 @@ def test_scripts_that_mean_what_they_say_get_no_warning(tmp_path: Path) -> None:
     r = table(`A`A`B`B as sym, 1 2 NULL 1 as time); aj(r, r, `sym`time); asof(1 1 2, 1)
     temporalFormat(now(), "yyyy:MM:dd HH:mm:ss.SSS"); format(0.5, "0.0%"); temporalParse("09:30", "mm:ss")
     mqtt::createJsonParser([INT, INT], `id`accX)('{{"id": 1, "accY": 2}}')
+    price = 1; insert into t values (price, price); nullFill(limits["most"], 0) + 1; f = def (v) {{ print(v) }}
+    temporalFormat(now(), "hh:mm a"); temporalParse(["x", "2024-03-15"], "yyyy-MM-dd"); temporalParse("x", "yyyy-MM")
     select count(qty), sum(qty > 1) from u
     create database d; use d; create table m (ts timestamp, v int); select count(1) from m;
     """

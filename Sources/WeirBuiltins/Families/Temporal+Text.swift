@@ -11,7 +11,9 @@ extension StandardCatalog {
         guard texts.rowType.isLiteral || texts.rowType == .void || texts.rowType == .char else {
           throw call.expected(0, "a string")
         }
-        return try inPieces(texts, call) { try TextRows.mapped($0, pattern.parse(each:)) }
+        let dates = try inPieces(texts, call) { try TextRows.mapped($0, pattern.parse(each:)) }
+        call.checkMatches(of: texts, in: dates)
+        return dates
       }
     }.joiningScalars,
     Builtin("temporalFormat(X, format)", aliases: ["datetimeFormat"], axis: .elementwise) { call in

@@ -4,9 +4,10 @@ import WeirTables
 /// Finds date patterns that are written as in another language. Their letters stand for themselves here, or for other
 /// fields.
 private enum DatePatternCheck {
-  /// Parts of patterns of `strftime`, SQL and .NET with their translations. The first one that fits is taken.
+  /// Parts of patterns of `strftime`, SQL, Java and .NET with their translations. The first one that fits is taken.
   private static let translations: [(foreign: Substring, own: Substring)] = """
     %Y=yyyy %y=yy %m=MM %d=dd %H=HH %I=hh %M=mm %S=ss %f=nnnnnn %p=a %b=MMM %F=yyyy-MM-dd %T=HH:mm:ss \
+    %-m=M %-d=d %-H=H %e=d 'T'=T Y-m-d=yyyy-MM-dd H:i:s=HH:mm:ss \
     YYYY=yyyy YY=yy DD=dd MON=MMM HH24=HH HH12=hh MI=mm :MI=:mm :MM=:mm SSS=SSS :SSS=:SSS :SS=:ss .fff=.SSS
     """.split(separator: " ").map { entry in
       let sides = entry.split(separator: "=")
@@ -22,6 +23,8 @@ private enum DatePatternCheck {
       result += found?.own ?? "\(next)"
       rest = rest.dropFirst(found?.foreign.count ?? 1)
     }
+    // Without AM or PM, `hh` is meant as the hours up to 23.
+    if pattern.contains("hh"), !pattern.contains("a") { result.replace("hh", with: "HH") }
     // In `yyyy-mm-dd` the minutes are meant as the month.
     guard result.contains("yy"), !result.contains("M"), let minutes = result.firstRange(of: "mm"),
       !hasHour(String(result[..<minutes.lowerBound]))
@@ -49,6 +52,20 @@ extension Call {
 
   private func checkDatePattern(_ text: String) {
     guard text.utf8.count <= 100, case let meant = DatePatternCheck.translation(of: text), meant != text else { return }
-    warn("the letters of the date pattern \"\(text)\" mean something else in this language", hint: "write \"\(meant)\"")
+    warn(
+      "the letters of the date pattern \"\(text)\" mean something else in this language",
+      hint: meant.contains("%") ? "`.manual date-patterns` lists the letters" : "write \"\(meant)\"")
+  }
+
+  /// Warns when several strings were parsed, and none has matched the pattern.
+  func checkMatches(of texts: Vector, in dates: Vector) {
+    let rows = 0..<texts.count
+    guard texts.count > 1, texts.type.isLiteral, !texts.storage.isNested, rows.allSatisfy({ dates.isNull(at: $0) }),
+      let first = rows.first(where: { !texts.isNull(at: $0) }),
+      rows.dropFirst(first + 1).contains(where: { !texts.isNull(at: $0) })
+    else { return }
+    warn(
+      "no string matches the date pattern, so all results are null",
+      hint: "the first string is \"\(texts.text(at: first).prefix(40))\"")
   }
 }

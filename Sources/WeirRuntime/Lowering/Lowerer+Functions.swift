@@ -55,6 +55,8 @@ extension Lowerer {
     let code = FunctionCode(definition, module: module?.name)
     let inner = Scope(enclosing: scope, isTopLevel: false)
     lowerBody(definition, into: code, inner)
+    // Its calls go through variables, where it is unknown.
+    checkReturn(of: definition, use: ReturnEvidence.weak, at: span)
     let captured = inner.captures.map(\.node)
     let name = definition.name?.text ?? writtenText(definition)
     return ClosureNode(code, name: name, parameters: parameters(definition), captured: captured, span: span)

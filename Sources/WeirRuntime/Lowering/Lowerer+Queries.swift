@@ -397,7 +397,13 @@ extension Lowerer {
       let nodes = groups.map { $0.map { $0.map { lower($0, scope) } } }
       let hasParameters = groups.contains { $0.contains { $0?.parameterName != nil } }
       let parameters: [[ColumnParameter?]] = hasParameters ? groups.map { $0.map { ColumnParameter($0, scope) } } : []
-      return InsertAction(table: table, columns: columns, values: nodes, parameters: parameters, query: nil, span: span)
+      let action = InsertAction(
+        table: table, columns: columns, values: nodes, parameters: parameters, query: nil, span: span)
+      let names = (groups.first ?? []).map { value -> String in
+        if case .member(_, let member)? = value?.kind { member.columnName ?? "" } else { value?.plainName ?? "" }
+      }
+      if names.count > 1, names.contains(where: { !$0.isEmpty }), span != .none { action.valueNames = names }
+      return action
     case .file(let name):
       return failedAction(
         .unsupported, "`file` belongs to tables of time-series databases", at: name.span,

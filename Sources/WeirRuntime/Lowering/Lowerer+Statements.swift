@@ -177,6 +177,7 @@ extension Lowerer {
   private func lowerReturn(_ values: [Expression], _ scope: Scope, at span: SourceSpan) -> Action {
     guard !scope.isTopLevel else { return failedAction(.syntax, "`return` stands outside of a function", at: span) }
     let nodes = values.map { lower($0, scope) }
+    for node in nodes { checkReturn(node, use: ReturnEvidence.weak) }
     switch nodes.count {
     case 0: return ReturnAction(ConstantNode(.nothing, span: span), span: span)
     case 1: return ReturnAction(nodes[0], span: span)

@@ -12,6 +12,8 @@ final class InsertAction: Action {
   let query: Node?
   /// The only group, where it has a value for each column; empty for the other forms.
   private let row: [Node?]
+  /// The names of the variables and columns in the first group, until their order has been checked.
+  var valueNames: [String]?
 
   init(
     table: Node, columns: [String], values: [[Node?]], parameters: [[ColumnParameter?]] = [], query: Node?,
@@ -33,6 +35,7 @@ final class InsertAction: Action {
       throw ScriptError(.type, "rows go into a table, got \(ValueDescription.short(value))", at: self.table.span)
     }
     do {
+      if valueNames != nil { try checkOrderOfValues(table, frame) }
       // Rows that replace others of their key are not new.
       let inserted = row.isEmpty ? try insertOtherForm(frame, table) : try insertRow(frame, table)
       frame.state.pointee.session._withUnsafeGuaranteedRef { $0.matchedRowCount = inserted }
@@ -57,6 +60,15 @@ final class InsertAction: Action {
     guard frame.state.isCheckDue(at: span, for: UInt64(UInt(bitPattern: ObjectIdentifier(table)))),
       let names = rows.namesOfRows
     else { return }
+    try checkOrder(of: names, table, frame)
+  }
+
+  @inline(never)
+  private func checkOrderOfValues(_ table: any RowTarget, _ frame: Frame) throws {
+    if let names = valueNames.take() { try checkOrder(of: names, table, frame) }
+  }
+
+  private func checkOrder(of names: [String], _ table: any RowTarget, _ frame: Frame) throws {
     guard columns.isEmpty else { return frame.session.checkColumnOrder(names, into: columns, at: span) }
     try frame.session.checkColumnOrder(names, into: table, at: span)
   }

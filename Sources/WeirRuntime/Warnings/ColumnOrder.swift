@@ -10,7 +10,8 @@ extension SessionContext {
     hint: String = "put the columns in the order of the target, with `select` or `reorderColumns!`"
   ) {
     guard names.count == targetNames.count, names != targetNames else { return }
-    let known = Set(targetNames.map { $0.lowercased() })
+    // A value may fill its own column and another one, as in `values (price, price)`.
+    let known = Set(zip(names, targetNames).filter { $0.lowercased() != $1.lowercased() }.map { $1.lowercased() })
     for (name, target) in zip(names, targetNames) {
       let lowered = name.lowercased()
       guard lowered != target.lowercased(), known.contains(lowered), !Self.isGenerated(lowered) else { continue }
@@ -23,6 +24,13 @@ extension SessionContext {
     let all = try (target as? Table)?.columnNames ?? target.columnShape().names
     // Rows for a stream table may lack its last columns.
     checkColumnOrder(names, into: target.kind.isStream ? Array(all.prefix(names.count)) : all, at: span)
+  }
+
+  /// Checks the columns of the query after `union`, `except` or `intersect`.
+  package func checkColumnOrder(_ names: [String], of operation: SetOperation, into first: [String]) {
+    guard operation.query.span != .none else { return }
+    checkColumnOrder(
+      names, into: first, at: operation.query.span, hint: "select the columns in the order of the first query")
   }
 
   /// Whether a name only numbers its column, as `col0` and `c1` do.

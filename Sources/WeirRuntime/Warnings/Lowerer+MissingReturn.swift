@@ -3,7 +3,7 @@ import WeirSyntax
 /// How much suggests that `return` was forgotten, at the end of a function or at a use of its result. Procedures are
 /// also assigned and passed to `each`, so a warning needs a sum of at least 2.
 enum ReturnEvidence {
-  /// The function ends with a statement that has an effect; or it is passed to a function such as `each`.
+  /// The function ends with a statement that has an effect; or it is a closure, or is passed on.
   static var weak: Int { 0 }
   /// The function ends with an assignment or a query; or its result is assigned or is an argument.
   static var medium: Int { 1 }
@@ -16,10 +16,13 @@ extension Lowerer {
   func checkOperands(of operation: BinaryOperator, _ left: Node, _ right: Node) {
     checkReturn(left, use: ReturnEvidence.strong)
     checkReturn(right, use: ReturnEvidence.strong)
-    guard operation.level == .comparison, operation != .equal, operation != .notEqual else { return }
-    for operand in [left, right] {
-      (operand as? ElementNode)?.noteComparison()
-      (operand as? MemberNode)?.isCompared = true
+    switch operation {
+    case .less, .lessOrEqual, .greater, .greaterOrEqual, .add, .subtract, .multiply, .divide, .ratio:
+      for operand in [left, right] {
+        (operand as? ElementNode)?.noteOperator()
+        (operand as? MemberNode)?.isOperand = true
+      }
+    default: return
     }
   }
 
@@ -29,22 +32,23 @@ extension Lowerer {
     guard callee is BuiltinFunction, callee.parameters.list.first?.name == "func",
       let node = arguments.first as? ConstantNode, let function = node.value.function as? ScriptFunction
     else { return }
-    checkReturn(of: function, use: ReturnEvidence.weak, at: node.span)
+    checkReturn(of: function.definition, use: ReturnEvidence.weak, at: node.span)
   }
 
   /// Warns when a node calls a function that seems to lack its `return`.
   func checkReturn(_ node: Node?, use: Int) {
-    if let call = node as? ScriptCallNode { checkReturn(of: call.function, use: use, at: call.span) }
+    if let call = node as? ScriptCallNode { checkReturn(of: call.function.definition, use: use, at: call.span) }
   }
 
-  private func checkReturn(of function: ScriptFunction, use: Int, at span: SourceSpan) {
-    guard recorder == nil, !isProbing, span != .none, case .block(let body) = function.definition.body,
-      let end = ending(of: body, function.definition), end.evidence + use >= ReturnEvidence.strong,
+  func checkReturn(of function: FunctionDefinition, use: Int, at span: SourceSpan) {
+    guard recorder == nil, !isProbing, span != .none, case .block(let body) = function.body,
+      let end = ending(of: body, function), end.evidence + use >= ReturnEvidence.strong,
       let source = session.sources[end.span], session.givenWarnings.isFirst(end.span)
     else { return }
     let line = source.position(of: end.span.start).line
+    let subject = function.name.map { "`\($0.text)`" } ?? "this function"
     session.warn(
-      at: span, "`\(function.name)` ends without `return`, so its result is null",
+      at: span, "\(subject) ends without `return`, so its result is null",
       hint: "add `return` at " + (end.span.file == span.file ? "line \(line)" : "\(source.name):\(line)"))
   }
 

@@ -18,6 +18,8 @@ final class QueryRun {
     var result = try single(try statement.inPlainForm(context), maySpill: maySpill || !statement.setOperations.isEmpty)
     for operation in statement.setOperations {
       let (first, second) = (result, try run(operation.query, maySpill: true))
+      context.caller?.statementSession?.checkColumnOrder(
+        second.columns.map(\.name), of: operation, into: first.columns.map(\.name))
       let untyped = context.owner.isFormat4 ? [] : first.untypedColumns
       result = try context.attempt {
         try combined(try first.whole(), try second.whole(), operation, untyped: untyped)

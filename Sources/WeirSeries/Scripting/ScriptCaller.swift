@@ -20,6 +20,8 @@ final class ScriptCaller {
   }
 
   private let home: Home
+  /// The session of the running statement; nil in a stream or view.
+  var statementSession: SessionContext? { if case .statement(let session) = home { session } else { nil } }
   /// Whether the rows are those of a stream, whose columns have their types from the beginning, and whose rows come in
   /// batches of any size.
   let isLasting: Bool

@@ -132,7 +132,7 @@ final class ElementNode: Node {
   private let isOfVariables: Bool
   /// For `MissingKey`.
   private let hasConstantIndex: Bool
-  private var isCompared = false
+  private var isOperand = false
 
   init(_ target: Node, _ index: Node, span: SourceSpan) {
     self.target = Operand(target)
@@ -148,8 +148,8 @@ final class ElementNode: Node {
     super.init(span: span)
   }
 
-  /// The element is an operand of `<` or its kin. A column as the index has keys that may well be absent.
-  func noteComparison() { isCompared = !(index.node is ColumnNode) }
+  /// The element is an operand of `<`, `+` or their kin. A column as the index has keys that may well be absent.
+  func noteOperator() { isOperand = !(index.node is ColumnNode) }
 
   override func feedAggregate() {
     feedsAggregate = true
@@ -258,8 +258,8 @@ final class ElementNode: Node {
     do {
       guard value.heapKind == .function || index.heapKind == .function || index.heapKind == .code else {
         let element = try Indexing.read(value, index)
-        if hasConstantIndex || isCompared, value.heapKind == .dictionary, element.isNull {
-          try MissingKey.check(index, in: value, isConstant: hasConstantIndex, isCompared: isCompared, at: span, frame)
+        if hasConstantIndex || isOperand, value.heapKind == .dictionary, element.isNull {
+          try MissingKey.check(index, in: value, isConstant: hasConstantIndex, isOperand: isOperand, at: span, frame)
         }
         return element
       }
@@ -326,7 +326,7 @@ final class MemberNode: Node {
   let target: Node
   let name: String
   /// For `MissingKey`.
-  var isCompared = false
+  var isOperand = false
 
   init(_ target: Node, _ name: String, span: SourceSpan) {
     self.target = target
@@ -340,7 +340,7 @@ final class MemberNode: Node {
       if let instance = value.instance { return try instance.member(name) }
       if let member = try Indexing.member(value, name) {
         if value.heapKind == .dictionary, member.isNull {
-          try MissingKey.check(.string(name), in: value, isConstant: true, isCompared: isCompared, at: span, frame)
+          try MissingKey.check(.string(name), in: value, isConstant: true, isOperand: isOperand, at: span, frame)
         }
         return member
       }
