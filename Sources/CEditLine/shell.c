@@ -3,6 +3,7 @@
 #include "weir_edit.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -15,3 +16,12 @@ int weir_edit_run_shell(const char *command) {
 }
 
 const char *weir_edit_change_directory(const char *path) { return chdir(path) == 0 ? NULL : strerror(errno); }
+
+int weir_edit_set_aside(int descriptor, int replacement) {
+  int source = replacement < 0 ? open("/dev/null", O_RDONLY) : dup(replacement);
+  if (source < 0) return descriptor;
+  int copy = fcntl(descriptor, F_DUPFD_CLOEXEC, 3);
+  if (copy >= 0) dup2(source, descriptor);
+  close(source);
+  return copy < 0 ? descriptor : copy;
+}

@@ -226,6 +226,33 @@ def test_an_endless_loop_and_an_endless_evaluation_can_be_stopped(editor):
     assert editor.finish()[0] == 130
 
 
+def test_the_script_runs_in_the_directory_of_the_launch(editor):
+    folder = editor.directory / "a folder é"
+    folder.mkdir()
+    (folder / "rows.csv").write_text("a\n5\n")
+    (folder / "main.dos").write_text('t = loadText("rows.csv")\nprint(t.a)\n')
+    editor.ask("initialize", adapterID="weir")
+    assert "cannot enter" in editor.refusal("launch", program=str(folder / "main.dos"), cwd=str(folder / "rows.csv"))
+    editor.ask("launch", program="main.dos", cwd=folder.name)
+    editor.set_breakpoints(folder / "main.dos", [{"line": 2}])
+    editor.ask("configurationDone")
+    assert editor.stopped("breakpoint") == [("<script>", 2)]
+    assert editor.frames[0]["source"]["path"] == str(folder / "main.dos")
+    assert editor.resume() == (0, "[5]\n")
+
+
+def test_the_standard_files_of_the_script_are_not_those_of_the_protocol(editor):
+    editor.launch('saveText(table(1 as a), "/dev/stdout")\nprint(size(file("/dev/stdin").readLines()))\n')
+    assert editor.finish() == (0, "0\n")
+
+
+def test_a_run_without_debugging_ignores_later_breakpoints(editor):
+    editor.launch('def f() {\n return 2\n}\nprint(1)\nsleep(300)\nsubmitJob("j", "", f);\n', noDebug=True)
+    editor.wait("output")
+    editor.set_breakpoints("main.dos", [{"line": 2}])
+    assert editor.finish()[0] == 0
+
+
 def test_bad_messages_get_errors(editor):
     assert "`initialize` comes first" in editor.refusal("threads")
     for body in [b"{", b"[]", b'{"seq":"1","type":"request"}', b"[" * 100_000]:

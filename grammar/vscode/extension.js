@@ -5,9 +5,9 @@ const { LanguageClient } = require("vscode-languageclient/node");
 let client;
 
 const adapters = {
-  createDebugAdapterDescriptor: ({ configuration, workspaceFolder }) =>
+  createDebugAdapterDescriptor: ({ workspaceFolder }) =>
     new vscode.DebugAdapterExecutable(vscode.workspace.getConfiguration("weir").get("path"), ["dap"], {
-      cwd: configuration.cwd ?? workspaceFolder?.uri.fsPath,
+      cwd: workspaceFolder?.uri.fsPath,
     }),
 };
 

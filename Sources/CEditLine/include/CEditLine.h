@@ -77,3 +77,7 @@ int weir_edit_run_shell(const char *_Nonnull command);
 
 /// Changes the working directory of the process. Returns NULL, or the system's message for the failure.
 const char *_Nullable weir_edit_change_directory(const char *_Nonnull path);
+
+/// Moves an open file to a new descriptor, and returns that. The old descriptor then refers to the file of
+/// `replacement`, or to /dev/null if that is negative. Returns `descriptor` itself when none is free.
+int weir_edit_set_aside(int descriptor, int replacement);

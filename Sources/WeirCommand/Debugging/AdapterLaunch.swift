@@ -1,3 +1,4 @@
+import CEditLine
 import Synchronization
 import WeirAnalytics
 import WeirEditor
@@ -22,12 +23,18 @@ struct AdapterLaunch: Sendable {
         list.elements.flatMap { $0.allSatisfy { $0.text != nil } ? $0.compactMap(\.text) : nil }
       }
     }
-    let disk = tool.host.disk
-    if let directory = request.member("cwd")?.text, try disk.canonical(directory) != disk.canonical(".") {
-      throw KernelError.value("`cwd` must be the directory in which `weir dap` runs, \(try disk.canonical("."))")
+    var tool = tool
+    var directory = request.member("cwd")?.text ?? ""
+    if !directory.isEmpty {
+      // The paths of the command line keep their meaning.
+      let start = try tool.host.disk.canonical(".")
+      directory = FilePath.join(start, EditorURI.path(of: directory) ?? directory)
+      tool.settings.moduleDirectories = tool.settings.moduleDirectories.map { FilePath.join(start, $0) }
+      tool.settings.clusterPath = tool.settings.clusterPath.map { FilePath.join(start, $0) }
+      tool.site.home = tool.site.home.map { FilePath.join(start, $0) }
     }
     let program = try request.required("program", \.text)
-    unit = try tool.reader.read(.file(EditorURI.path(of: program) ?? program))
+    unit = try tool.reader.read(.file(FilePath.join(directory, EditorURI.path(of: program) ?? program)))
     arguments = try strings("args")
     stopsAtEntry = request.member("stopOnEntry")?.isTrue == true
     isDebugged = request.member("noDebug")?.isTrue != true
@@ -39,6 +46,10 @@ struct AdapterLaunch: Sendable {
     case .bool(true)?: self.tool.host = tool.simulatedHost(seed: RunSettings.usualSeed)
     default:
       self.tool.host = tool.simulatedHost(seed: try request.required("simulate") { $0.number.flatMap { UInt64($0) } })
+    }
+    // This comes last, so that a launch that fails changes nothing.
+    if !directory.isEmpty, let reason = weir_edit_change_directory(try tool.host.disk.canonical(directory)) {
+      throw KernelError.value("cannot enter '\(directory)': \(String(cString: reason))")
     }
   }
 

@@ -1,3 +1,4 @@
+import CEditLine
 import Synchronization
 import WeirAnalytics
 import WeirEditor
@@ -34,6 +35,8 @@ final class DebugAdapter: @unchecked Sendable {
   let debugger: Debugger
   private(set) var client = Client()
   private let tool: CommandLineTool
+  private let fromEditor: StandardInput
+  private let toEditor: ByteStream
   private var isInitialized = false
   private var isConfigured = false
   private var isDisconnected = false
@@ -57,6 +60,10 @@ final class DebugAdapter: @unchecked Sendable {
 
   init(_ tool: CommandLineTool) {
     self.tool = tool
+    // A script that uses `/dev/stdin` or `/dev/stdout` must not get into the protocol.
+    fromEditor = StandardInput(descriptor: weir_edit_set_aside(tool.streams.input.descriptor, -1))
+    toEditor = ByteStream(
+      descriptor: weir_edit_set_aside(tool.streams.output.descriptor, tool.streams.errors.descriptor))
     debugger = Debugger(disk: tool.host.disk)
     debugger.frontEnd = { [self] in serve($0) }
   }
@@ -66,8 +73,8 @@ final class DebugAdapter: @unchecked Sendable {
     defer { endScript() }
     var reader = EditorMessageReader()
     while !isDisconnected, !isSignalled.load(ordering: .relaxed) {
-      guard tool.streams.input.waitForBytes(milliseconds: 100) else { continue }
-      let bytes = try tool.streams.input.nextChunk()
+      guard fromEditor.waitForBytes(milliseconds: 100) else { continue }
+      let bytes = try fromEditor.nextChunk()
       if bytes.isEmpty { break }
       reader.add(bytes)
       while !isDisconnected, let message = reader.next() {
@@ -96,9 +103,8 @@ final class DebugAdapter: @unchecked Sendable {
   private func send(_ type: JSONValue, _ members: [(String, JSONValue?)]) {
     lastSequence.withLock { sequence in
       sequence += 1
-      tool.streams.output.write(
-        JSONValue.fields(present: [("seq", .whole(sequence)), ("type", type)] + members).framed)
-      tool.streams.output.flush()
+      toEditor.write(JSONValue.fields(present: [("seq", .whole(sequence)), ("type", type)] + members).framed)
+      toEditor.flush()
     }
   }
 

@@ -69,7 +69,7 @@ final class Debugger: ProbeObserver, @unchecked Sendable {
       numbered.number = lastNumber
       breakpointList.append(numbered)
       for point in probes.points { point.isArmed.store(true, ordering: .relaxed) }
-      probes.isOn.store(true, ordering: .relaxed)
+      if isAtPrompt { probes.isOn.store(true, ordering: .relaxed) }
       return numbered
     }
   }
