@@ -57,8 +57,8 @@ extension SessionContext {
 }
 
 /// The body of a function that a session has defined. A function view that calls it does not lend it its rights.
-private final class OwnCodeAction: Action {
-  private let body: Action
+private final class OwnCodeAction: Action, GuardingAction {
+  let body: Action
   private let writer: String
 
   init(_ body: Action, writer: String) {
@@ -67,7 +67,9 @@ private final class OwnCodeAction: Action {
     super.init(span: body.span)
   }
 
-  override func run(_ frame: Frame) throws -> Completion {
+  override func run(_ frame: Frame) throws -> Completion { try run(body, frame) }
+
+  func run(_ body: Action, _ frame: Frame) throws -> Completion {
     let session = frame.session
     guard let owner = session.principal.identity.viewOwner, owner != writer else { return try body.run(frame) }
     return try session.withViewOwner(nil) { try body.run(frame) }

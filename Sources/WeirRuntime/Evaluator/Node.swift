@@ -69,6 +69,12 @@ enum Completion {
   case returned
 }
 
+/// The body of a function inside a change of rights. The probes replace the body, and keep the change.
+protocol GuardingAction: Action {
+  var body: Action { get }
+  func run(_ body: Action, _ frame: Frame) throws -> Completion
+}
+
 /// A statement ready to run.
 class Action {
   let span: SourceSpan

@@ -294,17 +294,19 @@ extension SessionContext {
 
 /// The body of a function view.
 /// - Source: documentation, addFunctionView.md: a user may run it without rights to the data that it reads.
-private final class ViewAction: Action {
+private final class ViewAction: Action, GuardingAction {
   private let name: String
   fileprivate var owner: String
-  private let body: Action
+  let body: Action
 
   init(_ name: String, owner: String, _ body: Action) {
     (self.name, self.owner, self.body) = (name, owner, body)
     super.init(span: body.span)
   }
 
-  override func run(_ frame: Frame) throws -> Completion {
+  override func run(_ frame: Frame) throws -> Completion { try run(body, frame) }
+
+  func run(_ body: Action, _ frame: Frame) throws -> Completion {
     let session = frame.session
     let caller = session.principal.identity
     guard AccessGate.isActive, caller.name != owner else { return try body.run(frame) }

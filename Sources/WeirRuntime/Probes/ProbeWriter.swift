@@ -15,6 +15,14 @@ struct ProbeWriter {
   ///   - lineStart: the offset of the line of the statement before or around; nil if the block begins a line anyway.
   ///   - entryLine: for the body of a function, the line of its definition.
   func block(_ action: Action, after lineStart: Int?, entryLine: Int? = nil) -> ProbeBlock {
+    if let guarding = action as? any GuardingAction {
+      let body = block(guarding.body, after: lineStart, entryLine: entryLine)
+      // The change of rights is no statement, so the tools do not get its point.
+      let point = ProbePoint(
+        body.members.first?.point.number ?? 0, line: 0, in: source, function: function, entryLine: nil)
+      let member = ProbeBlock.Member(action: GuardedProbe(body, in: guarding), point: point, beginsLine: false)
+      return ProbeBlock([member], in: source, for: probes, span: action.span)
+    }
     var members: [ProbeBlock.Member] = []
     var previous = lineStart
     var pending = [action]
