@@ -55,7 +55,7 @@ final class ScriptProfiler: @unchecked Sendable {
     let functions = rows(of: stacks, total: total, key: { "\($0.title)  \($0.source.name)" }) {
       [$0.title, $0.source.name]
     }
-    let lines = rows(of: stacks, total: total, key: \.fileAndLine) { point in
+    let lines = rows(of: stacks, total: total, key: \.lineKey) { point in
       let text = point.source.maskedLines(point.line...point.line)[0].drop(while: \.isWhitespace)
       return [point.fileAndLine, text.prefix(Self.sourceWidth) + (text.count > Self.sourceWidth ? "…" : "")]
     }
@@ -72,10 +72,12 @@ final class ScriptProfiler: @unchecked Sendable {
     cells: (ProbePoint) -> [String]
   ) -> [[String]] {
     var rows: [String: (point: ProbePoint, own: Int64, total: Int64)] = [:]
+    var keys: [UInt32: String] = [:]
     for (points, nanoseconds) in stacks {
       var seen: Set<String> = []
       for (index, point) in points.reversed().enumerated() {
-        let name = key(point)
+        let name = keys[point.number] ?? key(point)
+        keys[point.number] = name
         guard seen.insert(name).inserted else { continue }
         let row = rows[name] ?? (point, 0, 0)
         rows[name] = (point, row.own + (index == 0 ? nanoseconds : 0), row.total + nanoseconds)
@@ -107,4 +109,6 @@ final class ScriptProfiler: @unchecked Sendable {
 extension ProbePoint {
   fileprivate var title: String { function ?? Self.topLevel }
   fileprivate var fileAndLine: String { "\(source.name):\(line)" }
+  /// The entries of the prompt have one name, and a file may be edited between two runs.
+  fileprivate var lineKey: String { "\(fileAndLine) \(source.line(line).prefix(100))" }
 }

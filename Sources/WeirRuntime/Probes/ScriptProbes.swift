@@ -26,12 +26,17 @@ package final class ScriptProbes: Sendable {
     let column: Int
     let function: String?
     let isEntry: Bool
+    /// The start of the line, which tells texts with one name apart, such as the entries of the prompt.
+    var text: [UInt8] = []
   }
 
   private struct Pauses {
     var start: Int64?
     var totalNanoseconds: Int64 = 0
   }
+
+  /// After this many points, texts with one name share their points: a script may generate texts without end.
+  private static let textPointsMax = 50_000
 
   let mode: Mode
   package let samples = SampleStacks()
@@ -58,9 +63,12 @@ package final class ScriptProbes: Sendable {
   func point(at offset: UInt32, in source: SourceText, function: String?, entryLine: Int?) -> ProbePoint {
     let start = source.startOfLine(at: offset)
     let line = source.position(of: UInt32(start)).line
-    let location = Location(
+    var location = Location(
       file: source.name, line: line, column: Int(offset) - start, function: function, isEntry: entryLine != nil)
     return known.withLock { known in
+      if isSampling, known.count < Self.textPointsMax {
+        location.text = Array(source.bytes[start...].prefix(100).prefix { $0 != 0x0A })
+      }
       if let point = known[location] { return point }
       let point = ProbePoint(UInt32(known.count + 1), line: line, in: source, function: function, entryLine: entryLine)
       known[location] = point
