@@ -75,6 +75,37 @@ def test_a_breakpoint_stops_jobs_and_parallel_calls_but_no_evaluation(weir):
     assert (found[-1], result.returncode) == ("[2,4,6]", 0)
 
 
+@pytest.mark.parametrize("options", [[], ["--simulate"]])
+def test_an_evaluation_can_wait_for_another_task(weir, options):
+    script = 'def f() {\n sleep(200)\n return 7\n}\nid = submitJob("j", "", f)\nx = 1\n'
+    result = weir(*options, "--debug", "a.dos", script=script, commands="b 6\nc\ngetJobReturn(id, true)\nc\n")
+    assert (answers(result)[2], result.returncode) == ("7", 0)
+
+
+def test_a_function_view_is_debugged_and_counted(weir, tmp_path):
+    script = "def f(a) {\n x = a + 1\n return x\n}\naddFunctionView(f)\nprint(f(1))\n"
+    found = answers(weir("--home", "a", "--debug", "a.dos", script=script, commands="b 3\nc\nx\nc\n"))
+    assert found[2:] == ["2", "2"]
+    weir("--home", "b", "test", "--coverage", "a.dos", script='@testing: case="a"\n' + script)
+    assert {"FNDA:1,f", "DA:3,1", "DA:4,1"} <= set((tmp_path / "lcov.info").read_text().split())
+    assert "DA:2," not in (tmp_path / "lcov.info").read_text()
+
+
+def test_a_view_keeps_its_rights_under_the_debugger(weir):
+    script = """share table(5 as a) as t
+def peek() { return exec a from objByName("t") }
+addFunctionView(peek)
+createUser("u", "password1")
+deny("u", TABLE_READ, "t")
+grant("u", VIEW_EXEC, "peek")
+login("u", "password1")
+print(peek())
+print(exec a from t)
+"""
+    result = weir("--home", "a", "--debug", "a.dos", script=script, commands="c\nc\n")
+    assert result.stdout.count("[5]") == 1 and "a.dos:9" in result.stderr
+
+
 def test_the_end_of_the_commands_ends_the_script(weir):
     result = weir("--debug", "-c", "x = 1\ntry { print(x) } catch (e) { print(2) }", commands="n\n")
     assert result.returncode == 130 and not re.search(r"^[12]$", result.stdout, re.M)
@@ -105,10 +136,12 @@ def test_options_that_do_not_fit_are_refused(weir, tmp_path, words):
 
 
 class Terminal:
-    def __init__(self, directory):
+    def __init__(self, directory, *options):
         self.descriptor, other = pty.openpty()
         environment = {**os.environ, "HOME": str(directory), "TERM": "dumb", "PAGER": ""}
-        self.process = subprocess.Popen(BINARY, cwd=directory, env=environment, stdin=other, stdout=other, stderr=other)
+        self.process = subprocess.Popen(
+            [BINARY, *options], cwd=directory, env=environment, stdin=other, stdout=other, stderr=other
+        )
         os.close(other)
         self.unread = ""
         self.expect("weir> ")
@@ -129,8 +162,8 @@ class Terminal:
 
 
 @pytest.fixture
-def terminal(tmp_path):
-    terminal = Terminal(tmp_path)
+def terminal(tmp_path, request):
+    terminal = Terminal(tmp_path, *getattr(request, "param", []))
     yield terminal
     terminal.process.kill()
     terminal.process.wait()
@@ -152,6 +185,41 @@ def test_the_prompt_opens_the_last_error(terminal):
     terminal.enter("getJobReturn(id, true)")
     assert "the job `j`" in terminal.debug(".debug")
     assert terminal.debug('d["a"] + k') == "13"
+
+
+def test_an_error_keeps_its_frames_through_catch_and_jobs(terminal):
+    terminal.enter('def inner(x) { for (i in 1..400) { k = x * i; if (i == 400) throw "bad" } }')
+    terminal.enter("def again(x) { try { inner(x) } catch (e) { try { 1 2 + 1 2 3 } catch (f) {}; throw e } }")
+    terminal.enter('def longer(x) { try { inner(x) } catch (e) { throw "step 1: " + e[1] } }')
+    terminal.enter("def waiter(id) { try { getJobReturn(id, true) } catch (e) { throw e } }")
+    terminal.enter('a = submitJob("a", "", inner, 3); b = submitJob("b", "", inner, 4); sleep(200)')
+    for statement, k, functions in [
+        ("longer(2)", "800", ["longer", "inner"]),
+        ("getJobReturn(a, true)", "1200", ["inner"]),
+        ("getJobReturn(b, true)", "1600", ["inner"]),
+        ("getJobReturn(b, true)", "1600", ["inner"]),
+        ('getJobReturn(submitJob("c", "", waiter, a), true)', "1200", ["waiter", "inner"]),
+        ("again(5)", "2000", ["again", "inner"]),
+    ]:
+        terminal.enter(statement)
+        terminal.debug(".debug")
+        assert terminal.debug("k") == k, statement
+        assert re.findall(r" in (\S+)", terminal.debug("where")) == ["<script>", *functions], statement
+        terminal.enter("q")
+
+
+def test_a_caught_error_keeps_no_variables(terminal):
+    terminal.enter('def f() { h = file("open.txt", "w"); throw "bad" }')
+    terminal.enter("try { f() } catch (e) {}")
+    # `.cd` refuses to leave a file that is open.
+    assert terminal.enter(".cd /") == ""
+
+
+@pytest.mark.parametrize("terminal", [["--profile"]], indirect=True)
+def test_the_profile_tells_the_entries_of_the_prompt_apart(terminal):
+    terminal.enter("x = 1")
+    terminal.enter("sleep(100)")
+    assert re.search(r"<input>:1 +$", terminal.enter(".quit", "sleep(100)") + " ")
 
 
 def test_the_prompt_debugs_what_was_defined_before(terminal, tmp_path):

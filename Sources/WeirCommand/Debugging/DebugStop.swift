@@ -149,11 +149,8 @@ struct KeptFailure {
     if let source = session.sources[span] { frames.append((DebugLocation(source: source, span: span), [])) }
   }
 
-  /// Adds the frames of a job, if this is the error that `getJobReturn` has raised for it.
-  mutating func addCause(among failures: [KeptFailure]) {
-    guard error.calls.entries.contains(where: { $0.function == "getJobReturn" }),
-      let cause = failures.last(where: { $0.error.span == error.span && $0.error.text == error.text })
-    else { return }
+  /// Adds the frames of the job for which `getJobReturn` has raised this error.
+  mutating func addCause(_ cause: KeptFailure) {
     frames = cause.frames + frames
     task = cause.task
   }

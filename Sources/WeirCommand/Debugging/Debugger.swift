@@ -7,7 +7,7 @@ import WeirTables
 ///
 /// One task is stopped at a time, and the front end runs on its thread. So expressions are evaluated with that task's
 /// locks and rights, and a simulation stands still, because the task keeps its turn. All other tasks wait at their
-/// next line.
+/// next line, unless an evaluation takes long: it may be waiting for one of them.
 final class Debugger: ProbeObserver, @unchecked Sendable {
   // Unchecked: the front end is set before a script runs, and the other variables are atomic or under the monitor.
   /// The probes for the settings of the site.
@@ -32,8 +32,11 @@ final class Debugger: ProbeObserver, @unchecked Sendable {
   /// The tasks that are about to stop.
   private var waitingCount = 0
   private var stepping: (trace: TaskTrace, reason: DebugStop.Reason)?
-  /// The last error at the end. Those before it are errors of jobs, which `getJobReturn` may raise again.
-  private var failures: [KeptFailure] = []
+  private var lastFailure: KeptFailure?
+  /// The last errors of jobs, which `getJobReturn` may raise again, with the numbers of their sessions.
+  private var jobFailures: [(session: Int, failure: KeptFailure)] = []
+  /// The time from which other tasks run beside an evaluation.
+  private var release = Deadline.never
   private let isStopped = Atomic(false)
   private let isQuitting = Atomic(false)
   private let pause = Atomic(Pause.none)
@@ -44,7 +47,8 @@ final class Debugger: ProbeObserver, @unchecked Sendable {
 
   /// Set while an expression is evaluated, also for the jobs and threads that it starts. They never stop.
   private static let evaluator = TaskLocal<Debugger>(isInherited: true)
-  private static let failuresMax = 4
+  private static let jobFailuresMax = 4
+  private static let releaseMilliseconds = 1_000
 
   init(disk: any Disk, isAtPrompt: Bool = false) {
     self.disk = disk
@@ -165,7 +169,12 @@ final class Debugger: ProbeObserver, @unchecked Sendable {
   func evaluate(_ text: String, in frame: DebugFrame) throws -> EmbeddedValue {
     evaluation.reset()
     isEvaluating.store(true, ordering: .sequentiallyConsistent)
+    monitor.withLock {
+      release = Deadline(milliseconds: Self.releaseMilliseconds)
+      monitor.wakeAll()
+    }
     defer {
+      monitor.withLock { release = .never }
       isEvaluating.store(false, ordering: .sequentiallyConsistent)
       if evaluation.isRequested, !hasQuit { frame.session.cancellation.reset() }
     }
@@ -181,7 +190,7 @@ final class Debugger: ProbeObserver, @unchecked Sendable {
   func reach(_ point: ProbePoint, in trace: TaskTrace) throws {
     guard Self.evaluator.value == nil else { return }
     let candidates = try monitor.withLock {
-      while hasStoppedTask { try waitForDebugger() }
+      while hasStoppedTask, !release.isOver { try waitForDebugger(until: release) }
       let matching = breakpointList.filter { $0.matches(point) { knownPath(of: point.source.name) } }
       if matching.isEmpty { point.isArmed.store(false, ordering: .relaxed) }
       if stepping?.trace !== trace { trace.stepDepth = nil }
@@ -246,8 +255,10 @@ final class Debugger: ProbeObserver, @unchecked Sendable {
   }
 
   /// - Precondition: the monitor is held.
-  private func waitForDebugger() throws {
-    try Interruption.explaining { () throws(WaitFailure) in try monitor.waitInterruptibly(for: "the debugger") }
+  private func waitForDebugger(until deadline: Deadline = .never) throws {
+    try Interruption.explaining { () throws(WaitFailure) in
+      try monitor.waitInterruptibly(for: "the debugger", until: deadline)
+    }
   }
 
   /// Waits for the front end, and runs it.
@@ -299,7 +310,7 @@ final class Debugger: ProbeObserver, @unchecked Sendable {
   // MARK: Errors
 
   func didFail(_ error: ScriptError, in session: SessionContext) {
-    take(KeptFailure(error, in: session, reader: isAtPrompt ? nil : session), in: session, isOfScript: false)
+    take(KeptFailure(error, in: session, reader: isAtPrompt ? nil : session), in: session)
   }
 
   /// Called with the error that has ended a script or an entry of the prompt.
@@ -307,14 +318,26 @@ final class Debugger: ProbeObserver, @unchecked Sendable {
     guard let error = error as? ScriptError else { return }
     var failure = KeptFailure(error, in: session, reader: session)
     failure.addTopLevel(of: session)
-    failure.addCause(among: monitor.withLock { failures })
-    take(failure, in: session, isOfScript: true)
+    take(failure, in: session)
   }
 
-  private func take(_ failure: KeptFailure, in session: SessionContext, isOfScript: Bool) {
+  private func take(_ failure: KeptFailure, in session: SessionContext) {
     guard failure.hasFrames, Self.evaluator.value == nil, !hasQuit else { return }
     if isAtPrompt {
-      return monitor.withLock { failures = (isOfScript ? [] : failures.suffix(Self.failuresMax - 1)) + [failure] }
+      // The old values are freed after the lock: that may close files and tables.
+      let old = monitor.withLock {
+        let old = (lastFailure, jobFailures)
+        var failure = failure
+        if let cause = jobFailures.last(where: { $0.session == failure.error.endedSession }) {
+          failure.addCause(cause.failure)
+        }
+        lastFailure = failure
+        if session.job != nil {
+          jobFailures = jobFailures.suffix(Self.jobFailuresMax - 1) + [(session.number, failure)]
+        }
+        return old
+      }
+      return withExtendedLifetime(old) {}
     }
     guard stopsAtFailures.load(ordering: .relaxed), failure.error.kind != .interrupted else { return }
     // The task ends with its own error, also when the user quits.
@@ -324,7 +347,7 @@ final class Debugger: ProbeObserver, @unchecked Sendable {
   /// Opens the frames of the last error in the front end.
   /// - Returns: false if there was no error.
   func openLastFailure(in session: SessionContext) -> Bool {
-    guard let failure = monitor.withLock({ failures.last }) else { return false }
+    guard let failure = monitor.withLock({ lastFailure }) else { return false }
     isStopped.store(true, ordering: .sequentiallyConsistent)
     _ = frontEnd(failure.opened(in: session))
     monitor.withLock {

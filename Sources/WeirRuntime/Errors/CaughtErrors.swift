@@ -12,6 +12,11 @@ package struct CaughtErrors {
     errors.append(error)
   }
 
+  /// Frees the variables that the error of the innermost `catch` block has kept for the debugger.
+  mutating func releaseFrames() {
+    if let index = errors.lastIndex(where: { !$0.frames.isEmpty }) { errors[index].frames = [] }
+  }
+
   /// The latest error for which `catch` has given this value.
   package func error(for value: borrowing Cell) -> ScriptError? {
     guard let parts = value.pair?.elements, parts.type.isLiteral else { return nil }
@@ -29,6 +34,8 @@ extension ScriptError {
     guard span != cause.span else { return self }
     var error = ScriptError(kind, text, at: cause.span, hint: text.hasSuffix(cause.text) ? cause.hint : nil)
     error.calls = cause.calls
+    error.frames = cause.frames
+    error.endedSession = cause.endedSession
     error.notes = cause.notes.prefix(Self.notesMax - 1) + [Note(text: "caught, and thrown again here", span: span)]
     return error
   }

@@ -29,6 +29,8 @@ package struct ScriptError: Error, Sendable {
   package var missing: KernelError.Missing?
   /// The calls that the error has ended, the innermost first; empty unless the site has a debugger.
   package var frames: [ScriptFrame] = []
+  /// The `number` of the session of a job that the error has ended. The debugger has taken the frames of that job.
+  package var endedSession: Int?
 
   @inline(never)
   package init(missing: KernelError.Missing, _ text: String, at span: SourceSpan, hint: String? = nil) {

@@ -80,6 +80,7 @@ extension SessionContext {
     guard let observer = probes?.observer, !isRemote, var error = error as? ScriptError else { return error }
     observer.didFail(error, in: self)
     error.frames = []
+    error.endedSession = number
     return error
   }
 

@@ -187,6 +187,7 @@ final class TryAction: Action {
       if caught.kind == .interrupted { throw caught }
       try exception.assign(frame, .pair(PairObject(try StringVector([caught.code, caught.text]))))
       frame.session.caughtErrors.add(caught)
+      defer { if !caught.frames.isEmpty { frame.session.caughtErrors.releaseFrames() } }
       do { return try handler.run(frame) } catch let thrown as ScriptError {
         // The handler passes the error on when it throws its text, alone or within a longer one.
         let isPassedOn = thrown.kind == .user && !caught.text.isEmpty && thrown.text.contains(caught.text)
