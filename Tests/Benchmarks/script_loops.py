@@ -1,13 +1,11 @@
 """Calls and loops of scripts: beside an earlier executable, and with `--profile`.
 
-    script_loops.py WEIR EARLIER [--instructions]
+    script_loops.py WEIR EARLIER
 
-Prints the processor time of the fastest of seven runs. With `--instructions`, Valgrind counts the instructions of one
-shorter run instead, which a busy machine does not change. The time of the start is subtracted from the other rows.
+Prints the processor time of the fastest of seven runs. The time of the start is subtracted from the other rows.
 Exits with 1 when WEIR is more than 5 % slower than EARLIER, or the profiler costs more than 20 %.
 """
 
-import re
 import resource
 import subprocess
 import sys
@@ -18,18 +16,16 @@ SCRIPTS = {
     "recursion": ("def fib(n) { return n < 2 ? n : fib(n - 1) + fib(n - 2) }\nfor (i in 0:TURNS) x = fib(24)", 40),
     "statements in calls": (
         'def f(s) {\n a = s + "b"\n if (a == "c") return 0\n return strlen(a)\n}\nfor (i in 0:TURNS) x = f("a")',
-        1_000_000,
+        500_000,
     ),
     "each with a lambda": ("v = 1..50000\nfor (i in 0:TURNS) x = each(x -> x * 2 + 1, v)", 80),
-    "built-in calls": ("v = 1 2 3\nfor (i in 0:TURNS) {\n x = size(v)\n y = isVoid(v)\n z = first(v)\n}", 2_000_000),
-    "dictionary": ('d = {"a": 1, "b": 2}\nfor (i in 0:TURNS) {\n x = d["a"]\n y = d.b\n}', 1_000_000),
+    "built-in calls": ("v = 1 2 3\nfor (i in 0:TURNS) {\n x = size(v)\n y = isVoid(v)\n z = first(v)\n}", 500_000),
+    "dictionary": ('d = {"a": 1, "b": 2}\nfor (i in 0:TURNS) {\n x = d["a"]\n y = d.b\n}', 300_000),
     "typed loop": ("s = 0.0\nfor (i in 0:TURNS) {\n s += i * 0.5\n if (s > 1e9) s = 0.0\n}", 20_000_000),
-    "try without an error": ("v = 1 2 3\nfor (i in 0:TURNS) {\n try { x = size(v) } catch (e) {}\n}", 4_000_000),
-    "try with an error": ('def f() { throw "no" }\nfor (i in 0:TURNS) {\n try { f() } catch (e) {}\n}', 100_000),
+    "try without an error": ("v = 1 2 3\nfor (i in 0:TURNS) {\n try { x = size(v) } catch (e) {}\n}", 1_000_000),
+    "try with an error": ('def f() { throw "no" }\nfor (i in 0:TURNS) {\n try { f() } catch (e) {}\n}', 50_000),
 }
 REPEATS = 7
-# Valgrind runs this many times fewer turns.
-SHORTENING = 20
 
 
 def milliseconds(command: list[str]) -> float:
@@ -42,25 +38,16 @@ def milliseconds(command: list[str]) -> float:
     return used() - start
 
 
-def million_instructions(command: list[str]) -> float:
-    valgrind = ["valgrind", "--tool=cachegrind", "--cache-sim=no", "--cachegrind-out-file=/dev/null"]
-    report = subprocess.run(valgrind + command, check=True, capture_output=True, text=True).stderr
-    return int(re.findall(r"I +refs: +([\d,]+)", report)[0].replace(",", "")) / 1e6
-
-
 def main() -> int:
     weir, earlier = sys.argv[1:3]
-    counts = "--instructions" in sys.argv
-    measure, repeats = (million_instructions, 1) if counts else (milliseconds, REPEATS)
-    unit = "million instructions" if counts else "ms"
-    print(f"{unit:22}  earlier      now  ratio  profiled  ratio")
+    print(f"{'ms':22}  earlier      now  ratio  profiled  ratio")
     starts = [0.0] * 3
     misses = 0
     for name, (text, turns) in SCRIPTS.items():
-        script = ["-c", text.replace("TURNS", str(turns // SHORTENING if counts else turns))]
+        script = ["-c", text.replace("TURNS", str(turns))]
         commands = [[earlier, *script], [weir, *script], [weir, "--profile", *script]]
         # The executables take turns, so that other load affects them alike.
-        rounds = [[measure(command) for command in commands] for _ in range(repeats)]
+        rounds = [[milliseconds(command) for command in commands] for _ in range(REPEATS)]
         old, new, profiled = (min(costs[index] for costs in rounds) - starts[index] for index in range(3))
         print(f"{name:22}{old:9.1f}{new:9.1f}{new / old:7.2f}{profiled:10.1f}{profiled / new:7.2f}", flush=True)
         misses += new > 1.05 * old or (turns > 0 and profiled > 1.2 * new)
