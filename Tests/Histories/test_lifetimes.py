@@ -2,6 +2,7 @@
 
 The rules are those of TDengine's manual. A table is dropped `ttl` days after its creation, or with `ttlChangeOnWrite`
 after its last change. One that was created without `enableRetention` counts from the first start with that setting.
+That start is taken from the real clock, which these simulations never reach.
 """
 
 import random
@@ -62,7 +63,7 @@ class LifetimeHistory:
 
     def changed(self, name: str) -> Table:
         if "ttlChangeOnWrite" in self.settings:
-            self.tables[name].start = self.now
+            self.tables[name].start = max(self.tables[name].start, self.now)
         return self.tables[name]
 
     def create(self, name: str, chance: random.Random) -> None:
@@ -109,7 +110,7 @@ class LifetimeHistory:
         restarts = "ttlChangeOnWrite" in self.settings and "ttlChangeOnWrite" not in before
         for table in self.tables.values():
             if self.settings and (restarts or table.start is None):
-                table.start = self.now
+                table.start = int(time.time() * 1000)
 
 
 def test_histories_of_tables_with_ttl():
