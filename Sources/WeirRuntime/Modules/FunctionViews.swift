@@ -281,6 +281,9 @@ extension SessionContext {
       _ = try site.functionViews.all(on: site.host.disk)
       _ = try databases.schemas.names()
       return nil
+    } catch let error as HostError where error.code == HostError.notAllowed {
+      // A session that may not read the home directory has no stored names.
+      return nil
     } catch { return "it may be a stored name, but \(error)" }
   }
 
