@@ -1,3 +1,4 @@
+import WeirSyntax
 import WeirTables
 
 /// The last errors that `try` has caught in a session. A script gets only the code and the text of an error, by which
@@ -5,23 +6,28 @@ import WeirTables
 package struct CaughtErrors {
   package static let countMax = 16
 
-  private var errors: [ScriptError] = []
+  /// The errors as they were thrown, which saves a copy, each with the location of its `try`.
+  private var thrown: [(error: any Error, span: SourceSpan)] = []
 
-  mutating func add(_ error: ScriptError) {
-    if errors.count == Self.countMax { errors.removeFirst() }
-    errors.append(error)
+  mutating func add(_ error: any Error, at span: SourceSpan) {
+    if thrown.count == Self.countMax { thrown.removeFirst() }
+    thrown.append((error, span))
   }
 
   /// Frees the variables that the error of the innermost `catch` block has kept for the debugger.
   mutating func releaseFrames() {
-    if let index = errors.lastIndex(where: { !$0.frames.isEmpty }) { errors[index].frames = [] }
+    var errors = thrown.map { ScriptError($0.error, at: $0.span) }
+    guard let index = errors.lastIndex(where: { !$0.frames.isEmpty }) else { return }
+    errors[index].frames = []
+    thrown[index].error = errors[index]
   }
 
   /// The latest error for which `catch` has given this value.
   package func error(for value: borrowing Cell) -> ScriptError? {
     guard let parts = value.pair?.elements, parts.type.isLiteral else { return nil }
     let (code, text) = (parts.text(at: 0), parts.text(at: 1))
-    return errors.last { $0.text == text && $0.code == code }
+    let latestFirst = thrown.reversed().lazy.map { ScriptError($0.error, at: $0.span) }
+    return latestFirst.first { $0.text == text && $0.code == code }
   }
 }
 

@@ -157,6 +157,9 @@ package final class ScriptFunction: Function, @unchecked Sendable {
     try prepare(frame, isComplete: isComplete)
     guard let body = code.probedReference.load(ordering: .acquiring) ?? addProbes(frame) else { throw undefined() }
     do {
+      if let result = code.resultReference, let stack = frame.state.pointee.samples {
+        return try body.evaluate(result, frame, stack)
+      }
       guard case .returned = try body.enter(frame, .passUnretained(code)) else { return .nothing }
     } catch { throw name.isEmpty && code.resultReference != nil ? error : leaving(error, frame) }
     return exchange(frame.locals + returnSlot, .missing)
@@ -183,7 +186,11 @@ package final class ScriptFunction: Function, @unchecked Sendable {
 
   @inline(never)
   private func leaving(_ error: any Error, _ frame: Frame) -> any Error {
-    (error as? ScriptError)?.keeping(frame, of: code).leaving(name) ?? error
+    // A copy of an error costs a tenth of a `throw`, so this one is changed in place.
+    guard var own = error as? ScriptError, own.span != .none else { return error }
+    if frame.session.probes != nil { own = own.keeping(frame, of: code) }
+    own.calls.leave(name)
+    return own
   }
 
   @inline(never)

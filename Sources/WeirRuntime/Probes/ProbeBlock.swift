@@ -101,15 +101,32 @@ extension Unmanaged<ProbeBlock> {
     guard let stack = frame.state.pointee.samples else {
       return try takeUnretainedValue().enterCountedOrTraced(frame, code?.takeUnretainedValue())
     }
+    return try sampling(stack) { try runSampled(frame, $0) }
+  }
+
+  /// The same for a body that only returns a value, under the profiler.
+  @inline(__always)
+  func evaluate(_ result: Unmanaged<Node>, _ frame: Frame, _ stack: UnsafeMutablePointer<SampleStack>) throws -> Cell {
+    try sampling(stack) { slot in
+      slot.pointee.store(_withUnsafeGuaranteedRef { $0.numbers[0] }, ordering: .relaxed)
+      return try result.eval(frame)
+    }
+  }
+
+  /// Gives a call the next slot of a sample stack.
+  @inline(__always)
+  private func sampling<Value: ~Copyable>(
+    _ stack: UnsafeMutablePointer<SampleStack>, _ call: (SampleStack.Slot) throws -> Value
+  ) throws -> Value {
     let caller = stack.pointee.top
     let slot = caller == stack.pointee.last ? caller : caller + 1
     let outer = slot.pointee.load(ordering: .relaxed)
     stack.pointee.top = slot
     do {
-      let completion = try runSampled(frame, slot)
+      let result = try call(slot)
       slot.pointee.store(outer, ordering: .relaxed)
       stack.pointee.top = caller
-      return completion
+      return result
     } catch {
       slot.pointee.store(outer, ordering: .relaxed)
       stack.pointee.top = caller

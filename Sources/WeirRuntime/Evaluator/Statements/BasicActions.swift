@@ -186,7 +186,7 @@ final class TryAction: Action {
       // An interrupt is the user's, not the script's to catch.
       if caught.kind == .interrupted { throw caught }
       try exception.assign(frame, .pair(PairObject(try StringVector([caught.code, caught.text]))))
-      frame.session.caughtErrors.add(caught)
+      frame.session.caughtErrors.add(error, at: span)
       defer { if !caught.frames.isEmpty { frame.session.caughtErrors.releaseFrames() } }
       do { return try handler.run(frame) } catch let thrown as ScriptError {
         // The handler passes the error on when it throws its text, alone or within a longer one.
