@@ -111,6 +111,12 @@ def test_the_end_of_the_commands_ends_the_script(weir):
     assert result.returncode == 130 and not re.search(r"^[12]$", result.stdout, re.M)
 
 
+def test_quitting_in_a_handler_is_no_failure(weir):
+    script = STREAM % "x = 1" + "insert into trades values(1)\n"
+    assert weir("--debug", "a.dos", script=script, commands="b onTrades\nc\nq\n").returncode == 130
+    assert weir("--debug", "-c", "x = 1 2 + 1 2 3", commands="c\nq\n").returncode == 1
+
+
 def test_mistakes_in_commands_leave_the_script_stopped(weir):
     commands = "b 99\nb none.dos:1\nb 1 if x = 1\nb 1x\nclear 7\nup\nbatch\n1 +* 2\nc\n"
     found = answers(weir("--debug", "a.dos", script="print(5)\n", commands=commands))

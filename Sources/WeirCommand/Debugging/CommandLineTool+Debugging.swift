@@ -13,7 +13,8 @@ extension CommandLineTool {
     let status = interrupts.whileCalling({ dialogue.interrupt() }) {
       debugging(with: debugger) { $0.runScript(source, arguments: arguments) }
     }
-    return debugger.hasQuit && status == .success ? .interrupted : status
+    // A handler that `quit` has interrupted counts as failed.
+    return debugger.hasQuit && (status == .success || !dialogue.hasShownFailure) ? .interrupted : status
   }
 
   /// Runs `body` with a tool whose engine the debugger controls. That tool gets no signals.

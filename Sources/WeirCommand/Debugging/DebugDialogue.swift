@@ -17,6 +17,8 @@ final class DebugDialogue: @unchecked Sendable {
   /// The command that an empty line repeats.
   private var lastStep: String?
   private var lastTask = DebugTask.script
+  /// Whether the debugger has stopped at an error before `quit`.
+  private(set) var hasShownFailure = false
   private weak var lastBatch: EmbeddedValue?
 
   private static let prompt = "(debug) "
@@ -58,6 +60,7 @@ final class DebugDialogue: @unchecked Sendable {
   /// Reads commands until one of them lets the task continue.
   func talk(at stop: DebugStop) -> DebugResumption {
     announce(stop)
+    hasShownFailure = hasShownFailure || stop.failure != nil && !debugger.hasQuit
     defer { streams.output.flush() }
     var selected = 0
     while !debugger.hasQuit, let entry = readEntry() {
