@@ -9,8 +9,8 @@ import WeirTables
 @Suite struct DatabaseTests {
   private static let directory = "dfs://stock"
 
-  private static func catalog(_ disk: any Disk) -> DatabaseCatalog {
-    DatabaseCatalog(DatabaseHome("/home/weir", on: disk))
+  private static func catalog(_ disk: any Disk, home: String = "/home/weir") -> DatabaseCatalog {
+    DatabaseCatalog(DatabaseHome(home, on: disk))
   }
 
   private static func ints(_ values: [Int]) throws -> Vector {
@@ -24,8 +24,10 @@ import WeirTables
   }
 
   /// A table of three partitions, the rows of which came with two writes.
-  private static func make(on disk: any Disk, sortColumns: [String] = []) throws -> DatabaseTable {
-    let catalog = catalog(disk)
+  private static func make(
+    on disk: any Disk, home: String = "/home/weir", sortColumns: [String] = []
+  ) throws -> DatabaseTable {
+    let catalog = catalog(disk, home: home)
     let engine = sortColumns.isEmpty ? "OLAP" : "TSDB"
     let database = try catalog.make(directory, levels: [PartitionScheme(.value, ints([1, 2, 3]))], engine: engine)
     let shape = try TableSnapshot(names: ["id", "v", "text"], columns: rows([], []))
@@ -338,8 +340,9 @@ import WeirTables
   /// A reader keeps what it opened, and its files go after it.
   @Test func readersKeepTheirRows() throws {
     let memory = MemoryDisk()
-    let table = try DatabaseTests.make(on: memory)
-    let folder = "/home/weir/dfs/stock/2/1.table"
+    // `EmptyDirectories` knows only paths, so a writer of another test would keep the directory.
+    let table = try DatabaseTests.make(on: memory, home: "/home/readers")
+    let folder = "/home/readers/dfs/stock/2/1.table"
     var view: (any PartitionView)? = try table.partitions()
     try table.update(.delete, choosing: { $0.all }) { _ in [] }
     #expect(try table.partitions().count == 0)
