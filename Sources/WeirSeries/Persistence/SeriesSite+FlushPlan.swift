@@ -91,7 +91,8 @@ extension SeriesSite {
         // A stream that is taking in its history may need any row.
         if loading.contains(ObjectIdentifier(store)) { retained.add(.min...firstTick, of: nil, database.precision) }
         for stream in readers[ObjectIdentifier(store)] ?? [] {
-          if seals { stream.evictClosedWindows() }
+          // A virtual table does not tell under which tags its rows were counted.
+          if seals, !store.isVirtual { stream.evictClosedWindows() }
           if expires { stream.expireRows(before: firstTick, retaining: &retained, now: now) }
         }
         if expires { try store.removeExpiredSegments(before: firstTime, keeping: retained) }
