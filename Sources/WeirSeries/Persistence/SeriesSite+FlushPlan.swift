@@ -64,6 +64,30 @@ extension SeriesSite {
     }
   }
 
+  /// By store: the rows before a tick that streams still need, which read them through virtual tables.
+  private func retainedForVirtualTables(
+    in database: SeriesDatabase, before tick: Int64
+  ) -> [ObjectIdentifier: RetainedTimes] {
+    let precision = database.precision
+    let (time, unit) = (precision.stored(tick), precision.stored(Int64(1)))
+    var byStore: [ObjectIdentifier: RetainedTimes] = [:]
+    for stream in network.streams where stream.source.store.isVirtual && stream.source.isAttached {
+      let links = stream.source.tables.flatMap { table in
+        table.originTables.filter { $0.database === database }.map { (reader: table.ordinal, origin: $0) }
+      }
+      guard links.contains(where: { $0.origin.store.hasRows(before: time) }) else { continue }
+      var needed = RetainedTimes()
+      stream.expireRows(before: tick, retaining: &needed, now: now)
+      for (reader, origin) in links {
+        for times in needed.ranges(of: reader) {
+          byStore[ObjectIdentifier(origin.store), default: RetainedTimes()]
+            .add(times.lowerBound / unit...times.upperBound / unit, of: [origin.ordinal], precision)
+        }
+      }
+    }
+    return byStore
+  }
+
   /// - Parameter mergedBytesLeft: bounds the merges of one flush, so that the next one is not held up for long.
   private func prepare(
     _ database: SeriesDatabase, _ kind: FlushKind, sealedBytesMin: Int, _ mergedBytesLeft: inout Int
@@ -83,11 +107,12 @@ extension SeriesSite {
     try admitReaders(to: database) { read.reduce(0) { $0 + $1.count } }
     let loading = Set(network.loads.map { ObjectIdentifier($0.source.store) })
     var plans: [StorePlan] = []
+    var ofVirtualTables = retainedForVirtualTables(in: database, before: firstTick)
     try lock.released {
       let stores = database.stores
       for store in stores {
         let (seals, expires) = (store.meteredBytes >= sealedBytesMin, store.hasRows(before: firstTime))
-        var retained = RetainedTimes()
+        var retained = ofVirtualTables.removeValue(forKey: ObjectIdentifier(store)) ?? RetainedTimes()
         // A stream that is taking in its history may need any row.
         if loading.contains(ObjectIdentifier(store)) { retained.add(.min...firstTick, of: nil, database.precision) }
         for stream in readers[ObjectIdentifier(store)] ?? [] {
