@@ -265,13 +265,13 @@ final class Debugger: ProbeObserver, @unchecked Sendable {
   /// - Parameter makeStop: called under the monitor. It returns nil if the reason to stop has gone.
   /// - Throws: `.interrupted` when the user quits.
   private func stop(_ task: DebugTask, in session: SessionContext, _ makeStop: () -> DebugStop?) throws {
-    if monitor.withLock({ !isAttended }) {
-      // A command such as `.watch` runs on the task that would have to open the dialogue.
-      guard isAtPrompt, TaskID.current != promptTask else { return }
-      session.notify("weir: \(task.title) is waiting at a breakpoint; .debug opens it")
-    }
+    let isUnattended = monitor.withLock { !isAttended }
+    // A command such as `.watch` runs on the task that would have to open the dialogue.
+    if isUnattended, !isAtPrompt || TaskID.current == promptTask { return }
+    // `.debug` must find the task as soon as the notice is out.
+    monitor.withLock { waitingCount += 1 }
+    if isUnattended { session.notify("weir: \(task.title) is waiting at a breakpoint; .debug opens it") }
     let stop: DebugStop? = try monitor.withLock {
-      waitingCount += 1
       defer {
         waitingCount -= 1
         monitor.wakeAll()
