@@ -104,7 +104,7 @@ extension Unmanaged<ProbeBlock> {
     return try sampling(stack) { try runSampled(frame, $0) }
   }
 
-  /// The same for a body that only returns a value, under the profiler.
+  /// Evaluates the result of a body that only returns a value, as a call of its own under the profiler.
   @inline(__always)
   func evaluate(_ result: Unmanaged<Node>, _ frame: Frame, _ stack: UnsafeMutablePointer<SampleStack>) throws -> Cell {
     try sampling(stack) { slot in
