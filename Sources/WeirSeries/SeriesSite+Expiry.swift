@@ -14,7 +14,7 @@ extension SeriesSite {
     database.retention = retention
     database.hasReportedExpiredRows = false
     database.removedBefore = .min
-    for store in database.stores { store.shownExpiredTimes = [:] }
+    for store in database.stores { store.shownExpiredRows = [:] }
     findNextExpiry()
   }
 

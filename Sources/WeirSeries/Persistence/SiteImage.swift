@@ -176,14 +176,20 @@ struct SiteImage {
 
   private func shownRowsRecords(of database: SeriesDatabase) -> [[UInt8]] {
     database.members.compactMap { member in
-      guard let shown = member.ownStore?.shownExpiredTimes, !shown.isEmpty else { return nil }
+      guard let shown = member.ownStore?.shownExpiredRows, !shown.isEmpty else { return nil }
       var encoder = SiteImage.encoder(.shownExpiredRows)
       encoder.add(database.name)
       encoder.add(member.name)
       encoder.add(UInt64(shown.count))
-      for (table, times) in shown.sorted(by: { $0.key < $1.key }) {
+      for (table, rows) in shown.sorted(by: { $0.key < $1.key }) {
         encoder.add(UInt64(table))
-        times.save(&encoder)
+        rows.times.save(&encoder)
+        guard member.ownStore?.hasSecondKey == true else { continue }
+        encoder.add(UInt64(rows.compositeKeys.count))
+        for key in rows.compositeKeys.sorted() {
+          encoder.add(key.time)
+          encoder.add(key.second)
+        }
       }
       return encoder.bytes
     }
@@ -239,7 +245,11 @@ struct SiteImage {
       let store = try store(&decoder)
       for _ in 0..<(try decoder.count()) {
         let table = try decoder.count()
-        store.shownExpiredTimes[table] = try SortedTimes(saved: &decoder)
+        var rows = ShownRows(times: try SortedTimes(saved: &decoder))
+        for _ in 0..<(store.hasSecondKey ? try decoder.count() : 0) {
+          rows.compositeKeys.insert(RowKey(time: try decoder.number(), second: try decoder.scalar()))
+        }
+        store.shownExpiredRows[table] = rows
       }
     case .segments: try restoreSegments(&decoder, withShares: false)
     case .sharedSegments: try restoreSegments(&decoder, withShares: true)

@@ -51,7 +51,7 @@ final class EdgeSearch {
     let wanted = snapshot.storedTimes(of: binding.bounds.range)
     unread = tables.map { table in
       guard let wanted else { return nil }
-      let first = max(wanted.lowerBound, snapshot.store.shownExpiredTimes[table] == nil ? snapshot.firstTime : .min)
+      let first = max(wanted.lowerBound, snapshot.store.shownExpiredRows[table] == nil ? snapshot.firstTime : .min)
       let last = min(wanted.upperBound, snapshot.store.lines[table].lastTime)
       return first <= last && last > .min ? first...last : nil
     }

@@ -126,18 +126,18 @@ private final class DeletionSearch {
       batch.columns[index] = try context.clock.precision.ticks(rows.columns[index], of: source.precision)
     }
     let masks = try conditions.map { try $0.values(batch) }
-    let (firstTime, shown, column) = (firstTime, source.store?.shownExpiredTimes ?? [:], rows.columns[0])
+    let (firstTime, shown, column) = (firstTime, source.store?.shownExpiredRows ?? [:], rows.columns[0])
+    func key(_ row: Int) -> RowKey {
+      RowKey(
+        time: source.precision.stored(column.integer(at: row)),
+        second: source.hasSecondKey ? Scalar(rows.columns[1], at: row) : .null)
+    }
     var runs: [Range<Int>] = []
     for row in 0..<rows.count where masks.allSatisfy({ $0.integer(at: row) == 1 }) {
       let follows = runs.last?.upperBound == row && rows.tables[row - 1] == rows.tables[row]
       runs.append((follows ? runs.removeLast().lowerBound : row)..<row + 1)
       let time = source.precision.stored(column.integer(at: row))
-      if time >= firstTime || shown[Int(rows.tables[row])]?.contains(time) == true { visibleCount += 1 }
-    }
-    func key(_ row: Int) -> RowKey {
-      RowKey(
-        time: source.precision.stored(column.integer(at: row)),
-        second: source.hasSecondKey ? Scalar(rows.columns[1], at: row) : .null)
+      if time >= firstTime || shown[Int(rows.tables[row])]?.contains(key(row)) == true { visibleCount += 1 }
     }
     ranges += runs.map {
       KeyRange(table: Int(rows.tables[$0.lowerBound]), first: key($0.lowerBound), last: key($0.upperBound - 1))

@@ -49,6 +49,17 @@ struct RetainedTimes {
   }
 }
 
+/// The keys of the expired rows of one table that queries see.
+struct ShownRows {
+  var times = SortedTimes()
+  /// Empty where the time alone is the key.
+  var compositeKeys: Set<RowKey> = []
+
+  func contains(_ key: RowKey) -> Bool {
+    compositeKeys.isEmpty ? times.contains(key.time) : compositeKeys.contains(key)
+  }
+}
+
 // Queries leave out expired rows at once, and a flush removes them. All times are stored ones.
 extension RowStore {
   /// Whether a segment or the head may have a row before a time.
@@ -70,8 +81,12 @@ extension RowStore {
     let column = columns[0]
     let times = column.pointer(Int64.self)
     var found: [Int: [Int64]] = [:]
-    for row in rows where times[row] < end { found[isFamily ? Int(owners[row]) : 0, default: []].append(times[row]) }
-    for (table, own) in found { shownExpiredTimes[table, default: SortedTimes()].formUnion(own) }
+    for row in rows where times[row] < end {
+      let table = isFamily ? Int(owners[row]) : 0
+      found[table, default: []].append(times[row])
+      if hasSecondKey { shownExpiredRows[table, default: ShownRows()].compositeKeys.insert(key(of: row)) }
+    }
+    for (table, own) in found { shownExpiredRows[table, default: ShownRows()].times.formUnion(own) }
     return withExtendedLifetime(column) { !found.isEmpty }
   }
 

@@ -45,9 +45,9 @@ final class RowStore {
   private(set) var version = 0
   /// By the time of their first row.
   var segments: [SegmentView] = []
-  /// By table, the stored times of the head's rows that had expired when they were inserted. Queries see these rows
+  /// By table, the rows of the head that had expired when they were inserted. Queries see these rows
   /// until the head is flushed, so that a script with fixed timestamps finds the rows that it has just written.
-  var shownExpiredTimes: [Int: SortedTimes] = [:]
+  var shownExpiredRows: [Int: ShownRows] = [:]
   /// Whether a row has come whose effect on streams depends on the statement that brought it.
   var needsAnnouncing = false
   /// While a flush writes a copy of the store: for each column its index in that copy, or nil for a later one.
@@ -78,7 +78,7 @@ final class RowStore {
     isVirtual = other.isVirtual
     announcedCount = other.announcedCount
     segments = other.segments
-    shownExpiredTimes = other.shownExpiredTimes
+    shownExpiredRows = other.shownExpiredRows
     frozenColumns = other.frozenColumns
   }
 
@@ -303,7 +303,7 @@ final class RowStore {
       let table = tables.count == 1 ? tables[0] : tables[index]
       let place = Place(table: table, key: keys[index])
       if let old = known[place] { return old }
-      if place.key.time < firstKept, shownExpiredTimes[Int(table)]?.contains(place.key.time) != true { return -1 }
+      if place.key.time < firstKept, shownExpiredRows[Int(table)]?.contains(place.key) != true { return -1 }
       let old = row(of: Int(table), at: keys[index]) ?? -1
       known[place] = old
       return old
@@ -369,12 +369,15 @@ final class RowStore {
     select(table, into: &rows)
     deadCount += rows.count
     lines[table] = Line(isReordered: true)
-    shownExpiredTimes[table] = nil
+    shownExpiredRows[table] = nil
   }
 
   // MARK: Order
 
-  func key(of row: Int) -> RowKey {
+  func key(of row: Int) -> RowKey { Self.key(of: row, in: columns, hasSecondKey: hasSecondKey) }
+
+  @inline(__always)
+  static func key(of row: Int, in columns: [Vector], hasSecondKey: Bool) -> RowKey {
     let column = columns[0]
     let time = column.pointer(Int64.self)[row]
     guard hasSecondKey else { return RowKey(time: time) }
@@ -415,7 +418,7 @@ final class RowStore {
   func snapshot(of tables: [Int]) -> StoreSnapshot {
     for table in tables { collect(table) }
     return StoreSnapshot(
-      segments: segments, head: columns.map { $0.sharingHeader() }, lines: lines, shownExpiredTimes: shownExpiredTimes)
+      segments: segments, head: columns.map { $0.sharingHeader() }, lines: lines, shownExpiredRows: shownExpiredRows)
   }
 
   /// The row that has the key of a replaced one now.

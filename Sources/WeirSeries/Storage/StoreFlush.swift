@@ -30,7 +30,7 @@ final class StoreFlush {
   /// - Precondition: streams know all rows of the head, and no other flush of the store is running.
   init(_ store: RowStore, span: Int64, sealsHead: Bool, merges: [[Segment]]) {
     precondition(store.frozenColumns == nil, "a store has one flush at a time")
-    if sealsHead { store.shownExpiredTimes = [:] }
+    if sealsHead { store.shownExpiredRows = [:] }
     store.freeze()
     self.store = store
     self.span = span

@@ -25,7 +25,7 @@ struct StoreScan {
   /// The stored times that are wanted, divided by expiry; nil for none.
   struct Times {
     let live: ClosedRange<Int64>?
-    /// The expired times, of which only the rows in `RowStore.shownExpiredTimes` are read.
+    /// The expired times, of which only the rows in `RowStore.shownExpiredRows` are read.
     let expired: ClosedRange<Int64>?
     /// A narrower range for each table of the scan, by ascending table; empty where all have the same.
     var ofTables: [TableTimes] = []

@@ -7,8 +7,8 @@ struct StoreSnapshot {
   let head: [Vector]
   /// By the ordinal of the table. Only those of the tables that the snapshot was taken for have all their rows.
   let lines: [RowStore.Line]
-  /// See `RowStore.shownExpiredTimes`.
-  let shownExpiredTimes: [Int: SortedTimes]
+  /// See `RowStore.shownExpiredRows`.
+  let shownExpiredRows: [Int: ShownRows]
   /// By table: stored times whose rows in the head are left out.
   var hiddenTimes: [Int: [ClosedRange<Int64>]] = [:]
 
@@ -29,10 +29,13 @@ struct StoreSnapshot {
   /// Adds the visible rows of the head that a table has to a selection, in the order of their keys.
   func select(_ table: Int, _ times: StoreScan.Times, into selection: inout RowNumbers) {
     let times = times.narrowed(to: table)
-    if let expired = times.expired, let shown = shownExpiredTimes[table] {
+    if let expired = times.expired, let shown = shownExpiredRows[table] {
       var rows = RowNumbers()
       lines[table].order.select(expired, of: head[0], into: &rows)
-      for index in 0..<rows.count where shown.contains(time(of: rows[index])) { selection.add(rows[index]) }
+      for index in 0..<rows.count {
+        let key = RowStore.key(of: rows[index], in: head, hasSecondKey: !shown.compositeKeys.isEmpty)
+        if shown.contains(key) { selection.add(rows[index]) }
+      }
     }
     guard let live = times.live else { return }
     guard !hiddenTimes.isEmpty, let hidden = hiddenTimes[table] else {

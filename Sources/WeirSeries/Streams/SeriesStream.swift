@@ -175,7 +175,7 @@ final class SeriesStream {
     guard options.fillsHistory else { return source.markStoredRows() }
     // The history has the rows that a query sees.
     let expiry = expiry(now: now)
-    if expiry > .min, source.store.shownExpiredTimes.isEmpty { source.markStoredRows(before: expiry) }
+    if expiry > .min, source.store.shownExpiredRows.isEmpty { source.markStoredRows(before: expiry) }
   }
 
   /// Whether a table with other tags changes what the stream computes.

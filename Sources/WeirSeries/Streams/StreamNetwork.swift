@@ -599,7 +599,7 @@ final class StreamNetwork {
       let (source, database) = (stream.source, stream.target.database)
       guard database.retention.keepMilliseconds != nil else { continue }
       var end = database.firstTime(now: now)
-      if let last = source.store.shownExpiredTimes.values.lazy.compactMap(\.times.last).max() {
+      if let last = source.store.shownExpiredRows.values.lazy.compactMap(\.times.times.last).max() {
         let tick = last / source.source.precision.stored(Int64(1)) + stream.core.reach + 1
         end = min(end, database.precision.stored(stream.target.tick(min(tick, source.source.precision.ticksMax))) + 1)
       } else if !source.originDatabases.contains(where: \.hasReportedExpiredRows) {

@@ -24,7 +24,7 @@ struct StreamReferee {
     // The window around the first live tick may have earlier rows, which the stream has retained.
     let rows = try stream.source.storedRows(.min ... .max)
     expiry = stream.expiry(now: site.now)
-    firstStart = stream.source.store.shownExpiredTimes.isEmpty ? expiry : .min
+    firstStart = stream.source.store.shownExpiredRows.isEmpty ? expiry : .min
     firstKeptInTarget = stream.target.database.firstTick(now: site.now)
     windows = stream.core as? WindowStreamCore
     switch stream.core {
