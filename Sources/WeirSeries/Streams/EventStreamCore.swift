@@ -325,9 +325,11 @@ final class EventStreamCore: StreamCore {
     pending = []
     hasComputedOutput = true
     if let windows {
-      plan.source.countedKeys = { key, ticks in self.number(of: key).map { windows.book.rowKeys(in: $0, ticks) } ?? [] }
+      plan.source.countedRows = (
+        windows.query.encoder, { key, ticks in self.number(of: key).map { windows.book.rowKeys(in: $0, ticks) } ?? [] }
+      )
     }
-    defer { plan.source.countedKeys = nil }
+    defer { plan.source.countedRows = nil }
     if way == nil { way = try BatchedEventQuery.way(of: plan) }
     if case .together(let query)? = way {
       while let now = events.first?.now {

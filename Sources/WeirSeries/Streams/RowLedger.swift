@@ -241,7 +241,7 @@ extension StreamSource {
   ) throws -> SeriesSource.Rows {
     let expiry = ledger.expiry
     guard rows.count > 0, expiry > .min, rows.earliestTick < expiry else { return rows }
-    guard let countedKeys else {
+    guard let (encoder, countedKeys) = countedRows else {
       // Nested windows keep no rows, and a flush retains all rows of the outermost one.
       return try rows.selecting { time, table in
         time >= expiry || time > ledger.earlierTick(of: table)
@@ -252,7 +252,10 @@ extension StreamSource {
     for (partition, ticks) in windows() where ticks.lowerBound < expiry {
       counted.formUnion(countedKeys(partition, ticks.lowerBound...min(ticks.upperBound, expiry - 1)))
     }
-    return try rows.selecting { $0 >= expiry || counted.contains(RowLedger.Key(time: $0, table: $1)) }
+    let keys = rows.ledgerKeys(encoder)
+    var shown = rows
+    try shown.keep(keys.indices.filter { keys[$0].time >= expiry || counted.contains(keys[$0]) })
+    return shown
   }
 }
 

@@ -13,9 +13,9 @@ final class StreamSource {
   /// The step that the core is taking, and later ones, whose changes the table has already.
   var pendingSteps: ArraySlice<StreamStep> = []
   let ledger = RowLedger()
-  /// While the query of a trigger runs: returns the rows that the windows of a partition have in a range of ticks.
-  /// Nil for nested windows.
-  var countedKeys: ((_ partition: [Scalar], ClosedRange<Int64>) -> [RowLedger.Key])?
+  /// While the query of a trigger runs: `keys` returns the rows that the windows of a partition have in a range of
+  /// ticks, as `encoder` numbers them. Nil for nested windows.
+  var countedRows: (encoder: RowEncoder, keys: (_ partition: [Scalar], ClosedRange<Int64>) -> [RowLedger.Key])?
   /// For a virtual table: the databases that store its columns.
   var originDatabases: [SeriesDatabase] = []
   private var columns: [SeriesSnapshot.Column] = []

@@ -160,7 +160,8 @@ extension WindowStreamCore {
       return input
     }
     let ticks = max(0, deleted.earliestTick)...max(0, input.expiry - 1)
-    let counted = Set(partitions.flatMap { book.rowKeys(in: $0, ticks) })
+    let keys = partitions.flatMap { book.rowKeys(in: $0, ticks) }
+    let counted = Set(keys.map { RowLedger.Key(time: $0.time, table: $0.table) })
     let rest = try deleted.selecting { $0 >= input.expiry || counted.contains(RowLedger.Key(time: $0, table: $1)) }
     var input = input
     input.deleted = rest.count > 0 ? rest : nil

@@ -130,7 +130,7 @@ final class IntervalBook: WindowBook {
     let first = sliceRule.start(before: max(0, ticks.lowerBound))
     for slice in slices(from: first, before: max(first, ticks.upperBound + 1), in: partition) {
       for number in liveRows(of: slice) where ticks.contains(rows[number][0]) {
-        keys.append(RowLedger.Key(time: rows[number][0], table: rows[number][1]))
+        keys.append(RowLedger.Key(time: rows[number][0], table: rows[number][1], second: rows[number][2]))
       }
     }
     return keys

@@ -61,7 +61,7 @@ final class SequenceBook: WindowBook {
     var keys: [RowLedger.Key] = []
     let rows = lines[partition].rows
     rows.forEach(from: rows.position(of: RowStamp(time: ticks.lowerBound))) { row in
-      if row[0] <= ticks.upperBound { keys.append(RowLedger.Key(time: row[0], table: row[1])) }
+      if row[0] <= ticks.upperBound { keys.append(RowLedger.Key(time: row[0], table: row[1], second: row[2])) }
       return row[0] <= ticks.upperBound
     }
     return keys

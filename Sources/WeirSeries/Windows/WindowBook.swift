@@ -61,7 +61,7 @@ protocol WindowBook: AnyObject {
   /// Visits the entries of a partition before a tick. For intervals that tick is the start of a window.
   func forEachEntry(in partition: Int, before tick: Int64, _ body: (UnsafePointer<Word>) -> Void)
 
-  /// The timestamps and tables of the rows that a partition has in a range of ticks.
+  /// The keys of the rows that a partition has in a range of ticks.
   func rowKeys(in partition: Int, _ ticks: ClosedRange<Int64>) -> [RowLedger.Key]
   func windowCount(of partition: Int) -> Int
   /// - Precondition: `place` is below the number of windows.
