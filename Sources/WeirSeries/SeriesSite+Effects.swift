@@ -126,7 +126,8 @@ extension SeriesSite {
     case .dropTable, .alter, .setView: schemaVersion += 1
     default: break
     }
-    network.virtualReaders.note(effect, now: now)
+    let relinkings = network.virtualReaders.note(effect, at: self, now: now)
+    defer { network.virtualReaders.finish(relinkings, network, now: now) }
     for load in network.loads { load.note(effect) { found($0)?.store } }
     switch effect {
     case .createDatabase(let name, let precision, let delay):

@@ -8,8 +8,9 @@ extension SeriesSite {
   func setRetention(of database: SeriesDatabase, to retention: Retention) {
     guard retention != database.retention else { return }
     // A longer `keep` does not bring back the rows that a flush has removed.
-    for stream in network.streams where stream.sourceDatabase == database.name && stream.source.lastTime != nil {
-      stream.expiredBefore = stream.expiry(now: now)
+    for stream in network.streams where stream.source.lastTime != nil {
+      let isRead = stream.sourceDatabase == database.name || stream.source.originDatabases.contains { $0 === database }
+      if isRead { stream.expiredBefore = stream.expiry(now: now) }
     }
     database.retention = retention
     database.hasReportedExpiredRows = false

@@ -64,18 +64,22 @@ extension SeriesSite {
     }
   }
 
-  /// By store: the rows before a tick that streams still need, which read them through virtual tables.
-  private func retainedForVirtualTables(
-    in database: SeriesDatabase, before tick: Int64
+  /// Prepares the streams that read the stores of a database through virtual tables.
+  /// - Returns: by store, the rows before a tick that these streams still need.
+  private func prepareVirtualReaders(
+    of database: SeriesDatabase, before tick: Int64, sealedBytesMin: Int
   ) -> [ObjectIdentifier: RetainedTimes] {
     let precision = database.precision
     let (time, unit) = (precision.stored(tick), precision.stored(Int64(1)))
     var byStore: [ObjectIdentifier: RetainedTimes] = [:]
-    for stream in network.streams where stream.source.store.isVirtual && stream.source.isAttached {
+    for stream in network.virtualReaders.streams where stream.source.isAttached {
       let links = stream.source.tables.flatMap { table in
         table.originTables.filter { $0.database === database }.map { (reader: table.ordinal, origin: $0) }
       }
-      guard links.contains(where: { $0.origin.store.hasRows(before: time) }) else { continue }
+      var seen: Set<ObjectIdentifier> = []
+      let stores = links.map(\.origin.store).filter { seen.insert(ObjectIdentifier($0)).inserted }
+      if stores.contains(where: { $0.meteredBytes >= sealedBytesMin }) { stream.evictClosedWindows() }
+      guard stores.contains(where: { $0.hasRows(before: time) }) else { continue }
       var needed = RetainedTimes()
       stream.expireRows(before: tick, retaining: &needed, now: now)
       for (reader, origin) in links {
@@ -107,7 +111,7 @@ extension SeriesSite {
     try admitReaders(to: database) { read.reduce(0) { $0 + $1.count } }
     let loading = Set(network.loads.map { ObjectIdentifier($0.source.store) })
     var plans: [StorePlan] = []
-    var ofVirtualTables = retainedForVirtualTables(in: database, before: firstTick)
+    var ofVirtualTables = prepareVirtualReaders(of: database, before: firstTick, sealedBytesMin: sealedBytesMin)
     try lock.released {
       let stores = database.stores
       for store in stores {
@@ -116,8 +120,7 @@ extension SeriesSite {
         // A stream that is taking in its history may need any row.
         if loading.contains(ObjectIdentifier(store)) { retained.add(.min...firstTick, of: nil, database.precision) }
         for stream in readers[ObjectIdentifier(store)] ?? [] {
-          // A virtual table does not tell under which tags its rows were counted.
-          if seals, !store.isVirtual { stream.evictClosedWindows() }
+          if seals { stream.evictClosedWindows() }
           if expires { stream.expireRows(before: firstTick, retaining: &retained, now: now) }
         }
         if expires { try store.removeExpiredSegments(before: firstTime, keeping: retained) }

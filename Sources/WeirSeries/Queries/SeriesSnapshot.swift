@@ -27,7 +27,7 @@ struct SeriesSnapshot {
   /// The tables for which `firstTime` holds; nil for all.
   var retainedPartition: StoreScan.RetainedPartition?
   /// The sources of virtual tables, whose `store` is empty; nil for other tables.
-  let virtual: VirtualSnapshot?
+  var virtual: VirtualSnapshot?
 
   /// - Parameters:
   ///   - tables: ascending ordinals of children; nil for all tables of the source.

@@ -41,6 +41,14 @@ extension SeriesSite.Found {
 
   var path: SeriesPath { SeriesPath(database.name, name) }
 
+  /// The table itself, or the children of a super table.
+  var tables: [SeriesTable] {
+    switch self {
+    case .table(let table): [table]
+    case .family(let family): family.children
+    }
+  }
+
   var options: TableOptions {
     switch self {
     case .table(let table): table.options

@@ -185,13 +185,11 @@ extension EventStreamCore {
     windows.raiseFinalStarts(to: admitted.final?.lastingStarts ?? [:])
     if !plan.options.countsDeleted, let deleted = input.deleted.take() {
       // The windows are told of removed rows, which are no event.
-      var none = input.inserted
-      try none.keep([])
       // The windows that a dropped table has closed still wait for their events.
       let waitingStart = windows.query.program.rule.isInterval ? nil : windows.changes.sorted().first?.start
       let openStart = waitingStart ?? windows.firstOpenStart(in: number)
       windows.noteSilentRemoval()
-      try windows.apply(StreamInput(deleted: deleted, replaced: nil, inserted: none, stored: none), now: now)
+      try windows.apply(try StreamInput(deleting: deleted), now: now)
       try windows.discardEvents()
       if let openStart { windows.markClosedWindows(from: openStart, in: number) }
     }

@@ -91,6 +91,12 @@ extension EventStreamCore {
     try take(input, now: now)
   }
 
+  func relink(_ table: TableState, from rows: SeriesSource.Rows, now: Int64) throws {
+    guard let number = number(of: try plan.keys(of: [table])[0]) else { return }
+    groups[number].nested?.forgetLayers()
+    try withWindows(of: number) { try $0.relink(table, from: try rows.since(plan.firstTick), now: now) }
+  }
+
   func releaseFinalRows(around table: TableState, besides done: inout Set<Int>, now: Int64) throws {
     guard !plan.isPartedByTable, let number = number(of: try plan.keys(of: [table])[0]), done.insert(number).inserted
     else { return }

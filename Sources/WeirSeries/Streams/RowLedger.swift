@@ -170,7 +170,7 @@ final class RowLedger {
   }
 }
 
-/// A table of a stream's source, as it was when it was dropped or got other tags.
+/// A table of a stream's source, as it was when it was dropped or got other tags or sources.
 struct TableState {
   let ordinal: Int
   /// Empty for a table that an earlier release has dropped.
@@ -178,7 +178,7 @@ struct TableState {
   /// One for each tag of the stream's source.
   let tags: [Scalar]
   /// The time of its last row; `Int64.min` without rows.
-  let lastTick: Int64
+  var lastTick: Int64
   /// The number of children that its super table had made by then.
   let memberCount: Int
 }

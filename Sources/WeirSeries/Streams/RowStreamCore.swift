@@ -61,6 +61,15 @@ final class RowStreamCore: StreamCore {
     }
   }
 
+  var hasEvictedRows: Bool { evictedBefore > .min }
+
+  func relink(_ table: TableState, from rows: SeriesSource.Rows, now: Int64) throws {
+    guard readsPlacesBack else { return }
+    var input = try StreamInput(deleting: rows)
+    input.expiry = source.ledger.expiry
+    try readPlacesBack(for: input, clock.precision.ticks(ofNanoseconds: now))
+  }
+
   /// Only the places of `contest` need the numbers of their partitions. Other numbers save looking up a child.
   func removeUnusedPartitions() -> Bool {
     guard waiting.isEmpty, !keys.isEmpty, partitionKeys.count > 2 * source.tables.count else { return false }

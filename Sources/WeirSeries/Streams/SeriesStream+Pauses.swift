@@ -10,7 +10,7 @@ struct StreamPause {
   var lastTicks: [Int64]
   /// The rows that came since.
   var rows = LateRows()
-  /// The drops of tables, changes of tags and recalculations since.
+  /// The drops of tables, changes of tags and sources, and recalculations since.
   var tableSteps: [StreamStep] = []
   /// An estimate of the memory of the input since.
   var inputBytes = 0

@@ -16,6 +16,8 @@ struct StreamStep {
     /// A table as it was, and its new tags.
     case retag(TableState, [Scalar])
     case drop([TableState])
+    /// See `SeriesStream.relink`.
+    case relink(TableState, SeriesSource.Rows)
     /// Saves the core for `resume stream ignore untreated`.
     case pause
   }
@@ -30,7 +32,7 @@ struct StreamStep {
   var mayBeLong: Bool {
     switch work {
     case .input, .wake, .retag: true
-    case .history, .output, .recalculate, .otherTags, .missingRows, .drop, .pause: false
+    case .history, .output, .recalculate, .otherTags, .missingRows, .drop, .relink, .pause: false
     }
   }
 
@@ -104,6 +106,9 @@ extension SeriesStream {
       case .drop(let tables):
         if core is EventStreamCore { target.forgetChildren() }
         try core.forget(tables, now: step.now)
+      case .relink(let table, let rows):
+        try core.relink(table, from: rows, now: step.now)
+        core.rereadSource?.ledger.markEarlier(through: table.lastTick, of: table.ordinal)
       case .pause: pause?.state = savedState()
       }
     }

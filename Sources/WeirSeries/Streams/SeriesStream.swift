@@ -77,6 +77,8 @@ final class SeriesStream {
     static let droppedTables = Deviations(rawValue: 4)
     /// The state was rebuilt from the table, and only a part of the output with it.
     static let rebuilt = Deviations(rawValue: 8)
+    /// A virtual table shows the rows of other sources than those that were counted.
+    static let otherSources = Deviations(rawValue: 16)
   }
   /// Why something could not be computed the last time; nil when everything could.
   private(set) var failure: String?
@@ -193,6 +195,16 @@ final class SeriesStream {
     let step = StreamStep(.retag(table, tags), now: now)
     pause?.tableSteps.append(step)
     perform(step)
+  }
+
+  /// Up to its last tick, a virtual table no longer shows the rows that were counted.
+  /// - Parameter rows: its former rows, if the core has evicted any.
+  @discardableResult
+  func relink(_ table: TableState, rows: SeriesSource.Rows, now: Int64) -> StreamStep {
+    deviations.insert(.otherSources)
+    let step = StreamStep(.relink(table, rows), now: now)
+    perform(step)
+    return step
   }
 
   /// A table is dropped. The core forgets it before its next step, so that many drops cost one pass.

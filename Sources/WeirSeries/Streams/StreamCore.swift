@@ -49,6 +49,14 @@ struct StreamInput {
   }
 }
 
+extension StreamInput {
+  init(deleting rows: SeriesSource.Rows) throws {
+    var none = rows
+    try none.keep([])
+    self.init(deleted: rows, replaced: nil, inserted: none, stored: none)
+  }
+}
+
 /// Rows that a stream writes: output columns, and which of their rows belong to which partition.
 struct StreamOutput {
   var parts: [StreamTarget.Part] = []
@@ -121,6 +129,12 @@ protocol StreamCore: AnyObject {
   /// - Precondition: the output has been written.
   func evictClosedWindows()
 
+  /// Whether it relies on the table for rows that it has counted.
+  var hasEvictedRows: Bool { get }
+
+  /// A virtual table no longer shows the rows that were counted. The core takes the evicted ones into its state.
+  func relink(_ table: TableState, from rows: SeriesSource.Rows, now: Int64) throws
+
   /// Removes the keys of partitions that it needs no more.
   /// - Returns: whether the other partitions may have new numbers.
   /// - Precondition: the output has been written.
@@ -191,6 +205,8 @@ extension StreamCore {
   var windows: WindowStreamCore? { nil }
   var rereadSource: StreamSource? { nil }
   func evictClosedWindows() {}
+  var hasEvictedRows: Bool { windows?.horizons.isEmpty == false }
+  func relink(_ table: TableState, from rows: SeriesSource.Rows, now: Int64) {}
   func removeUnusedPartitions() -> Bool { false }
   func expireRows(before tick: Int64, retaining retained: inout RetainedTimes, now: Int64) {}
   func releaseFinalRows(around table: TableState, besides done: inout Set<Int>, now: Int64) {}

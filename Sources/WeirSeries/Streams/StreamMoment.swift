@@ -23,10 +23,12 @@ struct StreamMoment {
   /// A source in which the rows of the event's window have not expired. The stream has retained them.
   func showingWindow(_ source: SeriesSource) throws -> SeriesSource {
     guard let window, source.store === window.source.store, var snapshot = source.snapshot,
-      window.firstTime < snapshot.firstTime
+      window.firstTime < snapshot.virtual?.firstTime ?? snapshot.firstTime
     else { return source }
-    try snapshot.store.hide(try hiddenTimes() ?? [:])
-    snapshot.retainedPartition = .init(try partitionTables(), firstTimeOfOthers: snapshot.firstTime)
+    let (hidden, tables) = (try hiddenTimes() ?? [:], try partitionTables())
+    snapshot.virtual?.window = (Set(tables), window.firstTime, hidden)
+    try snapshot.store.hide(hidden)
+    snapshot.retainedPartition = .init(tables, firstTimeOfOthers: snapshot.firstTime)
     snapshot.firstTime = window.firstTime
     var source = source
     source.snapshot = snapshot

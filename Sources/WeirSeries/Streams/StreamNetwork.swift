@@ -120,7 +120,7 @@ final class StreamNetwork {
     try announceRows(of: store, now: stream.created)
     store.announcedCount = store.count
     streams.append(stream)
-    if (stream.core as? WindowStreamCore)?.hasSharedSessions == true { hasHadSharedSessions = true }
+    if (stream.core as? WindowStreamCore)?.hasSharedSessions == true || store.isVirtual { hasHadSharedSessions = true }
     writers[ObjectIdentifier(stream.target.store), default: []].append(stream)
     (numbered[stream.number], stream.isReplaying) = (stream, isReplaying)
     update(ObjectIdentifier(store)) { readers in
@@ -546,15 +546,18 @@ final class StreamNetwork {
   }
 
   /// The last stored times at which a row can change a window with the result of a dropped table. A row that follows
-  /// all others of its table can remove such a window only if it is a session of several tables.
+  /// all others of its table can remove such a window only if it is a session of several tables, or if a virtual table
+  /// shows the row.
   func lastDroppedTimes(of store: RowStore) -> (ofAll: Int64, ofSharedSessions: Int64) {
     var last = (ofAll: Int64.min, ofSharedSessions: Int64.min)
-    for stream in readers[ObjectIdentifier(store)]?.whole ?? [] {
+    let direct = readers[ObjectIdentifier(store)]?.whole ?? []
+    for stream in virtualReaders.reads(store) ? direct + virtualReaders.streams : direct {
       guard let core = stream.core.windows, core.lastDroppedTick > .min else { continue }
       let precision = stream.source.source.precision
       let time = precision.stored(min(core.lastDroppedTick.clampedSum(core.reach), precision.ticksMax))
       last.ofAll = max(last.ofAll, time)
-      if core.hasSharedSessions { last.ofSharedSessions = max(last.ofSharedSessions, time) }
+      guard core.hasSharedSessions || stream.source.store.isVirtual else { continue }
+      last.ofSharedSessions = max(last.ofSharedSessions, time)
     }
     return last
   }

@@ -230,6 +230,7 @@ struct StreamReferee {
       return "rows of a table that was dropped are still counted"
     }
     if stream.deviations.contains(.oldTags) { return "rows are counted under the tags that their table had then" }
+    if stream.deviations.contains(.otherSources) { return "a virtual table has had other sources" }
     // An update adds no interval, but it may be the row that completes another window.
     if stream.options.ignoresUpdates, let windows, !isMissing || !windows.query.program.rule.isInterval {
       return "the stream adds updates as new rows"
@@ -247,6 +248,9 @@ struct StreamReferee {
       start <= stream.core.rereadSource?.ledger.lastMarkedTick ?? .max
     {
       return "rows came before the stream"
+    }
+    if stream.core is RowStreamCore, stream.source.store.hasSecondKey, !stream.target.store.hasSecondKey {
+      return "the target has no composite key, so rows with one timestamp replace each other"
     }
     if stream.core is EventStreamCore { return "the rows that the query read have changed since its event" }
     if windows == nil, stream.core.dependsOnStatements { return "the query asks for the time of the statement" }

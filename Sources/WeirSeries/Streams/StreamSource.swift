@@ -31,6 +31,11 @@ final class StreamSource {
     case .family(let family): (table, self.family, store) = (nil, family, family.store)
     case .rows: preconditionFailure("a stream reads a table")
     }
+    for table in store.isVirtual ? tables : [] {
+      for origin in table.originTables where !originDatabases.contains(where: { $0 === origin.database }) {
+        originDatabases.append(origin.database)
+      }
+    }
   }
 
   /// Goes on with a copy of the table in a `DatabaseVersion`, or with the original.
@@ -150,7 +155,12 @@ final class StreamSource {
       (0..<rows.count).filter { range.contains(rows.tick(at: $0)) && changed.insert(id(of: $0, in: rows)).inserted }
     }
     for step in pendingSteps {
-      guard case .input(let input) = step.work else { continue }
+      let input: StreamInput
+      switch step.work {
+      case .input(let own): input = own
+      case .relink(_, let rows): input = try StreamInput(deleting: rows)
+      default: continue
+      }
       for case var old? in [input.deleted, input.replaced] {
         try old.keep(firstChanged(old))
         batches.append(old)
@@ -161,7 +171,7 @@ final class StreamSource {
       table?.family == nil || Int(store.owners[row]) == table?.ordinal
     }
     if !unannounced.isEmpty { _ = firstChanged(try read(RowNumbers(unannounced))) }
-    var stored = try storedRows(range, of: tables)
+    var stored = try storedRows(range, of: try readable(tables))
     if !changed.isEmpty { try stored.keep((0..<stored.count).filter { !changed.contains(id(of: $0, in: stored)) }) }
     return [stored] + batches
   }

@@ -17,7 +17,7 @@ extension WindowStreamCore {
   }
 
   func evictClosedWindows() {
-    if let intervals = evictable { evictClosedWindows(of: intervals) } else { raiseHorizons() }
+    if let intervals = evictable, !allowsHorizons { evictClosedWindows(of: intervals) } else { raiseHorizons() }
     query.program.pool.removeUnused(besides: forEachWord)
   }
 
@@ -109,8 +109,10 @@ extension WindowStreamCore {
       for start in intervals.rule.starts(over: time, after: known) where intervals.rule.end(of: start) <= limit {
         if start <= historyEnd ?? .min {
           // Removing a row from before the stream gives no result to a window that has had none.
-          if isRemoved, !written[partition].contains(start), place(of: start, in: partition) == nil { continue }
-          recalled.insert(WindowID(partition: partition, start: start))
+          let window = WindowID(partition: partition, start: start)
+          let hasResult = written[partition].contains(start) || recalled.contains(window)
+          if isRemoved, !hasResult, place(of: start, in: partition) == nil { continue }
+          recalled.insert(window)
         }
         changes.insert(start, in: partition)
       }

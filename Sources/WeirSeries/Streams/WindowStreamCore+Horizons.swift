@@ -21,7 +21,10 @@ struct WindowHorizon {
 extension WindowStreamCore {
   /// Whether the windows after an anchor follow from the stored rows from that anchor on.
   var allowsHorizons: Bool {
-    guard !readsClock, !query.looksBeyondWindows, !keepsAllWindows, evictable == nil else { return false }
+    guard !readsClock, !query.looksBeyondWindows, !keepsAllWindows else { return false }
+    // The rows of a virtual table stay as they were counted when its tags or sources change, which needs the ledger.
+    // A stream that an earlier release has stored may have evicted its intervals without one.
+    guard evictable == nil || source.store.isVirtual && evictedBefore == nil else { return false }
     return switch query.program.rule {
     case .interval, .session, .count: true
     case .state(let rule): rule.keyCount == 1

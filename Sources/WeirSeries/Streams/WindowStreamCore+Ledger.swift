@@ -33,15 +33,23 @@ extension WindowStreamCore {
   /// - Parameter old: rows that have left the table. Those before a horizon are kept, since they still count.
   private func mark(old: [SeriesSource.Rows?], new: SeriesSource.Rows?, now: Int64) throws {
     for case let rows? in old {
-      if rows.earliestTick < safeTick {
-        try forEachCounted(rows, now: clock.precision.ticks(ofNanoseconds: now)) { row, partition in
-          guard let horizon = horizons[partition], row[0] < horizon.firstTick else { return }
-          book.append(encoded: row, to: &keptEntries[partition, default: []])
-        }
-      }
+      try keepEvicted(rows, now: now)
       ledger.mark(rows.ledgerKeys(query.encoder))
     }
     if let new { ledger.mark(new.ledgerKeys(query.encoder)) }
+  }
+
+  func relink(_ table: TableState, from rows: SeriesSource.Rows, now: Int64) throws {
+    try BufferPool.checkRoom(bytes: rows.count * Self.readRowBytes)
+    try keepEvicted(rows, now: now)
+  }
+
+  private func keepEvicted(_ rows: SeriesSource.Rows, now: Int64) throws {
+    guard rows.count > 0, rows.earliestTick < safeTick else { return }
+    try forEachCounted(rows, now: clock.precision.ticks(ofNanoseconds: now)) { row, partition in
+      guard let horizon = horizons[partition], row[0] < horizon.firstTick else { return }
+      book.append(encoded: row, to: &keptEntries[partition, default: []])
+    }
   }
 
   /// Visits the unmarked ones among some stored rows, as they were counted.

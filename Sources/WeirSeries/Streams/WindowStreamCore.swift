@@ -393,7 +393,8 @@ final class WindowStreamCore: StreamCore {
   }
 
   private func recall(_ start: Int64, in wanted: Set<Int>, _ intervals: IntervalBook, _ intake: Intake) throws {
-    var rows = try filtered(try source.storedRows(start...intervals.rule.end(of: start) - 1), intake.now)
+    let stored = try source.storedRows(start...intervals.rule.end(of: start) - 1, of: try source.readable(nil))
+    var rows = try filtered(stored, intake.now)
     let (partitions, times) = (try intervals.finder.knownPartitions(of: rows, now: intake.now), rows.ticks)
     let missing = times.indices.filter { row in
       wanted.contains(partitions[row]) && !intervals.hasRow(at: times[row], of: rows.tables[row], in: partitions[row])

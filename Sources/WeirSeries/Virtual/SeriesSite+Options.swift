@@ -45,12 +45,7 @@ extension SeriesSite {
     guard found.isVirtual, change.operation == .drop || change.operation == .rename else { return }
     let old = (change.isTag ? found.altered.tags : found.altered.columns)[change.index].name
     let new = change.operation == .rename ? change.column.name : nil
-    let tables: [SeriesTable] =
-      switch found {
-      case .table(let table): [table]
-      case .family(let family): family.children
-      }
-    for table in tables { table.options.moveSource(of: old, to: new, isTag: change.isTag) }
+    for table in found.tables { table.options.moveSource(of: old, to: new, isTag: change.isTag) }
   }
 
   /// Copies the values of tags that some effects have changed to the virtual tables that follow them.

@@ -27,7 +27,17 @@ final class VirtualReaders {
     var readers: [StoredTable: Set<Int>] = [:]
   }
 
-  private var streams: [SeriesStream] = []
+  /// A virtual table that gets other sources, and the rows from its former ones that a stream has evicted.
+  struct Relinking {
+    fileprivate let stream: SeriesStream
+    fileprivate let table: SeriesTable
+    fileprivate let lastTick: Int64
+    fileprivate let rows: SeriesSource.Rows
+  }
+
+  private(set) var streams: [SeriesStream] = []
+  /// Nil until an effect needs it.
+  private var dependents: VirtualDependents?
   /// Nil after a change of tables, until it is needed.
   private var known: (links: [Links], stores: Set<ObjectIdentifier>, lacksSources: Bool)?
 
@@ -42,17 +52,54 @@ final class VirtualReaders {
   func remove(_ stream: SeriesStream) {
     streams.removeAll { $0 === stream }
     known = nil
+    dependents = nil
   }
 
   /// Whether a stream needs the changes of a store.
   func reads(_ store: RowStore) -> Bool { !isEmpty && links().stores.contains(ObjectIdentifier(store)) }
 
   /// Takes note of an effect before it is applied.
-  func note(_ effect: SeriesEffect, now: Int64) {
-    guard !isEmpty else { return }
+  /// - Returns: the argument for `finish`.
+  func note(_ effect: SeriesEffect, at site: SeriesSite, now: Int64) -> [Relinking] {
+    guard !isEmpty else { return [] }
     if effect.changesSchema || effect.createsTables && known?.lacksSources != false { known = nil }
     // A source that comes back has other rows than the streams have counted.
     if effect.changesSchema { for stream in streams { stream.perform(StreamStep(.missingRows, now: now)) } }
+    guard effect.changesSchema || effect.setsOptions else { return [] }
+    if dependents == nil { dependents = VirtualDependents(site) }
+    let columns = dependents?.columns(relinkedBy: effect, at: site) ?? []
+    if case .setOptions(let path, let options) = effect { dependents?.add(options, of: path) }
+    if case .alter = effect { dependents = nil }
+    var relinkings: [Relinking] = []
+    for stream in streams {
+      var ordinals: Set<Int> = []
+      for column in columns where stream.source.depends(on: column) && ordinals.insert(column.table.ordinal).inserted {
+        let (source, table) = (stream.source, column.table)
+        stream.catchUp()
+        let lastTick = table.lastTick ?? .min
+        do {
+          let tables = lastTick > .min && stream.core.hasEvictedRows ? try source.readable([table.ordinal]) : []
+          let rows = try tables == [] ? source.read(RowNumbers()) : source.storedRows(.min ... .max, of: tables)
+          relinkings.append(Relinking(stream: stream, table: table, lastTick: lastTick, rows: rows))
+        } catch {
+          stream.handle(IncompleteState(cause: error), now: now)
+          site.network.note(stream)
+        }
+      }
+    }
+    return relinkings
+  }
+
+  /// Tells the streams of the virtual tables that an effect has given other sources.
+  func finish(_ relinkings: [Relinking], _ network: StreamNetwork, now: Int64) {
+    for one in relinkings {
+      var state = one.stream.source.state(of: one.table)
+      state.lastTick = max(state.lastTick, one.lastTick)
+      guard state.lastTick > .min else { continue }
+      let step = one.stream.relink(state, rows: one.rows, now: now)
+      one.stream.pause?.tableSteps.append(step)
+      network.note(one.stream)
+    }
   }
 
   /// Takes note of a virtual table that is new or has other sources. Their present rows are not counted.
@@ -66,6 +113,8 @@ final class VirtualReaders {
 
   private func links() -> (links: [Links], stores: Set<ObjectIdentifier>, lacksSources: Bool) {
     if let known { return known }
+    // The index has gathered dropped links, and costs no more to rebuild than these.
+    dependents = nil
     var lacksSources = false
     let all = streams.compactMap { stream -> Links? in
       guard stream.source.source.database?.site?.feeds(stream.target.store, stream.source) != true else {
@@ -104,7 +153,7 @@ final class VirtualReaders {
       let (stream, tables) = (links.stream, Set(changed.keys.flatMap { links.readers[$0] ?? [] }).sorted())
       guard !tables.isEmpty else { continue }
       do {
-        if stream.suspension == nil, let input = try input(of: tables, for: stream, changed) {
+        if stream.suspension == nil, let input = try input(of: tables, for: stream, changed, now: now) {
           stream.take(aligned: input, now: now)
           told.append(stream)
           continue
@@ -126,15 +175,21 @@ final class VirtualReaders {
   /// The change of some virtual tables; nil where they show the same rows as before.
   /// - Throws: errors for which the stream is suspended. A table that cannot be read only sets its message.
   private func input(
-    of tables: [Int], for stream: SeriesStream, _ changed: [StoredTable: TableChange]
+    of tables: [Int], for stream: SeriesStream, _ changed: [StoredTable: TableChange], now: Int64
   ) throws -> StreamInput? {
     let snapshot = try SeriesSnapshot(stream.source.source, tables: tables)
     var inputs: [StreamInput] = []
     for table in tables {
-      do { inputs += try input(of: table, in: snapshot, for: stream, changed).map { [$0] } ?? [] } catch {
+      do { inputs += try input(of: table, in: snapshot, for: stream, changed, now: now).map { [$0] } ?? [] } catch {
         let kind = ScriptError(error, at: .none).kind
         if kind == .memory || kind == .interrupted { throw error }
         stream.fail(error)
+        // The rows that come while a source is missing are not counted.
+        let source = stream.source
+        guard try source.readable([table]) == [], let own = source.table ?? source.family?.members[table] else {
+          continue
+        }
+        stream.relink(source.state(of: own), rows: try source.read(RowNumbers()), now: now)
       }
     }
     guard let rows = try SeriesSource.Rows.joined(inputs.map(\.inserted)) else { return nil }
@@ -158,7 +213,8 @@ final class VirtualReaders {
 
   /// The change of one virtual table; nil where it shows the same rows as before.
   private func input(
-    of table: Int, in snapshot: SeriesSnapshot, for stream: SeriesStream, _ changed: [StoredTable: TableChange]
+    of table: Int, in snapshot: SeriesSnapshot, for stream: SeriesStream, _ changed: [StoredTable: TableChange],
+    now: Int64
   ) throws -> StreamInput? {
     let used = stream.source.used.union([0])
     guard let inputs = try snapshot.virtual?.inputs(of: table, snapshot.columns, used: used) else { return nil }
@@ -168,10 +224,18 @@ final class VirtualReaders {
     let unit = snapshot.precision.stored(1)
     let times = Set(changes.flatMap { $0?.times ?? [] }).sorted().map { $0 / unit }
     guard let first = times.first, let last = times.last else { return nil }
-    let present = try inputs.map { input in
+    let expiry = stream.expiry(now: now)
+    let hasWindows = stream.core.windows != nil || (stream.core as? EventStreamCore)?.plan.layers.isEmpty == false
+    let present = try zip(inputs, changes).map { input, change in
       var rows = try input.source.read(input.used, first...last, tables: [input.table])
       try rows.keep(AlignedRows.positions(of: times, in: rows.columns[0].words).filter { $0 >= 0 })
-      return rows
+      guard first < expiry, !hasWindows else { return rows }
+      // A flush retains hidden rows only for windows.
+      let firstLive = input.source.database?.firstTick(now: now) ?? .min
+      let shown = input.source.store?.shownExpiredRows[input.table]?.times
+      return try rows.selecting { tick, _ in
+        tick >= firstLive || shown?.contains(tick * unit) == true || change?.times.contains(tick * unit) == true
+      }
     }
     let earlier = try inputs.indices.map { index in
       try changes[index].map { try rows(before: $0, of: inputs[index], present[index], unit: unit) } ?? present[index]
@@ -183,7 +247,7 @@ final class VirtualReaders {
       }
       return SeriesSource.Rows(columns: columns, tables: [Word](repeating: Word(table), count: aligned.count))
     }
-    return try difference(from: try aligned(earlier), to: try aligned(present), used: used)
+    return try difference(from: try aligned(earlier), to: try aligned(present), used: used, expiry: expiry)
   }
 
   /// The rows that a stored table had before a change, at the times of its `present` rows and of the change.
@@ -200,13 +264,15 @@ final class VirtualReaders {
     return all
   }
 
-  private func difference(from old: SeriesSource.Rows, to new: SeriesSource.Rows, used: Set<Int>) throws -> StreamInput?
-  {
+  /// - Parameter expiry: an earlier row counts even without a change, because a flush may have removed the old one.
+  private func difference(
+    from old: SeriesSource.Rows, to new: SeriesSource.Rows, used: Set<Int>, expiry: Int64
+  ) throws -> StreamInput? {
     let (oldTimes, newTimes) = (old.columns[0].words, new.columns[0].words)
     let predecessors = AlignedRows.positions(of: newTimes, in: oldTimes)
     let successors = AlignedRows.positions(of: oldTimes, in: newTimes)
     let inserted = newTimes.indices.filter { row in
-      predecessors[row] < 0
+      predecessors[row] < 0 || newTimes[row] < expiry
         || used.contains { Scalar(new.columns[$0], at: row) != Scalar(old.columns[$0], at: predecessors[row]) }
     }
     let deleted = oldTimes.indices.filter { successors[$0] < 0 }
@@ -224,6 +290,22 @@ final class VirtualReaders {
 }
 
 extension StreamSource {
+  /// Whether a column of a virtual table decides about the rows that the stream reads. See `VirtualSnapshot.inputs`.
+  fileprivate func depends(on column: TableColumn) -> Bool {
+    guard reads(column.table) else { return false }
+    let values = 1..<source.valueCount
+    let name = column.table.columns[column.index].name
+    return values.contains { source.columns[$0].name == name && (used.contains($0) || used.isDisjoint(with: values)) }
+  }
+
+  /// Leaves out the virtual tables that lack a source, and therefore have no rows that could be read back.
+  /// - Parameter tables: ascending ordinals of children; nil for all that the stream reads.
+  func readable(_ tables: [Int]?) throws -> [Int]? {
+    guard store.isVirtual else { return tables }
+    let snapshot = try SeriesSnapshot(source, tables: tables)
+    return snapshot.tables.filter { (try? snapshot.virtual?.inputs(of: $0, snapshot.columns, used: used)) != nil }
+  }
+
   /// Whether rows of a store come to the stream, perhaps through virtual tables.
   func takesRows(of other: RowStore) -> Bool {
     store === other || store.isVirtual && tables.contains { $0.originTables.contains { $0.store === other } }

@@ -27,6 +27,9 @@ struct VirtualSnapshot {
   /// By the ordinal of the virtual table, one for each column. A missing source fails the query that needs it.
   private var origins: [Int: [Result<Origin?, any Error>]] = [:]
 
+  /// For the query of a trigger: the tables whose rows have not expired from a stored time on, besides hidden ones.
+  var window: (tables: Set<Int>, firstTime: Int64, hiddenTimes: [Int: [ClosedRange<Int64>]])?
+
   /// - Precondition: the task holds the lock of the site.
   init(_ tables: [SeriesTable], now: Int64?) throws {
     var indices: [ObjectIdentifier: Int] = [:]
@@ -58,6 +61,9 @@ struct VirtualSnapshot {
     return snapshot
   }
 
+  /// No row from this stored time on has expired in any source.
+  var firstTime: Int64 { sources.reduce(.min) { max($0, $1.snapshot?.firstTime ?? .min) } }
+
   /// The segments whose files it reads.
   var segmentNumbers: [Int] { sources.flatMap { $0.snapshot?.store.segments.map(\.segment.summary.number) ?? [] } }
 
@@ -75,7 +81,12 @@ struct VirtualSnapshot {
       let input = indices[[origin.source, origin.table]] ?? inputs.count
       if input == inputs.count {
         indices[[origin.source, origin.table]] = input
-        inputs.append(Input(source: sources[origin.source], table: origin.table, columns: [:]))
+        var source = sources[origin.source]
+        if let window, window.tables.contains(table), window.firstTime < source.snapshot?.firstTime ?? .min {
+          source.snapshot?.firstTime = window.firstTime
+          try source.snapshot?.store.hide([origin.table: window.hiddenTimes[table] ?? []])
+        }
+        inputs.append(Input(source: source, table: origin.table, columns: [:]))
       }
       if readsValues { inputs[input].columns[index] = origin.column }
     }
