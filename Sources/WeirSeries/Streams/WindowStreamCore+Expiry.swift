@@ -309,12 +309,12 @@ extension WindowStreamCore {
     collectChanges()
     let partitions = some ?? Array(self.partitions)
     var wanted: [Int: Range<Int64>] = [:]
-    for partition in partitions where !query.program.rule.isInterval || query.fill != nil {
+    for partition in partitions where !query.program.rule.isInterval || readsPreviousInterval {
       guard let horizon = horizons[partition] else { continue }
       // The last final interval may have only rows that have not expired.
       let last = query.program.rule.isInterval ? expiry.clampedSum(reach) : expiry
       let (first, end) = (lowestTick(in: partition), min(last, horizon.firstTick))
-      if first < end, horizon.firstStart >= expiry || query.fill != nil { wanted[partition] = first..<end }
+      if first < end, horizon.firstStart >= expiry || readsPreviousInterval { wanted[partition] = first..<end }
     }
     let evicted = try countedEntries(wanted, now: clock.precision.ticks(ofNanoseconds: now))
     var needed: [(partition: Int, ticks: ClosedRange<Int64>)] = []
@@ -327,7 +327,7 @@ extension WindowStreamCore {
         let end = min(expiry, rule.end(of: rule.start(before: loadedTicks[partition] ?? latest)))
         if floor < end { ranges.append(floor...end - 1) }
         // The gap after the last final window is filled from it.
-        if query.fill != nil, let time = lastTime(before: floor, in: partition, intervals, entries) {
+        if readsPreviousInterval, let time = lastTime(before: floor, in: partition, intervals, entries) {
           floor = rule.start(before: time)
           ranges.append(floor...intervals.sliceRule.end(of: intervals.sliceRule.start(before: time)) - 1)
         }
@@ -352,8 +352,10 @@ extension WindowStreamCore {
     where time < floors[partition] ?? .min { floors[partition] = time }
   }
 
+  private var readsPreviousInterval: Bool { query.fill != nil || query.looksBeyondWindows }
+
   /// Whether a result depends on the window before it, however long ago that has expired.
-  var readsFinalNeighbours: Bool { query.fill != nil || keepsAllWindows }
+  var readsFinalNeighbours: Bool { readsPreviousInterval || keepsAllWindows }
 
   func releaseFinalRows(around table: TableState, besides done: inout Set<Int>, now: Int64) throws {
     guard tableKeyIndex == nil else { return }

@@ -21,7 +21,7 @@ struct WindowHorizon {
 extension WindowStreamCore {
   /// Whether the windows after an anchor follow from the stored rows from that anchor on.
   var allowsHorizons: Bool {
-    guard !readsClock, !query.looksBeyondWindows, !keepsAllWindows else { return false }
+    guard !readsClock, !keepsAllWindows else { return false }
     // The rows of a virtual table stay as they were counted when its tags or sources change, which needs the ledger.
     // A stream that an earlier release has stored may have evicted its intervals without one.
     guard evictable == nil || source.store.isVirtual && evictedBefore == nil else { return false }
@@ -52,6 +52,8 @@ extension WindowStreamCore {
   private func horizon(at place: Int, in partition: Int, _ limit: Int64) -> WindowHorizon? {
     let (window, isInterval) = (book.window(place, of: partition), query.program.rule.isInterval)
     guard isClosed(place, partition, limit), !isInterval || query.program.shows(window) else { return nil }
+    // `twa` and `elapsed` of the next window begin at the last row that has a value.
+    if query.looksBeyondWindows, (book as? IntervalBook)?.hasBorderValues(window, in: partition) == false { return nil }
     return WindowHorizon(
       firstTick: window.start, firstStart: window.start + (isInterval ? 1 : 0),
       safeTick: query.program.lastTick(of: window) + 1)

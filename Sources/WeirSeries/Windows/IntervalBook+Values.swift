@@ -83,6 +83,15 @@ extension IntervalBook {
     }
   }
 
+  /// Whether a window has a value for each aggregate that reads the rows beside its own window.
+  func hasBorderValues(_ window: SeriesWindow, in partition: Int) -> Bool {
+    let own = slices(from: window.start, before: window.end, in: partition)
+    return program.aggregates.allSatisfy { aggregate in
+      guard case .whole(let function) = aggregate.function, function.readsBorders else { return true }
+      return !values(of: aggregate.input, in: own, isOneAtATime: true).isEmpty
+    }
+  }
+
   /// The rows with a value, in their order.
   private func values(
     of input: Int, in slices: some Sequence<Int>, for end: Int64 = .max, isOneAtATime: Bool = false
