@@ -40,3 +40,21 @@ def test_a_released_partition_loads_no_history_after_a_restart(tmp_path):
     run(tmp_path, TABLES + stream("interval(10s)") + rows + "drop table b; flush database d;")
     rows = "insert into b using m tags (1) values (now - 150s, 5) e using m tags (3) values (now - 150s, 1000);"
     assert run(tmp_path, f"use d; {rows} exec v from a.o order by v", seconds=100).strip() == "[1,1000]"
+
+
+def test_many_dropped_partitions_of_a_trigger_share_one_tick(tmp_path):
+    trigger = "create stream s interval(10s) sliding(10s) from m partition by tbname into a.o as"
+    script = f"{TABLES} {trigger} select _twstart ts, count(*) n from %%trows;"
+
+    def empty_intervals(count: int) -> str:
+        """Those of a new table between two expired rows, which lie before the rows of the dropped tables."""
+        names = [f"c{index}" for index in range(count)]
+        rows = " ".join(f"{name} using m tags (1) values (now, 1)" for name in names)
+        churn = f"insert into {rows}; drop table {', '.join(names)};"
+        late = "insert into b using m tags (1) values (now - 200s, 1) (now - 170s, 1);"
+        (tmp_path / "churn.dos").write_text(f"{script} {churn} {late} exec count(*) from a.o where n = 0")
+        command = [BINARY, "--simulate-at", str(START), tmp_path / "churn.dos"]
+        return subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip()
+
+    assert empty_intervals(3) == "2"
+    assert empty_intervals((1 << 14) + 1) == "0"
