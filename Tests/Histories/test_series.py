@@ -9,11 +9,11 @@ Beside operations and features, `WEIR_HISTORY_WITHOUT` takes the checks `status`
 
 from running import check
 from series.history import CHECKED, SeriesHistory
-from series.operations import LOGICAL, PHYSICAL
+from series.operations import LOGICAL, PHYSICAL, VIRTUAL
 
 
 def test_histories_of_time_series():
-    coverage = check(SeriesHistory, LOGICAL | PHYSICAL, count=40)
+    coverage = check(SeriesHistory, LOGICAL | PHYSICAL | VIRTUAL, count=40)
     print(f"{coverage}; results of streams: {dict(CHECKED)}")
     if coverage.histories >= 40:
         assert not coverage.unseen_operations()

@@ -7,7 +7,7 @@ So a stream can read the target of another one as it reads a source table.
 import random
 from dataclasses import dataclass, field
 
-from .tables import NEVER, Row, Scale
+from .tables import NEVER, Row, Scale, is_virtual
 
 NARROW_WIDTH = 2
 FEATURES = {
@@ -77,6 +77,23 @@ class Definition:
         return bool(self.keys) or not self.is_newer
 
     @property
+    def is_on_virtual_table(self) -> bool:
+        return is_virtual(self.source)
+
+    @property
+    def moves_rows(self) -> bool:
+        """Whether a stream of the older syntax counts the rows of a table again under its new tags."""
+        return not (self.has_ignore_late or self.has_ignore_update or self.is_on_virtual_table)
+
+    @property
+    def has_windows(self) -> bool:
+        return self.kind not in ("rows", "interp", "period")
+
+    @property
+    def reads_state(self) -> bool:
+        return self.is_newer or self.kind in ("state", "rows", "interp") or "s" in self.keys
+
+    @property
     def has_unordered_ties(self) -> bool:
         """TDengine gives the rows of several children with one timestamp no order ("Functions", `last`).
 
@@ -132,7 +149,8 @@ class Definition:
     @property
     def _items(self) -> str:
         word, value = "last" if self._takes_last else "max", "min" if self.has_unordered_ties else "first"
-        return f"count(*) s, sum(v) v, {word}(w) w, {value}(v) f"
+        last = "cast(10 * twa(v) as bigint)" if self.has_twa else f"{value}(v)"
+        return f"count(*) s, sum(v) v, {word}(w) w, {last} f"
 
     def _window(self, kind: str) -> str:
         length, step = self.scale.length(self.length), self.scale.length(self.step)
@@ -278,6 +296,8 @@ def _finish_older(stream: Definition, chance: random.Random, pick) -> None:
     if kind == "interval" and stream.length == stream.step and stream.fill in ("", "null") and pick("forced", 0.25):
         stream.trigger = "force_window_close"
         flags &= {"narrow_target"}
+        if stream.has_one_table and chance.random() < 0.5:
+            flags.add("twa")
     if stream.keys and "s" not in stream.keys and not stream.has_narrow_target and chance.random() < 0.4:
         flags.add("declared_tags")
     if stream.has_delay:

@@ -34,12 +34,30 @@ def _is_timed(stream: Definition) -> bool:
     return stream.kind == "period" or stream.has_delay or stream.trigger == "force_window_close"
 
 
+def forbids_composite_key(stream: Definition) -> bool:
+    """TDengine 3.3 takes no state, event or count window there ("Stream Processing"), and Weir no nested ones."""
+    return stream.kind == "nested" or (not stream.is_newer and stream.kind in ("state", "event", "count"))
+
+
+def forbids_expired_row(streams: list[Definition], database: Database, table: str, time: int) -> bool:
+    """A virtual table joins the expired rows of its sources only until a flush, unless a window retains them.
+
+    TDengine rejects such rows ("Data Ingestion"); `docs/storage.md` has Weir's rule.
+    """
+    if time >= database.first_kept or not any(each.is_on_virtual_table and not each.has_windows for each in streams):
+        return False
+    others = {source for child in database.readers([table]).values() for source in child.sources} - {table}
+    return any(row.time == time and row.tbname in others for row in database.rows.values())
+
+
 def needs_flush_before_stream(database: Database) -> bool:
     """Rows older than `keep` are visible until a flush, so the history of a new stream would depend on flushes.
 
-    TDengine rejects such rows ("Data Ingestion"); `docs/tdengine.md` has Weir's rule.
+    TDengine rejects such rows ("Data Ingestion"); `docs/tdengine.md` has Weir's rule. A virtual table also joins them
+    with the expired rows of its other sources that no flush has removed yet (`docs/storage.md`).
     """
-    return bool(database.too_old)
+    has_expired_rows = any(row.time < database.first_kept for row in database.rows.values())
+    return bool(database.too_old) or (database.virtual is not None and has_expired_rows)
 
 
 def may_change_expired(stream: Definition, key: tuple, change: Change, first_kept: int, limit: int) -> bool:

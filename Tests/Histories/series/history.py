@@ -6,6 +6,7 @@ The *disturbed* run also has the physical steps, and reads only at a `look`. It 
 
 import random
 from collections import Counter
+from dataclasses import replace
 from functools import lru_cache
 
 from running import SWITCHED_OFF, Mismatch
@@ -317,24 +318,58 @@ class StreamCheck:
         self.target_rows: dict[str, dict[tuple, Row]] = {}
         self.cuts: set[str] = set()
         self.rows: dict[tuple, Row] = {}
+        self.aligned: dict[tuple, Row] = {}
+        self.unmodelled: list[Definition] = []
+        """The streams on virtual tables for which only the two runs are compared."""
 
     def check(self, step: Step, answers: dict) -> None:
         changes: dict[str, Change] = {}
         for stream in step.streams:
             rows = visible(stream, step, answers)
-            change, stored = self._input(stream, step, changes)
-            self._check(stream, step, change, stored, rows)
+            if self._is_modelled(stream, step):
+                self._check(stream, step, *self._input(stream, step, changes), rows)
             changes[stream.target] = self._change_of_target(stream, step, rows)
             if STATUS in answers and stream.name in self.cuts and "cuts" not in SWITCHED_OFF:
                 if not any(name == stream.name and message for name, _, message in answers[STATUS]):
                     raise Mismatch("a string is cut in silence", f"{STATUS}\n{stream.name} has no message")
-        self.rows = step.rows
+        self.rows, self.aligned = step.rows, step.aligned
+
+    def _is_modelled(self, stream: Definition, step: Step) -> bool:
+        """The model knows neither the rows of former sources, nor a trigger that sees only some of the sources."""
+        if not stream.is_on_virtual_table:
+            return True
+        ignores_late = stream.has_ignore_late or stream.kind in ("sliding", "count", "nested")
+        is_narrow = (
+            stream.is_newer and ignores_late and (stream.least_value or stream.kind in ("state", "event", "nested"))
+        )
+        if any(stream.source in (name, "vm") for name in step.change.relinked):
+            self.unmodelled.append(stream)
+            self.cuts.discard(stream.name)
+        return not is_narrow and not any(other is stream for other in self.unmodelled)
+
+    def _virtual_input(self, stream: Definition, step: Step) -> tuple[Change, list[Row]]:
+        """A write of a source is a change only if the stream reads another value, or the row has expired."""
+
+        def values(row: Row | None) -> tuple | None:
+            return row and (row.s if stream.reads_state else None, row.v, row.w)
+
+        change = replace(step.change, inserted=[], deleted=[])
+        for key in step.touched if not change.dropped else ():
+            old, new = self.aligned.get(key), step.aligned.get(key)
+            if key[0] < step.first_kept and step.change.deleted and not stream.has_windows:
+                # The expired rows of the other sources are hidden.
+                new = None
+            if belongs(old or new, stream.source) and (values(old) != values(new) or key[0] < step.first_kept):
+                (change.inserted if new else change.deleted).append(new or old)
+        return change, [row for row in step.aligned.values() if belongs(row, stream.source)]
 
     def _input(self, stream: Definition, step: Step, changes: dict) -> tuple[Change, list[Row]]:
         if stream.is_chained:
             return changes[stream.source], [*self.target_rows[stream.source].values()]
         if stream.name in step.orphans:
             return Change(dropped=step.change.dropped), []
+        if stream.is_on_virtual_table:
+            return self._virtual_input(stream, step)
         change, source = step.change, stream.source
         deleted = [row for row in change.deleted if belongs(row, source)]
         inserted = [row for row in change.inserted if belongs(row, source)]

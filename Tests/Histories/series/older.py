@@ -117,7 +117,7 @@ class OlderModel(StreamModel):
     def _moving_rows(self, change: Change) -> list[Row]:
         """The rows that a change of tags brings into another partition, with their new tags."""
         stream, (table, tag, value) = self.stream, change.retagged
-        if stream.has_ignore_late or stream.has_ignore_update:
+        if not stream.moves_rows:
             return []
         rows = [each.row for each in self.counted if each.row.table == table and not self._is_final(each.row)]
         if stream.kind == "interval":
@@ -150,7 +150,7 @@ class OlderModel(StreamModel):
             released = self.released(rows, change.dropped, self.starts_over(self.threshold(partition))[0])
             self.counted = [each for each in self.counted if each.row.key not in released]
         self.counted = [each for each in self.counted if each.row.table not in change.dropped]
-        if moves_rows and not (stream.has_ignore_late or stream.has_ignore_update or stream.kind == "rows"):
+        if moves_rows and stream.moves_rows and stream.kind != "rows":
             table, tag, value = change.retagged
             for row in [each.row for each in self.counted if each.row.table == table]:
                 if stream.partition(row) in self.doubts:

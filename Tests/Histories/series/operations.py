@@ -4,12 +4,12 @@ import random
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from running import swarm
+from running import SWITCHED_OFF, swarm
 
 from . import definitions, exemptions
 from .definitions import Definition
 from .drivers import Keep, Lines
-from .tables import NEVER, Change, Database, Family, Row, Scale
+from .tables import NEVER, Change, Child, Database, Family, Row, Scale, is_virtual
 
 LOGICAL = {
     **dict(create_stream=30, insert=22, look=3, write_lines=10, late=5, replace=3, too_old=3, reset_clock=1),
@@ -18,10 +18,12 @@ LOGICAL = {
     **dict(create_topic=1.5),
 }
 PHYSICAL = dict(flush=7, compact=1.5, restart=1.5, kill=1.5, pause=3, resume=4, verify=0.5)
+VIRTUAL = dict(link=2)
 FEATURES = dict.fromkeys("keep loading normal_table partial null_state off_grid served automatic_flush".split(), 1)
 FIRST_UNIT = 30
 STREAMS = ["o1", "o2", "o3"]
 CHILDREN = ["c1", "c1", "c2", "c2", "c3"]
+VIRTUAL_CHILDREN = ["v1", "v2"]
 HOSTS = ["web1", "web2", "web1", "web10", "web10", "web1" + "0" * 14]
 WORDS = ["a", "b", "ab", "abc", "cde", "cdefghijklmnopqrst"]
 # The smallest value of these types is the null of the script language, so storing it widens a column.
@@ -45,6 +47,10 @@ class Step:
     orphans: frozenset
     """The streams whose source table has been dropped."""
     topics: dict[str, str]
+    aligned: dict[tuple, Row]
+    """The rows of the virtual tables."""
+    touched: list[tuple]
+    """The keys among these at which a source has changed."""
     readings: dict[str, str] = field(default_factory=dict)
     """The queries that read the source tables, if this step checks them."""
 
@@ -85,6 +91,14 @@ class Plan:
         # The type of the columns `s` and `v`. The line protocol writes BIGINT.
         self.integer = "bigint" if self.is_served else chance.choice([*SMALLEST, *["bigint"] * 5])
         self.repeats_keys = chance.random() < 0.4
+        # The line protocol writes no composite key, and such a table is no source of a virtual one.
+        shape = "" if self.is_served else chance.choice(["virtual", "virtual", "composite", "", ""])
+        self.has_virtual_tables = shape == "virtual" and shape not in SWITCHED_OFF
+        self.key_type = (
+            chance.choice(["int", "varchar(4)"]) if shape == "composite" and shape not in SWITCHED_OFF else ""
+        )
+        if self.has_virtual_tables:
+            self.weights |= swarm(chance, VIRTUAL)
         self.steps: list[Step] = []
         self.streams: dict[str, Definition] = {}
         self.paused, self.orphans, self.topics = set(), set(), {}
@@ -121,7 +135,11 @@ class Plan:
         database = self.database
         state = dict(database.rows), frozenset(database.too_old), database.now, database.first_kept
         readers = [*self.streams.values()], frozenset(self.paused), frozenset(self.orphans), dict(self.topics)
-        self.steps.append(Step(self._operation, request, must_fail, change or Change(), *state, *readers))
+        change = change or Change()
+        written = change.inserted + change.deleted if database.virtual else []
+        touched = {(row.time, each.identity, 0) for row in written for each in database.readers([row.tbname]).values()}
+        aligned = database.aligned() if change != Change() else self.steps[-1].aligned if self.steps else {}
+        self.steps.append(Step(self._operation, request, must_fail, change, *state, *readers, aligned, sorted(touched)))
         for name, family in database.families.items() if reads else ():
             names = ("tbname, host, g" if name == "m" else "tbname, '', ''") + (", x" if "x" in family.spares else "")
             self.steps[-1].readings[name] = (
@@ -144,7 +162,7 @@ class Plan:
         if rows := [row for row in self._anchor.rows if row.time >= self._anchor.first_kept]:
             row = self._chance.choice(rows[-self._chance.choice([3, 100]) :])
             values = {"s": row.s, "v": row.v, "w": row.w} if self._chance.random() < 0.15 else None
-            self._write([(row.tbname, row.time)], values=values)
+            self._write([(row.tbname, row.time)], values=values, key=row.k)
 
     def _too_old(self) -> None:
         if self.keep:
@@ -188,12 +206,17 @@ class Plan:
         strings = [text for text in (WORDS if column == "w" else HOSTS) if len(text) <= width or may_widen]
         return self._chance.choice(strings)
 
-    def _write(self, places: list[tuple[str, int]], as_lines: bool = False, values: dict | None = None) -> None:
+    def _second_key(self) -> int | str:
+        return self._chance.choice([0, 1, 2] if self.key_type == "int" else ["a", "b", "ab"]) if self.key_type else 0
+
+    def _write(
+        self, places: list[tuple[str, int]], as_lines: bool = False, values: dict | None = None, key: object = None
+    ) -> None:
         chance, database = self._chance, self.database
         parts, inserted, usings = [], [], {}
         for table, _ in () if as_lines else places:
             self._family(table)
-        for table, time in dict.fromkeys(places):
+        for table, time, k in dict.fromkeys((*place, self._second_key() if key is None else key) for place in places):
             may_widen = as_lines and chance.random() < 0.3 and "m" in self._anchor.widths
             host, g = self._string(table, "host", may_widen), chance.choice("pq")
             state = chance.choice([time // self.scale.unit // 3 % 3] * 2 + [chance.randint(0, 2)])
@@ -203,6 +226,8 @@ class Plan:
             omitted = chance.choice(["v", "w"] + ["s"] * ("null_state" in self.features) + [""] * 10)
             if as_lines and table == "t":
                 continue
+            if exemptions.forbids_expired_row([*self.streams.values()], database, table, time):
+                continue
             is_first_line = as_lines and "m" not in database.families
             if is_first_line:
                 database.families["m"] = Family({"w": 0, "host": 0})
@@ -210,11 +235,13 @@ class Plan:
             if (
                 "partial" in self.features
                 and not is_first_line
-                and not (child and (time, child.identity) in database.too_old)
+                and not (child and (time, child.identity, k) in database.too_old)
             ):
                 given = {name: value for name, value in given.items() if name != omitted}
             if "x" in family.spares:
                 given = {**given, "x": time % 7}
+            if self.key_type:
+                given = {"k": k, **given}
             lengths = {"w": len(given.get("w", "")), "host": 0 if child else len(host)}
             if any(length > family.widths[column] for column, length in lengths.items()):
                 if not as_lines:
@@ -260,7 +287,8 @@ class Plan:
         if name not in database.families:
             has_spares = "drop_column" in self.weights
             values = f"s {self.integer}, v {self.integer}, w varchar(2)"
-            columns = f"({self.scale.time_column} timestamp, {'x bigint, ' * has_spares}{values})"
+            key = f"k {self.key_type} primary key, " if self.key_type else ""
+            columns = f"({self.scale.time_column} timestamp, {key}{'x bigint, ' * has_spares}{values})"
             database.families[name] = Family({"w": 2, "host": 4}, spares={"x", "y"} if has_spares else set())
             if name == "t":
                 database.add_child("t")
@@ -274,8 +302,10 @@ class Plan:
         table, time = self._table(), self._anchor.cursor + 3 * self.scale.unit
         if not self.database.child(table):
             return
-        head = f"insert into {table} ({self.scale.time_column}, s, v, w) values ({time}, 1, 9, 'a')"
-        requests = [f"{head} ({time + 1}, 1, 9, '{'z' * 500}')", f"{head} (-1, 1, 9, 'a')"]
+        name, key = ("k, ", f"{self._second_key()!r}, ") if self.key_type else ("", "")
+        head = f"insert into {table} ({self.scale.time_column}, {name}s, v, w) values ({time}, {key}1, 9, 'a')"
+        requests = [f"{head} ({time + 1}, {key}1, 9, '{'z' * 500}')", f"{head} (-1, {key}1, 9, 'a')"]
+        requests += [f"{head} ({time + 1}, null, 1, 9, 'a')"] * bool(key)
         requests += [f"{head} c9 using m (host) tags ('{'z' * 500}') ({self.scale.time_column}) values ({time})"]
         name = "t" if table == "t" else "m"
         if any(stream.source == name and stream.name not in self.orphans for stream in self.streams.values()):
@@ -289,7 +319,7 @@ class Plan:
         first = max(first, self.database.first_kept)
         rows = [row for row in self.database.rows_of(table) if first <= row.time <= last and row.v is not None]
         if rows := [row for row in rows if row.v >= 0]:
-            new = [self.database.store(row.tbname, row.time, {"v": 9 - row.v}) for row in rows]
+            new = [self.database.store(row.tbname, row.time, {"k": row.k, "v": 9 - row.v}) for row in rows]
             condition = f"{self._between(first, last)} and v >= 0"
             self._add(f"update {table} set v = 9 - v where {condition}", Change(inserted=new))
 
@@ -340,11 +370,16 @@ class Plan:
 
     # Schemas
 
+    def _child(self) -> str:
+        return self._chance.choice(CHILDREN + VIRTUAL_CHILDREN * 5 * self.has_virtual_tables)
+
     def _set_tag(self) -> None:
-        table, tag = self._chance.choice(CHILDREN), self._chance.choice(["host", "host", "g"])
+        table, tag = self._child(), self._chance.choice(["host", "host", "g"])
         value = self._string(table, "host") if tag == "host" else self._chance.choice(["p", "q", "p", "q", ""])
         child = self.database.child(table)
-        if child and getattr(child, tag) != value and len(value) <= self.database.families["m"].widths["host"]:
+        if not child or getattr(child, tag) == value:
+            return
+        if len(value) <= (4 if is_virtual(table) else self.database.families["m"].widths["host"]):
             setattr(child, tag, value)
             self.database.rewrite(table, **{tag: value})
             text = f"alter table {table} set tag {tag} = {repr(value) if value else 'null'}"
@@ -374,7 +409,12 @@ class Plan:
             self._add(f"alter table {name} modify {change}")
 
     def _drop_child(self) -> None:
-        self._drop(self._chance.choice(CHILDREN))
+        table = self._child()
+        if not is_virtual(table):
+            self._drop(table)
+        elif self.database.child(table):
+            self.orphans |= {name for name, stream in self.streams.items() if stream.source == table}
+            self._add(f"drop vtable {table}", Change(dropped={self.database.virtual.pop(table).identity: table}))
 
     def _drop_source(self) -> None:
         self._drop(self._chance.choice("mt"))
@@ -392,7 +432,56 @@ class Plan:
         database.remove(database.rows_of(table))
         database.families.pop(table, None)
         self.orphans |= {name for name, stream in self.streams.items() if stream.source in (table, *names)}
-        self._add(f"drop {'stable' if table == 'm' else 'table'} {table}", Change(dropped=dropped))
+        change = Change(dropped=dropped, relinked=frozenset(database.readers(names)))
+        self._add(f"drop {'stable' if table == 'm' else 'table'} {table}", change)
+
+    # Virtual tables
+
+    def _link(self) -> None:
+        """Creates a virtual child, or gives its column `v` another source."""
+        self._link_table(self._chance.choice(VIRTUAL_CHILDREN))
+
+    def _link_table(self, name: str) -> None:
+        chance, database = self._chance, self.database
+        first, second, host, g = (
+            chance.choice(CHILDREN),
+            chance.choice(CHILDREN),
+            chance.choice("12"),
+            chance.choice("pq"),
+        )
+        child = database.child(name)
+        # A source has to have the type of its column.
+        if not child and self._family("m").widths["w"] != 2:
+            return
+        if database.virtual is None:
+            database.virtual = {}
+            columns = f"ts timestamp, s {self.integer}, v {self.integer}, w varchar(2)"
+            self._add(f"create stable vm ({columns}) tags (host nchar(4), g nchar(1)) virtual 1")
+        for table in (second,) if child else (first, second):
+            self._family(table)
+            if not database.child(table):
+                database.add_child(table, f"web{host}", g)
+                self._add(f"create table {table} using m (host, g) tags ('web{host}', '{g}')")
+        if self.streams and exemptions.needs_flush_before_stream(database):
+            self._add("flush database d")
+        if child:
+            child.sources = child.sources[0], second
+            text = f"alter vtable {name} alter column v set {second}.v"
+        else:
+            database.table_count += 1
+            database.virtual[name] = Child(database.table_count, f"web{host}", g, (first, second))
+            sources = f"s from {first}.s, v from {second}.v, w from {first}.w"
+            text = f"create vtable {name} ({sources}) using vm tags ('web{host}', '{g}')"
+        has_rows = child or database.rows_of(first) or database.rows_of(second)
+        self._add(text, Change(relinked=frozenset([name] if has_rows else [])))
+
+    def _prepare_virtual(self, source: str) -> bool:
+        """Creates the missing virtual tables. Returns whether a new stream can read the source."""
+        database = self.database
+        for name in VIRTUAL_CHILDREN if database.virtual is None else ():
+            self._link_table(name)
+        children = [child for name, child in (database.virtual or {}).items() if source in (name, "vm")]
+        return bool(children) and all(database.child(table) for child in children for table in child.sources)
 
     # Streams and topics
 
@@ -400,8 +489,10 @@ class Plan:
         chance, features = self._chance, self.features
         name, upstream = chance.choice(STREAMS), self.streams.get(chance.choice(STREAMS))
         sources = ["m"] * 4 + ["t"] * 2 * ("normal_table" in features) + ["c1"] * ("child_source" in features)
+        if self.has_virtual_tables:
+            sources = ["vm"] * 4 + ["v1", "m"]
         source = chance.choice(sources + ["chain"] * 4 * ("chain" in features))
-        is_super_table = source == "m"
+        is_super_table = source in ("m", "vm")
         if source == "chain":
             # The model learns the rows of a target by reading them, which it cannot do for expired ones.
             if not upstream or (upstream.database == "d" and self.keep):
@@ -416,7 +507,14 @@ class Plan:
             return
         if exemptions.forbids_reader(stream, self._upstreams(stream)):
             return
-        if not stream.is_chained:
+        if self.key_type and not stream.is_chained:
+            if exemptions.forbids_composite_key(stream):
+                return
+            stream.flags.add("composite_key")
+        if stream.is_on_virtual_table:
+            if not self._prepare_virtual(source):
+                return
+        elif not stream.is_chained:
             self._family(source)
         for other in self._upstreams(stream):
             self._resume_stream(other.name)

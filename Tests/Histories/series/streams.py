@@ -22,6 +22,9 @@ class StreamModel:
         """The last doubtful start, by partition. The key None stands for all partitions."""
         self.shown: dict[tuple, tuple] = {}
         """The target before the statement."""
+        if stream.has_composite_key and stream.kind not in ("interval", "sliding", "session"):
+            # Rows with one timestamp may compete for a result, or lie in several windows.
+            self.doubt()
 
     def take(self, change: Change, stored: list[Row]) -> dict[tuple, tuple]:
         """Returns the allowed results of the windows that may change. `stored` has the source's rows afterwards."""

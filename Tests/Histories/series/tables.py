@@ -19,10 +19,12 @@ class Row(NamedTuple):
     host: str = ""
     g: str = ""
     x: int | None = None
+    k: int | str = 0
+    """The second column of a composite key."""
 
     @property
     def key(self):
-        return self.time, self.table
+        return self.time, self.table, self.k
 
 
 @dataclass(frozen=True)
@@ -51,6 +53,8 @@ class Child:
     identity: int
     host: str = ""
     g: str = ""
+    sources: tuple[str, ...] = ()
+    """For a virtual table: the table of its columns `s` and `w`, and that of `v`."""
 
 
 @dataclass
@@ -79,6 +83,8 @@ class Change:
     has_waited: bool = False
     recalculated: tuple[str, int, int] | None = None
     """A stream, and the first and last time of `recalculate stream`."""
+    relinked: frozenset = frozenset()
+    """The virtual tables that show other rows without a write, because their sources have changed."""
 
 
 @dataclass
@@ -92,11 +98,15 @@ class Database:
     too_old: set[tuple] = field(default_factory=set)
     """The keys of the rows that had expired when they were inserted."""
     table_count: int = 0
+    virtual: dict[str, Child] | None = None
+    """The children of the virtual super table `vm`, once that exists."""
 
     def family_of(self, table: str) -> Family | None:
         return self.families.get("t" if table == "t" else "m")
 
     def child(self, table: str) -> Child | None:
+        if is_virtual(table):
+            return (self.virtual or {}).get(table)
         family = self.family_of(table)
         return family and family.children.get(table)
 
@@ -107,10 +117,25 @@ class Database:
     def rows_of(self, table: str) -> list[Row]:
         return [row for row in self.rows.values() if belongs(row, table)]
 
+    def readers(self, tables) -> dict[str, Child]:
+        """The virtual tables that have one of some tables as a source."""
+        return {name: child for name, child in (self.virtual or {}).items() if set(child.sources) & set(tables)}
+
+    def aligned(self) -> dict[tuple, Row]:
+        """The rows of the virtual tables: one for each timestamp of any of their sources."""
+        rows = {}
+        for name, child in (self.virtual or {}).items():
+            for row in [row for row in self.rows.values() if row.tbname in child.sources]:
+                new = Row(row.time, None, None, "", child.identity, name, child.host, child.g)
+                new = rows.get(new.key, new)
+                new = new._replace(s=row.s, w=row.w) if row.tbname == child.sources[0] else new
+                rows[new.key] = new._replace(v=row.v) if row.tbname == child.sources[1] else new
+        return rows
+
     def store(self, table: str, time: int, values: dict) -> Row:
         """Stores a row. Columns without a value keep that of the row that it replaces."""
         child = self.child(table)
-        old = self.rows.get((time, child.identity)) if time >= self.first_kept else None
+        old = self.rows.get((time, child.identity, values.get("k", 0))) if time >= self.first_kept else None
         row = (old or Row(time, None, None, "", child.identity, table, child.host, child.g))._replace(**values)
         self.rows[row.key] = row
         if time < self.first_kept:
@@ -126,5 +151,9 @@ class Database:
         self.rows.update({row.key: row._replace(**values) for row in self.rows_of(table)})
 
 
+def is_virtual(table: str) -> bool:
+    return table.startswith("v")
+
+
 def belongs(row: Row, table: str) -> bool:
-    return row.tbname != "t" if table == "m" else row.tbname == table
+    return row.tbname[0] == {"m": "c", "vm": "v"}[table] if table in ("m", "vm") else row.tbname == table
