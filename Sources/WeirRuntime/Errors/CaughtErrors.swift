@@ -8,16 +8,21 @@ package struct CaughtErrors {
 
   /// The errors as they were thrown, which saves a copy, each with the location of its `try`.
   private var thrown: [(error: any Error, span: SourceSpan)] = []
+  /// The start of `thrown`, which is a ring buffer.
+  private var oldest = 0
 
   mutating func add(_ error: any Error, at span: SourceSpan) {
-    if thrown.count == Self.countMax { thrown.removeFirst() }
-    thrown.append((error, span))
+    guard thrown.count == Self.countMax else { return thrown.append((error, span)) }
+    thrown[oldest] = (error, span)
+    oldest = (oldest + 1) % Self.countMax
   }
+
+  private var latestFirst: [Int] { thrown.indices.reversed().map { ($0 + oldest) % Self.countMax } }
 
   /// Frees the variables that the error of the innermost `catch` block has kept for the debugger.
   mutating func releaseFrames() {
     var errors = thrown.map { ScriptError($0.error, at: $0.span) }
-    guard let index = errors.lastIndex(where: { !$0.frames.isEmpty }) else { return }
+    guard let index = latestFirst.first(where: { !errors[$0].frames.isEmpty }) else { return }
     errors[index].frames = []
     thrown[index].error = errors[index]
   }
@@ -26,8 +31,8 @@ package struct CaughtErrors {
   package func error(for value: borrowing Cell) -> ScriptError? {
     guard let parts = value.pair?.elements, parts.type.isLiteral else { return nil }
     let (code, text) = (parts.text(at: 0), parts.text(at: 1))
-    let latestFirst = thrown.reversed().lazy.map { ScriptError($0.error, at: $0.span) }
-    return latestFirst.first { $0.text == text && $0.code == code }
+    let errors = latestFirst.lazy.map { ScriptError(thrown[$0].error, at: thrown[$0].span) }
+    return errors.first { $0.text == text && $0.code == code }
   }
 }
 

@@ -51,14 +51,27 @@ package struct ScriptError: Error, Sendable {
     kind == .user ? "USER" : "SYSTEM_" + kind.rawValue.prefix(1).uppercased() + kind.rawValue.dropFirst()
   }
 
+  /// `error as? ScriptError` without the runtime's cast, which would run several times for each `throw`.
+  @inline(__always)
+  init?(exactly error: any Error) {
+    func open<Thrown: Error>(_ thrown: Thrown) -> ScriptError? {
+      guard Thrown.self == ScriptError.self else { return nil }
+      return withUnsafePointer(to: thrown) { UnsafeRawPointer($0).load(as: ScriptError.self) }
+    }
+    guard let own = open(error) else { return nil }
+    self = own
+  }
+
   /// Adds the location of a call to a kernel's error. An error that has a location keeps it.
   @inline(never)
   package init(_ error: any Error, at span: SourceSpan) {
-    switch error {
-    case let error as ScriptError:
-      self = error
-      if error.span == .none { self.span = span }
+    if let own = ScriptError(exactly: error) {
+      self = own
+      if self.span == .none { self.span = span }
       calls.place(at: span)
+      return
+    }
+    switch error {
     case let error as KernelError:
       self.init(Kind(rawValue: error.kind.rawValue) ?? .value, error.text, at: span, hint: error.hint)
       (isPassing, missing) = (error.isPassing, error.missing)
