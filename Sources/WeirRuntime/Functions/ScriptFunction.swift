@@ -153,20 +153,40 @@ package final class ScriptFunction: Function, @unchecked Sendable {
   /// Refuses the call, or runs the body with probes.
   @inline(never)
   private func runWatched(_ frame: Frame, isComplete: Bool) throws -> Cell {
+    // The rare steps are calls, so that this function saves few registers.
+    let isReady = isComplete && captures == nil && !frame.state.pointee.refusesUserFunctions
+    let body =
+      if isReady, let body = code.probedReference.load(ordering: .acquiring) { body } else {
+        try prepareWatched(frame, isComplete: isComplete)
+      }
+    guard let result = code.resultReference, let stack = frame.state.pointee.samples else {
+      return try runProbed(body, frame)
+    }
+    do { return try body.evaluate(result, frame, stack) } catch { throw leavingProbed(error, frame) }
+  }
+
+  /// `prepare` after the check of the session's rights. Returns the body with its probes.
+  @inline(never)
+  private func prepareWatched(_ frame: Frame, isComplete: Bool) throws -> Unmanaged<ProbeBlock> {
     if frame.state.pointee.refusesUserFunctions { try frame.session.checkUserFunction() }
     try prepare(frame, isComplete: isComplete)
-    guard let body = code.probedReference.load(ordering: .acquiring) ?? addProbes(frame) else { throw undefined() }
+    let body = code.probedReference.load(ordering: .acquiring) ?? frame.session.probes.flatMap(code.addProbes)
+    guard let body else { throw undefined() }
+    return body
+  }
+
+  @inline(never)
+  private func runProbed(_ body: Unmanaged<ProbeBlock>, _ frame: Frame) throws -> Cell {
     do {
-      if let result = code.resultReference, let stack = frame.state.pointee.samples {
-        return try body.evaluate(result, frame, stack)
-      }
       guard case .returned = try body.enter(frame, .passUnretained(code)) else { return .nothing }
-    } catch { throw name.isEmpty && code.resultReference != nil ? error : leaving(error, frame) }
+    } catch { throw leavingProbed(error, frame) }
     return exchange(frame.locals + returnSlot, .missing)
   }
 
   @inline(never)
-  private func addProbes(_ frame: Frame) -> Unmanaged<ProbeBlock>? { frame.session.probes.flatMap(code.addProbes) }
+  private func leavingProbed(_ error: any Error, _ frame: Frame) -> any Error {
+    name.isEmpty && code.resultReference != nil ? error : leaving(error, frame)
+  }
 
   /// Fills in the default values and the captured variables.
   @inline(__always)
@@ -187,7 +207,7 @@ package final class ScriptFunction: Function, @unchecked Sendable {
   @inline(never)
   private func leaving(_ error: any Error, _ frame: Frame) -> any Error {
     // A copy of an error costs a tenth of a `throw`, so this one is changed in place.
-    guard var own = error as? ScriptError, own.span != .none else { return error }
+    guard var own = ScriptError(exactly: error), own.span != .none else { return error }
     if frame.session.probes != nil { own = own.keeping(frame, of: code) }
     own.calls.leave(name)
     return own
