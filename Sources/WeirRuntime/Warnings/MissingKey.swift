@@ -10,6 +10,12 @@ enum MissingKey {
   /// Larger dictionaries hold data, in which similar keys are usual.
   private static let keysMax = 1000
 
+  /// `value.isNull`, without a call for most values: the null of an integer or a time is negative.
+  @inline(__always)
+  static func isNull(_ value: borrowing Cell) -> Bool {
+    !(value.raw.isCounted && value.raw.integer >= 0) && value.isNull
+  }
+
   /// - Parameter isOperand: the result is an operand of arithmetic, or of `<`, `<=`, `>` or `>=`.
   /// - Precondition: the look-up has given a null.
   @inline(never)

@@ -258,7 +258,7 @@ final class ElementNode: Node {
     do {
       guard value.heapKind == .function || index.heapKind == .function || index.heapKind == .code else {
         let element = try Indexing.read(value, index)
-        if hasConstantIndex || isOperand, value.heapKind == .dictionary, element.isNull {
+        if hasConstantIndex || isOperand, value.heapKind == .dictionary, MissingKey.isNull(element) {
           try MissingKey.check(index, in: value, isConstant: hasConstantIndex, isOperand: isOperand, at: span, frame)
         }
         return element
@@ -339,7 +339,7 @@ final class MemberNode: Node {
     do {
       if let instance = value.instance { return try instance.member(name) }
       if let member = try Indexing.member(value, name) {
-        if value.heapKind == .dictionary, member.isNull {
+        if value.heapKind == .dictionary, MissingKey.isNull(member) {
           try MissingKey.check(.string(name), in: value, isConstant: true, isOperand: isOperand, at: span, frame)
         }
         return member
