@@ -10,12 +10,17 @@ extension Database {
     guard !isReadOnly else { return }
     let numbers = Set(current.tables.values)
     var known: Set<String> = []
-    for number in numbers { known.formUnion(try readVersion(of: number).files.map(\.path)) }
     var directories: Set<String> = []
-    for file in known {
-      var directory = FilePath.parent(of: file)
-      while directory.utf8.count > path.utf8.count, directories.insert(directory).inserted {
-        directory = FilePath.parent(of: directory)
+    for number in numbers {
+      for partition in try readVersion(of: number).partitions.all {
+        let files = partition.files
+        guard !files.isEmpty else { continue }
+        for file in files { known.insert(file.path) }
+        var directory = path
+        for name in partition.labels + [Database.folder(of: number)] {
+          directory = FilePath.join(directory, name)
+          directories.insert(directory)
+        }
       }
     }
     try Sweep(disk: disk, tables: numbers, database: self, usedDirectories: directories) { known.contains($0) }

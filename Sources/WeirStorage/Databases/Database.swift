@@ -84,12 +84,15 @@ package final class Database: Sendable {
   static func manifestPath(of table: Int, in path: String) -> String { FilePath.join(path, "\(table).manifest") }
 
   func filePath(_ labels: [String], table: Int, column: Int, file: Int) -> String {
-    Database.filePath(labels, table: table, column: column, file: file, in: path)
+    Database.filePath(column: column, file: file, in: Database.folderPath(labels, table: table, in: path))
   }
 
-  static func filePath(_ labels: [String], table: Int, column: Int, file: Int, in path: String) -> String {
-    (labels + [folder(of: table), "c\(column).\(file)"]).reduce(path) { FilePath.join($0, $1) }
+  /// The directory of a table's files in a partition.
+  static func folderPath(_ labels: [String], table: Int, in path: String) -> String {
+    (labels + [folder(of: table)]).reduce(path) { FilePath.join($0, $1) }
   }
+
+  static func filePath(column: Int, file: Int, in folder: String) -> String { "\(folder)/c\(column).\(file)" }
 
   func partitionPath(_ labels: [String]) -> String { labels.reduce(path) { FilePath.join($0, $1) } }
   /// What a partition's directory calls the files of a table.

@@ -86,12 +86,13 @@ struct DatabaseTableVersion: Sendable {
     var all: [DatabasePartition] = []
     for _ in 0..<(try decoder.number(UInt32.self)) {
       let labels = try decoder.names()
+      let folder = Database.folderPath(labels, table: table, in: directory)
       let writes = try decoder.count()
       var segments: [DatabaseSegment] = []
       for _ in 0..<(try decoder.number(UInt32.self)) {
         segments.append(
           try DatabaseTableVersion.segment(&decoder) { column, file, identity in
-            let path = Database.filePath(labels, table: table, column: column, file: file, in: directory)
+            let path = Database.filePath(column: column, file: file, in: folder)
             return DatabaseFile(number: file, identity: identity, path: path, depth: labels.count + 1, on: disk)
           })
       }
