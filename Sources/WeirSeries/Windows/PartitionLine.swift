@@ -1,3 +1,4 @@
+import CKernels
 import WeirTables
 
 /// The rows of one partition, and the windows that follow from them, in the order of their start. Intervals have an
@@ -69,6 +70,16 @@ struct PartitionLine {
 
   /// Whether the windows follow from all rows. Otherwise they need `settle`.
   var isSettled: Bool { changes.isEmpty }
+
+  /// Prefetches the memory that the next row will change.
+  @inline(__always)
+  func prefetchEnd() {
+    rows.prefetchEnd()
+    guard !windows.isEmpty else { return }
+    windows[windows.count - 1].states.withUnsafeBytes { bytes in
+      for offset in stride(from: 0, to: bytes.count, by: 64) { weir_prefetch(bytes.baseAddress?.advanced(by: offset)) }
+    }
+  }
 
   mutating func add(_ row: UnsafePointer<Word>, _ program: PartitionProgram, _ effect: inout Effect) {
     let stamp = RowStamp(row)

@@ -103,6 +103,7 @@ final class SequenceBook: WindowBook {
     let program = program
     try encoded.forEach(in: partitions) { row, partition in
       try Interruption.check(atRow: seen)
+      if seen % Self.prefetchedCount == 0, lines.count > Self.cachedLinesMax { prefetch(partitions, from: seen) }
       seen += 1
       if !isLate.isEmpty, isLate[seen - 1] {
         late.append(row[0])
@@ -114,6 +115,19 @@ final class SequenceBook: WindowBook {
       }
     }
     return late.sorted()
+  }
+
+  private static let prefetchedCount = 32
+  /// The ends of so many partitions stay in the processor's cache.
+  private static let cachedLinesMax = 1000
+
+  /// Loads the ends of the partitions of some rows, so that their cache misses overlap.
+  private func prefetch(_ partitions: [Int32], from first: Int) {
+    lines.withUnsafeBufferPointer { lines in
+      for row in first..<min(first + Self.prefetchedCount, partitions.count) {
+        lines[Int(partitions[row])].prefetchEnd()
+      }
+    }
   }
 
   /// The windows before a statement decide which of its rows are ignored, so that one row makes no other one late.

@@ -1,3 +1,5 @@
+import CKernels
+
 /// The rows of one partition in the order of their stamps: the stamp and the inputs of a query, as words.
 ///
 /// They lie in chunks, so that a late row moves few others.
@@ -72,6 +74,13 @@ struct TimeOrderedRows {
   }
 
   // MARK: Changes
+
+  /// Prefetches the memory for a row behind all others.
+  @inline(__always)
+  func prefetchEnd() {
+    guard !chunks.isEmpty else { return }
+    chunks[chunks.count - 1].withUnsafeBytes { weir_prefetch($0.baseAddress?.advanced(by: $0.count)) }
+  }
 
   /// - Parameter row: `width` words.
   mutating func insert(_ row: UnsafePointer<Word>) {
