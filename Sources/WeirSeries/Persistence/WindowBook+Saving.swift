@@ -34,15 +34,18 @@ extension IntervalBook {
     let saved = partition.map { lines[$0...$0] } ?? lines[...]
     encoder.add(UInt64(saved.count))
     for line in saved {
-      var words: [Word] = []
-      for index in line.slices { for number in entries(of: index) { append(number, to: &words) } }
+      let numbers = line.slices.map(entries)
+      let wordCount = numbers.reduce(0) { $0 + $1.count } * width
+      let words = [Word](unsafeUninitializedCapacity: wordCount) { buffer, count in
+        guard let start = buffer.baseAddress else { return }
+        for number in numbers.joined() {
+          (start + count).initialize(from: rows[number], count: width)
+          start[count + linkIndex] &= 1
+          count += width
+        }
+      }
       encoder.add(words: words)
     }
-  }
-
-  private func append(_ number: Int, to words: inout [Word]) {
-    words.append(contentsOf: UnsafeBufferPointer(start: rows[number], count: width))
-    words[words.count - IntervalBook.trailerWords] &= 1
   }
 
   func restore(_ decoder: inout ByteDecoder, partition: Int?) throws {

@@ -156,6 +156,7 @@ extension IntervalBook {
   func liveRows(of index: Int, for end: Int64 = .max) -> [Int] {
     writeEntries()
     var live: [Int] = []
+    live.reserveCapacity(slices[index].pointee.rowCount)
     var removed: [RowStamp: Int] = [:]
     var number = slices[index].pointee.newest
     while number >= 0 {
