@@ -3,12 +3,11 @@ import WeirTables
 
 // The state of streams that format 6 has added: what they cannot read back from their tables, and their pauses.
 extension SeriesStream {
-  func saveHistory(_ encoder: inout ByteEncoder) {
+  func saveHistory(_ encoder: inout ByteEncoder) throws {
     encoder.add(expiredBefore)
     encoder.add(isTrue: target.isOwned)
     encoder.add(target.loss ?? "")
-    encoder.add(UInt64(withheld.steps.count))
-    for step in withheld.steps { encoder.add(step) }
+    try withheld.save(&encoder)
     encoder.add(pause.map { [$0] } ?? [])
     saveCoreHistory(&encoder)
   }
@@ -79,7 +78,8 @@ extension SeriesStream {
 extension WindowStreamCore {
   /// The values of the partitions, ascending, under the numbers with which they are saved.
   private func saved<Value>(_ values: [Int: Value]) -> [(partition: Int64, value: Value)] {
-    selection(of: values).sorted { $0.key < $1.key }.map { (selected == nil ? Int64($0.key) : 0, $0.value) }
+    values.isEmpty
+      ? [] : selection(of: values).sorted { $0.key < $1.key }.map { (selected == nil ? Int64($0.key) : 0, $0.value) }
   }
 
   func saveHorizons(_ encoder: inout ByteEncoder) {
@@ -94,8 +94,16 @@ extension WindowStreamCore {
   }
 
   /// The tables of ticks that share the first list. The upper half of a partition's word has the index of its table.
-  var borders: [ReferenceWritableKeyPath<WindowStreamCore, [Int: Int64]>] {
-    [\.floors, \.finalStarts, \.droppedEnds, \.shortenedStarts, \.firstEventStarts, \.silentEnds]
+  var borders: [[Int: Int64]] { [floors, finalStarts, droppedEnds, shortenedStarts, firstEventStarts, silentEnds] }
+
+  /// Changes each of `borders`, in that order.
+  func changeBorders(_ change: (_ index: Int, _ ticks: inout [Int: Int64]) -> Void) {
+    change(0, &floors)
+    change(1, &finalStarts)
+    change(2, &droppedEnds)
+    change(3, &shortenedStarts)
+    change(4, &firstEventStarts)
+    change(5, &silentEnds)
   }
 
   /// The first words of the other records in that list, which belong to no partition.
@@ -110,8 +118,8 @@ extension WindowStreamCore {
     if lastDroppedTick > .min { words += [HistoryTag.lastDroppedTick.rawValue, lastDroppedTick] }
     for hash in removedPartitions.hashes.sorted() { words += [HistoryTag.removedPartition.rawValue, hash] }
     if removedPartitions.hasOverflowed { words += [HistoryTag.removedPartitionsOverflow.rawValue, 0] }
-    for (index, table) in borders.enumerated() {
-      for (partition, tick) in saved(self[keyPath: table]) { words += [Word(index) << 32 | partition, tick] }
+    for (index, table) in borders.enumerated() where !table.isEmpty {
+      for (partition, tick) in saved(table) { words += [Word(index) << 32 | partition, tick] }
     }
     encoder.add(words: words)
     for ticks in [loadedTicks, selection(of: horizons).mapValues(\.lowestTick)] {
@@ -140,7 +148,7 @@ extension WindowStreamCore {
       guard borders.indices.contains(index), partition < book.keys.count else {
         throw place.damaged("a stream has an unknown border of its windows")
       }
-      self[keyPath: borders[index]][partition] = words[1]
+      changeBorders { if $0 == index { $1[partition] = words[1] } }
     }
     if let sequences = book as? SequenceBook, case let starts = selection(of: finalStarts), !starts.isEmpty {
       for (partition, start) in starts { sequences.lines[partition].breakTick = start }

@@ -153,6 +153,8 @@ struct SiteImage {
 
   private func record(of stream: SeriesStream) throws -> [UInt8] {
     var encoder = SiteImage.encoder(.stream)
+    // The site is locked, and a buffer that doubles would write each page of a large state twice.
+    encoder.reserveCapacity(stream.core.byteCount)
     try StreamDefinition(stream).save(&encoder)
     stream.save(&encoder)
     encoder.add(stream.backlog)
@@ -167,10 +169,10 @@ struct SiteImage {
     return encoder.bytes
   }
 
-  private func historyRecord(of stream: SeriesStream) -> [UInt8] {
+  private func historyRecord(of stream: SeriesStream) throws -> [UInt8] {
     var encoder = SiteImage.encoder(.streamHistory)
     encoder.add(UInt64(stream.number))
-    stream.saveHistory(&encoder)
+    try stream.saveHistory(&encoder)
     return encoder.bytes
   }
 

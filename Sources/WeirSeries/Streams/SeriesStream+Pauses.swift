@@ -21,44 +21,6 @@ struct StreamPause {
   }
 }
 
-/// The steps of output that a stream has computed during a pause, the oldest first.
-struct WithheldOutput {
-  private(set) var steps: ArraySlice<[StreamOutput]> = []
-  /// An estimate of their memory.
-  private(set) var byteCount = 0
-
-  fileprivate static let partBytes = 160
-
-  var isEmpty: Bool { steps.isEmpty }
-  var first: [StreamOutput]? { steps.first }
-
-  mutating func append(_ step: [StreamOutput]) {
-    // The partitions may have other numbers when the step is written.
-    steps.append(
-      step.map { output in
-        var output = output
-        for index in output.parts.indices { output.parts[index].partition = nil }
-        return output
-      })
-    byteCount += step.reduce(0) { $0 + $1.parts.count * Self.partBytes + $1.columns.estimatedBytes }
-  }
-
-  mutating func discardFirst() {
-    _ = steps.popFirst()
-    if steps.isEmpty { self = WithheldOutput() }
-  }
-
-  mutating func removePartitions(_ keys: [[Scalar]]) {
-    for step in keys.isEmpty ? 0..<0 : steps.indices {
-      for index in steps[step].indices { steps[step][index].parts.removeAll { keys.contains($0.key) } }
-    }
-  }
-}
-
-extension [Vector] {
-  fileprivate var estimatedBytes: Int { reduce(0) { $0 + 64 + $1.count * ($1.storage == .string ? 40 : 8) } }
-}
-
 // A pause changes no result. The stream takes each statement in at its time, and withholds its output. A stream whose
 // work can be seen outside, because it calls script code or notifies, keeps its input in the backlog instead. Either
 // store has a limit, beyond which the stream is suspended.
@@ -84,7 +46,7 @@ extension SeriesStream {
 
   /// Suspends a paused stream that has kept too much.
   func limitBacklog(now: Int64) {
-    let bytes = worksWhilePaused ? withheld.byteCount : pause?.inputBytes ?? 0
+    let bytes = worksWhilePaused ? withheld.unpackedByteCount : pause?.inputBytes ?? 0
     guard isPaused, bytes > Self.backlogBytesMax, suspension == nil, !isReplaying else { return }
     suspend(because: "the backlog of its pause has exceeded \(Self.backlogBytesMax >> 20) MB", now: now)
   }

@@ -298,10 +298,9 @@ final class SeriesStream {
         for output in outputs { try target.write(output.parts, output.columns, now: now, into: &changes) }
       }
     }
-    if !isPaused, let step = withheld.first {
+    if !isPaused, !withheld.isEmpty {
       publication = .released
-      withheld.discardFirst()
-      do { try write(step) } catch {
+      do { try write(try withheld.takeFirst()) } catch {
         // The rebuild after a suspension writes the output again.
         unwrittenFrom = .min
         handle(error, now: now)

@@ -74,7 +74,8 @@ extension WindowStreamCore {
       for (old, value) in values { if let new = newNumbers[old] { renumbered[new] = value } }
       values = renumbered
     }
-    for table in borders + [\.loadedTicks] { renumber(&self[keyPath: table]) }
+    changeBorders { renumber(&$1) }
+    renumber(&loadedTicks)
     renumber(&horizons)
     renumber(&keptEntries)
     findSafeTick()
