@@ -58,6 +58,7 @@ def test_right_code_gets_no_hint():
         addColumn(t, `prices, INT); t.volumes = 1; select prices, volumes from t
         def g(volum) { t = table(1 2 as volume); return select * from t where volume > volum }
         def h(mutable t) { t = select bidQty, bidQtys from t; return t }
+        def k(mutable t, x) { if (x) t = select high from t; else t = select hihg from t; return t }
         select regions from ej(u, loadText("a.csv"), `price)
         @testing: case="a", exception=1
         select prcie from t"""

@@ -70,12 +70,22 @@ struct MisspeltColumns {
       // In `t = select a from t`, the query does not read its own result.
       let outermost = nest(before: name.span).first { name.span.start < $0.span.end }?.span ?? name.span
       guard let columns = columns(of: tables, at: outermost.start), columns.named(name.text) == nil,
-        let meant = NameIndex.nearest(to: name.text, among: columns.map(\.name))
+        let meant = NameIndex.nearest(to: name.text, among: columns.map(\.name)),
+        !isDefinedInOtherBlock(columns, than: name.span)
       else { return nil }
       let owner = tables.count == 1 ? tables[0].simpleName.map { "`\($0)` has" } : nil
       return ScriptHint(
         rule: .unknownColumn, text: "\(owner ?? "these tables have") no column `\(name.text)`", span: name.span,
         suggestion: meant)
+    }
+  }
+
+  /// Whether a block that may not have run before a use defines one of the columns, such as the other branch of an `if`.
+  private func isDefinedInOtherBlock(_ columns: [ScriptSymbol], than use: SourceSpan) -> Bool {
+    script.nodes.blocks.contains { block in
+      guard let first = block.first, let last = block.last else { return false }
+      let offsets = first.span.start..<last.span.end
+      return !offsets.contains(use.start) && columns.contains { offsets.contains($0.span.start) }
     }
   }
 
