@@ -5,7 +5,7 @@ import WeirTables
 /// A query as steps over partitions, for `weir.dask`. The client and each worker make the same plan from the same text.
 /// The client gives Dask the graph of the steps, and the workers call them.
 ///
-///     plan = planner("select sum(qty) from t group by sym", {t: emptyRows}, keys, isOrdered)
+///     plan = planner("select sum(qty) from t group by sym", {t: emptyRows}, keys, isOrdered, limit, now)
 ///     steps, run, knowsColumns = plan
 ///     rows, offsets = run(step, partition, targetCount, inputs)
 package final class DistributedPlan: @unchecked Sendable {
@@ -29,6 +29,8 @@ package final class DistributedPlan: @unchecked Sendable {
   var knowsColumns = true
   /// Whether a query was planned over the guessed types of a subquery.
   var guessesTypes = false
+  /// The most bytes that go to one worker for a step that needs all its rows.
+  let gatherLimit: Int
   private var steps: [DistributedStep] = []
   private var names: [String] = []
   private var variableCount = 0
@@ -37,14 +39,16 @@ package final class DistributedPlan: @unchecked Sendable {
 
   /// The function that makes plans. With keys, the result is shuffled by these columns.
   package static func planner() -> Cell {
-    function("weir_plan(query, names, tables, keys, isOrdered)") { call in
+    function("weir_plan(query, names, tables, keys, isOrdered, gatherLimit, now)") { call in
       var tables: [String: Large] = [:]
       let values = try call.vector(2)
       for (index, name) in try strings(call.vector(1)).enumerated() {
         tables[name] = values.cell(at: index).table.map { .frame($0.snapshot) } ?? .files
       }
       let (keys, isOrdered) = (try strings(call.vector(3)), try call.bool(4, default: true))
-      let plan = DistributedPlan(call.session.addSource(try call.string(0), name: "query"))
+      let plan = DistributedPlan(call.session.addSource(try call.string(0), name: "query"), try call.int(5))
+      // All workers see the time of the client.
+      call.session.fixedTime = try call[6].asInt64()
       return try call.session.withFrame { frame in
         try plan.make(tables, keys: keys, isOrdered: isOrdered, frame)
         return try plan.description()
@@ -52,7 +56,10 @@ package final class DistributedPlan: @unchecked Sendable {
     }
   }
 
-  private init(_ source: SourceText) { self.source = source }
+  private init(_ source: SourceText, _ gatherLimit: Int) {
+    self.source = source
+    self.gatherLimit = gatherLimit
+  }
 
   private func make(_ tables: [String: Large], keys: [String], isOrdered: Bool, _ frame: Frame) throws {
     let read = UnitReader(frame.session).readSound(source)
@@ -68,7 +75,7 @@ package final class DistributedPlan: @unchecked Sendable {
     let planned: Planned
     do { planned = try DistributedQuery.plan(query, tables, self, frame) } catch {
       var error = ScriptError(error, at: query.span)
-      if guessesTypes, error.kind != .name, error.kind != .unsupported || error.text.contains("like types") {
+      if guessesTypes, error.kind != .name, error.kind != .unsupported {
         error.hint = "the plan guesses the types of a subquery with your functions; run it first, and pass its frame"
       }
       throw error

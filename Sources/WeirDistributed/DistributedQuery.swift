@@ -2,8 +2,8 @@ import WeirRuntime
 import WeirSyntax
 import WeirTables
 
-/// Makes the steps of one `select`. `RowIndependence` and `MergePlan` decide which rows stay together, and
-/// `QueryExecution` computes each partition.
+/// Makes the steps of one `select`. Its `SplitPlan` says which rows stay together, and `QueryExecution` computes each
+/// partition.
 final class DistributedQuery {
   typealias Planned = DistributedPlan.Planned
   typealias Tables = [String: DistributedPlan.Large]
@@ -110,19 +110,14 @@ final class DistributedQuery {
   /// - Parameter conditions: as they are written, with their subqueries.
   private func plan(_ conditions: [Expression], _ isInner: Bool, _ frame: Frame) throws -> Planned {
     let statement = node.statement
-    var words = NameCollector()
-    words.visit(statement)
-    let lowerer = Lowerer(session: frame.session)
-    let callsScript =
-      words.hasQualifiedName || words.hasFunctionBody
-      || words.names.contains { lowerer.function(named: $0) is ScriptFunction }
-    if callsScript { owner.knowsColumns = false }
     guard let written = node.source else {
       throw ScriptError.undistributable("this query has no table", at: statement.span)
     }
     let source = try DistributedSource(self, written, frame)
     let shape = source.shape
     for subquery in subqueries { try subquery.checkIndependence(of: shape.binder.columns) }
+    let hasOpenType = shape.properties.hasOpenType
+    if hasOpenType { owner.knowsColumns = false }
     let isPivot = shape.plan.grouping?.kind == .pivot
     if isPivot {
       owner.knowsColumns = false
@@ -132,75 +127,51 @@ final class DistributedQuery {
     var rest = clauses.plan.statement
     rest.source = nil
     let text = TreePrinter.metacode.text(rest)
-    if source.step.isWhole {
-      let step = try computing(text, source.step, frame) {
-        try PartitionTable(clauses.query($0.inputs[0], $0.frame).run())
-      }
+    func whole(_ input: DistributedStep, _ text: String) throws -> Planned {
+      let step = try computing(text, input, frame) { try PartitionTable(clauses.query($0.inputs[0], $0.frame).run()) }
       return Planned(step: step, names: isPivot ? [] : step.shape.names ?? [])
     }
-    if words.calledNames.contains("now") {
-      throw ScriptError.undistributable(
-        "each worker has its own `now`", at: statement.span, hint: "pass the time as a variable")
-    }
-    for key in statement.grouping.flatMap(\.keys) where PlainCall(key.expression)?.name == "interval" {
-      throw ScriptError.undistributable(
-        "`interval` needs the range of all rows", at: key.expression.span, hint: "use `bar`")
-    }
-    if isPivot { return try pivot(shape, conditions, frame) }
-    let names = ColumnNames.unique(try PartedQuery.names(shape) ?? [])
+    if source.step.isWhole { return try whole(source.step, text) }
+    if isPivot, source.obstacle == nil, let planned = try pivot(shape, conditions, frame) { return planned }
     let query = clauses.query(source.step.shape, frame)
-    var step: DistributedStep
-    if let merged = try merged(source.step, clauses, text, frame) {
-      step = merged
-    } else {
-      step = source.step
-      switch try RowIndependence(query) {
-      case .none: throw try refusal(query)
-      case .rows: break
-      case .keys(let keys):
-        // The groups of `context by` have the order of their keys.
-        let byKeys = query.limitsGroups && !ContextExecution.keepsSourceOrder(statement, statement.grouping[0])
-        step = try step.dealt(by: Self.text(keys), isNumbered: !byKeys, frame) { rows, frame in
-          try keys.map(clauses.query(rows, frame).keyColumn)
-        }
+    var split = try SplitPlan(clauses.query(try source.step.shape.keeping([-1]), frame), for: .workers)
+    // One shuffle by the keys costs less than restoring the order before the merge. A pivot has no merge step here.
+    if case .combine(let merging) = split.step,
+      try isPivot || !merging.keys.isEmpty && !source.step.isOrdered && NeededOrder(query) == .rows
+    {
+      try split.dropCombine()
+    }
+    let planText = source.obstacle.map { "gather: " + $0.text } ?? split.text(hasFilter: source.movedCount > 0)
+    let label = "\(text)  [\(planText)]"
+    if let obstacle = source.obstacle ?? split.obstacle {
+      return try whole(try source.step.gathered(for: obstacle, limit: owner.gatherLimit, frame), label)
+    }
+    let names = ColumnNames.unique(try PartedQuery.names(shape) ?? [])
+    var step = source.step
+    if case .exchange(let keys) = split.step {
+      // The groups of `context by` have the order of their keys.
+      let byKeys = query.limitsGroups && !ContextExecution.keepsSourceOrder(statement, statement.grouping[0])
+      step = try step.dealt(by: PlannedExpression.text(keys), isNumbered: !byKeys, frame) { rows, frame in
+        try keys.map(clauses.query(rows, frame).keyColumn)
       }
+    }
+    if case .combine(let merging) = split.step {
+      step = try merged(merging, step, clauses, label, frame)
+    } else {
       let isOrdered = step.isOrdered && statement.order.isEmpty
-      step = try computing(text, step, isOrdered: isOrdered, frame) { run in
+      step = try computing(label, step, isOrdered: isOrdered, frame) { run in
         let query = clauses.query(run.inputs[0], run.frame)
         return try Self.traced(query, run, isOrdered: isOrdered, query.run)
       }
     }
     guard !step.isWhole else { return Planned(step: step, names: names) }
     // A function may give each group another type.
-    if isInner, try callsScript || step.shape.columns.contains(where: GuessedColumn.isOne) {
+    if isInner, try hasOpenType || step.shape.columns.contains(where: GuessedColumn.isOne) {
       step = try step.withCommonTypes(frame)
       owner.guessesTypes = true
     }
     if statement.isDistinct { step = try step.distinct(keyCount: statement.order.count, frame) }
     return Planned(step: try limited(step, clauses, frame), names: names)
-  }
-
-  private static func text(_ keys: [PlannedExpression]) -> String {
-    keys.map { TreePrinter.metacode.text($0.expression) }.joined(separator: ", ")
-  }
-
-  private func refusal(_ query: QueryExecution) throws -> ScriptError {
-    let statement = query.statement
-    let keys = statement.grouping.flatMap(\.keys).map(\.expression)
-    let parts = try query.plan.grouping == nil ? query.items().map(\.value.expression) : keys
-    let blockers = try (parts + statement.order.map(\.expression)).compactMap { part in
-      try query.frame.tolerating { try RowDependence(part, query.binder).blocker } ?? nil
-    }
-    // An aggregate that merges is an obstacle only beside other items.
-    let blocker =
-      blockers.first { part in
-        let function = PlainCall(part).flatMap { query.binder.lowerer.function(named: $0.name) } as? BuiltinFunction
-        return function?.declaration.merge == nil || PlainCall(part)?.arguments.first?.distinctOperand != nil
-      } ?? blockers.first
-    return .undistributable(
-      "\(blocker.map { "`\(TreePrinter.metacode.text($0))`" } ?? "this query") may need all rows at once",
-      at: blocker?.span ?? statement.grouping.last?.span ?? statement.having?.span ?? statement.span,
-      hint: "rows can stay together by the plain keys of `group by`, `context by` or `over (partition by …)`")
   }
 
   /// The result of a partition, with the keys of its order among all.
@@ -228,8 +199,15 @@ final class DistributedQuery {
     let query = QueryExecution(clauses.plan, layout, frame)
     let range = try query.rowRange(Self.veryMany)
     guard !query.limitsGroups, range.count < Self.veryMany else { return step }
+    func limit(_ all: DistributedStep) throws -> DistributedStep {
+      try DistributedStep(.map, "limit", [all], frame) { run in
+        let shown = try QueryExecution(clauses.plan, layout, run.frame).rowRange(run.inputs[0].rowCount)
+        return try run.inputs[0].keeping(Array(shown))
+      }
+    }
     guard range.count < Self.veryMany / 2 else {
-      throw ScriptError.undistributable("an offset without a limit needs all rows at once", at: query.statement.span)
+      let obstacle = SplitObstacle("an offset without a limit needs all rows at once", at: query.statement.span)
+      return try limit(try step.gathered(for: obstacle, limit: owner.gatherLimit, frame))
     }
     let isLast = range.lowerBound > Self.veryMany / 2
     let text = isLast ? "keep the last \(range.count) rows" : "keep the first \(range.upperBound) rows"
@@ -237,39 +215,20 @@ final class DistributedQuery {
       let all = 0..<run.inputs[0].rowCount
       return try run.inputs[0].keeping(Array(isLast ? all.suffix(range.count) : all.prefix(range.upperBound)))
     }
-    return try DistributedStep(.map, "limit", [few.gathered(frame)], frame) { run in
-      try run.inputs[0].keeping(Array(QueryExecution(clauses.plan, layout, run.frame).rowRange(run.inputs[0].rowCount)))
-    }
+    return try limit(try few.gathered(frame))
   }
 
-  /// Aggregates in two steps; nil unless all of them can be merged.
+  /// Aggregates in two steps.
   private func merged(
-    _ source: DistributedStep, _ clauses: Clauses, _ text: String, _ frame: Frame
-  ) throws -> DistributedStep? {
-    let shape = clauses.query(source.shape, frame)
-    guard let merging = try MergePlan.ofParts(shape), !merging.hasConstants, merging.wholes.isEmpty else { return nil }
+    _ merging: MergePlan, _ source: DistributedStep, _ clauses: Clauses, _ text: String, _ frame: Frame
+  ) throws -> DistributedStep {
     let keys = merging.keys
-    // Sums of decimals and the extremes of symbols have no kernel for groups. With keys, their rows are shuffled.
-    func merge(_ columns: [Vector], _ session: SessionContext) throws -> MergedGroups? {
-      try merging.merged(columns, rowCount: columns.first?.count ?? 0, session) { form, values in
-        guard keys.isEmpty, values.count == 1, form.pick != nil || form.readsSums else { return nil }
-        let merged = try values[0].emptyLike(capacity: 1)
-        try merged.append(try form.parts[0].whole(values, session.host.threads))
-        return merged
-      }
-    }
-    let trial = PartialAggregates(merging, takesDecimals: keys.isEmpty)
-    let nulls = clauses.query(try source.shape.keeping([-1]), frame)
-    guard try frame.tolerating({ try trial.add(nulls) && merge(trial.columns(), frame.session) != nil }) == true else {
-      return nil
-    }
-    let needsOrder = try NeededOrder(shape) == .rows
-    guard source.isOrdered || !needsOrder || keys.isEmpty else { return nil }
+    let needsOrder = try NeededOrder(clauses.query(source.shape, frame)) == .rows
     let changed = ScriptError(.type, Self.changedTypes, at: node.statement.span)
     let input = needsOrder ? try source.ordered(frame) : source
     let partial = try computing("aggregate each partition", input, frame) { run in
       let rows = run.inputs[0]
-      let partial = PartialAggregates(merging, takesDecimals: keys.isEmpty)
+      let partial = PartialAggregates(merging)
       let query = clauses.query(rows, run.frame)
       guard try partial.add(query) else { throw changed }
       var firstRows = Array(0..<min(rows.rowCount, 1))
@@ -281,23 +240,25 @@ final class DistributedQuery {
     let moved =
       try keys.isEmpty
       ? partial.gathered(frame)
-      : partial.dealt(.dealGroups, by: Self.text(keys), frame) { rows, _ in Array(rows.columns.prefix(keys.count)) }
+      : partial.dealt(.dealGroups, by: PlannedExpression.text(keys), frame) { rows, _ in
+        Array(rows.columns.prefix(keys.count))
+      }
     return try computing("merge: " + text, moved, frame) { run in
       let (rows, query) = (run.inputs[0], clauses.query(source.shape, run.frame))
       func compute() throws -> QueryResult {
         guard rows.rowCount > 0 else { return try query.run() }
-        guard let groups = try merge(rows.columns, query.session) else { throw changed }
+        guard let groups = try merging.merged(rows.columns, rowCount: rows.rowCount, run.frame) else { throw changed }
         return try query.run(merged: groups)
       }
       return try keys.isEmpty ? PartitionTable(compute()) : Self.traced(query, run, compute)
     }
   }
 
-  /// `pivot by` as a `group by` of all its keys, whose cells one worker arranges.
-  private func pivot(_ shape: QueryExecution, _ conditions: [Expression], _ frame: Frame) throws -> Planned {
+  /// `pivot by` as a `group by` of all its keys, whose cells one worker arranges. Nil for a pivot that needs its rows.
+  private func pivot(_ shape: QueryExecution, _ conditions: [Expression], _ frame: Frame) throws -> Planned? {
     let statement = node.statement
     guard statement.grouping.count == 1, statement.having == nil, !subqueries.contains(where: \.isValue) else {
-      throw ScriptError.undistributable("`pivot by` has further clauses", at: statement.span)
+      return nil
     }
     var (cells, outer) = (SelectStatement(span: statement.span), statement)
     func column(_ value: Expression, as name: String) -> SelectItem {
@@ -309,16 +270,15 @@ final class DistributedQuery {
     let keys = shape.keys(of: statement.grouping[0])
     outer.grouping[0].keys = keys.map { column($0.value.expression, as: $0.name) }
     cells.grouping = [GroupingClause(kind: .group, keys: cells.items, span: statement.grouping[0].span)]
-    outer.items = try shape.items().map { item in
-      let value = item.value.expression
-      if PlainCall(value).flatMap({ shape.binder.lowerer.function(named: $0.name) })?.isAggregate == true {
-        return column(value, as: item.names[0])
+    outer.items = []
+    for item in try shape.items() {
+      var value = item.value.expression
+      if PlainCall(value).flatMap({ shape.binder.lowerer.function(named: $0.name) })?.isAggregate != true {
+        guard try item.value.isColumnOfEachRow(shape) else { return nil }
+        let last = Expression(.name(Name("last")), span: value.span)
+        value = Expression(.call(last, [Argument(value: value)]), span: value.span)
       }
-      guard try shape.isColumnOfEachRow(value) else {
-        throw ScriptError.undistributable("this item of `pivot by` may need all rows at once", at: value.span)
-      }
-      let last = Expression(.name(Name("last")), span: value.span)
-      return column(Expression(.call(last, [Argument(value: value)]), span: value.span), as: item.names[0])
+      outer.items.append(column(value, as: item.names[0]))
     }
     cells.source = statement.source
     cells.conditions = conditions

@@ -9,8 +9,10 @@ struct DistributedSource {
   let step: DistributedStep
   /// The columns that `step` gives.
   let choice: ColumnChoice
-  /// The number of conditions that the steps apply. Others are left only where `step.isWhole`.
+  /// The number of conditions that the steps apply.
   let movedCount: Int
+  /// The reason why the other conditions need all rows; nil when there are none.
+  let obstacle: SplitObstacle?
 
   init(_ query: DistributedQuery, _ written: QuerySource, _ frame: Frame) throws {
     var builder = SourceSteps(query: query, frame: frame)
@@ -32,10 +34,8 @@ struct DistributedSource {
     let later = reads == nil ? nil : ColumnReads(statement, items: try shape.items())
     choice = ColumnChoice(source.layout) { later?.mayName($0, $1) ?? true }
     step = try builder.step(plan, giving: choice, isRoot: true)
-    if let condition = statement.conditions.first, !step.isWhole {
-      throw ScriptError.undistributable(
-        split.obstacle ?? "this condition may look at other rows", at: condition.span,
-        hint: "compute it in a subquery with `context by`")
+    obstacle = statement.conditions.first.map {
+      SplitObstacle(split.obstacle ?? "this condition may look at other rows", at: $0.span)
     }
   }
 }
@@ -193,7 +193,7 @@ private struct SourceSteps {
         return PartitionTable(columns: try choice.kept.map(rows.column))
       }
       step.details = units.map { $0.map { "\(view.path(of: $0)) \(view.rowCount(of: $0))" }.joined(separator: " ") }
-      step.isSmall = segments.chosen.reduce(0) { $0 + view.rowCount(of: $1) } <= Self.smallRowsMax
+      step.isSmall = segments.rowCount <= Self.smallRowsMax
     case (nil, .rows(let rows)):
       step = try DistributedStep(.map, text, [], shape: empty, frame) { _ in
         PartitionTable(columns: try choice.kept.map(rows.column))
@@ -226,7 +226,14 @@ private struct SourceSteps {
     }
     let spread = inputs.indices.filter { !inputs[$0].step.isWhole }
     guard let first = spread.first else { return (inputs, [0], method.rawValue) }
-    guard isPlain else { throw ScriptError.undistributable("this join may need all rows at once", at: span) }
+    func gathered(_ reason: String) throws -> ([Input], [Int], String) {
+      for index in inputs.indices {
+        let (obstacle, limit) = (SplitObstacle(reason, at: span), query.owner.gatherLimit)
+        inputs[index].step = try inputs[index].step.gathered(for: obstacle, limit: limit, frame)
+      }
+      return (inputs, [0], method.rawValue)
+    }
+    guard isPlain else { return try gathered("this join may need all rows at once") }
     var large = spread.filter { !inputs[$0].step.isSmall }
     if case .innerJoin = plan.step {
       if large.isEmpty { large = [first] }
@@ -270,9 +277,7 @@ private struct SourceSteps {
     }
     guard !hashed.isEmpty else {
       if case .innerJoin = plan.step, case .table(let table) = plans[large[1]].step { span = table.span }
-      throw ScriptError.undistributable(
-        "this join of large tables has no equal keys of like types", at: span,
-        hint: "convert the keys to one type, and write each table after one that it has a key with")
+      return try gathered("this join has no equal keys of like types")
     }
     let text = hashed.map(\.text).joined(separator: ", ")
     for (side, index) in large.enumerated() {

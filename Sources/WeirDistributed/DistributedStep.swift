@@ -84,6 +84,28 @@ final class DistributedStep {
     try isWhole ? self : DistributedStep(.gather, "gather on one worker", [self], frame) { try $0.inputs[0].sorted() }
   }
 
+  /// All rows in one partition, for a step that cannot be split. They are measured before any of them moves.
+  /// - Parameter limit: the most bytes that may move.
+  func gathered(for obstacle: SplitObstacle, limit: Int, _ frame: Frame) throws -> DistributedStep {
+    guard !isWhole else { return self }
+    let sizes = try DistributedStep(.map, "measure", [self], isOrdered: true, frame) { run in
+      let size = [run.inputs[0].rowCount, run.inputs[0].columns.reduce(0) { $0 + $1.byteCount }]
+      return PartitionTable(columns: try size.map { try Vector.repeating(.long(Int64($0)), count: 1) })
+    }
+    let checked = try DistributedStep(.map, "check the size", [self, sizes.gathered(frame)], frame) { run in
+      let totals = try run.inputs[1].columns.map { column in
+        try (0..<column.count).reduce(0) { try $0 + Int(column.cell(at: $1).asInt64()) }
+      }
+      guard totals[1] > limit else { return run.inputs[0] }
+      throw ScriptError(
+        .memory,
+        "\(obstacle.text), so one worker would get \(totals[0]) rows of \(totals[1]) bytes; "
+          + "the limit is \(limit) bytes",
+        at: obstacle.span, hint: "divide the rows by a key, as `context by` does, or raise `gather_limit`")
+    }
+    return try checked.gathered(frame)
+  }
+
   /// Rows with equal keys in one partition, in their order.
   /// - Parameter isNumbered: whether later steps need the order among the rows of different keys.
   func dealt(

@@ -140,29 +140,50 @@ def test_each_shuffle_keeps_the_order_of_a_key(tables, method, client):
         ("select id,\n  cumsum(price) from t", "cumsum"),
         ("select med(price) from t", "med"),
         ("select id from t where id > 1, deltas(price) > 0", "deltas"),
-        ("select twice(id) from t", "twice"),
+        ("select centred(id) from t", "centred"),
         ("select id, rank() over (order by price) from t", "rank"),
         ("select sum(price) from t group by segment(id)", "segment"),
         ("select sum(price) from t group by interval(ts, 1m, 0)", "interval"),
         ("select id from t, u where id > other", "u where"),
         ("select sum(id), count(distinct sym) from t", "count"),
-        ("select id, (select other from u) from t", "select other"),
         ("select * from (select prev(id) as p from t) where p > 1", "prev"),
         ("select * from aj(t, u, `ts)", "aj"),
-        ("select id from t except select other from u", "select other"),
-        ("select id from t where ts < now()", "select"),
     ],
 )
-def test_a_query_that_needs_all_rows_is_refused_with_its_location(tables, query, culprit):
-    with pytest.raises(weir.Error, match="cannot run on many machines") as refusal:
-        weir.dask.sql(query, tables, script="def twice(x) { return 2 * x }")
+def test_a_step_that_needs_all_rows_runs_on_one_worker_up_to_a_limit(tables, query, culprit):
+    script = "def centred(x) { return x - avg(x) }"
+    weir.dask.sql(query, tables, script=script, verify=True)
+    with pytest.raises(weir.Error, match=r"one worker would get \d+ rows of \d+ bytes; the limit is 100 ") as refusal:
+        weir.dask.sql(query, tables, script=script, gather_limit=100).compute()
     assert query.splitlines()[refusal.value.line - 1][refusal.value.column - 1 :].startswith(culprit)
+
+
+@pytest.mark.parametrize(
+    "query",
+    [
+        "select twice(id) from t",
+        "select corr(id, price), skew(price), atImax(price, id), round(avg(price), 1) from t",
+        "select id from t where ts < now()",
+    ],
+)
+def test_these_steps_need_no_gather(tables, query):
+    weir.dask.sql(query, tables, script="def twice(x) { return 2 * x }", gather_limit=0, verify=True)
+
+
+def test_all_workers_have_one_time(tables):
+    assert weir.dask.sql("select id, now(true) as moment from t", tables).compute()["moment"].nunique() == 1
+
+
+def test_each_named_level_of_an_index_is_a_column(tables):
+    totals = tables["t"].assign(odd=tables["t"]["id"] % 2).groupby(["sym", "odd"], observed=True)[["price"]].sum()
+    assert list(weir.dask.sql("select * from g", {"g": totals}).compute().columns) == ["price", "sym", "odd"]
 
 
 def test_bad_arguments(tables):
     for query, options, message in [
         ("exec id from t", {}, "one `select`"),
         ("select idd from t", {}, "idd"),
+        ("select id from t except select other from u", {}, "cannot run on many machines"),
         ("select strlen(z) from (select f(id) as z from t context by sym)", {"script": STRINGS}, "run it first"),
         ("select id from t", {"script": "t = 1"}, "also a variable"),
         ("select id from t", {"script": "n = size(t)"}, "A Dask frame is only a table"),

@@ -5,7 +5,7 @@ import WeirTables
 // Functions over all rows so far.
 extension StandardCatalog {
   static let cumulativeWindows: [Builtin] =
-    cumulativeStatistics + cumulativePlaces + cumulativePairs + dynamicGroups + iteratedFunctions
+    cumulativeStatistics + cumulativePlaces + cumulativePairs + dynamicGroups + iteratedFunctions.map(\.calling)
 
   static let cumulativeStatistics: [Builtin] = [
     .cumulative("cumsum", WindowStatistics.sum),

@@ -22,8 +22,8 @@ extension StandardCatalog {
       return try Searching.mapped(call, 1) { try VectorSearch.lastPlaces(notAbove: $0, in: values) }
     }.takingRowByRow(1),
     Builtin("searchK(X, k)", isAggregate: true) { call in try Searching.kthLeast(call) },
-    Builtin("firstHit(func, X, target)") { call in try Searching.hit(call, asPlace: false) },
-    Builtin("ifirstHit(func, X, target)") { call in try Searching.hit(call, asPlace: true) },
+    Builtin("firstHit(func, X, target)") { call in try Searching.hit(call, asPlace: false) }.calling,
+    Builtin("ifirstHit(func, X, target)") { call in try Searching.hit(call, asPlace: true) }.calling,
     Builtin("isSorted(X, [ascending=true])") { call in
       let values = try call.vector(0)
       let order = try SortKernel.order(keys: [SortKey(values, descending: !(try call.bool(1, default: true)))])

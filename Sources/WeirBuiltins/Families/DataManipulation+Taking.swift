@@ -32,7 +32,7 @@ extension StandardCatalog {
       try Interruption.inChunks(count) { start, end in for row in start..<end { output[row] = Int64(row) } }
       return .vector(try longs.cast(to: call[0].elementType))
     },
-    Builtin("shuffle(X)") { call in try Selecting.shuffled(call) },
+    Builtin("shuffle(X)") { call in try Selecting.shuffled(call) }.with(.volatile),
     Builtin("shuffle!(mutable X)") { call in
       let shuffled = try Selecting.shuffled(call)
       if let vector = call[0].vector, let source = shuffled.vector {

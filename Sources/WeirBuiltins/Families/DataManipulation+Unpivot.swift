@@ -5,7 +5,7 @@ import WeirTables
 // Columns to rows, and the numbers of rows.
 extension StandardCatalog {
   static let unpivoting: [Builtin] = [
-    Builtin("unpivot(obj, [keyColNames], valueColNames, [func])", body: unpivot),
+    Builtin("unpivot(obj, [keyColNames], valueColNames, [func])", body: unpivot).calling,
     Builtin("rowNo(X)") { call in
       let count = try call.vectorOrScalar(0).count
       let numbers = try FixedVector(.int, count: count)

@@ -31,7 +31,8 @@ extension StandardCatalog {
       "createDimensionTable(dbHandle, table, tableName, [compressMethods], [sortColumns], [keepDuplicates], [sortKeyMappingFunction], [softDelete], [indexes], [encryptMode], [primaryKey])",
       aliases: ["createTable"]
     ) { try DatabaseCreation.dimensionTable($0) },
-    Builtin("loadTable(database, tableName, [partitions], [memoryMode=false])") { try DatabaseCreation.load($0) },
+    Builtin("loadTable(database, tableName, [partitions], [memoryMode=false])") { try DatabaseCreation.load($0) }
+      .with(.stable),
     Builtin("loadTableBySQL(sql)") { call in try DatabaseCreation.load(query: call) },
     Builtin("existsDatabase(dbUrl)") { call in .bool(try call.session.databases.exists(try call.string(0))) },
     Builtin("existsTable(dbUrl, tableName)") { call in

@@ -6,7 +6,7 @@ extension StandardCatalog {
   static let dictionaries: [Builtin] = [
     Builtin("dict(keyObj|keyType, valueObj|valueType, [ordered=false])") { call in
       .dictionary(try makeDictionary(call, isOrdered: try call.bool(2, default: false)))
-    },
+    }.pure,
     Builtin(
       "syncDict(keyObj|keyType, valueObj|valueType, [sharedName], [ordered=false])", sharesUnder: "sharedName"
     ) { call in
@@ -18,13 +18,13 @@ extension StandardCatalog {
       if let table = call[0].table { return .vector(try StringVector(table.snapshot.names)) }
       if let set = call[0].set { return .vector(set.elements.sharingHeader()) }
       return .vector(try call.dictionary(0).keys)
-    },
+    }.pure,
     Builtin("values(X)") { call in
       if let table = call[0].table {
         return .vector(AnyVector(vectors: table.snapshot.columns.map { $0.sharingHeader() }))
       }
       return .vector(try call.dictionary(0).values)
-    },
+    }.pure,
     Builtin("dictUpdate!(mutable dictionary, function, keys, parameters, [initFunc])", body: dictUpdate),
     Builtin("erase!(mutable obj, [key], [filter])") { call in
       if call[0].isAnyTable {

@@ -4,7 +4,8 @@ import WeirTables
 
 // Functions that take functions.
 extension StandardCatalog {
-  static let higherOrder: [Builtin] = higherOrderElements + higherOrderGroups + higherOrderCalls + indexing
+  static let higherOrder: [Builtin] =
+    (higherOrderElements + higherOrderGroups + higherOrderCalls).map(\.calling) + indexing.map(\.pure)
 
   /// One call per element, and the elements' neighbours.
   private static let higherOrderElements: [Builtin] = [
@@ -63,8 +64,10 @@ extension StandardCatalog {
     Builtin("byColumn(func, X, [Y])", running: RunningForm(columns: 1..<2) { try .byColumn($0) }) { call in
       try HigherOrder.byColumn(try call.function(0), call[1], call.argumentOrMissing(2), call.session)
     },
-    Builtin("all(func, args...)", isAggregate: true) { call in try Quantified.call(call, all: true) },
-    Builtin("any(func, args...)", isAggregate: true) { call in try Quantified.call(call, all: false) },
+    Builtin("all(func, args...)", isAggregate: true) { call in try Quantified.call(call, all: true) }
+      .merging(by: .again("all(X)", "all(part)")),
+    Builtin("any(func, args...)", isAggregate: true) { call in try Quantified.call(call, all: false) }
+      .merging(by: .again("any(X)", "any(part)")),
   ]
 
   /// Groups and windows of rows.

@@ -27,7 +27,7 @@ extension StandardCatalog {
       call.arguments[0] = try Clipping.clip(call[0], call[1], call[2])
       return call[0].copy()
     },
-    Builtin("brentq(f, a, b, [xtol=2e-12], [rtol], [maxIter=100], [funcDataParam])", body: rootBetween),
+    Builtin("brentq(f, a, b, [xtol=2e-12], [rtol], [maxIter=100], [funcDataParam])", body: rootBetween).calling,
     Builtin("difference(X)") { call in
       guard let vector = call[0].vector else { return .double(0) }
       guard vector.count > 0 else { return .null(.double) }
@@ -53,8 +53,9 @@ extension StandardCatalog {
       }
       return call[1].isScalar
         ? .double(results[0].isFinite ? results[0] : .null) : .vector(try FixedVector.ofDoubles(results))
-    }.takingRowByRow(1),
-    Builtin("integral(func, start, end, [start2], [end2])") { call in try integral(call) }.takingRowByRow(1...2),
+    }.calling.takingRowByRow(1),
+    Builtin("integral(func, start, end, [start2], [end2])") { call in try integral(call) }
+      .calling.takingRowByRow(1...2),
   ]
 
   private static func recurrence(_ call: borrowing Call) throws -> RunningFunction {

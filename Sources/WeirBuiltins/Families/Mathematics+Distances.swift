@@ -65,7 +65,7 @@ extension StandardCatalog {
           return .double(zip(values, weights).reduce(0) { $1.0.isNull || $1.1.isNull ? $0 : $0 + $1.0 * $1.0 * $1.1 })
         }
       }
-    },
+    }.merging(by: .again("wsum2(X, Y)", "sum(part)", columns: 2)),
   ]
 
   private static func order(_ call: borrowing Call) throws -> VectorNorm.Order {

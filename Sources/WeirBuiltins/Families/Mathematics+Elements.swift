@@ -17,6 +17,8 @@ extension StandardCatalog {
       else {
         throw call.expected(0, "a vector or a tuple of vectors of equal length")
       }
+      // The search keeps several numbers for each row, and a dictionary for each column after the first.
+      try BufferPool.checkRoom(rows: columns[0].count, columns: 1, bytesEach: columns.count > 1 ? 128 : 48)
       return .vector(try ElementPositions.isDuplicated(columns, try keep(call)))
     },
     Builtin("valueChanged(X, [mode='prev'])", axis: .vector) { call in
@@ -41,7 +43,7 @@ extension StandardCatalog {
       let values = try numbers(call, 0)
       let nulls = try call.bool(1, default: false)
       return .int(values.count { $0.isNaN || $0.isInfinite || nulls && $0.isNull })
-    },
+    }.merging(by: .again("countNanInf(X, option)", "int(sum(part))", option: "false")),
     Builtin("hashBucket(X, buckets)", rowwiseFrom: 1) { call in
       let buckets = try call.int(1)
       guard buckets > 0, buckets <= Int(Int32.max) else { throw call.invalid(1, "must be positive") }

@@ -5,9 +5,9 @@ import WeirTables
 // Membership, ranges, equality of whole values, and choice.
 extension StandardCatalog {
   static let comparisons: [Builtin] = [
-    Builtin("in(X, Y)", tests: .isMember) { call in try InOperator.contains(call[0], in: call[1]) },
+    Builtin("in(X, Y)", tests: .isMember) { call in try call.session.contains(call[0], in: call[1]) },
     Builtin("notIn(X, Y)", tests: .other) { call in
-      try OperatorKernel.not(try InOperator.contains(call[0], in: call[1]))
+      try OperatorKernel.not(try call.session.contains(call[0], in: call[1]))
     },
     Builtin("between(X, Y)", rowwiseFrom: 1, tests: .isInRange) { call in try isBetween(call) },
     Builtin("notBetween(X, Y)", rowwiseFrom: 1, tests: .other) { call in try OperatorKernel.not(try isBetween(call)) },

@@ -28,10 +28,10 @@ extension StandardCatalog {
     place("iminLast", isLargest: false, isLast: true),
     Builtin("atImax(location, value)", isAggregate: true) { call in
       try PairAxis.apply(call) { try element(of: $1, at: $0, isLargest: true) }
-    },
+    }.merging(by: .element("atImax", at: "max")),
     Builtin("atImin(location, value)", isAggregate: true) { call in
       try PairAxis.apply(call) { try element(of: $1, at: $0, isLargest: false) }
-    },
+    }.merging(by: .element("atImin", at: "min")),
   ]
 
   static let statisticsPlaces: [Builtin] = [
@@ -53,13 +53,15 @@ extension StandardCatalog {
       },
       windowed: { columns, ranges in columns.count == 1 ? try Aggregate.firstPresent.byRange(columns, ranges) : nil },
       merge: .firstPresent
-    ) { call in try firstNot(call, fromEnd: false) },
+    ) { call in try firstNot(call, fromEnd: false) }
+      .merging(by: .again("firstNot(X, option)", "firstNot(part)", option: "NULL")),
     Builtin(
       "lastNot(X, [k])", axis: .aggregate,
       grouped: { columns, grouping in columns.count == 1 ? try Aggregate.lastPresent.byGroup(columns, grouping) : nil },
       windowed: { columns, ranges in columns.count == 1 ? try Aggregate.lastPresent.byRange(columns, ranges) : nil },
       merge: .lastPresent
-    ) { call in try firstNot(call, fromEnd: true) },
+    ) { call in try firstNot(call, fromEnd: true) }
+      .merging(by: .again("lastNot(X, option)", "lastNot(part)", option: "NULL")),
     Builtin("mode(X)", axis: .aggregate, grouped: Aggregate.mode.byGroup, windowed: Aggregate.mode.byRange) { call in
       try Aggregate.mode.whole([try call.aggregateColumn(0)], call.session.host.threads)
     },
@@ -69,7 +71,7 @@ extension StandardCatalog {
   private static func place(_ name: String, isLargest: Bool, isLast: Bool) -> Builtin {
     Builtin("\(name)(X)", axis: .aggregate) { call in
       .int(try ExtremePlace.find(try call.aggregateColumn(0), isLargest: isLargest, isLast: isLast) ?? -1)
-    }
+    }.merging(by: .position(name, of: isLargest ? "max" : "min"))
   }
 
   private static func element(of values: Vector, at location: Vector, isLargest: Bool) throws -> Cell {

@@ -17,23 +17,26 @@ extension StandardCatalog {
     Builtin(
       "covar(X, Y)", aliases: ["cov"], isAggregate: true, grouped: Aggregate.covariance.byGroup,
       windowed: Aggregate.covariance.byRange
-    ) { call in try call.pairAggregate(.covariance) },
+    ) { call in try call.pairAggregate(.covariance) }.merging(by: .covariance),
     Builtin(
       "covarp(X, Y)", isAggregate: true, grouped: Aggregate.populationCovariance.byGroup,
       windowed: Aggregate.populationCovariance.byRange
-    ) { call in try call.pairAggregate(.populationCovariance) },
+    ) { call in try call.pairAggregate(.populationCovariance) }.merging(by: .populationCovariance),
     Builtin(
       "corr(X, Y)", isAggregate: true, grouped: Aggregate.correlation.byGroup, windowed: Aggregate.correlation.byRange
-    ) { call in try call.pairAggregate(.correlation) },
+    ) { call in try call.pairAggregate(.correlation) }.merging(by: .correlation),
     Builtin(
       "beta(Y, X)", isAggregate: true, grouped: Aggregate.slope.byGroup, windowed: Aggregate.slope.byRange
-    ) { call in try call.pairAggregate(.slope) },
+    ) { call in try call.pairAggregate(.slope) }.merging(by: .slope),
     Builtin("wcovar(X, Y, W)", isAggregate: true) { call in
       .double(try Association.weightedCovariance(try call.vector(0), try call.vector(1), weights: try call.vector(2)))
     },
-    Builtin("contextSum(X, Y)", isAggregate: true) { call in try ofBothPresent(call, .sum) },
-    Builtin("contextSum2(X, Y)", isAggregate: true) { call in try ofBothPresent(call, .sumOfSquares) },
-    Builtin("contextCount(X, Y)", isAggregate: true) { call in try ofBothPresent(call, .count) },
+    Builtin("contextSum(X, Y)", isAggregate: true) { call in try ofBothPresent(call, .sum) }
+      .merging(by: .again("contextSum(X, Y)", "sum(part)", columns: 2)),
+    Builtin("contextSum2(X, Y)", isAggregate: true) { call in try ofBothPresent(call, .sumOfSquares) }
+      .merging(by: .again("contextSum2(X, Y)", "sum(part)", columns: 2)),
+    Builtin("contextCount(X, Y)", isAggregate: true) { call in try ofBothPresent(call, .count) }
+      .merging(by: .again("contextCount(X, Y)", "int(sum(part))", columns: 2)),
     Builtin("crossStat(X, Y)") { call in try crossStat(call) },
     Builtin("corrMatrix(X)") { call in try columnsByColumns(call, .correlation) },
     Builtin("covarMatrix(X)") { call in try columnsByColumns(call, .covariance) },
@@ -42,13 +45,13 @@ extension StandardCatalog {
   static let statisticsDistances: [Builtin] = [
     distance("euclidean") {
       $0.euclideanDistance
-    },
+    }.merging(by: .again("euclidean(X, Y)", "sqrt(sum2(part))", columns: 2)),
     distance("tanimoto") {
       $0.tanimotoDistance
-    },
+    }.merging(by: .tanimoto),
     distance("cosine") {
       $0.cosineSimilarity
-    },
+    }.merging(by: .cosine),
     distance("spearmanr") {
       try $0.spearman()
     },

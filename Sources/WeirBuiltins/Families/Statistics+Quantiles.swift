@@ -30,7 +30,7 @@ extension StandardCatalog {
     Builtin("stat(X)", wantsArgumentNames: true) { call in try statistics(call) },
     Builtin("summary(X, [interpolation], [characteristic], [percentile], [precision], [partitionSampling])") { call in
       try Summary.table(call)
-    }.givingWay,
+    }.with(.volatile).givingWay,
   ]
 
   private static func fraction(_ call: borrowing Call, _ index: Int, of whole: Double) throws -> Double {

@@ -75,13 +75,13 @@ extension StandardCatalog {
       grouped: { columns, grouping in
         columns.count == 1 ? try Aggregate.skewness(isBiased: true).byGroup(columns, grouping) : nil
       }
-    ) { call in try call.aggregate(.skewness(isBiased: try call.bool(1, default: true))) },
+    ) { call in try call.aggregate(.skewness(isBiased: try call.bool(1, default: true))) }.merging(by: .skewness),
     Builtin(
       "kurtosis(X, [biased=true])", axis: .aggregate,
       grouped: { columns, grouping in
         columns.count == 1 ? try Aggregate.kurtosis(isBiased: true).byGroup(columns, grouping) : nil
       }
-    ) { call in try call.aggregate(.kurtosis(isBiased: try call.bool(1, default: true))) },
+    ) { call in try call.aggregate(.kurtosis(isBiased: try call.bool(1, default: true))) }.merging(by: .kurtosis),
     Builtin(
       "mad(X, [useMedian=false])", axis: .aggregate,
       grouped: { columns, grouping in

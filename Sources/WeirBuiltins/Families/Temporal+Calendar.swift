@@ -95,6 +95,9 @@ extension StandardCatalog {
       var origin: Int?
       if call.has(offset), !call[offset].isNull { origin = Int(try call[offset].castScalar(to: .date).rawInteger) }
       return try mapping(call) { try grid.days(of: $0, origin: origin, step: step) }
+    }.anchored { argument in
+      // Periods of several steps count from `offset`, or else from the first day.
+      argument(offset) == .time || [.omitted, .integer(1)].contains(argument(offset + 1))
     }
   }
 

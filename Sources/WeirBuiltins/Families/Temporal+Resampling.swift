@@ -25,7 +25,7 @@ extension StandardCatalog {
         }
         return result
       }
-    },
+    }.anchored(unless: hasFixedWindows),
     Builtin("temporalSeq(start, end, rule, [closed], [label], [origin='start_day'])") { call in
       let type = call[0].elementType
       guard type.isTemporal, !call[0].isNull, let start = call[0].moment(type) else {
@@ -57,4 +57,14 @@ extension StandardCatalog {
       return try naming(call.name) { .matrix(try Resampling.applied(call, matrix, labels)) }
     },
   ]
+
+  /// Whether the windows of `transFreq` are the same wherever its values begin and end.
+  private static func hasFixedWindows(_ argument: (Int) -> WrittenArgument) -> Bool {
+    // A wrong rule is reported when the function runs.
+    guard case .text(let text) = argument(1), let rule = try? SamplingRule(text) else { return false }
+    guard case .clock(let nanoseconds) = rule.step else { return rule.count == 1 }
+    if [.time, .text("epoch")].contains(argument(4)) { return true }
+    let steps = TemporalConversion.nanosecondsPerDay / nanoseconds
+    return [.omitted, .text("start_day")].contains(argument(4)) && steps % Int64(rule.count) == 0
+  }
 }

@@ -88,14 +88,14 @@ extension StandardCatalog {
 extension StandardCatalog {
   private static let clocks: [Builtin] = [
     Builtin("now([nanoSecond=false])") { call in
-      let nanoseconds = call.session.host.clock.localNanoseconds()
+      let nanoseconds = call.session.localTime
       if try call.bool(0, default: false) { return .integer(nanoseconds, .nanotimestamp) }
       return .integer(TemporalConversion.floorDivide(nanoseconds, 1_000_000), .timestamp)
-    },
+    }.with(.stable),
     Builtin("today()") { call in
-      let nanoseconds = call.session.host.clock.localNanoseconds()
+      let nanoseconds = call.session.localTime
       return .integer(TemporalConversion.floorDivide(nanoseconds, TemporalConversion.nanosecondsPerDay), .date)
-    },
+    }.with(.stable),
     Builtin("gmtime(X)", axis: .elementwise) { call in
       let zone = call.session.host.clock.localZone
       return try mapping(call) { try ZoneConversion.convert($0, from: zone, to: .utc) }

@@ -143,6 +143,13 @@ package final class Builtin: @unchecked Sendable {
 
   /// The names for which `f().name` is run as `f("name")`, so that the function knows which part the script reads.
   private(set) var selectableMembers: [String] = []
+  private var declaredStability: Stability?
+  /// Whether the function calls functions among its arguments, and so has their stability too.
+  package private(set) var callsArguments = false
+  /// Tells from the written arguments that an elementwise function does not count from the least value of its input.
+  private var hasFixedOrigin: (@Sendable (_ argument: (Int) -> WrittenArgument) -> Bool)?
+  /// How partial results are merged where `merge` does not say it.
+  package private(set) var formula: MergeFormula?
 
   package init(
     _ signature: String, aliases: [String] = [], axis: AxisRule = .whole, isAggregate: Bool? = nil,
@@ -176,6 +183,33 @@ package final class Builtin: @unchecked Sendable {
     self.sharesUnder = sharesUnder
     self.running = running
     self.body = body
+  }
+
+  /// Sets `stability`.
+  package func with(_ stability: Stability) -> Builtin {
+    declaredStability = stability
+    return self
+  }
+
+  /// Makes the function immutable, unless it declares another stability.
+  package var pure: Builtin { with(declaredStability ?? .immutable) }
+
+  /// Sets `callsArguments`, for a function without effects of its own.
+  package var calling: Builtin {
+    callsArguments = true
+    return pure
+  }
+
+  /// Sets `hasFixedOrigin`.
+  package func anchored(unless isFixed: @escaping @Sendable ((Int) -> WrittenArgument) -> Bool) -> Builtin {
+    hasFixedOrigin = isFixed
+    return self
+  }
+
+  /// Sets `formula`.
+  package func merging(by formula: MergeFormula) -> Builtin {
+    self.formula = formula
+    return self
   }
 
   /// Sets `namesSchemas`.
@@ -268,6 +302,26 @@ package final class Builtin: @unchecked Sendable {
 
   /// Whether an element of the result depends on the elements at its position alone, at least of some arguments.
   package var goesRowByRow: Bool { isElementwise || tests != nil || rowArguments != nil || rowwiseFrom != nil }
+
+  /// Functions over rows are immutable, and all others volatile, unless they declare otherwise. A function that changes
+  /// an argument is volatile in any case.
+  package var stability: Stability {
+    if let declaredStability { return declaredStability }
+    guard case .whole = axis else { return .immutable }
+    return goesRowByRow || isAggregate || isConcurrent || running != nil ? .immutable : .volatile
+  }
+
+  /// The arguments that a call with so many takes row by row; nil when it looks at other rows.
+  package func rowArguments(of count: Int) -> Range<Int>? {
+    if tests != nil, count == 2 { return 0..<1 }
+    if isElementwise || count >= rowwiseFrom ?? .max { return 0..<count }
+    return rowArguments?.clamped(to: 0..<count)
+  }
+
+  /// Whether the values of a call may depend on the least value of its input, as those of `transFreq(day, "2D")` do.
+  package func isAnchored(_ arguments: [Expression]) -> Bool {
+    hasFixedOrigin?({ WrittenArgument($0 < arguments.count ? arguments[$0] : nil) }) == false
+  }
 
   /// Whether the function looks at earlier rows of a single column, and so at those of each column of a matrix.
   package var goesAlongColumn: Bool { running?.columns == [0] }

@@ -8,7 +8,11 @@ package func naming<Result: ~Copyable>(_ function: String, _ body: () throws -> 
   } catch let error as HostError {
     throw KernelError(.io, "\(function): \(error.description)")
   } catch let error as KernelError {
-    throw KernelError(
+    var named = KernelError(
       error.kind, error.text.hasPrefix(function) ? error.text : "\(function): \(error.text)", hint: error.hint)
+    named.isPassing = error.isPassing
+    named.isDiskFull = error.isDiskFull
+    named.missing = error.missing
+    throw named
   }
 }

@@ -39,6 +39,8 @@ final class FunctionCode {
   var captureNames: [String] = []
   /// The slots of the parameters and variables, which hide functions of their names.
   var slots: [String: Int] = [:]
+  /// The other functions that the body names, as they were when it was defined.
+  var functions: [String: Function] = [:]
   /// The name of the class of a method, else that of the module.
   var owner: String?
   var definition: FunctionDefinition

@@ -131,7 +131,10 @@ extension Lowerer {
     guard let function = (known as? ConstantNode)?.value.function else {
       return DynamicCallNode(known, argumentNodes(arguments, scope), fallback: nil, span: span)
     }
-    return staticCall(function, arguments, scope, at: span)
+    let call = staticCall(function, arguments, scope, at: span)
+    guard let run = scope.columns?.subqueryResults, (function as? BuiltinFunction)?.declaration.stability == .stable
+    else { return call }
+    return StableCallNode(call, run)
   }
 
   /// `f:G(x, y)` as `groupby(f, x, y)`, which names its columns after the arguments; nil for another call.

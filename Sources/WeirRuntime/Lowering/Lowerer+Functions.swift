@@ -95,6 +95,7 @@ extension Lowerer {
     code.captureSlots = scope.captures.map(\.slot)
     code.captureNames = scope.captures.map(\.name)
     code.slots = scope.slots
+    if !isEditing { code.functions = scope.namedFunctions.filter { ($1 as? ScriptFunction)?.code !== code } }
     code.owner = scope.classContext?.classObject.name ?? code.module
     // Coverage also needs the statements of functions that are never called.
     if session.state.pointee.isProbed, !isProbing, let probes = session.probes { _ = code.addProbes(probes) }

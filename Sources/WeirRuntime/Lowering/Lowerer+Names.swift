@@ -135,7 +135,9 @@ extension Lowerer {
       return failed(
         .name, "Modules \(names) contain function [\(name)]. Please use module name to qualify the function.", at: span)
     }
-    return function(named: name).map { ConstantNode(.function($0), span: span) }
+    guard let function = function(named: name) else { return nil }
+    scope.noteUse(of: function, named: name)
+    return ConstantNode(.function(function), span: span)
   }
 
   /// An unknown name: a documented function that is not built, or an error before the unit runs.

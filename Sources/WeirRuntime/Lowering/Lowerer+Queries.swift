@@ -240,7 +240,8 @@ extension Lowerer {
     let outer = candidates.isEmpty ? nil : OuterRow(columns)
     let query = lowerSelect(statement, scope, outer: outer ?? columns.outer, at: span)
     let subquery = Subquery(
-      query, isValue: isValue, outer: outer, qualified: qualified, results: columns.subqueryResults, span: span)
+      query, isValue: isValue, outer: outer, qualified: qualified, results: columns.subqueryResults,
+      text: span == .none ? nil : TreePrinter.metacode.text(statement), span: span)
     columns.usedBySubqueries.formUnion(candidates)
     columns.subqueries.append(subquery)
     return subquery

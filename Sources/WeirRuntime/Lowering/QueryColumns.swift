@@ -9,6 +9,8 @@ package final class QueryColumns {
   let texts: [Int]
   /// The columns that are known to hold a list in each row.
   let lists: [Int]
+  /// The columns that are known to hold integers.
+  var integers: [Int] = []
   /// The columns that `KeyComparisons` is for.
   let folderKeys: [Int]
   /// By column: the label with the texts of a key.

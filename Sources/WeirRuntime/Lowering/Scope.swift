@@ -27,6 +27,8 @@ package final class Scope {
   var classContext: ClassContext?
   /// Functions that were defined inside this one.
   var functions: [String: Node] = [:]
+  /// The functions that the text of this function has named, also within its lambdas.
+  private(set) var namedFunctions: [String: Function] = [:]
   /// The columns of the query whose expressions are being lowered.
   var columns: QueryColumns?
   /// The tables of `with` around the query that is being lowered or run.
@@ -54,6 +56,12 @@ package final class Scope {
   func noteUse(of name: String, at span: SourceSpan) {
     guard !isSealed, span != .none, let uses = parameterUses[name] else { return }
     parameterUses[name] = uses == .none ? span : uses.through(span)
+  }
+
+  func noteUse(of function: Function, named name: String) {
+    guard !isTopLevel, !isSealed else { return }
+    namedFunctions[name] = function
+    enclosing?.noteUse(of: function, named: name)
   }
 
   /// Whether the name is a parameter that the function names only within a span.

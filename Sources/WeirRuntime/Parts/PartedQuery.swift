@@ -13,7 +13,7 @@ enum ResultReader {
 /// A query that takes its rows in parts, and hands its result on in parts. The operators are those of `QueryExecution`:
 /// they run on each part, or on each bucket of rows that must stay together.
 ///
-///     let query = PartedQuery(shape, budget) { inOrder, take in for part in parts { try take(part) } }
+///     let query = PartedQuery(shape: shape, split: split, budget: budget) { _, take in try parts.forEach(take) }
 ///     try query.run(inOrder: true) { result in … }
 package struct PartedQuery {
   /// Hands on at least one part: the query over it, with its conditions. The parts come in the order of the rows when
@@ -21,8 +21,9 @@ package struct PartedQuery {
   typealias Scan = (_ inOrder: Bool, _ take: (QueryExecution) throws -> Void) throws -> Void
 
   let shape: QueryExecution
+  let split: SplitPlan
   let budget: PartBudget
-  /// Whether no key of `RowIndependence` lies in two parts, and the parts come in the order of their results.
+  /// Whether none of the independent keys lies in two parts, and the parts come in the order of their results.
   var hasWholeKeys = false
   /// Changes each part of the result.
   var complete: (QueryResult) throws -> QueryResult = { $0 }
@@ -32,22 +33,6 @@ package struct PartedQuery {
   private struct Step {
     let add: (QueryExecution) throws -> Void
     var finish: () throws -> Void = {}
-  }
-
-  /// Whether the clauses after the conditions can run in parts, and the conditions and limits can run again.
-  static func takes(_ shape: QueryExecution) throws -> Bool {
-    let statement = shape.statement
-    var words = NameCollector()
-    for part in statement.conditions + [statement.top?.count, statement.limit?.count, statement.limit?.offset] {
-      words.visit(part)
-    }
-    guard !statement.isMap, shape.isRepeatable(words) else { return false }
-    // A query that cannot be bound reports that when it runs in memory.
-    return try shape.frame.tolerating {
-      if let merging = try MergePlan.ofParts(shape), !merging.hasConstants { return true }
-      if case .none = try RowIndependence(shape) { return false }
-      return true
-    } ?? false
   }
 
   /// The names of the result's columns; nil when they depend on the rows.
@@ -89,14 +74,16 @@ package struct PartedQuery {
   func run(inOrder: Bool, _ take: (QueryResult) throws -> Void) throws {
     let session = shape.session
     let attempt = session.attempt
-    attempt?.noteRun(of: shape)
+    try attempt?.noteRun(of: shape)
     session.attempt = nil
     defer { session.attempt = attempt }
     try withoutActuallyEscaping(take) { take in
       let depth = session.profile?.depth ?? 0
       let hand = { (part: QueryResult) in try session.atStep(depth) { try take(try complete(part)) } }
       let result = try PartedResult(shape, inOrder: inOrder, budget, take: hand)
-      do { try session.step("in parts") { try run(into: result, whole: hand) } } catch  where result.isComplete {}
+      try session.sharingMemberIndexes {
+        do { try session.step("in parts") { try run(into: result, whole: hand) } } catch  where result.isComplete {}
+      }
     }
   }
 
@@ -107,7 +94,7 @@ package struct PartedQuery {
       switch try NeededOrder(shape) {
       case .none: false
       case .groups: result.needsOrder
-      case .rows: if case .rows = try RowIndependence(shape) { result.needsOrder } else { true }
+      case .rows: if case .map = split.step { result.needsOrder } else { true }
       }
     let depth = session.profile?.depth ?? 0
     let tables = shape.plan.scope.commonTables
@@ -135,19 +122,23 @@ package struct PartedQuery {
   private func step(
     for first: QueryExecution, _ result: PartedResult, _ whole: @escaping (QueryResult) throws -> Void
   ) throws -> Step {
-    let independence = try RowIndependence(first)
-    if case .rows = independence { return eachPart(result) }
-    if hasWholeKeys { return eachPart(result) }
-    var keys: [PlannedExpression] = []
-    if case .keys(let own) = independence { keys = own }
-    if let merging = try MergePlan.ofParts(first), !merging.hasConstants, try merges(merging, first) {
-      return try merged(merging, first, result, whole)
-    }
-    guard !keys.isEmpty else {
-      return try dealt(by: [], first, isNumbered: false, finish: {}) { query, _ in try whole(try query.run()) }
-    }
-    return try dealt(by: keys, first, isNumbered: result.needsOrder, finish: result.finish) { query, numbers in
-      try add(query, numbers: numbers, to: result) { try query.run() }
+    let plan = try split.forPart(first)
+    shape.session.profile?.note(plan.text)
+    switch plan.step {
+    case .map: return eachPart(result)
+    case _ where hasWholeKeys: return eachPart(result)
+    case .combine(let merging): return try merged(merging, first, result, whole)
+    case .exchange(let keys):
+      return try dealt(by: keys, first, isNumbered: result.needsOrder, finish: result.finish) { query, numbers in
+        try add(query, numbers: numbers, to: result) { try query.run() }
+      }
+    case .gather(let obstacle):
+      let all = try dealt(by: [], first, isNumbered: false, finish: {}) { query, _ in try whole(try query.run()) }
+      return Step { part in
+        do { try all.add(part) } catch { throw obstacle.explaining(error) }
+      } finish: {
+        do { try all.finish() } catch { throw obstacle.explaining(error) }
+      }
     }
   }
 
@@ -168,8 +159,7 @@ package struct PartedQuery {
   }
 
   private func eachPart(_ result: PartedResult) -> Step {
-    shape.session.profile?.note(hasWholeKeys ? "no key lies in two partitions" : "row by row")
-    return Step(
+    Step(
       add: { part in
         var query = part
         // The other columns of rows that cannot be among the first are not read.
@@ -200,8 +190,6 @@ package struct PartedQuery {
       computed.append(key)
       return choice.kept.count + computed.count - 1
     }
-    shape.session.profile?.note(
-      "by the keys " + keys.map { TreePrinter.metacode.text($0.expression) }.joined(separator: ", "))
     var buckets: HashBuckets? = HashBuckets(keys: places, budget)
     return Step { query in
       guard let buckets else { return }
@@ -219,13 +207,6 @@ package struct PartedQuery {
 
   // MARK: Aggregates that can be merged
 
-  /// Whether the types of the columns have a merging.
-  private func merges(_ merging: MergePlan, _ first: QueryExecution) throws -> Bool {
-    let trial = PartialAggregates(merging)
-    let row = QueryExecution(first.plan, first.source.keeping([0]), first.frame)
-    return try trial.add(row) && trial.merged(first.session) != nil
-  }
-
   /// Aggregates each part, and deals the partial aggregates into buckets, where they are merged.
   private func merged(
     _ merging: MergePlan, _ first: QueryExecution, _ result: PartedResult,
@@ -241,19 +222,21 @@ package struct PartedQuery {
     let isGrouped = plan.grouping?.kind == .group
     var buckets: HashBuckets? = HashBuckets(keys: isGrouped ? Array(merging.keys.indices) : [], budget)
     let changed = KernelError.type("the parts of a subquery have different types; convert its columns to one type")
-    session.profile?.note("aggregates of parts, merged")
+    var rowCount = 0
     return Step { query in
       guard let buckets else { return }
-      let partial = PartialAggregates(merging)
+      let partial = PartialAggregates(merging, firstRow: rowCount)
+      rowCount += query.source.rowCount
       let own = QueryExecution(plan, query.source, frame)
       guard try session.step("aggregates of parts", { try partial.add(own) }) else { throw changed }
       for whole in wholes { try whole.add(own) }
       let numbers = buckets.rowCount..<buckets.rowCount + partial.rowCount
       try buckets.add(try partial.columns() + [Vector.rowNumbers(numbers)])
     } finish: {
+      try merging.requireVectors(ofLength: rowCount, frame)
       try HashBuckets.forEach([buckets.take()].compactMap(\.self)) { sides in
         try session.step("merge") {
-          guard var groups = try merging.merged(sides[0].dropLast(), rowCount: sides[0][0].count, session) else {
+          guard var groups = try merging.merged(sides[0].dropLast(), rowCount: sides[0][0].count, frame) else {
             throw changed
           }
           for whole in wholes { groups.aggregates[whole.plan.text] = try whole.finish() }

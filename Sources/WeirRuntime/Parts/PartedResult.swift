@@ -69,7 +69,7 @@ package final class PartedResult {
     let isLimited = !shape.limitsGroups && (shape.statement.top != nil || shape.statement.limit != nil)
     try self.init(
       isDistinct: shape.statement.isDistinct, shown: isLimited ? { try shape.rowRange($0) } : nil, inOrder: inOrder,
-      typesMayWiden: !shape.isRepeatable, budget
+      typesMayWiden: shape.properties.hasOpenType, budget
     ) { names, columns in
       var result = QueryResult()
       for (name, column) in zip(names, columns) { result.append(name, column) }

@@ -7,8 +7,8 @@ import WeirTables
 ///     let result = try QueryAttempt.run(shape, rowCount: { rows }, canGoInParts: { true }) { try inMemory() }
 ///       ?? inParts()
 ///
-/// No estimate decides that a query spills. It is given up when it runs out of memory, or when a lower bound shows that
-/// it will. After it has called a function that must not run twice, it is not given up any more.
+/// The attempt is given up when it runs out of memory, or when a lower bound shows that it will. After it has called a
+/// volatile function, it is not given up any more. An estimate therefore decides whether such a query is attempted.
 final class QueryAttempt {
   private let rowCount: () -> Int
   private let isPartable: () throws -> Bool
@@ -31,31 +31,46 @@ final class QueryAttempt {
   /// - Returns: nil when the query has to run in parts.
   static func run<Value>(
     _ shape: QueryExecution, isSubquery: Bool = false, rowCount: @escaping () -> Int,
-    canGoInParts isPartable: @escaping () throws -> Bool, _ body: () throws -> Value
+    canGoInParts: @escaping () throws -> Bool, _ body: () throws -> Value
   ) throws -> Value? {
     let session = shape.session
-    let canGoInParts = { try isPartable() && !shape.namesVector(ofLength: rowCount()) }
-    if let threshold = session.site.settings.configuration.spillThreshold,
-      PartBudget.need(rows: rowCount(), bytes: 0) > threshold, try canGoInParts()
-    {
-      return nil
-    }
+    if try startsInParts(shape, rowCount: rowCount()), try canGoInParts() { return nil }
     let reader = session.attempt
     let attempt = QueryAttempt(rowCount: rowCount, isPartable: canGoInParts)
     session.attempt = attempt
     defer { session.attempt = reader }
     do {
       let value = try body()
-      if attempt.hasEffects { reader?.noteEffects() } else { reader?.noteRun(of: shape) }
+      if attempt.hasEffects { reader?.noteEffects() } else { try reader?.noteRun(of: shape) }
       return value
     } catch {
       guard error.isOutOfMemory, try attempt.canBeGivenUp() else {
-        if attempt.hasEffects { reader?.noteEffects() } else { reader?.noteRun(of: shape) }
-        throw error
+        if attempt.hasEffects { reader?.noteEffects() } else { try reader?.noteRun(of: shape) }
+        throw try attempt.explaining(error, shape)
       }
       if isSubquery, try reader?.canBeGivenUp() == true { throw error }
       return nil
     }
+  }
+
+  private static func startsInParts(_ shape: QueryExecution, rowCount: Int) throws -> Bool {
+    if let threshold = shape.session.site.settings.configuration.spillThreshold {
+      return PartBudget.need(rows: rowCount, bytes: 0) > threshold
+    }
+    // A key and a value of each row.
+    let need = PartBudget.need(rows: rowCount, bytes: 16 * rowCount)
+    guard need > min(MemoryLimit.bytes, SystemPages.physicalBytes) / 16, try !shape.properties.isRepeatable(shape)
+    else { return false }
+    return need - BufferPool.memory.idle > PartBudget.freeBytes
+  }
+
+  /// Adds to an out-of-memory error why the query does not run in parts.
+  private func explaining(_ error: any Error, _ shape: QueryExecution) throws -> any Error {
+    guard error.isOutOfMemory, rowCount() >= Self.rowCountMin else { return error }
+    let obstacle =
+      try SplitPlan(shape, for: .spilling, rowCount: rowCount()).obstacle
+      ?? shape.properties.volatileCall.map { SplitObstacle($0, "has run already, and must not run twice") }
+    return obstacle?.explaining(error) ?? error
   }
 
   func canBeGivenUp() throws -> Bool { try !hasEffects && rowCount() >= Self.rowCountMin && isPartable() }
@@ -64,7 +79,9 @@ final class QueryAttempt {
   func noteEffects() { hasEffects = true }
 
   /// Records that the expressions of a query are evaluated.
-  func noteRun(of query: QueryExecution) { if !hasEffects, !query.isRepeatable { hasEffects = true } }
+  func noteRun(of query: QueryExecution) throws {
+    if !hasEffects, try !query.properties.isRepeatable(query) { hasEffects = true }
+  }
 
   /// Gives the attempt up, if that is possible, when the memory does not have so many bytes.
   /// - Parameter bytes: a lower bound of the need. An estimate is allowed only where a run in parts does the same work.
@@ -90,67 +107,23 @@ extension QueryExecution {
       rows.keyed == nil || plan.conditions.isEmpty
     else {
       let query = QueryExecution(plan, rows, frame)
-      frame.session.attempt?.noteRun(of: query)
+      try frame.session.attempt?.noteRun(of: query)
       return try query.run()
     }
     let shape = QueryExecution(plan, rows.withoutRows, frame)
     let result = try QueryAttempt.run(shape, isSubquery: reader == .query) {
       rows.rowCount
     } canGoInParts: {
-      try SegmentExecution.canGoInParts(shape)
+      try SplitPlan(shape, for: .spilling, rowCount: rows.rowCount).obstacle == nil
     } _: {
       try QueryExecution(plan, rows, frame).run()
     }
     if let result { return result }
     let budget = PartBudget(frame.session)
-    let query = PartedQuery(shape: shape, budget: budget) { _, take in
+    let split = try SplitPlan(shape, for: .spilling, rowCount: rows.rowCount)
+    let query = PartedQuery(shape: shape, split: split, budget: budget) { _, take in
       try rows.forEachPart(budget) { try take(QueryExecution(plan, $0, frame)) }
     }
     return try query.collected(for: reader)
-  }
-
-  /// Whether the query names a variable with a value for each row, which parts of the rows cannot be aligned with.
-  fileprivate func namesVector(ofLength count: Int) throws -> Bool {
-    var words = NameCollector()
-    for item in statement.items { words.visit(item.expression) }
-    words.visit(statement.having)
-    return try words.operandNames.contains { name in
-      guard binder.columns.index(of: name) == nil,
-        let variable = binder.lowerer.variable(name, plan.scope, at: statement.span)
-      else { return false }
-      return try frame.tolerating { try variable.eval(frame).vector?.count == count } == true
-    }
-  }
-
-  /// Whether the clauses after `from` call only built-in functions without effects.
-  var isRepeatable: Bool {
-    if let known = plan.isRepeatable { return known }
-    var rest = statement
-    rest.source = nil
-    rest.commonTables = []
-    var words = NameCollector()
-    words.visit(rest)
-    let found = isRepeatable(words)
-    plan.isRepeatable = found
-    return found
-  }
-
-  func isRepeatable(_ words: NameCollector) -> Bool {
-    guard !words.hasFunctionBody, !words.hasQualifiedName, !words.hasEmbeddedFunction, !words.hasTemplate else {
-      return false
-    }
-    return words.names.allSatisfy { name in
-      if plan.scope.commonTables[name]?.isInline == true { return false }
-      guard words.calledNames.contains(name) else { return true }
-      if name == "loadTable" { return true }
-      guard binder.lowerer.variable(name, plan.scope, at: statement.span) == nil else { return false }
-      guard let function = binder.lowerer.function(named: name) else { return QueryFunction(rawValue: name) != nil }
-      guard let declaration = (function as? BuiltinFunction)?.declaration,
-        !function.parameters.list.contains(where: { $0.name.lowercased().contains("func") })
-      else { return false }
-      if case .vector = declaration.axis { return true }
-      return declaration.goesRowByRow || declaration.isAggregate || declaration.isConcurrent
-        || declaration.running != nil || QueryBinder.repeatableFunctions.contains(name)
-    }
   }
 }

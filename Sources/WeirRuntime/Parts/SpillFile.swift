@@ -167,7 +167,7 @@ extension Vector {
   }
 
   /// The memory of the elements, with the bytes of strings and the values of lists.
-  var byteCount: Int {
+  package var byteCount: Int {
     if let lists = self as? ArrayVector { return count * MemoryLayout<Int>.stride + lists.values.byteCount }
     guard storage == .string else { return count * storage.width }
     let references = UnsafeBufferPointer(start: pointer(UInt64.self), count: count)

@@ -12,7 +12,7 @@ package final class WholeAggregate {
     let text: String
     fileprivate let name: String
     fileprivate let call: PlannedExpression
-    fileprivate let values: PlannedExpression
+    let values: PlannedExpression
     /// The share and the interpolation of a quantile.
     fileprivate let options: [PlannedExpression]
 
@@ -22,7 +22,9 @@ package final class WholeAggregate {
       let optionCounts = ["count": 0...0, "nunique": 0...0, "med": 0...0, "quantile": 1...2, "percentile": 1...2]
       guard optionCounts[name]?.contains(call.arguments.count - 1) == true,
         let operand = name == "count" ? call.arguments[0].distinctOperand : call.arguments[0],
-        try query.isColumnOfEachRow(operand), call.arguments.dropFirst().allSatisfy({ query.binder.isStable($0) })
+        case let properties = ExpressionProperties(operand, query.binder), properties.readsColumns,
+        properties.isRowwise,
+        call.arguments.dropFirst().allSatisfy({ ExpressionProperties($0, query.binder).isFixed })
       else { return nil }
       text = TreePrinter.metacode.text(expression)
       self.name = name

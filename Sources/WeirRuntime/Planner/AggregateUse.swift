@@ -51,10 +51,18 @@ struct AggregateUse {
       let signature = try binder.signature(expression)
       if keys.contains(where: { $0.signature == signature }) { return true }
     }
-    if let operands = binder.operands(of: expression) {
+    if let operands = expression.rowOperands {
       return try (operands.rows + operands.wholes).allSatisfy { try admit($0, binder) }
     }
-    if try binder.bind(expression).columns.isEmpty { return binder.isRepeatable(expression) }
+    if let call = PlainCall(expression), let builtin = binder.lowerer.function(named: call.name) as? BuiltinFunction,
+      builtin.declaration.rowArguments(of: call.arguments.count) != nil, !builtin.declaration.isAnchored(call.arguments)
+    {
+      return try call.arguments.allSatisfy { try admit($0, binder) }
+    }
+    if try binder.bind(expression).columns.isEmpty {
+      let properties = ExpressionProperties(expression, binder)
+      return properties.stability != .volatile && !properties.hasSubquery && properties.scriptUse == .none
+    }
     let (function, condition) = expression.withoutFilter
     guard let call = PlainCall(function), let builtin = binder.lowerer.function(named: call.name) as? BuiltinFunction,
       builtin.isAggregate

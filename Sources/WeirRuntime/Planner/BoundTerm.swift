@@ -16,8 +16,7 @@ package final class BoundTerm {
   let sides: (left: BoundTerm, right: BoundTerm)?
   /// The conjuncts of each branch of an `or`; empty for other terms.
   let branches: [[BoundTerm]]
-  private let blocker: Expression?
-  private let scalars: [Node]
+  private let check: RowCheck
 
   /// - Parameter splitsBranches: whether to bind the branches of an `or`, too.
   /// - Throws: the first error that binding finds.
@@ -25,11 +24,8 @@ package final class BoundTerm {
     self.expression = expression
     bound = try binder.bind(expression)
     cellCount = max((bound.columns.last ?? 0) + 1, bound.subqueries.isEmpty ? 0 : binder.columns.names.count)
-    let dependence = try RowDependence(expression, binder)
-    let variables = dependence.scalars.filter { if case .constant = $0.kind { false } else { true } }
-    blocker = dependence.blocker ?? (variables + dependence.wholes).first { !binder.isRepeatable($0) }
-    scalars = blocker == nil ? try variables.map { try binder.bind($0).node } : []
-    let isPlain = blocker == nil && bound.subqueries.isEmpty
+    check = try RowCheck(expression, binder, bound: bound)
+    let isPlain = check.properties.isRowwise && bound.subqueries.isEmpty
     comparison = isPlain ? ColumnComparison(expression, binder) : nil
     sides = isPlain ? try BoundTerm.sides(of: expression, binder) : nil
     let alternatives = isPlain && splitsBranches ? expression.disjuncts : []
@@ -51,14 +47,7 @@ package final class BoundTerm {
   var text: String { TreePrinter.metacode.text(expression) }
 
   /// The reason why the term looks at other rows in this run; nil when it does not. Runs its uncorrelated subqueries.
-  package func obstacle(_ frame: Frame) throws -> String? {
-    if let blocker { return "`\(TreePrinter.metacode.text(blocker))` may look at other rows" }
-    for node in scalars where try !node.eval(frame).isScalar { return "a vector in `\(text)` compares by position" }
-    for subquery in bound.subqueries where try !subquery.isOfOneRow(frame) {
-      return "a subquery of several rows in `\(text)` compares by position"
-    }
-    return nil
-  }
+  package func obstacle(_ frame: Frame) throws -> String? { try check.obstacle(frame)?.text }
 
   /// The term over the columns of a plan.
   /// - Parameters:

@@ -47,11 +47,15 @@ final class OpenQuery {
     guard node.plans.outer?.isActive != true else { return false }
     if case .segments = source.kind, !node.needsPlanner {
       let plan = try node.plans.plan(for: source.layout, frame.session, isPartitioned: true)
-      return try SegmentExecution.canGoInParts(QueryExecution(plan, source.layout, frame))
+      return try splitPlan(QueryExecution(plan, source.layout, frame)).obstacle == nil
     }
-    guard try PartedQuery.takes(shape) else { return false }
+    guard try splitPlan(shape).obstacle == nil else { return false }
     return try frame.tolerating { try SplitConditions(shape.plan.terms, frame).movedCount }
       == node.statement.conditions.count
+  }
+
+  private func splitPlan(_ query: QueryExecution) throws -> SplitPlan {
+    try SplitPlan(query, for: .spilling, rowCount: source.tableRowsMax)
   }
 
   /// - Precondition: `canGoInParts`.
@@ -65,7 +69,7 @@ final class OpenQuery {
       where: split.predicates + implied, reading: try reads(items), frame)
     let rest = try execution(over: source.layout, conditionsFrom: 0, items)
     let parts = PlanParts(plan, reading: ColumnReads(node.statement, items: try rest.items()), budget, frame)
-    return PartedQuery(shape: rest, budget: budget) { inOrder, take in
+    return PartedQuery(shape: rest, split: try splitPlan(rest), budget: budget) { inOrder, take in
       do {
         try parts.scan(plan, inOrder: inOrder) { rows in
           try take(try self.execution(over: rows, conditionsFrom: split.hasFailed ? 0 : split.movedCount, items))
@@ -106,7 +110,7 @@ final class OpenQuery {
     let plan = try node.plans.plan(for: source.layout, frame.session, isPartitioned: true)
     let query = QueryExecution(plan, source.layout, frame)
     var tests: [PartitionPruning.Test] = []
-    if !implied.isEmpty, try plan.conditions.allSatisfy({ try $0.isOfEachRow(query) }) {
+    if !implied.isEmpty, try plan.conditions.allSatisfy({ try $0.isElementwise(query) }) {
       tests = try PartitionPruning.tests(implied, view, firstColumn: 0, frame)
     }
     let segments = try frame.session.step(QuerySource.stepName(source.name)) {

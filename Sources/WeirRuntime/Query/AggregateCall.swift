@@ -11,8 +11,8 @@ struct AggregateCall {
   fileprivate let kernel: (function: BuiltinFunction, arguments: [PlannedExpression])?
   /// `count(distinct x)`: the argument of the kernel is `x`.
   fileprivate var countsDistinct = false
-  /// The operands within the arguments that the kernel needs to be scalars.
-  private var scalars: [Node] = []
+  /// Tell whether the arguments can be computed for all rows at once in a run.
+  private var checks: [RowCheck] = []
   /// Of `filter (where …)`: the rows that count.
   fileprivate let condition: PlannedExpression?
 
@@ -29,20 +29,23 @@ struct AggregateCall {
       countsDistinct = true
       return
     }
-    guard !isRowCount, let plain = PlainCall(function), filter.map(binder.isRowwise) ?? true,
+    guard !isRowCount, let plain = PlainCall(function), filter.map(binder.isElementwise) ?? true,
       let function = binder.lowerer.function(named: plain.name) as? BuiltinFunction,
-      function.declaration.grouped != nil, let operands = binder.scalarsOfRowwiseArguments(plain)
+      function.declaration.grouped != nil, plain.name == "count" || !plain.arguments.contains(where: \.isStar),
+      // An argument that cannot be bound is reported when the query computes it.
+      let checks = try? plain.arguments.map({ try RowCheck($0, binder) }), checks.allSatisfy(\.isOfAllGroups)
     else {
       kernel = nil
       return
     }
     kernel = (function, plain.arguments.map { PlannedExpression($0) })
-    scalars = operands
+    self.checks = checks
   }
 
   /// The arguments of the kernel for all rows; nil when the call has to be evaluated group by group.
   fileprivate func arguments(_ groups: QueryGroups) throws -> [Vector]? {
-    guard let kernel, try scalars.allSatisfy({ try $0.eval(groups.query.frame).isScalar }) else { return nil }
+    guard let kernel, try checks.allSatisfy({ try $0.fits(rowCount: groups.grouping.rowCount, groups.query.frame) })
+    else { return nil }
     return try groups.arguments(of: kernel.arguments)
   }
 

@@ -8,8 +8,8 @@ struct ColumnConditions {
     let condition: PlannedExpression
     /// Nil for a condition of another form.
     let comparison: ColumnComparison?
-    /// The variables that have to hold scalars for the condition to look at each row by itself; nil when it never does.
-    let scalars: [Node]?
+    /// Nil for a condition that never looks at each row by itself.
+    let check: RowCheck?
   }
 
   /// The conditions between `and` and commas, in order.
@@ -27,10 +27,11 @@ struct ColumnConditions {
       return add(PlannedExpression(left), binder) && add(PlannedExpression(right), binder)
     }
     let comparison = ColumnComparison(condition.expression, binder)
-    var scalars: [Node] = []
-    let isRowwise = ColumnConditions.isRowwise(condition.expression, binder, &scalars)
-    guard comparison != nil || isRowwise else { return false }
-    conjuncts.append(Conjunct(condition: condition, comparison: comparison, scalars: isRowwise ? scalars : nil))
+    // A condition that cannot be bound is reported when the query computes it.
+    var check = condition.expression.logicalParts.count == 1 ? try? RowCheck(condition.expression, binder) : nil
+    if let properties = check?.properties, !properties.isRowwise || properties.cost == .costly { check = nil }
+    guard comparison != nil || check != nil else { return false }
+    conjuncts.append(Conjunct(condition: condition, comparison: comparison, check: check))
     return true
   }
 
@@ -47,37 +48,6 @@ struct ColumnConditions {
     }
     let values = columns.prefix(conjuncts.count).compactMap { found[$0] }
     return values.count == conjuncts.count ? values : nil
-  }
-
-  /// Whether the answer for a row depends on that row alone, whichever other rows there are: columns, and values that
-  /// are the same for all.
-  /// - Parameter scalars: gets the variables of which this is true only while they hold scalars.
-  private static func isRowwise(_ expression: Expression, _ binder: QueryBinder, _ scalars: inout [Node]) -> Bool {
-    switch expression.kind {
-    case .constant, .quotedColumn: return true
-    case .name(let name):
-      if binder.columns.index(of: name.text) != nil { return true }
-      guard let variable = binder.stableValue(expression) else { return false }
-      scalars.append(variable)
-      return true
-    case .member: return binder.column(expression) != nil
-    case .unary(_, let operand), .isNull(let operand, _): return isRowwise(operand, binder, &scalars)
-    case .binary(let operation, let left, let right):
-      return operation.level != .or && operation.isElementwise && areRowwise([left, right], binder, &scalars)
-    case .comparisons(let first, let links): return areRowwise([first] + links.map(\.operand), binder, &scalars)
-    case .between(let value, let low, let high): return areRowwise([value, low, high], binder, &scalars)
-    default:
-      guard let call = PlainCall(expression) else { return false }
-      if binder.elementTest(call) != nil {
-        return isRowwise(call.arguments[0], binder, &scalars) && binder.isStable(call.arguments[1])
-      }
-      return binder.elementwiseFunction(call.name) != nil && areRowwise(call.arguments, binder, &scalars)
-    }
-  }
-
-  private static func areRowwise(_ expressions: [Expression], _ binder: QueryBinder, _ scalars: inout [Node]) -> Bool {
-    for expression in expressions { guard isRowwise(expression, binder, &scalars) else { return false } }
-    return true
   }
 }
 
@@ -124,7 +94,8 @@ package struct ColumnComparison {
   init?(_ expression: Expression, _ binder: QueryBinder) {
     guard case (var target, let form)? = ColumnComparison.read(expression, binder) else { return nil }
     target.acceptsNumbers = ColumnComparison.operands(of: expression).contains {
-      binder.isStable($0) && !binder.isStable($0, calling: \.isElementwise)
+      let properties = ExpressionProperties($0, binder)
+      return properties.isFixed && properties.cost != .plain
     }
     self.target = target
     self.form = form
@@ -222,39 +193,13 @@ extension QueryBinder {
 
   /// What gives the value of an expression that is the same for all rows, before the query runs; nil for any other.
   func stableValue(_ expression: Expression) -> Node? {
-    guard isStable(expression) else { return nil }
+    guard ExpressionProperties(expression, self).isFixed else { return nil }
     do {
       let bound = try bind(expression)
       return bound.columns.isEmpty ? bound.node : nil
     } catch {
       // The query itself will say what is wrong with it.
       return nil
-    }
-  }
-
-  /// Whether an expression names no column, and gives the same value each time without changing anything.
-  func isStable(_ expression: Expression) -> Bool {
-    // Not `now`: each partition would get another value.
-    isStable(expression) { $0.goesRowByRow || $0.merge?.pick != nil || $0.name == "today" }
-  }
-
-  /// Whether an expression names no column, and calls only the built-ins that `admits` accepts.
-  fileprivate func isStable(_ expression: Expression, calling admits: (Builtin) -> Bool) -> Bool {
-    func areStable(_ parts: [Expression?]) -> Bool {
-      parts.allSatisfy { part in part.map { isStable($0, calling: admits) } ?? false }
-    }
-    switch expression.kind {
-    case .constant, .constants: return true
-    case .name(let name): return columns.index(of: name.text) == nil && !name.isFunction
-    case .unary(_, let operand): return areStable([operand])
-    case .binary(let operation, let left, let right): return operation.level != .or && areStable([left, right])
-    case .pair(let low, let high): return areStable([low, high])
-    case .vector(let members), .tuple(let members): return areStable(members)
-    case .index(let container, let indexes): return areStable([container] + indexes)
-    default:
-      guard let call = PlainCall(expression), let function = lowerer.function(named: call.name) as? BuiltinFunction
-      else { return false }
-      return admits(function.declaration) && areStable(call.arguments)
     }
   }
 }

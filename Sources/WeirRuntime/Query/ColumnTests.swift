@@ -35,7 +35,7 @@ package struct ColumnTests {
   init?(_ conditions: ColumnConditions, _ frame: Frame) {
     for conjunct in conditions.conjuncts {
       let test = conjunct.comparison.flatMap { comparison in comparison.test(frame).map { (comparison.target, $0) } }
-      guard test != nil || conjunct.scalars.map({ ColumnTests.areScalars($0, frame) }) ?? false else { return nil }
+      guard test != nil || conjunct.check?.passes(frame) == true else { return nil }
       conjuncts.append(Conjunct(condition: conjunct.condition, test: test))
     }
   }
@@ -44,10 +44,6 @@ package struct ColumnTests {
   init?(_ conditions: [Expression], _ binder: QueryBinder, _ frame: Frame) {
     guard let conditions = ColumnConditions(conditions.map { PlannedExpression($0) }, binder) else { return nil }
     self.init(conditions, frame)
-  }
-
-  static func areScalars(_ variables: [Node], _ frame: Frame) -> Bool {
-    do { return try variables.allSatisfy { try $0.eval(frame).isScalar } } catch { return false }
   }
 }
 

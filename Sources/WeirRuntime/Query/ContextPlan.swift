@@ -53,7 +53,7 @@ struct ContextPlan {
       if let index = binder.columns.index(of: name.text) { used.remove(index) }
     }
     usedColumns = used
-    showsRowsAlone = written.allSatisfy { $0.names.count <= 1 && binder.isRowwise($0.value.expression) }
+    showsRowsAlone = written.allSatisfy { $0.names.count <= 1 && binder.isElementwise($0.value.expression) }
   }
 
   /// How the values are computed.

@@ -1,3 +1,4 @@
+import WeirStorage
 import WeirSyntax
 import WeirTables
 
@@ -40,7 +41,7 @@ final class DeleteAction: Action {
       try source?.requireFirst(value, of: "delete", frame)
       try source?.requireEqualOrLeftJoin()
       if let segmented = value.segmentedTable {
-        try delete(from: segmented, frame)
+        try plans.subqueryResults.inRun { try delete(from: segmented, frame) }
         return .normal
       }
       guard let table = value.table else {
@@ -54,7 +55,9 @@ final class DeleteAction: Action {
       frame.session.matchedRowCount =
         try removed
         ?? table.removeRows { snapshot in
-          try chosenRows(of: snapshot, table.kind.overwrites ? table : nil, isPartitioned: false, frame)
+          var rows = SourceRows(snapshot, name: qualifier)
+          if table.kind.overwrites { rows.keyed = KeyedRows(table: table, snapshot: snapshot) }
+          return try chosenRows(of: rows, isPartitioned: false, frame)
         }
     } catch { throw placed(error) }
     return .normal
@@ -65,28 +68,42 @@ final class DeleteAction: Action {
       try self.source == nil ? self.plans.partitions(of: view, name: self.qualifier, frame) : view.all
     }
     frame.session.matchedRowCount = 0
+    if let table = table as? DatabaseTable { return try delete(from: table, choosing: choose, frame) }
     try table.update(.delete, choosing: choose) { snapshot in
-      guard let chosen = try chosenRows(of: snapshot, nil, isPartitioned: true, frame) else {
-        frame.session.matchedRowCount = snapshot.rowCount
-        return []
-      }
-      var isGone = [Bool](repeating: false, count: snapshot.rowCount)
-      for row in chosen where row >= 0 && row < snapshot.rowCount { isGone[row] = true }
-      let kept = isGone.indices.filter { !isGone[$0] }
+      let chosen = try chosenRows(of: SourceRows(snapshot, name: qualifier), isPartitioned: true, frame)
+      let kept = Self.rows(below: snapshot.rowCount, without: chosen)
       frame.session.matchedRowCount = snapshot.rowCount - kept.count
       return kept
     }
   }
 
+  private func delete(from table: DatabaseTable, choosing choose: (any PartitionView) throws -> [Int], _ frame: Frame)
+    throws
+  {
+    var count = 0
+    try table.edit(.delete, choosing: choose) { editor in
+      let change = StoredChange(editor, name: qualifier, plans, frame) { partition, rows, _ in
+        let kept = Self.rows(below: partition.rowCount, without: rows)
+        count += partition.rowCount - kept.count
+        return .keep(kept)
+      }
+      try change.run(isJoined: source != nil) { rows, _ in ([], try chosenRows(of: rows, isPartitioned: true, frame)) }
+    }
+    frame.session.matchedRowCount = count
+  }
+
+  /// - Parameter gone: nil for all rows.
+  private static func rows(below count: Int, without gone: [Int]?) -> [Int] {
+    guard let gone else { return [] }
+    var isGone = [Bool](repeating: false, count: count)
+    for row in gone where row >= 0 && row < count { isGone[row] = true }
+    return isGone.indices.filter { !isGone[$0] }
+  }
+
   /// The rows of the table that go; nil for all. In a join a row can be met more than once, and -1 stands for none.
-  /// - Parameters:
-  ///   - keyed: the table, when it has a key by which its rows can be found.
-  ///   - isPartitioned: the conditions have chosen partitions already.
-  private func chosenRows(
-    of snapshot: TableSnapshot, _ keyed: Table?, isPartitioned: Bool, _ frame: Frame
-  ) throws -> [Int]? {
-    var rows = try source?.rows(frame, numbersFirstTable: true) ?? SourceRows(snapshot, name: qualifier)
-    if source == nil { rows.keyed = keyed.map { KeyedRows(table: $0, snapshot: snapshot) } }
+  /// - Parameter isPartitioned: the conditions have chosen partitions already.
+  private func chosenRows(of own: SourceRows, isPartitioned: Bool, _ frame: Frame) throws -> [Int]? {
+    var rows = try source?.rows(frame, numbersFirstTable: true) ?? own
     if statement.grouping == nil {
       let execution = QueryExecution(try plans.plan(changing: rows, frame, isPartitioned: isPartitioned), rows, frame)
       try execution.filterSource()

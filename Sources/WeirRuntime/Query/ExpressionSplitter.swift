@@ -72,7 +72,7 @@ final class ExpressionSplitter<Part> {
     lowerer.reportHabits(in: expression, binder.columns)
     switch expression.kind {
     case .constant(let constant): return lowerer.lowerConstant(constant, at: expression.span)
-    case .pair where expression.isConstant: return try binder.bind(expression).node
+    case .pair where expression.isLiteral: return try binder.bind(expression).node
     case .embedded where expression.isEmbeddedScalar: return try binder.bind(expression).node
     case .name(let name):
       guard binder.columns.index(of: name.text) == nil else { return nil }
@@ -97,7 +97,7 @@ final class ExpressionSplitter<Part> {
   }
 
   private func partIndex(_ expression: Expression, _ part: (Expression) throws -> Part?) throws -> Int? {
-    if expression.isConstant { return nil }
+    if expression.isLiteral { return nil }
     let text = printer.text(expression)
     if let known = indexByText[text] { return known }
     guard let part = try part(expression) else { return nil }
@@ -135,10 +135,10 @@ extension Expression {
   }
 
   /// A constant, or a pair of two.
-  fileprivate var isConstant: Bool {
+  var isLiteral: Bool {
     switch kind {
     case .constant: true
-    case .pair(let first, let second): first?.isConstant ?? false && second?.isConstant ?? false
+    case .pair(let first, let second): first?.isLiteral ?? false && second?.isLiteral ?? false
     default: false
     }
   }
@@ -167,55 +167,8 @@ extension QueryBinder {
     return builtin
   }
 
-  /// Tells whether the arguments have a value for each row, which depends on that row alone. Only `count` takes `*`.
-  /// - Returns: the operands that must be scalars for that; nil when it never holds.
-  func scalarsOfRowwiseArguments(_ call: PlainCall) -> [Node]? {
-    guard call.name == "count" || !call.arguments.contains(where: \.isStar) else { return nil }
-    var scalars: [Node] = []
-    for argument in call.arguments where !isRowwise(argument) {
-      guard let nodes = scalarsOfRowwise(argument) else { return nil }
-      scalars += nodes
-    }
-    return scalars
-  }
-
-  /// Tells whether an expression of columns has a value for each row, which depends on that row alone.
-  /// - Parameter admits: whether a part without columns may be computed again for each piece of the rows.
-  /// - Returns: the operands that must be scalars for that; nil when it never holds.
-  func scalarsOfRowwise(_ expression: Expression, where admits: (Expression) -> Bool = { _ in true }) -> [Node]? {
-    // An expression that cannot be lowered is reported when the query computes it.
-    guard isRepeatable(expression), let dependence = try? RowDependence(expression, self), dependence.blocker == nil,
-      (dependence.scalars + dependence.wholes).allSatisfy(admits), (try? bind(expression).columns.isEmpty) == false
-    else { return nil }
-    return try? dependence.scalars.map { try bind($0).node }
-  }
-
-  /// Whether an expression tests the value of each row against a constant, as `name like "a%"` does.
-  private func testsConstant(_ expression: Expression) -> Bool {
-    guard let call = PlainCall(expression), elementTest(call) != nil else { return false }
-    return call.arguments[1].isConstant && isRowwise(call.arguments[0])
-  }
-
-  /// Whether the value of a row depends on that row alone.
-  func isRowwise(_ expression: Expression) -> Bool {
-    switch expression.kind {
-    case .constant, .quotedColumn, .star: return true
-    case .embedded: return expression.isEmbeddedScalar
-    case .name(let name): return columns.index(of: name.text) != nil || lowerer.function(named: name.text) == nil
-    case .member(let table, _):
-      guard case .name(let name) = table.kind else { return false }
-      return columns.qualifiers.columns(of: name.text) != nil
-    case .unary(_, let operand), .isNull(let operand, _): return isRowwise(operand)
-    case .between(let operand, let low, let high): return isRowwise(operand) && isRowwise(low) && isRowwise(high)
-    case .binary(let operation, let left, let right):
-      return operation.isElementwise && isRowwise(left) && isRowwise(right)
-    case .comparisons(let first, let links): return isRowwise(first) && links.allSatisfy { isRowwise($0.operand) }
-    case .caseWhen(let cases): return cases.expressions.allSatisfy { isRowwise($0) || testsConstant($0) }
-    default:
-      guard let call = PlainCall(expression), elementwiseFunction(call.name) != nil else { return false }
-      return call.arguments.allSatisfy(isRowwise)
-    }
-  }
+  /// See `ExpressionProperties.isElementwise`.
+  func isElementwise(_ expression: Expression) -> Bool { ExpressionProperties(expression, self).isElementwise }
 }
 
 /// A call by name with positional arguments, however it is written: `f(x)`, `x.f()`, `f x`, `x f y`.
@@ -224,15 +177,11 @@ package struct PlainCall {
   package let arguments: [Expression]
 
   package init?(_ expression: Expression) {
-    switch expression.kind {
-    case .call(let callee, let arguments): self.init(callee, arguments)
-    case .methodCall(let target, let method, let arguments):
-      self.init(Expression(.name(method)), [Argument(value: target)] + arguments)
-    case .prefix(let function, let operand): self.init(function, [Argument(value: operand)])
-    case .infix(let left, let function, let right):
-      self.init(function, [Argument(value: left), Argument(value: right)])
-    default: return nil
-    }
+    guard let call = WrittenCall(expression), case .name(let name) = call.callee.kind, name.modulePath.isEmpty,
+      let arguments = call.positional
+    else { return nil }
+    self.name = name.text
+    self.arguments = arguments
   }
 
   /// Whether the expression is `count(*)`, which needs no column.
@@ -245,16 +194,5 @@ package struct PlainCall {
   static func isGrouping(_ expression: Expression) -> Bool {
     guard let call = PlainCall(expression) else { return false }
     return call.name.lowercased() == "grouping" && !call.arguments.isEmpty
-  }
-
-  private init?(_ callee: Expression, _ arguments: [Argument]) {
-    guard case .name(let name) = callee.kind, name.modulePath.isEmpty else { return nil }
-    var values: [Expression] = []
-    for argument in arguments {
-      guard argument.keyword == nil, let value = argument.value else { return nil }
-      values.append(value)
-    }
-    self.name = name.text
-    self.arguments = values
   }
 }

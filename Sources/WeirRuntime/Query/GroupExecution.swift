@@ -176,7 +176,7 @@ final class GroupExecution {
     case .key(let index): return keys[index]
     case .resultColumn(let index): return result.columns[index]
     case .aggregate(let call):
-      if let values = merged?.values(of: call.call.expression) { return values }
+      if let merged { return try merged.values(of: call.call.expression) ?? groupByGroup(call.call) }
       return try groups.kernelValues(call) ?? groupByGroup(call.call)
     case .ofKeys(let expression, _) where set != nil: return try valuesOfSet(expression)
     case .ofKeys(let expression, let isRowwise):
@@ -186,6 +186,11 @@ final class GroupExecution {
 
   /// - Parameter isOfKeys: all rows of a group have the same keys, and may give the same value for each.
   private func groupByGroup(_ expression: PlannedExpression, isOfKeys: Bool = false) throws -> Vector {
+    if let merged {
+      let values = AnyVector(capacity: merged.groupCount)
+      try merged.forEachValue(of: expression.expression, query) { values.push(try Self.single($0)) }
+      return try ResultAssembly.collapsed(values)
+    }
     if let call = PlainCall(expression.expression),
       let function = query.binder.lowerer.function(named: call.name) as? BuiltinFunction,
       let make = function.declaration.groupList
@@ -199,23 +204,28 @@ final class GroupExecution {
     let mayRepeat = isOfKeys || (set == nil && !bound.subqueries.isEmpty)
     try groups.forEachGroup(bound) { group, value in
       if let vector = value.vector, vector.storage != .array,
-        try vector.count == 1 || mayRepeat && isRepetition(vector, groups.range(group).count)
+        try mayRepeat && isRepetition(vector, groups.range(group).count)
       {
         values.push(vector.cell(at: 0))
       } else {
-        guard value.isScalar else {
-          throw KernelError.shape(
-            "`group by` needs one value per group, got \(ValueDescription.short(value)); use an aggregate or `context by`"
-          )
-        }
-        values.push(value.copy())
+        values.push(try Self.single(value))
       }
     }
     return try ResultAssembly.collapsed(values)
   }
 
+  /// The value of a group: a scalar, or the element of a vector of one.
+  private static func single(_ value: borrowing Cell) throws -> Cell {
+    if let vector = value.vector, vector.storage != .array, vector.count == 1 { return vector.cell(at: 0) }
+    guard value.isScalar else {
+      throw KernelError.shape(
+        "`group by` needs one value per group, got \(ValueDescription.short(value)); use an aggregate or `context by`")
+    }
+    return value.copy()
+  }
+
   private func isRepetition(_ values: Vector, _ count: Int) throws -> Bool {
-    try values.count == count && RowGrouping.make(keys: [values], threads: SerialThreads()).groupCount == 1
+    try values.count == count && count > 1 && RowGrouping.make(keys: [values], threads: SerialThreads()).groupCount == 1
   }
 
   /// The values of an expression that looks at the keys of a row alone.

@@ -71,8 +71,10 @@ struct GroupPlan {
       return try seesResult ? query.resultColumn(expression, in: names).map { .resultColumn($0) } : nil
     } whole: { expression in
       guard try PlainCall.isGrouping(expression) || matcher.readsOnlyKeys(expression) else { return nil }
-      return .ofKeys(
-        PlannedExpression(expression), isRowwise: try clause.sets.isEmpty && binder.looksAtOneRow(expression))
+      let properties = ExpressionProperties(expression, binder)
+      // A script function or a look-up costs less for each group than for each row.
+      let isRowwise = properties.blocker == nil && properties.scriptUse == .none && properties.lookups.isEmpty
+      return .ofKeys(PlannedExpression(expression), isRowwise: clause.sets.isEmpty && isRowwise)
     }
     for item in written {
       query.place(item, at: names.count)

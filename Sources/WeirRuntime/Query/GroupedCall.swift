@@ -46,7 +46,7 @@ struct GroupedCall {
 
   private static func argument(_ expression: Expression, _ groups: QueryGroups) throws -> Argument? {
     let query = groups.query
-    guard query.binder.isRowwise(expression) else { return try values(expression, groups).map { .column($0) } }
+    guard query.binder.isElementwise(expression) else { return try values(expression, groups).map { .column($0) } }
     let bound = try query.binder.bind(expression)
     if let column = bound.node as? ColumnNode { return .column(try groups.column(column.index)) }
     let value = try query.evaluate(bound)

@@ -15,7 +15,7 @@ struct LimitedRows {
   init?(_ query: QueryExecution) throws {
     let statement = query.statement
     guard statement.having == nil, statement.top != nil || statement.limit != nil,
-      try query.items().allSatisfy({ try $0.column != nil || $0.names.count <= 1 && $0.value.isOfEachRow(query) })
+      try query.items().allSatisfy({ try $0.column != nil || $0.names.count <= 1 && $0.value.isElementwise(query) })
     else { return nil }
     // A negative limit takes the last rows: the range of a long group tells.
     let range = try query.rowRange(1 << 40)
@@ -56,7 +56,7 @@ struct CandidateRows {
         query.source.index(of: name) != nil || query.binder.lowerer.function(named: name) != nil
       }
       guard !collector.names.isEmpty, collector.names.allSatisfy(isKnown),
-        try key.isOfEachRow(query) || query.frame.tolerating({ try query.isColumnOfEachRow(key.expression) }) == true
+        try query.frame.tolerating({ try key.isElementwise(query) || key.isColumnOfEachRow(query) }) == true
       else { return nil }
     }
   }

@@ -16,7 +16,8 @@ extension QueryExecution {
   /// nulls, so that what works on the result of a query does not depend on the data. DOUBLE where that is not known.
   func columnOfNoGroups(_ expression: PlannedExpression) throws -> Vector {
     let bound = try expression.bound(self)
-    guard binder.isWithoutEffects(expression.expression) else { return try GuessedColumn.make() }
+    // Only built-in functions and aggregates are tried on rows that the table does not have.
+    guard expression.properties(self).scriptUse != .functions else { return try GuessedColumn.make() }
     return try emptyColumn(like: bound) ?? GuessedColumn.make()
   }
 
@@ -24,7 +25,8 @@ extension QueryExecution {
   /// Functions such as `each` and `moving` learn their type from a call, and without rows they make none.
   func typed(_ value: consuming Cell, of expression: PlannedExpression) throws -> Cell {
     guard rows.rowCount == 0, let vector = value.vector, vector.isEmpty, vector.type == .any || vector.type == .void,
-      binder.column(expression.expression) == nil, try callsOnlyPureFunctions(expression.expression),
+      binder.column(expression.expression) == nil, case let properties = expression.properties(self),
+      properties.scriptUse == .none, !properties.hasSubquery, try properties.isRepeatable(self),
       let column = try emptyColumn(like: try expression.bound(self))
     else { return value }
     return .vector(column)
@@ -49,27 +51,5 @@ extension QueryExecution {
       if column.type != .void { return try column.emptyLike(capacity: 0) }
     }
     return nil
-  }
-
-  private func callsOnlyPureFunctions(_ expression: Expression) throws -> Bool {
-    var collector = NameCollector()
-    collector.visit(expression)
-    let variables = collector.names.compactMap { binder.lowerer.variable($0, plan.scope, at: expression.span) }
-    let holdsFunction = try frame.tolerating { try variables.contains { try $0.eval(frame).function != nil } }
-    return holdsFunction == false
-      && binder.isRepeatable(expression, besides: ["each", "loop", "byRow", "moving", "rolling"])
-  }
-}
-
-extension QueryBinder {
-  /// Whether all functions of an expression are built in, or aggregates of the script: those of other kinds might do
-  /// something where they are called.
-  fileprivate func isWithoutEffects(_ expression: Expression) -> Bool {
-    var collector = NameCollector()
-    collector.visit(expression)
-    return collector.names.allSatisfy { name in
-      guard columns.index(of: name) == nil, let function = lowerer.function(named: name) else { return true }
-      return function is BuiltinFunction || function.isAggregate
-    }
   }
 }

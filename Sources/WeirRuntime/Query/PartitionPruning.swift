@@ -39,9 +39,11 @@ package enum PartitionPruning {
     for part in query.plan.conditions.flatMap(\.expression.conjuncts) {
       if let found = ColumnTests([part], query.binder, query.frame) {
         conjuncts += found.conjuncts
-      } else if query.binder.scalarsOfRowwise(part).map({ ColumnTests.areScalars($0, query.frame) }) != true {
-        return []
+        continue
       }
+      // A condition that cannot be bound is reported when the query computes it.
+      guard let check = try? RowCheck(part, query.binder), !check.properties.hasSubquery, check.passes(query.frame)
+      else { return [] }
     }
     return conjuncts
   }

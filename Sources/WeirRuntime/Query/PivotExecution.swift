@@ -114,7 +114,7 @@ final class PivotExecution {
 
   /// One value per group: a scalar result, or the last of several.
   private func lastValues(_ item: PlannedExpression, _ groups: QueryGroups) throws -> Vector {
-    if query.binder.isRowwise(item.expression) {
+    if query.binder.isElementwise(item.expression) {
       let whole = try query.value(of: item)
       if let vector = whole.vector, vector.count == query.rows.rowCount { return try vector.gather(lastRows(groups)) }
     }

@@ -41,14 +41,8 @@ package final class PlannedExpression {
   package let expression: Expression
   private var bound: BoundExpression?
   private var signature: String?
-  private var rowDependence: RowDependence?
-
-  /// Which rows the value of a row depends on.
-  private enum RowDependence {
-    /// On that row, provided that these variables hold scalars.
-    case one([Node])
-    case others
-  }
+  private var properties: ExpressionProperties?
+  private var check: RowCheck?
 
   init(_ expression: Expression) { self.expression = expression }
 
@@ -77,23 +71,34 @@ package final class PlannedExpression {
     return made
   }
 
-  /// Whether the value is computed row by row, from columns and scalars.
-  func isOfEachRow(_ query: QueryExecution) throws -> Bool {
-    let dependence = try rowDependence ?? findRowDependence(query.binder)
-    rowDependence = dependence
-    guard case .one(let variables) = dependence else { return false }
-    return try variables.allSatisfy { try $0.eval(query.frame).isScalar }
+  func properties(_ query: QueryExecution) -> ExpressionProperties {
+    let made = check?.properties ?? properties ?? ExpressionProperties(expression, query.binder)
+    properties = made
+    return made
   }
 
-  private func findRowDependence(_ binder: QueryBinder) throws -> RowDependence {
-    guard binder.isRowwise(expression) else { return .others }
-    var collector = NameCollector()
-    collector.visit(expression)
-    let columns = binder.columns
-    let variables = collector.names.sorted().filter { name in
-      columns.index(of: name) == nil && columns.qualifiers.columns(of: name) == nil
-        && binder.lowerer.function(named: name) == nil
-    }
-    return .one(try variables.map { try binder.bind(Expression(.name(Name($0)), span: span)).node })
+  /// - Throws: the first error that binding finds.
+  func check(_ query: QueryExecution) throws -> RowCheck {
+    if let check { return check }
+    let made = try RowCheck(expression, query.binder, bound: bound)
+    check = made
+    return made
+  }
+
+  /// Whether it is an elementwise expression of columns and scalars.
+  func isElementwise(_ query: QueryExecution) throws -> Bool {
+    let check = try check(query)
+    return try check.properties.isElementwise && check.obstacle(query.frame) == nil
+  }
+
+  /// Whether it reads a column, and is computed row by row.
+  package func isColumnOfEachRow(_ query: QueryExecution) throws -> Bool {
+    let check = try check(query)
+    return try check.properties.readsColumns && !check.properties.hasSubquery && check.obstacle(query.frame) == nil
+  }
+
+  /// The expressions with commas between them.
+  package static func text(_ list: [PlannedExpression]) -> String {
+    list.map { TreePrinter.metacode.text($0.expression) }.joined(separator: ", ")
   }
 }

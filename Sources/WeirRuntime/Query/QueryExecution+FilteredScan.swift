@@ -15,13 +15,14 @@ extension QueryExecution {
     var columns: [ElementChain] = []
     var values: [FilteredScan.Value] = []
     for aggregation in merging.aggregations {
+      guard let form = aggregation.form else { return nil }
       let first = columns.count
       for argument in aggregation.arguments {
         guard let chain = try reader.chain(argument.expression) else { return nil }
         columns.append(chain)
       }
       let own = Array(first..<columns.count)
-      values += own.isEmpty ? [.rowCount] : aggregation.form.parts.map { .aggregate($0, columns: own) }
+      values += own.isEmpty ? [.rowCount] : form.parts.map { .aggregate($0, columns: own) }
     }
     return try aggregates(merging, values, of: columns, try reader.lastChains(plan.conditions))
   }
@@ -52,7 +53,7 @@ extension QueryExecution {
       return found.rowCount > 0
     }
     guard areLeft else { return try runPlain() }
-    return try partial.merged(session).map { try run(merged: $0) }
+    return try partial.merged(frame).map { try run(merged: $0) }
   }
 
   /// The conditions as chains, preceded by the masks of other conditions. Nil when these have left so few rows that

@@ -70,7 +70,7 @@ package final class QueryExecution {
 
   /// The rest of a query whose rows are in groups already.
   package func run(merged: MergedGroups) throws -> QueryResult {
-    guard let group = plan.grouping else { return try MergedValues(self, merged).run() }
+    guard let group = plan.grouping else { return try merged.result(of: self) }
     if group.kind == .pivot { return try PivotExecution(self, group, merged: merged).run() }
     return try GroupExecution(self, group, merged: merged).run()
   }
@@ -119,7 +119,7 @@ package final class QueryExecution {
     for condition in conditions {
       let bound = try condition.bound(self)
       if try mask.count < rows.rowCount
-        && (mask.count * QueryExecution.fewShare < rows.rowCount || !condition.isOfEachRow(self))
+        && (mask.count * QueryExecution.fewShare < rows.rowCount || !condition.isElementwise(self))
       {
         keep(mask)
         mask = RowMask(rowCount: rows.rowCount, session.host.threads)
@@ -177,7 +177,7 @@ package final class QueryExecution {
     // All names before the first value.
     for item in items where !item.isRowCount { _ = try item.value.bound(self) }
     if rows.areMany { try rows.prepare(try items.flatMap { try $0.isRowCount ? [] : $0.value.bound(self).columns }) }
-    session.attempt?.noteRun(of: self)
+    try session.attempt?.noteRun(of: self)
     var values: [ItemValue] = []
     values.reserveCapacity(items.count)
     for item in items {

@@ -107,7 +107,7 @@ final class QueryGroups {
     do {
       slices = RowSlices(columnCount: query.rows.columns.count, try bound.columns.map { ($0, try column($0)) })
     } catch { throw ScriptError(error, at: bound.node.span) }
-    query.session.attempt?.noteRun(of: query)
+    try query.session.attempt?.noteRun(of: query)
     for group in 0..<groupCount {
       try query.session.checkCancellation()
       slices.show(range(group))

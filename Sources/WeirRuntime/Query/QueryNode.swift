@@ -88,10 +88,7 @@ package final class QueryNode: Node {
     let around = scope.commonTables
     defer { scope.commonTables = around }
     if let tables { scope.commonTables = tables }
-    do {
-      guard let results = plans.subqueryResults else { return try body() }
-      return try results.inRun(body)
-    } catch { throw placed(error) }
+    do { return try plans.subqueryResults.inRun(body) } catch { throw placed(error) }
   }
 
   override func eval(_ frame: Frame) throws -> Cell {

@@ -34,7 +34,8 @@ package final class QueryPlan {
   var merging: MergePlan??
   var mergingOfParts: MergePlan??
   var sorting: SortPlan?
-  var isRepeatable: Bool?
+  var properties: ExpressionProperties?
+  var independence: RowIndependence?
   /// The conjuncts of the conditions, for the planner.
   package private(set) lazy var terms = ConditionTerms(statement.conditions, scope, columns)
   /// The terms of a decorrelated subquery, where the columns of the query around follow the own ones.
@@ -194,8 +195,7 @@ package final class QueryPlans {
   private let names: Set<String>
   /// For a correlated subquery the row of the query around it.
   let outer: OuterRow?
-  /// Nil for a statement without subqueries.
-  let subqueryResults: SubqueryResults?
+  let subqueryResults = SubqueryResults()
   private var known: [QueryPlan] = []
   /// Checks each new plan of an `update` or `delete`; nil for a query.
   var changeGuard: ChangeGuard?
@@ -208,9 +208,6 @@ package final class QueryPlans {
     self.scope = scope
     self.names = names
     self.outer = outer
-    var words = NameCollector()
-    words.visit(statement)
-    subqueryResults = words.hasSubquery ? SubqueryResults() : nil
   }
 
   /// The plans of a statement that is made from this one, and has no other words.

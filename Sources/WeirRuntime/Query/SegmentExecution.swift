@@ -2,10 +2,8 @@ import WeirHost
 import WeirSyntax
 import WeirTables
 
-/// A query over a table of partitions: what can be done partition by partition is done so, by the same execution that
-/// runs over any rows, and put together.
-///
-/// Partitions that follow each other go together until they have rows enough for several threads.
+/// Runs the `SplitPlan` of a query over a table of partitions. Partitions that follow each other form a unit, until it
+/// has rows enough for several threads.
 struct SegmentExecution {
   private let plan: QueryPlan
   private let segments: SegmentSource
@@ -34,29 +32,6 @@ struct SegmentExecution {
 
   private var statement: SelectStatement { plan.statement }
 
-  /// How the partitions are gone through.
-  private enum Way {
-    case together(because: String)
-    /// `map`: each by itself.
-    case map
-    /// Aggregates of each unit, merged.
-    case aggregates(MergePlan, units: [[Int]])
-    /// Units that share no group.
-    case groups(units: [[Int]])
-    /// The conditions by partition, and the rest over all rows that they leave.
-    case filtered
-
-    var reason: String {
-      switch self {
-      case .together(let reason): reason
-      case .map: "each partition by itself: map"
-      case .aggregates: "aggregates by partition, merged"
-      case .groups: "by partition: no group lies in two"
-      case .filtered: "filtered by partition, the rest over all rows together"
-      }
-    }
-  }
-
   /// The result of a query: computed in memory, or in parts when it does not fit.
   static func result(
     _ plan: QueryPlan, _ segments: SegmentSource, _ frame: Frame, for reader: ResultReader
@@ -64,26 +39,26 @@ struct SegmentExecution {
     // The pieces keep what was read of them, and must go before the query runs again.
     var execution = Optional(try SegmentExecution(plan, segments, frame))
     guard let shape = execution?.shape else { preconditionFailure("the execution is there") }
+    let rowCount = segments.rowCount
     let result = try QueryAttempt.run(shape, isSubquery: reader == .query) {
-      segments.chosen.reduce(0) { $0 + segments.view.rowCount(of: $1) }
+      rowCount
     } canGoInParts: {
-      try canGoInParts(shape)
+      try SplitPlan(shape, for: .spilling, rowCount: rowCount).obstacle == nil
     } _: {
-      try execution.take().map { try $0.withLongCounts(try $0.run(by: try $0.chooseWay())) }
+      try execution.take().map { try $0.withLongCounts(try $0.run()) }
     }
     if let result = result.flatMap(\.self) { return result }
     return try SegmentExecution(plan, segments, frame).parted(PartBudget(frame.session)).collected(for: reader)
   }
 
-  static func canGoInParts(_ shape: QueryExecution) throws -> Bool {
-    try PartedQuery.takes(shape) && shape.frame.tolerating { try isFilteredByRow(shape) } == true
-  }
-
-  /// - Precondition: `canGoInParts`.
+  /// - Precondition: the plan for spilling has no obstacle.
   func parted(_ budget: PartBudget) throws -> PartedQuery {
-    let whole = try unitsOfGroups(rowsMax: budget.partRowsMin).flatMap { areSmall($0, for: budget) ? $0 : nil }
+    let split = try SplitPlan(shape, for: .spilling, rowCount: segments.rowCount)
+    let whole = try unitsOfGroups(split, rowsMax: budget.partRowsMin).flatMap { areSmall($0, for: budget) ? $0 : nil }
     let units = whole?.map { $0.map { partitions[$0] } } ?? segments.units(rowsMax: budget.partRowsMin)
-    return PartedQuery(shape: shape, budget: budget, hasWholeKeys: whole != nil, complete: withLongCounts) { _, take in
+    return PartedQuery(
+      shape: shape, split: split, budget: budget, hasWholeKeys: whole != nil, complete: withLongCounts
+    ) { _, take in
       func hand(_ rows: SourceRows) throws { try take(QueryExecution(plan, rows, frame)) }
       try segments.forEach(units) { rows in try whole == nil ? rows.forEachPart(budget, hand) : hand(rows) }
     }
@@ -108,19 +83,29 @@ struct SegmentExecution {
 
   private static func isCount(_ expression: Expression) -> Bool { PlainCall(expression)?.name == "count" }
 
-  private func chooseWay(canMerge: Bool = true) throws -> Way {
+  private func run() throws -> QueryResult {
+    let profile = frame.session.profile
     guard try pieces.count > 1 || skipsBlocks() else {
-      return .together(because: "no more than one partition has rows")
+      profile?.note("no more than one partition has rows")
+      return try execution(plan, pieces).run()
     }
-    if statement.isMap { return .map }
-    guard try Self.isFilteredByRow(shape) else {
-      return .together(because: "partitions together: a condition looks at other rows")
+    if statement.isMap {
+      profile?.note("each partition by itself: map")
+      return try QueryResult.joined(pieces.map { try execution(plan, [$0]).run() }, frame.session)
     }
-    if canMerge, let merging = try MergePlan.of(shape) {
+    var split = try SplitPlan(shape, for: .partitions, rowCount: segments.rowCount)
+    profile?.note(split.text)
+    if case .gather? = split.filter { return try execution(plan, pieces).run() }
+    if case .combine(let merging) = split.step {
       let units = merging.hasConstants ? pieces.indices.map { [$0] } : units(Array(pieces.indices), of: pieces)
-      if try units.count > 1 || skipsBlocks() { return .aggregates(merging, units: units) }
+      // One unit has nothing to be merged with.
+      guard try units.count > 1 || skipsBlocks() else { return try concatenated() }
+      if let result = try aggregates(merging, units) { return result }
+      try split.dropCombine()
+      profile?.note(split.text)
     }
-    return try (plan.grouping == nil ? nil : unitsOfGroups()).map { .groups(units: $0) } ?? .filtered
+    // The rows of a key are together in a unit if the partitions agree with the keys, and else among all rows.
+    return try (plan.grouping == nil ? nil : unitsOfGroups(split)).map(groups) ?? concatenated()
   }
 
   private var hasBlocks: Bool { SegmentRows(segments.view.shape, pieces).hasBlocks }
@@ -136,35 +121,31 @@ struct SegmentExecution {
     return merging.picksRows && tested.allSatisfy { PartitionPruning.isLevel($0, segments.view) }
   }
 
-  private func run(by way: Way) throws -> QueryResult {
-    frame.session.profile?.note(way.reason)
-    switch way {
-    case .together: return try execution(plan, pieces).run()
-    case .map: return try QueryResult.joined(pieces.map { try execution(plan, [$0]).run() }, frame.session)
-    case .aggregates(let merging, let units):
-      return try aggregates(merging, units) ?? run(by: try chooseWay(canMerge: false))
-    case .groups(let units):
-      if shape.limitsGroups, statement.conditions.isEmpty, statement.having == nil, !isLimited {
-        // The results of the units and their concatenation; in parts the units are the same.
-        try frame.session.attempt?.require(bytes: rowCount * (try resultWidth()) * 5 / 2) {
-          areSmall(units, for: PartBudget(frame.session))
-        }
+  /// The results of units that share no group.
+  private func groups(of units: [[Int]]) throws -> QueryResult {
+    if shape.limitsGroups, statement.conditions.isEmpty, statement.having == nil, !isLimited {
+      // The results of the units and their concatenation; in parts the units are the same.
+      try frame.session.attempt?.require(bytes: rowCount * (try resultWidth()) * 5 / 2) {
+        areSmall(units, for: PartBudget(frame.session))
       }
-      var result = try QueryResult.joined(
-        try units.map { try execution(plan.ofPartitions, pieces(of: $0)).run() }, frame.session)
-      if let key = plan.ofPartitions.groups?.firstKeyColumn.map({ result.columns[$0] }), key.type.isTemporal,
-        let order = try RowPositions.order(byTime: key, frame.session.host.threads)
-      {
-        try result.gather(order, frame.session.host.threads)
-      }
-      return try shape.finish(&result, alignedColumns: nil)
-    case .filtered:
-      let query = try execution(plan.ofFilteredRows, selected())
-      if pieces.count > 1, query.source.rowCount > Self.unitRowsMin {
-        try frame.session.attempt?.require(bytes: query.source.rowCount * (try leastWidth()))
-      }
-      return try query.run()
     }
+    var result = try QueryResult.joined(
+      try units.map { try execution(plan.ofPartitions, pieces(of: $0)).run() }, frame.session)
+    if let key = plan.ofPartitions.groups?.firstKeyColumn.map({ result.columns[$0] }), key.type.isTemporal,
+      let order = try RowPositions.order(byTime: key, frame.session.host.threads)
+    {
+      try result.gather(order, frame.session.host.threads)
+    }
+    return try shape.finish(&result, alignedColumns: nil)
+  }
+
+  /// The conditions by unit, and the other clauses over all rows that they leave.
+  private func concatenated() throws -> QueryResult {
+    let query = try execution(plan.ofFilteredRows, selected())
+    if pieces.count > 1, query.source.rowCount > Self.unitRowsMin {
+      try frame.session.attempt?.require(bytes: query.source.rowCount * (try leastWidth()))
+    }
+    return try query.run()
   }
 
   private var rowCount: Int { pieces.reduce(0) { $0 + $1.rowCount } }
@@ -217,18 +198,6 @@ struct SegmentExecution {
     return query
   }
 
-  /// Whether the conditions say of each row what they would say of it among fewer others.
-  private static func isFilteredByRow(_ shape: QueryExecution) throws -> Bool {
-    let frame = shape.frame
-    return try shape.plan.conditions.allSatisfy { condition in
-      if try condition.isOfEachRow(shape) || ColumnTests([condition.expression], shape.binder, frame) != nil {
-        return true
-      }
-      let scalars = shape.binder.scalarsOfRowwise(condition.expression, where: shape.binder.isStable)
-      return scalars.map { ColumnTests.areScalars($0, frame) } ?? false
-    }
-  }
-
   // MARK: Units
 
   /// Places of pieces that go together: as many as have rows enough. With keys to look conditions up by each is by
@@ -277,7 +246,7 @@ struct SegmentExecution {
       return true
     }
     guard isMerging else { return nil }
-    return try frame.session.step("merge") { try partial.merged(frame.session).map { try shape.run(merged: $0) } }
+    return try frame.session.step("merge") { try partial.merged(frame).map { try shape.run(merged: $0) } }
   }
 
   /// The first and the last unit in which the conditions leave a row.
@@ -291,16 +260,10 @@ struct SegmentExecution {
   // MARK: Groups that lie in one partition each
 
   /// Pieces that share no group, or no partition of `over`, with others; nil when these reach over partitions.
-  private func unitsOfGroups(rowsMax: Int = unitRowsMin) throws -> [[Int]]? {
-    guard statement.grouping.count <= 1, segments.view.isExact, try isOrderedByResult() else { return nil }
+  private func unitsOfGroups(_ split: SplitPlan, rowsMax: Int = unitRowsMin) throws -> [[Int]]? {
+    guard segments.view.isExact, try isOrderedByResult() else { return nil }
     let clause = plan.grouping
-    var keys: [Expression] = []
-    if let clause, clause.sets.isEmpty, clause.kind == .group || clause.kind == .context {
-      keys = clause.keys.map(\.expression)
-    } else if clause == nil, case .keys(let own) = try RowIndependence(shape) {
-      keys = own.map(\.expression)
-    }
-    let levels = coveredLevels(keys)
+    let levels = coveredLevels(try split.independentKeys().map(\.expression))
     guard levels > 0 else { return nil }
     var places = Array(pieces.indices)
     if let clause, clause.kind == .context, !ContextExecution.keepsSourceOrder(statement, clause) {

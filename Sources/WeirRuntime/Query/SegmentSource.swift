@@ -44,17 +44,19 @@ package struct SegmentSource {
 
   /// How much of the table is read.
   func describe(in profile: QueryProfile) {
-    profile.add(rows: chosen.reduce(0) { $0 + view.rowCount(of: $1) })
+    profile.add(rows: rowCount)
     profile.note(share)
   }
 
+  package var rowCount: Int { chosen.reduce(0) { $0 + view.rowCount(of: $1) } }
+
   package var share: String { "\(chosen.count) of \(view.count) partitions" }
 
-  /// All partitions.
-  init(_ view: any PartitionView, name: String?) {
+  /// - Parameter chosen: nil for all partitions.
+  init(_ view: any PartitionView, name: String?, chosen: [Int]? = nil) {
     self.view = view
     self.name = name
-    chosen = view.all
+    self.chosen = chosen ?? view.all
   }
 
   /// The rows of the chosen partitions behind each other.

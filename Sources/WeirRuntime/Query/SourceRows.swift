@@ -182,11 +182,13 @@ package struct SourceRows {
   }
 
   var queryColumns: QueryColumns {
-    QueryColumns(
+    let made = QueryColumns(
       names: names, qualifiers: qualifiers, texts: columns.indices.filter { columns[$0].type.isLiteral },
       lists: columns.indices.filter { columns[$0].hasLists },
       folderKeys: columns.indices.filter { columns[$0].isFolderKey },
       keyLabels: columns.indices.reduce(into: [:]) { $0[$1] = columns[$1].keyLabel })
+    made.integers = columns.indices.filter { columns[$0].type.category == .integral }
+    return made
   }
 
   /// The visible columns as a table.

@@ -1,3 +1,4 @@
+import WeirStorage
 import WeirSyntax
 import WeirTables
 
@@ -45,7 +46,7 @@ final class UpdateTableAction: Action {
       let names = try statement.settings.map { try UpdateTableAction.columnName($0.column) }
       try source?.requireFirst(value, of: "update", frame)
       if let segmented = value.segmentedTable {
-        try update(segmented, names, frame)
+        try plans.subqueryResults.inRun { try update(segmented, names, frame) }
         return .normal
       }
       guard let table = value.table else {
@@ -107,6 +108,9 @@ final class UpdateTableAction: Action {
       return try self.plans.partitions(of: view, name: self.qualifier, frame)
     }
     frame.session.matchedRowCount = 0
+    if !movesRows, let table = table as? DatabaseTable {
+      return try table.edit(operation, choosing: choose) { try update($0, names, frame) }
+    }
     let lists: ListRule = table is PartitionedTable ? .refused : .free
     try table.update(movesRows ? .moveRows : operation, choosing: choose) { snapshot in
       _ = try change(&snapshot, nil, .ofRows, lists, isPatched: false, frame)
@@ -114,12 +118,45 @@ final class UpdateTableAction: Action {
     }
   }
 
+  /// Rewrites the columns that the statement sets, in the partitions that have matching rows.
+  private func update(_ editor: PartitionEditor, _ names: [String], _ frame: Frame) throws {
+    let shape = editor.view.shape
+    let targets = Set(names.compactMap(shape.columnIndex)).sorted()
+    guard names.allSatisfy({ shape.columnIndex($0) != nil }) else {
+      throw KernelError.value("the columns of the table were changed meanwhile")
+    }
+    func stored(_ values: [Vector], at rows: [Int]?, in columns: [Vector]) throws -> PartitionEdit {
+      var snapshot = try TableSnapshot(names: targets.map { shape.names[$0] }, columns: columns)
+      for (setting, column) in zip(statement.settings, values) { try store(column, rows, setting, .free, &snapshot) }
+      return .replace(Dictionary(uniqueKeysWithValues: zip(targets, snapshot.columns)))
+    }
+    let change = StoredChange(editor, name: qualifier, plans, frame) { partition, rows, values in
+      try stored(values, at: rows, in: try targets.map(partition.column))
+    }
+    var count = 0
+    var unmatched: [Vector]?
+    try change.run(isJoined: source != nil) { own, isPart in
+      let rows = try source?.rows(frame, numbersFirstTable: true) ?? own
+      let (values, positions) = try computed(rows, shape, .ofRows, isPart: isPart, frame)
+      count += positions?.count ?? own.rowCount
+      if !isPart { unmatched = values.map { $0.slice(0, 0) } }
+      return (values, positions)
+    }
+    frame.session.matchedRowCount = source == nil ? change.matchCount : count
+    guard change.matchCount == 0 else { return }
+    // A value of a wrong type is an error also when no row gets it.
+    let values = try unmatched ?? computed(SourceRows(shape, name: qualifier), shape, .ofRows, frame).0
+    _ = try stored(values, at: [], in: targets.map { shape.columns[$0] })
+  }
+
   /// - Throws: `.unsupported` for a value that looks at other rows: which ones, the partitions would say.
   private func requireRowwise(_ shape: TableSnapshot, _ frame: Frame) throws {
     guard statement.grouping == nil, source == nil else { return }
     let rows = SourceRows(shape, name: qualifier)
     let binder = QueryBinder(session: frame.session, scope: scope, columns: rows.queryColumns)
-    for setting in statement.settings where try !binder.looksAtOneRow(setting.value) {
+    for setting in statement.settings where ExpressionProperties(setting.value, binder).blocker != nil {
+      // An unknown name has its own error.
+      _ = try binder.bind(setting.value)
       throw ScriptError(
         .unsupported,
         "Aggregate or order-sensitive functions are not allowed without context by clause when updating a partitioned table.",
@@ -209,12 +246,14 @@ final class UpdateTableAction: Action {
   }
 
   /// The values of each setting, and the rows of the table that they belong to; nil for all rows in order.
+  /// - Parameter isPart: whether the source has only some rows of the table. No values are computed for no rows then.
   private func computed(
-    _ source: SourceRows, _ snapshot: TableSnapshot, _ conditions: Conditions, _ frame: Frame
+    _ source: SourceRows, _ snapshot: TableSnapshot, _ conditions: Conditions, isPart: Bool = false, _ frame: Frame
   ) throws -> ([Vector], [Int]?) {
     guard let grouping = statement.grouping else {
       let execution = QueryExecution(try plan(source, conditions, frame), source, frame)
       try execution.filterSource()
+      if isPart, execution.rows.rowCount == 0 { return ([], []) }
       let columns = try zip(statement.settings, execution.plan.writtenItems).map { setting, value in
         let name = try UpdateTableAction.columnName(setting.column)
         let index = snapshot.columnIndex(name)

@@ -88,7 +88,7 @@ struct WindowJoinExecution {
   ) throws -> Vector? {
     guard item.column == nil, let call = PlainCall(item.value.expression),
       let builtin = query.binder.lowerer.function(named: call.name) as? BuiltinFunction,
-      let kernel = builtin.declaration.windowed, call.arguments.allSatisfy(query.binder.isRowwise)
+      let kernel = builtin.declaration.windowed, call.arguments.allSatisfy(query.binder.isElementwise)
     else { return nil }
     var columns: [Vector] = []
     for argument in call.arguments {

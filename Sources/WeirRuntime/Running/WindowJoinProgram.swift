@@ -67,7 +67,7 @@ package final class WindowJoinProgram {
     let bound = try binder.bind(expression)
     guard let call = PlainCall(expression), bound.columns.allSatisfy({ $0 >= leftCount }), !bound.columns.isEmpty,
       let builtin = binder.lowerer.function(named: call.name) as? BuiltinFunction,
-      let kernel = builtin.declaration.windowed, call.arguments.allSatisfy(binder.isRowwise)
+      let kernel = builtin.declaration.windowed, call.arguments.allSatisfy(binder.isElementwise)
     else { return Metric(expression: expression, bound: bound, kernel: nil, arguments: []) }
     return Metric(
       expression: expression, bound: bound, kernel: kernel, arguments: try call.arguments.map { try binder.bind($0) })

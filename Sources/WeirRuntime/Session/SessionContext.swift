@@ -115,6 +115,10 @@ package final class SessionContext: TableReader {
   var hasFailedDefinitions = false
   /// The innermost query that runs in memory and may still go in parts.
   var attempt: QueryAttempt?
+  /// Nil unless a statement runs in parts.
+  var memberIndexes: MemberIndexes?
+  /// The local time that `now` and `today` return, in nanoseconds; nil for that of the clock.
+  package var fixedTime: Int64?
 
   /// A session on a new site.
   package convenience init(host: Host, catalog: FunctionCatalog, output: any OutputSink) {

@@ -23,7 +23,7 @@ extension SeriesFunctionDeclaration {
     .init("atan(x)"),
     .init("degrees(x)"),
     .init("radians(x)"),
-    .init("rand([seed])"),
+    .init("rand([seed])", stability: .volatile),
     .init("greatest(x, y, …)"),
     .init("least(x, y, …)"),
     .init("bit_count(x)"),
@@ -71,8 +71,8 @@ extension SeriesFunctionDeclaration {
   ]
 
   static let times: [SeriesFunctionDeclaration] = [
-    .init("now()"),
-    .init("today()"),
+    .init("now()", stability: .stable),
+    .init("today()", stability: .stable),
     .init("timezone()"),
     .init("timetruncate(time, unit, [usesZone=1])"),
     .init("timediff(time, other, [unit])"),

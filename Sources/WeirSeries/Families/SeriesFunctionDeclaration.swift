@@ -1,8 +1,11 @@
+import WeirRuntime
+
 /// A function of queries on time-series tables. A call of a name that is not declared here goes to the
 /// script language.
 package struct SeriesFunctionDeclaration: Sendable {
   package let signature: String
   package let aliases: [String]
+  package let stability: Stability
 
   package var name: String { String(signature.prefix { $0 != "(" }) }
 
@@ -10,8 +13,11 @@ package struct SeriesFunctionDeclaration: Sendable {
   package static let rowByRow = numbers + strings + times + shapes
   package static let all = rowByRow + system + aggregates + sequences
   static let names = Set(all.flatMap { [$0.name] + $0.aliases })
+  /// The names of the volatile functions.
+  static let volatileNames = Set(all.filter { $0.stability == .volatile }.flatMap { [$0.name] + $0.aliases })
 
-  init(_ signature: String, aliases: [String] = []) {
+  init(_ signature: String, aliases: [String] = [], stability: Stability = .immutable) {
+    self.stability = stability
     self.signature = signature
     self.aliases = aliases
   }

@@ -24,7 +24,7 @@ final class PartedRun {
   ) throws {
     limitsParts = limitsEach && statement.order.isEmpty && statement.limit != nil
     if case .external = statement.window { return nil }
-    guard statement.rowExpressions.allSatisfy(\.isRepeatable), statement.partitionLimit == nil,
+    guard statement.rowExpressions.allSatisfy(run.context.mayRunAgain), statement.partitionLimit == nil,
       statement.top == nil || statement.limit == nil, !(statement.isDistinct && limitsParts),
       !statement.calls("interp"), try statement.window == nil || !run.hasRowFunctions(statement)
     else { return nil }
@@ -122,8 +122,7 @@ extension QueryContext {
   /// - Parameter inParts: gives nil where that is not possible.
   func attempt<Value>(_ inMemory: () throws -> Value, inParts: (PartBudget) throws -> Value?) throws -> Value {
     guard let session = spillingSession else { return try inMemory() }
-    // A function of the script must not run twice, and may look at a whole column.
-    func parted() throws -> Value? { try caller?.hasCalls == true ? nil : inParts(PartBudget(session)) }
+    func parted() throws -> Value? { try caller?.needsWholeColumns == true ? nil : inParts(PartBudget(session)) }
     if PartBudget.isSet(in: session) { return try parted() ?? inMemory() }
     do { return try inMemory() } catch  where error.isOutOfMemory {
       if let value = try parted() { return value }
@@ -153,5 +152,18 @@ extension QueryRun {
         try first.forEachPart { try all(try keyed(try both($0, noSecond).values), [], []) }
         try second.forEachPart { try all(try keyed(try both(noFirst, $0).values), [], []) }
       }
+  }
+}
+
+extension QueryContext {
+  /// Whether an expression calls only named functions of either dialect that are not volatile.
+  fileprivate func mayRunAgain(_ expression: Expression) -> Bool {
+    guard !expression.isOwn else { return !expression.callsVolatile }
+    guard let session = caller?.statementSession, !expression.callsVolatile, !expression.calledFunctions.contains("")
+    else { return false }
+    return expression.calledNames.allSatisfy { name in
+      QueryClauses.isKnown(name.lowercased()) || ExpressionBinder.words.contains(name.lowercased())
+        || variables[name] == nil && session.function(named: name).map(session.properties)?.stability == .immutable
+    }
   }
 }

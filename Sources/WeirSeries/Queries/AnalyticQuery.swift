@@ -140,7 +140,7 @@ final class AnalyticQuery {
     default:
       guard !isOfSecondStep(part) else { return false }
       guard
-        try part.contains({ self.isColumn($0) }) || part.calledFunctions.contains("rand")
+        try part.contains({ self.isColumn($0) }) || part.callsVolatile
           || context.namesAggregate(part)
       else { return false }
       add(part)

@@ -9,10 +9,10 @@ extension QueryBinding {
   var rowColumns: Set<Int> { rows.named }
 
   /// Whether the expressions give the same for parts of the rows as for all at once. A function of the script language
-  /// may look at a whole column.
+  /// may look at a whole column, unless its properties show that it does not.
   /// - Precondition: the items have been bound.
   var isRowWise: Bool {
-    context.caller?.hasCalls != true && !statement.rowExpressions.contains { $0.calledFunctions.contains("rand") }
+    context.caller?.needsWholeColumns != true && !statement.rowExpressions.contains(where: \.callsVolatile)
   }
 
   /// The ordinals of the tables for which `tableFilter` holds.

@@ -35,7 +35,7 @@ final class QueryBinding {
       let scope = RowScope(source, hasWindow: statement.window != nil, bounds: bounds.range)
       let bound = binder.condition(try context.binder(scope).bind(condition))
       rows.require(scope.named)
-      if source.store != nil, condition.isRepeatable, source.areTags(scope.named) {
+      if source.store != nil, condition.isOwnAndStable, source.areTags(scope.named) {
         ofTables.append(bound)
       } else if source.store != nil, scope.named == [0], try TimeBounds.areExact(for: condition, source, context) {
         ofTimes.append(bound)
@@ -119,8 +119,11 @@ extension Expression {
   /// Whether an aggregate is called anywhere in it.
   var hasAggregate: Bool { !calledFunctions.isDisjoint(with: AggregateFunction.names) }
 
-  /// Whether this dialect computes it, and it gives the same each time.
-  var isRepeatable: Bool { isOwn && !calledFunctions.contains("rand") }
+  /// Whether it calls a function of this dialect that is declared volatile.
+  var callsVolatile: Bool { !calledFunctions.isDisjoint(with: SeriesFunctionDeclaration.volatileNames) }
+
+  /// Whether this dialect computes it, without a volatile function.
+  var isOwnAndStable: Bool { isOwn && !callsVolatile }
 
   /// The name of the function in small letters and the arguments, where it is a call.
   package var call: (name: String, arguments: [Argument])? {

@@ -52,7 +52,7 @@ struct TimeBounds {
       guard case .between(_, let first, let last) = condition.kind else { return false }
       limits = [first, last]
     }
-    guard condition.isRepeatable else { return false }
+    guard condition.isOwnAndStable else { return false }
     let bounds = try TimeBounds([condition], source, context)
     guard limits.count == 1 ? bounds.hasLow || bounds.hasHigh : bounds.hasLow && bounds.hasHigh else { return false }
     return try limits.allSatisfy { limit in

@@ -57,6 +57,8 @@ final class ScriptCaller {
 
   /// Whether an expression with a function of the script language has been bound.
   var hasCalls: Bool { !shapes.isEmpty }
+  /// Whether a bound call is not known to be immutable and row-wise.
+  var needsWholeColumns = false
 
   var session: SessionContext {
     get throws {

@@ -67,7 +67,7 @@ private final class DeletionSearch {
     used = scope.named.union([0])
     let isFiner = context.clock.precision > source.precision
     ticks = try (isFiner ? TimeBounds() : TimeBounds(written, source, context)).range
-    isRowWise = !isFiner && context.caller?.isUsed != true && written.allSatisfy(\.isRepeatable)
+    isRowWise = !isFiner && context.caller?.isUsed != true && written.allSatisfy(\.isOwnAndStable)
     isExact = isRowWise && !source.hasSecondKey
     for part in isRowWise ? written.flatMap(\.conjuncts) : [] {
       let scope = DeletionScope(source)

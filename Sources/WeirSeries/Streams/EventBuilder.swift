@@ -143,7 +143,7 @@ final class EventBuilder {
         readsRows: query?.names("%%trows") == true,
         readsPrevious: query?.names("_tpre_wstart") == true || query?.names("_tpre_wend") == true, layers: layers,
         createsChildren: create.createsChildren && query != nil && !keys.isEmpty, isFormat4: isFormat4,
-        isTriggerRowWise: expressions.allSatisfy(\.isRepeatable),
+        isTriggerRowWise: expressions.allSatisfy(\.isOwnAndStable),
         includesWindowEnd: trigger.windows?.program.rule.isInterval == false)
     }
     guard let statement = create.query else {
@@ -175,7 +175,7 @@ final class EventBuilder {
       let expression = try context.binder(scope).bind(
         name.map { Expression(.quotedColumn($0.seriesText), span: written.span) } ?? written)
       if let value = scope.named.min(), value < source.valueCount { throw refusal(source.columns[value].name) }
-      guard !scope.named.isEmpty, written.isRepeatable, !StreamChecks.readsClock([written]) else {
+      guard !scope.named.isEmpty, written.isOwnAndStable, !StreamChecks.readsClock([written]) else {
         throw refusal(written.canonicalText)
       }
       columns.formUnion(scope.named)

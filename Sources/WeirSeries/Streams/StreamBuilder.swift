@@ -192,7 +192,7 @@ struct StreamBuilder {
       items: items, context.clock, readsClock: StreamChecks.readsClock(query),
       isContested: isContested(source, binding),
       readsPlacesBack: keepsTime(source) && !StreamChecks.readsClock(query)
-        && query.rowExpressions.allSatisfy(\.isRepeatable))
+        && query.rowExpressions.allSatisfy(\.isOwnAndStable))
     return Computation(core: core, columns: columns, used: binding.used, keys: binding.keys)
   }
 

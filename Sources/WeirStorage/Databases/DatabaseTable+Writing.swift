@@ -61,37 +61,6 @@ extension DatabaseTable: SegmentedTable {
     return routed.rowCount
   }
 
-  package func update(
-    _ operation: TableOperation, choosing choose: (any PartitionView) throws -> [Int],
-    _ change: (inout TableSnapshot) throws -> [Int]?
-  ) throws {
-    try check(operation)
-    if case .moveRows = operation { return try moveRows(choosing: choose, change) }
-    let before = try view()
-    let chosen = try choose(before).map { before.partitions[$0].labels }
-    guard !chosen.isEmpty else { return }
-    try write(chosen) { write in
-      let view = try view()
-      let touched = chosen.compactMap(view.index(of:)).sorted()
-      let all = try DatabaseTable.joined(try touched.map { try view.snapshot(of: $0) }, view.shape)
-      var next = all
-      let kept = try change(&next)
-      try Interruption.check()
-      var (start, rest) = (0, (kept ?? [])[...])
-      for partition in touched {
-        let rows = start..<start + view.rowCount(of: partition)
-        start = rows.upperBound
-        if kept != nil {
-          try write.keep(RowOrder.take(rows, from: &rest), of: view, partition)
-        } else {
-          try write.replaceColumns(of: view, partition) { column in
-            all.columns[column] === next.columns[column] ? nil : next.columns[column].slice(rows.lowerBound, rows.count)
-          }
-        }
-      }
-    }
-  }
-
   static func joined(_ snapshots: [TableSnapshot], _ shape: TableSnapshot) throws -> TableSnapshot {
     if snapshots.count == 1 { return snapshots[0] }
     var all = shape

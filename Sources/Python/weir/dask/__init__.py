@@ -18,7 +18,7 @@ except ModuleNotFoundError as error:
 from .._session import Path
 from . import _cluster, _verify
 from ._graph import Graph
-from ._job import Job
+from ._job import GATHER_LIMIT, Job
 from ._verify import Mismatch
 
 __all__ = ["Mismatch", "apply", "explain", "sql"]
@@ -33,6 +33,7 @@ def sql(
     timezone: str | None = None,
     ordered: bool = True,
     partitions: int | None = None,
+    gather_limit: int = GATHER_LIMIT,
     meta: Any = None,
     verify: bool = False,
 ) -> Any:
@@ -40,11 +41,12 @@ def sql(
 
     `tables` has Dask frames, paths of files, small frames and other values by their names. `script` runs before the
     query on each worker. Without `ordered`, only `order by` gives the rows an order, which can save a shuffle.
-    `partitions` is the number of targets of each shuffle. `meta` is a frame or a dict with the types of the result; a
-    query whose columns depend on its rows runs at once without it. `verify` runs the query at once, also in this
-    process, and raises `Mismatch` for a difference.
+    `partitions` is the number of targets of each shuffle. `gather_limit` is the most bytes that one worker gets for a
+    step that needs all rows. `meta` is a frame or a dict with the types of the result; a query whose columns depend on
+    its rows runs at once without it. `verify` runs the query at once, also in this process, and raises `Mismatch` for a
+    difference.
     """
-    job, frames = Job.of(query, tables, script, module_dirs, timezone, is_ordered=ordered)
+    job, frames = Job.of(query, tables, script, module_dirs, timezone, is_ordered=ordered, gather_limit=gather_limit)
     return _start(job, frames, partitions, meta, verify)
 
 
@@ -58,6 +60,7 @@ def apply(
     module_dirs: Iterable[Path] = (),
     timezone: str | None = None,
     partitions: int | None = None,
+    gather_limit: int = GATHER_LIMIT,
     meta: Any = None,
     verify: bool = False,
 ) -> Any:
@@ -68,7 +71,9 @@ def apply(
     keys = (by,) if isinstance(by, str) else tuple(by)
     if not keys:
         raise ValueError("`by` needs at least one column")
-    job, frames = Job.of(query, tables, script, module_dirs, timezone, function=function, keys=keys)
+    job, frames = Job.of(
+        query, tables, script, module_dirs, timezone, function=function, keys=keys, gather_limit=gather_limit
+    )
     return _start(job, frames, partitions, meta, verify)
 
 

@@ -9,6 +9,7 @@ import os
 import pathlib
 import tempfile
 import threading
+import time
 import uuid
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
@@ -30,6 +31,13 @@ def other_version(who: str, theirs: str, ours: str) -> Error:
     return refusal("unsupported", f"{who} has Weir {theirs}, and the client {ours}; install the same wheel everywhere")
 
 
+GATHER_LIMIT = 256 << 20
+
+
+def _local_nanoseconds() -> int:
+    return time.time_ns() + time.localtime().tm_gmtoff * 10**9
+
+
 @dataclasses.dataclass(frozen=True)
 class Job:
     query: str
@@ -44,8 +52,15 @@ class Job:
     is_ordered: bool = False
     function: str | None = None
     keys: tuple[str, ...] = ()
+    gather_limit: int = GATHER_LIMIT
+    # The time that `now` and `today` return on all workers.
+    now: int = dataclasses.field(default_factory=_local_nanoseconds)
     version: str = VERSION
     token: str = dataclasses.field(default_factory=lambda: uuid.uuid4().hex)
+
+    def __post_init__(self) -> None:
+        if not (isinstance(self.gather_limit, int) and 0 <= self.gather_limit < 1 << 63):
+            raise ValueError(f"gather_limit must be a number of bytes, got {self.gather_limit!r}")
 
     @classmethod
     def of(
@@ -61,8 +76,7 @@ class Job:
         frames, paths, values = {}, {}, {}
         for name, value in tables.items():
             if isinstance(value, dask.dataframe.DataFrame):
-                # A named index is the last column, as in `Session.upload`.
-                frames[name] = value if value.index.name is None else _with_index(value)
+                frames[name] = _with_index(value)
             elif isinstance(value, (str, os.PathLike)):
                 paths[name] = _path(name, value)
             elif isinstance(value, Table):
@@ -109,8 +123,16 @@ def _path(name: str, given: Path) -> str:
 
 
 def _with_index(frame: Any) -> Any:
-    name = frame.index.name
-    return frame if name in frame.columns else frame.reset_index()[[*frame.columns, name]]
+    """The named levels of the index are the last columns, as in `Session.upload`."""
+    levels = frame._meta.index.names
+    names = [name for name in levels if name is not None and name not in frame.columns]
+    if not names:
+        return frame
+    return frame.map_partitions(_index_as_columns, names, meta=_index_as_columns(frame._meta, names)).clear_divisions()
+
+
+def _index_as_columns(rows: Any, names: list[Any]) -> Any:
+    return rows.reset_index(level=names)[[*rows.columns, *names]].reset_index(drop=True)
 
 
 def _module_files(folder: pathlib.Path) -> dict[str, bytes]:
@@ -142,7 +164,8 @@ class Plan:
                 raise refusal("type", f"`{job.function}` is no function")
             session["weirPlanner"] = Value(Handle.of(lib.weir_new_planner))
             large = {**{name: _frames.empty_table(schema) for name, schema in job.schemas.items()}, **job.paths}
-            arguments = job.query, tuple(large), tuple(large.values()), job.keys, job.is_ordered
+            options = job.keys, job.is_ordered, job.gather_limit, job.now
+            arguments = job.query, tuple(large), tuple(large.values()), *options
             steps, session["weirStep"], knows_columns, self.shape = session.run("weirPlanner", *arguments)
         except BaseException as error:
             self.close()

@@ -19,16 +19,19 @@ package final class Subquery {
   /// The columns of the query around that it names with their table.
   private let qualified: [Int]
   private let results: SubqueryResults?
+  /// Equal for the subqueries that are lowered from one place in a script; nil when that is unknown.
+  fileprivate let origin: String?
 
   init(
     _ query: Node, isValue: Bool, outer: OuterRow? = nil, qualified: [Int] = [], results: SubqueryResults? = nil,
-    span: SourceSpan
+    text: String? = nil, span: SourceSpan
   ) {
     self.query = query
     self.isValue = isValue
     self.outer = outer
     self.qualified = qualified
     self.results = results
+    origin = text.map { "\(span.start) \($0)" }
     self.span = span
   }
 
@@ -101,21 +104,41 @@ package final class Subquery {
   }
 }
 
-/// The answers of a query's subqueries in its present run.
+/// The answers of a query's subqueries in its present run, and the time of that run.
 final class SubqueryResults {
+  private struct Run {
+    var known: [ObjectIdentifier: (subquery: Subquery, resolution: Subquery.Resolution)] = [:]
+    /// The uncorrelated results by `Subquery.origin`. The planner binds an expression several times.
+    var constants: [String: EmbeddedValue] = [:]
+    var time: Int64?
+  }
+
   /// Nil outside of a run: each evaluation then runs the subquery.
-  private var known: [ObjectIdentifier: (subquery: Subquery, resolution: Subquery.Resolution)]?
+  private var run: Run?
 
   /// Runs `body` as one run. A query that calls itself gets its answers back afterwards.
   func inRun<Value: ~Copyable>(_ body: () throws -> Value) rethrows -> Value {
-    let before = known
-    known = [:]
-    defer { known = before }
+    let before = run
+    run = Run()
+    defer { run = before }
     return try body()
   }
 
+  /// The time at which this run first asked for it.
+  func time(or now: Int64) -> Int64 {
+    let time = run?.time ?? now
+    run?.time = time
+    return time
+  }
+
   fileprivate subscript(subquery: Subquery) -> Subquery.Resolution? {
-    get { known?[ObjectIdentifier(subquery)]?.resolution }
-    set { known?[ObjectIdentifier(subquery)] = newValue.map { (subquery, $0) } }
+    get {
+      run?.known[ObjectIdentifier(subquery)]?.resolution
+        ?? subquery.origin.flatMap { run?.constants[$0] }.map { .constant($0) }
+    }
+    set {
+      run?.known[ObjectIdentifier(subquery)] = newValue.map { (subquery, $0) }
+      if let origin = subquery.origin, case .constant(let value)? = newValue { run?.constants[origin] = value }
+    }
   }
 }

@@ -176,7 +176,7 @@ private final class AggregationCollector {
     }
     guard let call = PlainCall(expression),
       let form = (binder.lowerer.function(named: call.name) as? BuiltinFunction)?.declaration.merge,
-      call.arguments.count == form.columnCount, call.arguments.allSatisfy(binder.isRowwise)
+      call.arguments.count == form.columnCount, call.arguments.allSatisfy(binder.isElementwise)
     else { return nil }
     var places: [Int] = []
     for value in call.arguments {

@@ -1,0 +1,300 @@
+import WeirSyntax
+import WeirTables
+
+/// The aggregates of a query whose values for parts of the rows make those for all rows: the combine step of a
+/// `SplitPlan`.
+package final class MergePlan {
+  struct Aggregation {
+    enum Method {
+      case form(MergeForm)
+      case formula(BoundFormula)
+    }
+
+    let text: String
+    let call: PlannedExpression
+    /// None for `count(*)`.
+    let arguments: [PlannedExpression]
+    let method: Method
+    /// Of `filter (where …)`. The number of rows that pass is then the last partial aggregate.
+    var condition: PlannedExpression?
+
+    var form: MergeForm? { if case .form(let form) = method { form } else { nil } }
+
+    /// The number of partial aggregates.
+    var width: Int {
+      switch method {
+      case .form(let form): form.parts.count + (condition == nil ? 0 : 1)
+      case .formula(let formula): formula.width + (condition == nil ? 0 : 1)
+      }
+    }
+  }
+
+  package private(set) var keys: [PlannedExpression] = []
+  private(set) var aggregations: [Aggregation] = []
+  /// `count(1)`: an aggregate looks at no column, so that each partition gives the same value, and their number
+  /// matters.
+  private(set) var hasConstants = false
+  /// The aggregates that cannot be merged; only a plan `ofParts` without groups has any.
+  private(set) var wholes: [WholeAggregate.Plan] = []
+  /// Whether the rows do not fit into memory. The plan then also merges where that is slower than gathering them.
+  let isOfParts: Bool
+  /// The arguments of the aggregates, and their conditions.
+  private(set) var argumentChecks: [RowCheck] = []
+  /// The keys, and the other expressions that are computed row by row.
+  private var checks: [RowCheck] = []
+  /// Variables that have to hold scalars.
+  private var scalars: [Node] = []
+  /// Subqueries beside the aggregates, which have to be uncorrelated.
+  private var subqueries: [Subquery] = []
+  /// What `having` and `order by` may name besides; for the items, the names of the keys.
+  private var resultNames: Set<String> = []
+
+  /// The plan for rows that fit into memory; nil when some value needs all rows at once.
+  /// - Parameter query: over the columns, with or without rows.
+  static func of(_ query: QueryExecution) throws -> MergePlan? {
+    let made = try query.plan.merging ?? make(query, isOfParts: false)
+    query.plan.merging = .some(made)
+    return try made?.holds(query.frame, takesVectors: false) == true ? made : nil
+  }
+
+  /// The plan for rows that do not fit.
+  /// - Parameter takesVectors: whether an argument may have a vector with a value for each row.
+  static func ofParts(_ query: QueryExecution, takesVectors: Bool) throws -> MergePlan? {
+    let made = try query.plan.mergingOfParts ?? make(query, isOfParts: true)
+    query.plan.mergingOfParts = .some(made)
+    return try made?.holds(query.frame, takesVectors: takesVectors) == true ? made : nil
+  }
+
+  /// A query that cannot be bound reports that when it runs.
+  private static func make(_ query: QueryExecution, isOfParts: Bool) throws -> MergePlan? {
+    let plan = MergePlan(isOfParts: isOfParts)
+    return try query.frame.tolerating { try plan.admit(query) } == true ? plan : nil
+  }
+
+  private init(isOfParts: Bool) { self.isOfParts = isOfParts }
+
+  /// Whether the variables and subqueries of this run allow the plan.
+  private func holds(_ frame: Frame, takesVectors: Bool) throws -> Bool {
+    try frame.tolerating {
+      try scalars.allSatisfy { try $0.eval(frame).isScalar } && checks.allSatisfy { try $0.obstacle(frame) == nil }
+        && argumentChecks.allSatisfy { try $0.obstacle(frame, takesVectors: takesVectors) == nil }
+        && subqueries.allSatisfy { try $0.outerColumns(frame).isEmpty }
+    } == true
+  }
+
+  /// Whether the aggregates can be computed and merged for the first row of a query.
+  func takesTypes(of query: QueryExecution) throws -> Bool {
+    let profile = query.session.profile.take()
+    defer { query.session.profile = profile }
+    let trial = PartialAggregates(self)
+    let row = QueryExecution(query.plan, query.source.keeping([0]), query.frame)
+    return try query.frame.tolerating { try trial.add(row) && trial.merged(row.frame) != nil } == true
+  }
+
+  /// Whether each aggregate takes its value from one row, or counts the rows.
+  var picksRows: Bool { aggregations.allSatisfy { $0.form?.pick != nil || $0.arguments.isEmpty } }
+
+  /// Whether the first and the last row make the result.
+  var readsEndsOnly: Bool {
+    keys.isEmpty && aggregations.allSatisfy { $0.form?.pick == .first || $0.form?.pick == .last }
+  }
+
+  // MARK: Planning
+
+  private func admit(_ query: QueryExecution) throws -> Bool {
+    let statement = query.statement
+    let clause = query.plan.grouping
+    let isPivot = isOfParts && clause?.kind == .pivot && statement.grouping.count == 1 && statement.having == nil
+    guard clause == nil ? statement.having == nil : clause?.kind == .group || isPivot, clause?.sets.isEmpty ?? true
+    else { return false }
+    let named = clause.map { query.keys(of: $0) } ?? []
+    keys = named.map(\.value)
+    checks = try keys.map { try $0.check(query) }
+    guard checks.allSatisfy({ $0.properties.readsColumns && takes($0) && (isOfParts || $0.properties.cost != .costly) })
+    else { return false }
+    resultNames = isPivot ? [] : Set(named.map(\.name))
+    let items = try query.items()
+    for item in items where try item.names.count > 1 || !admit(item.value.expression, query) { return false }
+    // `order by` sees the columns of the pivot.
+    if isPivot {
+      return Set(items.map { TreePrinter.metacode.text($0.value.expression) }) == Set(aggregations.map(\.text))
+    }
+    resultNames.formUnion(items.flatMap(\.names))
+    if let having = statement.having, try !admit(having, query) { return false }
+    for item in statement.order where item.expression.integerLiteral == nil && !isResultColumn(item.expression) {
+      if try clause == nil || !admit(item.expression, query) { return false }
+    }
+    return clause != nil || !aggregations.isEmpty || !wholes.isEmpty
+  }
+
+  private func takes(_ check: RowCheck) -> Bool {
+    check.properties.isRowwise && (isOfParts || !check.properties.hasSubquery)
+  }
+
+  /// Whether an expression is computed from keys and aggregates, which are noted.
+  private func admit(_ expression: Expression, _ query: QueryExecution) throws -> Bool {
+    let known = scalars.count
+    if try admitElementwise(expression, query) { return true }
+    guard isOfParts else { return false }
+    // Any other expression is evaluated for each group, and may read the rows only through aggregates.
+    scalars.removeSubrange(known...)
+    let rest = try MergedGroups.replacingCalls(in: expression) { call in
+      try self.admitAggregate(call, query) ? Expression(.constant(.null), span: call.span) : nil
+    }
+    let properties = ExpressionProperties(rest, query.binder)
+    guard !properties.readsColumns else { return false }
+    subqueries += try query.binder.bind(rest).subqueries
+    return true
+  }
+
+  /// Whether `ExpressionSplitter` computes an expression from the columns of the keys and aggregates.
+  private func admitElementwise(_ expression: Expression, _ query: QueryExecution) throws -> Bool {
+    if try isKey(expression, query) || isResultColumn(expression) { return true }
+    switch expression.kind {
+    case .constant: return true
+    case .name(let name):
+      guard query.binder.columns.index(of: name.text) == nil, query.binder.lowerer.function(named: name.text) == nil
+      else { return false }
+      scalars.append(try query.binder.bind(expression).node)
+      return true
+    case .unary(_, let operand): return try admitElementwise(operand, query)
+    case .binary(let operation, let left, let right):
+      return try operation.isElementwise && admitElementwise(left, query) && admitElementwise(right, query)
+    default:
+      guard let call = PlainCall(expression), query.binder.elementwiseFunction(call.name) != nil else {
+        // `size` is no aggregate for the splitter.
+        let name = PlainCall(expression.withoutFilter.call)?.name
+        return try name.flatMap(query.binder.lowerer.function)?.isAggregate == true && admitAggregate(expression, query)
+      }
+      return try call.arguments.allSatisfy { try admitElementwise($0, query) }
+    }
+  }
+
+  private func admitAggregate(_ expression: Expression, _ query: QueryExecution) throws -> Bool {
+    let (function, filter) = expression.withoutFilter
+    guard isOfParts || filter == nil, let call = PlainCall(function),
+      let declaration = (query.binder.lowerer.function(named: call.name) as? BuiltinFunction)?.declaration
+    else { return false }
+    let text = TreePrinter.metacode.text(expression)
+    if aggregations.contains(where: { $0.text == text }) || wholes.contains(where: { $0.text == text }) { return true }
+    if isOfParts, query.plan.grouping == nil, filter == nil,
+      let whole = try WholeAggregate.Plan(expression, call, name: declaration.name, query)
+    {
+      wholes.append(whole)
+      checks.append(try whole.values.check(query))
+      return true
+    }
+    var columns = call.arguments
+    let method: Aggregation.Method
+    if PlainCall.isRowCount(function) {
+      columns = []
+      method = .form(.size)
+    } else if let form = declaration.merge, columns.count == form.columnCount {
+      method = .form(form)
+    } else if isOfParts, let formula = declaration.formula, formula.takes(columns) {
+      method = .formula(BoundFormula(formula, options: Array(columns.dropFirst(formula.columnCount))))
+      columns = Array(columns.prefix(formula.columnCount))
+    } else {
+      return false
+    }
+    let arguments = columns.map { PlannedExpression($0) }
+    let condition = filter.map { PlannedExpression($0) }
+    let own = try (arguments + [condition].compactMap(\.self)).map { try $0.check(query) }
+    guard own.allSatisfy(takes), !columns.contains(where: \.isStar) else { return false }
+    if columns.isEmpty || own.prefix(columns.count).contains(where: \.properties.readsColumns) {
+      argumentChecks += own
+    } else {
+      guard own.allSatisfy(\.properties.isElementwise) else { return false }
+      hasConstants = true
+      query.binder.lowerer.reportHabits(in: expression, query.binder.columns)
+    }
+    aggregations.append(
+      Aggregation(
+        text: text, call: PlannedExpression(expression), arguments: arguments, method: method, condition: condition))
+    return true
+  }
+
+  private func isKey(_ expression: Expression, _ query: QueryExecution) throws -> Bool {
+    guard !keys.isEmpty else { return false }
+    let signature = try query.binder.signature(expression)
+    return try keys.contains { try $0.signature(query) == signature }
+  }
+
+  private func isResultColumn(_ expression: Expression) -> Bool {
+    switch expression.kind {
+    case .name(let name): resultNames.contains(name.text)
+    case .quotedColumn(let name): resultNames.contains(name)
+    default: false
+    }
+  }
+
+  // MARK: Merging
+
+  /// Merges the groups of parts.
+  /// - Parameter columns: as `PartialAggregates.columns` gives them.
+  /// - Returns: nil when the types of the columns have no merging.
+  package func merged(_ columns: [Vector], rowCount: Int, _ frame: Frame) throws -> MergedGroups? {
+    let threads = frame.session.host.threads
+    let keys = Array(columns.prefix(keys.count))
+    let grouping =
+      try keys.isEmpty ? RowGrouping.single(rowCount: rowCount) : RowGrouping.make(keys: keys, threads: threads)
+    var aggregates: [String: Vector] = [:]
+    var rest = columns.dropFirst(keys.count)
+    for aggregation in aggregations {
+      var (values, groups) = (Array(rest.prefix(aggregation.width)), grouping)
+      rest.removeFirst(aggregation.width)
+      if aggregation.condition != nil {
+        let rows = try Self.countingParts(values.removeLast(), grouping)
+        values = try values.map { try $0.gather(rows) }
+        groups = try grouping.keeping(rows)
+      }
+      guard let merged = try merged(aggregation, values, groups, frame) else { return nil }
+      // A sum of sums would take a wider decimal type again.
+      let isWidened = merged.type.isDecimal && values[0].type.isDecimal && merged.type != values[0].type
+      let isOwnType = aggregation.form != nil || values.count == 1
+      aggregates[aggregation.text] =
+        try isWidened && isOwnType ? merged.cast(to: values[0].type, scale: values[0].scale) : merged
+    }
+    return MergedGroups(
+      keys: try keys.map { try $0.gather(grouping.firstRows, threads) }, firstRows: grouping.firstRows,
+      aggregates: aggregates)
+  }
+
+  private func merged(
+    _ aggregation: Aggregation, _ values: [Vector], _ groups: RowGrouping, _ frame: Frame
+  ) throws -> Vector? {
+    switch aggregation.method {
+    case .formula(let formula): return try formula.merged(values, groups, frame)
+    case .form(let form):
+      if let merged = try form.merged(values, groups) { return merged }
+      // Sums of decimals and the extremes of symbols have no kernel for groups.
+      guard isOfParts, values.count == 1, form.pick != nil || form.readsSums else { return nil }
+      return try form.parts[0].groupByGroup(values, groups)
+    }
+  }
+
+  /// The partial groups in which a condition has left rows. A group without any keeps its first one.
+  private static func countingParts(_ counts: Vector, _ grouping: RowGrouping) throws -> [Int] {
+    let ids = grouping.ids.pointer(Int32.self)
+    let isFilled = try (0..<counts.count).map { try counts.cell(at: $0).asInt64() > 0 }
+    var hasRows = [Bool](repeating: false, count: grouping.groupCount)
+    for row in isFilled.indices where isFilled[row] { hasRows[Int(ids[row])] = true }
+    return isFilled.indices.filter { isFilled[$0] || !hasRows[Int(ids[$0])] && grouping.firstRows[Int(ids[$0])] == $0 }
+  }
+}
+
+extension Aggregate {
+  /// One value per group, for types without a kernel for groups; nil for lists and tuples.
+  func groupByGroup(_ columns: [Vector], _ grouping: RowGrouping) throws -> Vector? {
+    guard !columns.contains(where: \.storage.isNested) else { return nil }
+    let (rows, offsets) = try grouping.sortedRows()
+    let arranged = try columns.map { try $0.gather(rows) }
+    let values = AnyVector(capacity: grouping.groupCount)
+    for group in 0..<grouping.groupCount {
+      try Interruption.check(atRow: group)
+      let slices = arranged.map { $0.slice(offsets[group], offsets[group + 1] - offsets[group]) }
+      values.push(try whole(slices, grouping.threads))
+    }
+    return try ResultAssembly.collapsed(values)
+  }
+}

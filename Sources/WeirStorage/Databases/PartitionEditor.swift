@@ -1,0 +1,85 @@
+import WeirTables
+
+/// The change of one partition.
+package enum PartitionEdit {
+  /// The rows that stay, ascending.
+  case keep([Int])
+  /// New values of columns, by their index.
+  case replace([Int: Vector])
+}
+
+/// Rewrites partitions of a table on disk one by one. Readers see none of the changes before all are committed.
+///
+///     try table.edit(.delete, choosing: { $0.all }) { editor in
+///       for partition in editor.partitions { try editor.change(partition) { _ in .keep([0]) } }
+///     }
+package final class PartitionEditor {
+  /// The partitions that are locked for the change, ascending.
+  package let partitions: [Int]
+  fileprivate let before: DatabaseTableView
+  fileprivate var write: PartitionWrite
+
+  fileprivate init(_ view: DatabaseTableView, _ partitions: [Int], _ write: PartitionWrite) {
+    before = view
+    self.partitions = partitions
+    self.write = write
+  }
+
+  /// The table as it was before the change.
+  package var view: any PartitionView { before }
+
+  /// Writes the new files of a partition, which may be changed once.
+  package func change(_ partition: Int, _ edit: (any PartitionRows) throws -> PartitionEdit) throws {
+    try Interruption.check()
+    switch try edit(try before.rows(of: partition)) {
+    case .keep(let rows): try write.keep(rows, of: before, partition)
+    case .replace(let columns): try write.replaceColumns(of: before, partition) { columns[$0] }
+    }
+  }
+}
+
+extension DatabaseTable {
+  /// Locks the partitions that `choose` gives, and commits the changes that `body` makes to them: all, or none when
+  /// anything throws. `body` is not called when there is no such partition.
+  package func edit(
+    _ operation: TableOperation, choosing choose: (any PartitionView) throws -> [Int],
+    _ body: (PartitionEditor) throws -> Void
+  ) throws {
+    try check(operation)
+    let before = try view()
+    let chosen = try choose(before).map { before.partitions[$0].labels }
+    guard !chosen.isEmpty else { return }
+    try write(chosen) { write in
+      let view = try view()
+      let editor = PartitionEditor(view, chosen.compactMap(view.index(of:)).sorted(), write)
+      try body(editor)
+      write = editor.write
+    }
+  }
+
+  package func update(
+    _ operation: TableOperation, choosing choose: (any PartitionView) throws -> [Int],
+    _ change: (inout TableSnapshot) throws -> [Int]?
+  ) throws {
+    if case .moveRows = operation {
+      try check(operation)
+      return try moveRows(choosing: choose, change)
+    }
+    try edit(operation, choosing: choose) { editor in
+      let view = editor.before
+      let all = try DatabaseTable.joined(try editor.partitions.map { try view.snapshot(of: $0) }, view.shape)
+      var next = all
+      let kept = try change(&next)
+      let changed = all.columns.indices.filter { all.columns[$0] !== next.columns[$0] }
+      var (start, rest) = (0, (kept ?? [])[...])
+      for partition in editor.partitions {
+        let rows = start..<start + view.rowCount(of: partition)
+        start = rows.upperBound
+        try editor.change(partition) { _ in
+          if kept != nil { return .keep(RowOrder.take(rows, from: &rest)) }
+          return .replace(changed.reduce(into: [:]) { $0[$1] = next.columns[$1].slice(rows.lowerBound, rows.count) })
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,105 @@
+"""A call has the same result in memory, in partitions and spilled. That checks the declarations of functions."""
+
+import json
+import math
+import re
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from conftest import BINARY
+
+NUMBERS = ("x", "k")
+# The topics of the help, and the first two columns of the calls of their functions.
+TOPICS = {
+    **{topic: [NUMBERS] for topic in ["mathematics", "statistics", "nulls", "types", "operators", "row-functions"]},
+    "dates": [("day", "day"), ("ts", "ts")],
+    "strings": [("s", "s")],
+}
+# The days are an odd number apart, so that a grid which starts in each partition shows.
+ROWS = """i = 0..47; h = i * i % 607 * i % 607
+rows = table(2024.01.01 + i / 12 * 45 as day, i % 3 as part, iif(h % 7 == 0, double(), h % 90 * 0.25) as x,
+  iif(h % 11 == 0, int(), h % 15) as k, timestamp(2024.01.01 + i / 12 * 45) + h * 100000 as ts,
+  "s" + string(h % 9) as s)
+def show(query) {
+  try { answer = runSQL(query); print(toStdJson([schema(answer).colDefs.typeString, answer.values()])) }
+  catch (error) { print("null") }
+}
+"""
+WHOLE = "t = rows"
+PARTITIONED = 't = database("", VALUE, distinct(rows.day)).createPartitionedTable(rows, `t, `day).append!(rows)'
+ARGUMENTS = {
+    "offset": ["NULL", "2023.12.01", "1"],
+    "rule": ['"2D"', '"7H"', '"6H"', '"M"', '"2W"'],
+    "closed": ['"right"'],
+    "label": ['"right"'],
+    "origin": ['"start"', '"epoch"'],
+    "biased": ["false"],
+    "k": ["7"],
+    "q": ["0.3"],
+    "pattern": ['"s1"'],
+    "format": ['"yyyy-MM"'],
+    "unit": ['"d"'],
+    "interpolation": ['"lower"'],
+}
+# These read the clock, change the session, or take long.
+SKIPPED = re.compile(r"now|today|.*MarketHoliday|.*!|arima|vectorAR|varma|garch|stl|esd|seasonalEsd|adfuller|coint")
+
+
+def argument_lists(parameters: list[str], other: str) -> Iterator[list[str]]:
+    """The arguments after the first, for each number of optional ones."""
+    if not parameters or parameters[0].startswith("["):
+        yield []
+    if parameters:
+        name = re.sub(r"[\[\]]|=.*", "", parameters[0])
+        for value in ARGUMENTS.get(name, [other if name in ("Y", "X", "value") else "2"]):
+            yield from ([value, *rest] for rest in argument_lists(parameters[1:], other))
+
+
+def calls() -> Iterator[str]:
+    for topic, columns in TOPICS.items():
+        text = (Path(__file__).parents[2] / f"Sources/CWeir/Topics/{topic}.txt").read_text()
+        for name, parameters in re.findall(r"(?m)^== (\w+)\((.+)\)$", text):
+            if not SKIPPED.fullmatch(name):
+                for first, other in columns:
+                    for rest in argument_lists(parameters.split(", ")[1:], other):
+                        yield f"{name}({', '.join([first, *rest])})"
+
+
+def answers(folder: Path, table: str, queries: list[str], settings: str = "") -> list[object]:
+    (folder / "weir.cfg").write_text(f"spillDir={folder / 'spill'}\n{settings}\n")
+    (folder / "queries.txt").write_text("\n".join(queries))
+    script = f'{ROWS}{table}\nfor (query in file("queries.txt").readLines(100000)) show(query)'
+    command = [BINARY, "--home", "home", "--config", "weir.cfg", "-c", script]
+    done = subprocess.run(command, cwd=folder, capture_output=True, check=True, timeout=600)
+    # Some functions return bytes that are not UTF-8.
+    return [json.loads(line.decode("latin-1"), strict=False) for line in done.stdout.splitlines()]
+
+
+def is_close(one: object, other: object) -> bool:
+    if isinstance(one, list) and isinstance(other, list):
+        return len(one) == len(other) and all(map(is_close, one, other))
+    if isinstance(one, float) and isinstance(other, (int, float)):
+        return math.isclose(one, other, rel_tol=1e-9, abs_tol=1e-9)
+    return one == other
+
+
+@pytest.fixture(scope="module")
+def expected(tmp_path_factory) -> dict[str, object]:
+    folder = tmp_path_factory.mktemp("whole")
+
+    def valid(queries: list[str]) -> dict[str, object]:
+        return {query: found for query, found in zip(queries, answers(folder, WHOLE, queries), strict=True) if found}
+
+    plain = valid([f"select {call} as c from t" for call in calls()])
+    aggregates = [query for query, (_, (column, *_)) in plain.items() if len(column) == 1]
+    assert len(plain) > 400 and len(aggregates) > 50
+    return plain | valid([f"{query} group by part" for query in aggregates])
+
+
+@pytest.mark.parametrize("settings", ["", "spillThreshold=1e-6"])
+def test_a_call_has_one_result_however_its_rows_are_split(tmp_path, expected, settings):
+    found = answers(tmp_path, PARTITIONED, list(expected), settings)
+    assert [query for query, answer in zip(expected, found, strict=True) if not is_close(expected[query], answer)] == []
