@@ -158,6 +158,10 @@ def test_a_step_that_needs_all_rows_runs_on_one_worker_up_to_a_limit(tables, que
     assert query.splitlines()[refusal.value.line - 1][refusal.value.column - 1 :].startswith(culprit)
 
 
+def test_a_function_of_the_pivoted_columns(tables):
+    weir.dask.sql("select ffill(last(price)) from t pivot by minute(ts), sym", tables, verify=True)
+
+
 @pytest.mark.parametrize(
     "query",
     [

@@ -164,6 +164,8 @@ final class PivotExecution {
     if let result = value.matrix, result.rows == rowCount, result.columns == columnLabels.count {
       return .matrix(result)
     }
+    // A matrix without cells has no type, and a function of its columns gives an empty tuple.
+    if rowCount == 0, value.tuple != nil { return .matrix(try matrix(AnyVector(capacity: 0))) }
     guard value.tuple == nil, let column = value.vector, column.count == rowCount else {
       throw ScriptError(
         .shape, "`pivot by` needs one value per row or a matrix, got \(ValueDescription.short(value))", at: span)
