@@ -370,6 +370,12 @@ final class ConditionalNode: Node {
 
   override func eval(_ frame: Frame) throws -> Cell {
     let value = try condition.eval(frame)
+    guard value.raw.isTrueOrFalse else { return try choose(by: value, frame) }
+    return value.raw.bits == 1 ? try then.eval(frame) : try otherwise.eval(frame)
+  }
+
+  @inline(never)
+  private func choose(by value: borrowing Cell, _ frame: Frame) throws -> Cell {
     if value.isScalar {
       return try Node.isTrue(value, at: condition.span) ? try then.eval(frame) : try otherwise.eval(frame)
     }
