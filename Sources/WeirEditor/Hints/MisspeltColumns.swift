@@ -80,7 +80,7 @@ struct MisspeltColumns {
     }
   }
 
-  /// Whether a block that may not have run before a use defines one of the columns, such as the other branch of an `if`.
+  /// Whether a block that may not have run before a use, such as the other branch of an `if`, defines a column.
   private func isDefinedInOtherBlock(_ columns: [ScriptSymbol], than use: SourceSpan) -> Bool {
     script.nodes.blocks.contains { block in
       guard let first = block.first, let last = block.last else { return false }

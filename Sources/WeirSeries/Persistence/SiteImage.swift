@@ -247,7 +247,7 @@ struct SiteImage {
       let store = try store(&decoder)
       for _ in 0..<(try decoder.count()) {
         let table = try decoder.count()
-        var rows = ShownRows(times: try SortedTimes(saved: &decoder))
+        var rows = ShownKeys(times: try SortedTimes(saved: &decoder))
         for _ in 0..<(store.hasSecondKey ? try decoder.count() : 0) {
           rows.compositeKeys.insert(RowKey(time: try decoder.number(), second: try decoder.scalar()))
         }

@@ -50,7 +50,7 @@ struct RetainedTimes {
 }
 
 /// The keys of the expired rows of one table that queries see.
-struct ShownRows {
+struct ShownKeys {
   var times = SortedTimes()
   /// Empty where the time alone is the key.
   var compositeKeys: Set<RowKey> = []
@@ -84,9 +84,9 @@ extension RowStore {
     for row in rows where times[row] < end {
       let table = isFamily ? Int(owners[row]) : 0
       found[table, default: []].append(times[row])
-      if hasSecondKey { shownExpiredRows[table, default: ShownRows()].compositeKeys.insert(key(of: row)) }
+      if hasSecondKey { shownExpiredRows[table, default: ShownKeys()].compositeKeys.insert(key(of: row)) }
     }
-    for (table, own) in found { shownExpiredRows[table, default: ShownRows()].times.formUnion(own) }
+    for (table, own) in found { shownExpiredRows[table, default: ShownKeys()].times.formUnion(own) }
     return withExtendedLifetime(column) { !found.isEmpty }
   }
 

@@ -47,7 +47,7 @@ final class RowStore {
   var segments: [SegmentView] = []
   /// By table, the rows of the head that had expired when they were inserted. Queries see these rows
   /// until the head is flushed, so that a script with fixed timestamps finds the rows that it has just written.
-  var shownExpiredRows: [Int: ShownRows] = [:]
+  var shownExpiredRows: [Int: ShownKeys] = [:]
   /// Whether a row has come whose effect on streams depends on the statement that brought it.
   var needsAnnouncing = false
   /// While a flush writes a copy of the store: for each column its index in that copy, or nil for a later one.

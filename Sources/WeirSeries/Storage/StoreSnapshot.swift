@@ -8,7 +8,7 @@ struct StoreSnapshot {
   /// By the ordinal of the table. Only those of the tables that the snapshot was taken for have all their rows.
   let lines: [RowStore.Line]
   /// See `RowStore.shownExpiredRows`.
-  let shownExpiredRows: [Int: ShownRows]
+  let shownExpiredRows: [Int: ShownKeys]
   /// By table: stored times whose rows in the head are left out.
   var hiddenTimes: [Int: [ClosedRange<Int64>]] = [:]
 
