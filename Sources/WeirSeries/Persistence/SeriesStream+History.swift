@@ -39,11 +39,29 @@ extension SeriesStream {
   /// Derives that state for a core of an earlier format.
   func assumeHistory() {
     core.assumeHistory()
+    markVirtualRows()
     guard deviations.contains(.droppedTables), let members = source.family?.members else { return }
     let dropped = members.indices.filter { members[$0] == nil }.map {
       TableState(ordinal: $0, name: "", tags: [], lastTick: .min, memberCount: members.count)
     }
     backlog.insert(StreamStep(.drop(dropped), now: 0), at: backlog.firstIndex(where: \.isPause) ?? backlog.count)
+  }
+
+  /// An earlier format does not tell which tags and sources a virtual table has had, so the core keeps its rows.
+  private func markVirtualRows() {
+    guard source.store.isVirtual, let windows = core.windows, !core.hasEvictedRows, evictedBefore == nil else { return }
+    source.markStoredRows()
+    let latest = windows.timelines.lazy.map(\.latest).max() ?? .min
+    for table in source.tables { source.ledger.markEarlier(through: latest, of: table.ordinal) }
+  }
+
+  /// Restores the record of an image that has the horizons. It follows the record of the core.
+  func restoreLimits(image decoder: inout ByteDecoder, format: Int) throws {
+    try restoreLimits(&decoder)
+    guard format < 6, source.store.isVirtual, core.hasEvictedRows else { return }
+    // A compaction has evicted rows, which the marks of `markVirtualRows` would keep from being read back.
+    source.ledger.removeAll()
+    core.assumeHistory()
   }
 
   /// `assumeHistory` for a stream of an image.

@@ -265,7 +265,9 @@ struct SiteImage {
       guard let stream = site.network.stream(numbered: try decoder.count()) else { return }
       try stream.restoreHistory(&decoder)
       site.network.note(stream)
-    case .streamLimits: try site.network.stream(numbered: try decoder.count())?.restoreLimits(&decoder)
+    case .streamLimits:
+      let stream = site.network.stream(numbered: try decoder.count())
+      try stream?.restoreLimits(image: &decoder, format: site.replayedFormat)
     case .format2Stream:
       _ = try site.restoreStream(try SavedStream(saved: &decoder), number: site.nextStreamNumber, BindingResults()) {
         try $0.assumeHistory(queued: try $0.restore(&decoder))
