@@ -72,9 +72,15 @@ extension SeriesStream {
       backlog = []
       (core as? WindowStreamCore)?.lateRows.entriesMax = untreated.entriesMax
     }
+    // The former source of a virtual table may have had later rows than its present one.
+    var formerTicks: [Int: Int64] = [:]
+    for case .relink(let table, _) in ended.tableSteps.map(\.work) {
+      formerTicks[table.ordinal] = max(table.lastTick, formerTicks[table.ordinal] ?? .min)
+    }
     for table in source.tables {
       let known = table.ordinal < ended.lastTicks.count ? ended.lastTicks[table.ordinal] : .min
-      guard let last = table.lastTick, last > known else { continue }
+      let last = max(table.lastTick ?? .min, formerTicks[table.ordinal] ?? .min)
+      guard last > known else { continue }
       core.rereadSource?.ledger.markUntreated(known + 1...last, of: table.ordinal)
     }
     perform((ended.inputBytes > 0 ? [StreamStep(.missingRows, now: now)] : []) + ended.tableSteps)

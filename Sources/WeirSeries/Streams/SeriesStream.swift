@@ -198,7 +198,7 @@ final class SeriesStream {
   }
 
   /// Up to its last tick, a virtual table no longer shows the rows that were counted.
-  /// - Parameter rows: its former rows, if the core has evicted any.
+  /// - Parameter rows: its former rows, if the core may need them.
   @discardableResult
   func relink(_ table: TableState, rows: SeriesSource.Rows, now: Int64) -> StreamStep {
     deviations.insert(.otherSources)

@@ -149,10 +149,15 @@ final class StreamSource {
   /// - Parameter tables: as for `storedRows`. The result may also have rows of other tables.
   func rowsBeforePendingSteps(_ range: ClosedRange<Int64>, of tables: [Int]?) throws -> [SeriesSource.Rows] {
     var changed: Set<RowID> = []
+    // The core knows no row that a virtual table has from a later source.
+    var relinked: Set<Word> = []
     var batches: [SeriesSource.Rows] = []
     /// The rows in the range that no earlier step has changed.
     func firstChanged(_ rows: SeriesSource.Rows) -> [Int] {
-      (0..<rows.count).filter { range.contains(rows.tick(at: $0)) && changed.insert(id(of: $0, in: rows)).inserted }
+      (0..<rows.count).filter { row in
+        range.contains(rows.tick(at: row)) && !relinked.contains(rows.tables[row])
+          && changed.insert(id(of: row, in: rows)).inserted
+      }
     }
     for step in pendingSteps {
       let input: StreamInput
@@ -166,12 +171,14 @@ final class StreamSource {
         batches.append(old)
       }
       _ = firstChanged(input.inserted)
+      if case .relink(let table, _) = step.work { relinked.insert(Word(table.ordinal)) }
     }
     let unannounced = (store.announcedCount..<store.count).filter { row in
       table?.family == nil || Int(store.owners[row]) == table?.ordinal
     }
     if !unannounced.isEmpty { _ = firstChanged(try read(RowNumbers(unannounced))) }
     var stored = try storedRows(range, of: try readable(tables))
+    if !relinked.isEmpty { stored = try stored.selecting { !relinked.contains($1) } }
     if !changed.isEmpty { try stored.keep((0..<stored.count).filter { !changed.contains(id(of: $0, in: stored)) }) }
     return [stored] + batches
   }

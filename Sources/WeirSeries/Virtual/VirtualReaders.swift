@@ -78,7 +78,7 @@ final class VirtualReaders {
         stream.catchUp()
         let lastTick = table.lastTick ?? .min
         do {
-          let tables = lastTick > .min && stream.core.hasEvictedRows ? try source.readable([table.ordinal]) : []
+          let tables = lastTick > .min && stream.mayReadRowsBack ? try source.readable([table.ordinal]) : []
           let rows = try tables == [] ? source.read(RowNumbers()) : source.storedRows(.min ... .max, of: tables)
           relinkings.append(Relinking(stream: stream, table: table, lastTick: lastTick, rows: rows))
         } catch {
@@ -286,6 +286,13 @@ final class VirtualReaders {
     return StreamInput(
       deleted: deleted.isEmpty ? nil : try part(old, deleted),
       replaced: replaced.isEmpty ? nil : try part(old, replaced), inserted: rows, stored: rows)
+  }
+}
+
+extension SeriesStream {
+  /// Whether its core has evicted rows, or may have when a pause is undone or a backlog is taken in.
+  fileprivate var mayReadRowsBack: Bool {
+    core.hasEvictedRows || core.rereadSource != nil && (isPaused || !backlog.isEmpty)
   }
 }
 
