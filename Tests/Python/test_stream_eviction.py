@@ -1,6 +1,7 @@
-"""After a flush, the saved state of a stream does not grow with the number of its closed windows."""
+"""After a flush, the state of a stream does not grow with its closed windows, and gives the same results."""
 
 import subprocess
+from pathlib import Path
 
 import pytest
 
@@ -34,3 +35,30 @@ def test_closed_windows_leave_the_state(tmp_path, stream):
         return sum(len(path.read_bytes().rstrip(b"\0")) for path in (home / "series").glob("journal*"))
 
     assert image_bytes(500) < image_bytes(20) + 480
+
+
+def run(home, script: str) -> list[str]:
+    command = [BINARY, "--home", home, "-c", script]
+    return subprocess.run(command, capture_output=True, text=True, check=True).stdout.split()
+
+
+def test_a_stream_of_format_5_keeps_the_rows_of_former_sources(tmp_path):
+    sample = Path(__file__).parents[1] / "StoredFormats/virtual/home.tar.gz"
+    subprocess.run(["tar", "-C", tmp_path, "-xzf", sample], check=True)
+    script = """use d; insert into other values (80000, 7) (100000, 8); flush database d;
+        insert into other values (3000, 10) e.pump values (3000, 10);
+        print(exec v from sums order by ts); print(exec v from runs order by ts); exec v from e.runs order by ts"""
+    assert run(tmp_path, script) == ["[11,2,3,4,7,8]", "[2,1,1,1,1]", "[11,2,3,4]"]
+
+
+def test_a_damaged_source_is_not_taken_for_a_missing_one(tmp_path):
+    script = f"""{TABLES} create table a.other (ts timestamp, v int);
+        create vtable a.p2 (v from a.other.v) using a.pumps tags (1);
+        create stream s trigger at_once into a.o as select _wstart ts, sum(v) v from a.pumps interval(10s);
+        insert into pump values (1000, 1) (20000, 2) (40000, 3) (60000, 4); flush database d;
+        insert into pump values (60000, 5);"""
+    run(tmp_path, script)
+    (segment,) = (tmp_path / "series").rglob("*.seg*")
+    segment.unlink()
+    assert run(tmp_path, "insert into a.other values (2000, 10); exec first(v) from a.o") == ["1"]
+    assert run(tmp_path, "exec status from information_schema.ins_streams") == ['["held"]']

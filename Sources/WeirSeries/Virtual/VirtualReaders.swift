@@ -184,6 +184,8 @@ final class VirtualReaders {
         let kind = ScriptError(error, at: .none).kind
         if kind == .memory || kind == .interrupted { throw error }
         stream.fail(error)
+        // The journal is replayed when a damaged source is back.
+        if kind == .io { continue }
         // The rows that come while a source is missing are not counted.
         let source = stream.source
         guard try source.readable([table]) == [], let own = source.table ?? source.family?.members[table] else {
@@ -307,10 +309,15 @@ extension StreamSource {
 
   /// Leaves out the virtual tables that lack a source, and therefore have no rows that could be read back.
   /// - Parameter tables: ascending ordinals of children; nil for all that the stream reads.
+  /// - Throws: the error of a source that has rows but cannot give them, as in a damaged database.
   func readable(_ tables: [Int]?) throws -> [Int]? {
     guard store.isVirtual else { return tables }
     let snapshot = try SeriesSnapshot(source, tables: tables)
-    return snapshot.tables.filter { (try? snapshot.virtual?.inputs(of: $0, snapshot.columns, used: used)) != nil }
+    return try snapshot.tables.filter { table in
+      do {
+        return try snapshot.virtual?.inputs(of: table, snapshot.columns, used: used) != nil
+      } catch let error as KernelError where [.name, .type, .value].contains(error.kind) { return false }
+    }
   }
 
   /// Whether rows of a store come to the stream, perhaps through virtual tables.
