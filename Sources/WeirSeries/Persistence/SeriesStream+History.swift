@@ -50,9 +50,9 @@ extension SeriesStream {
   /// An earlier format does not tell which tags and sources a virtual table has had, so the core keeps its rows.
   private func markVirtualRows() {
     guard source.store.isVirtual, let windows = core.windows, !core.hasEvictedRows, evictedBefore == nil else { return }
-    source.markStoredRows()
+    windows.source.markStoredRows()
     let latest = windows.timelines.lazy.map(\.latest).max() ?? .min
-    for table in source.tables { source.ledger.markEarlier(through: latest, of: table.ordinal) }
+    for table in source.tables { windows.ledger.markEarlier(through: latest, of: table.ordinal) }
   }
 
   /// Restores the record of an image that has the horizons. It follows the record of the core.
@@ -60,7 +60,7 @@ extension SeriesStream {
     try restoreLimits(&decoder)
     guard format < 6, source.store.isVirtual, core.hasEvictedRows else { return }
     // A compaction has evicted rows, which the marks of `markVirtualRows` would keep from being read back.
-    source.ledger.removeAll()
+    core.rereadSource?.ledger.removeAll()
     core.assumeHistory()
   }
 
