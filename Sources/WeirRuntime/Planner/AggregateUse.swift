@@ -61,7 +61,7 @@ struct AggregateUse {
     }
     if try binder.bind(expression).columns.isEmpty {
       let properties = ExpressionProperties(expression, binder)
-      return properties.stability != .volatile && !properties.hasSubquery && properties.scriptUse == .none
+      return !properties.hasOpenType && !properties.hasSubquery
     }
     let (function, condition) = expression.withoutFilter
     guard let call = PlainCall(function), let builtin = binder.lowerer.function(named: call.name) as? BuiltinFunction,

@@ -71,10 +71,11 @@ package struct ExpressionProperties {
 
   /// Whether it may be evaluated again, with the values that its variables have in this run.
   func isRepeatable(_ query: QueryExecution) throws -> Bool {
-    try stability != .volatile
-      && !query.hasVariable(among: callees) { value in
-        value.function != nil || value.tuple != nil || value.dictionary?.valueType == .any || value.heapKind == .code
-      }
+    try stability != .volatile && !query.hasVariable(among: callees, where: Self.mayHoldFunction)
+  }
+
+  static func mayHoldFunction(_ value: borrowing Cell) -> Bool {
+    value.function != nil || value.tuple != nil || value.dictionary?.valueType == .any || value.heapKind == .code
   }
 }
 

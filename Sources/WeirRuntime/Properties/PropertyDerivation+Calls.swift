@@ -80,7 +80,7 @@ extension PropertyDerivation {
     {
       return rowwise(expression, forms, after: before)
     }
-    let wholes = forms.indices.filter { !rows.contains($0) }.map { forms[$0] }
+    let wholes = forms.indices.filter { !rows.contains($0) }.map { (arguments[$0], forms[$0]) }
     let form = rowwise(expression, Array(forms[rows]), wholes: wholes, after: before)
     // Such a function may make a list of a scalar: `split`.
     if form.isFixed { return declaration.rowArguments == nil ? form : .fixed(nil) }
@@ -132,6 +132,8 @@ extension PropertyDerivation {
     guard forms.allSatisfy(\.isFixed) else {
       return result?.isRows == true ? .rows : whole(expression, [.rows], after: before)
     }
+    // It gets no rows to look at, also if its body is too long to be read.
+    found.blocker = before
     note(.costly)
     return result?.isFixed == true ? result ?? .fixed(nil) : .fixed(nil)
   }

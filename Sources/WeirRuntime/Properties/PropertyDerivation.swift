@@ -103,7 +103,7 @@ final class PropertyDerivation {
       return whole(expression, expression.children.map(form(_:)), after: before)
     }
     let forms = operands.rows.map(form(_:))
-    return rowwise(expression, forms, wholes: operands.wholes.map(form(_:)), after: before)
+    return rowwise(expression, forms, wholes: operands.wholes.map { ($0, form($0)) }, after: before)
   }
 
   /// Records what the kind of an expression tells without its operands.
@@ -154,16 +154,17 @@ final class PropertyDerivation {
   }
 
   /// The form of an operation that takes some operands row by row, and others as a whole.
-  func rowwise(_ expression: Expression, _ forms: [Form], wholes: [Form] = [], after before: Expression?) -> Form {
-    guard wholes.allSatisfy(\.isFixed) else {
-      if case .subquery = whole(expression, wholes, after: before), !forms.contains(where: \.isRows) {
-        return .subquery
-      }
-      return .rows
+  func rowwise(
+    _ expression: Expression, _ forms: [Form], wholes: [(Expression, Form)] = [], after before: Expression?
+  ) -> Form {
+    var isFixed = forms.allSatisfy(\.isFixed)
+    for (part, own) in wholes where !own.isFixed {
+      if whole(part, [own], after: before).isRows { return whole(expression, [.rows], after: before) }
+      isFixed = false
     }
     var operands: [Expression]? = []
     for case .fixed(let own) in forms { operands = own.flatMap { own in operands.map { $0 + own } } }
-    if forms.allSatisfy(\.isFixed) { return .fixed(operands) }
+    if isFixed { return .fixed(operands) }
     guard let operands else { return whole(expression, [.rows], after: before) }
     found.operands += operands
     return forms.contains(where: \.isRows) ? .rows : .subquery
@@ -198,7 +199,8 @@ final class PropertyDerivation {
     if isInSubquery, binder.scope.commonTables[name.text]?.isInline == true { note(.volatile, expression) }
     let function = function(named: name)
     if function != nil { found.isElementwise = false }
-    if passesFunctions, let function { noteUse(of: function, expression) }
+    // Indexing calls a function too: `f[1]`, `at(f, 1)`.
+    if let function, passesFunctions || function is ScriptFunction { noteUse(of: function, expression) }
     guard body != nil else {
       found.variables.append(name.text)
       if passesFunctions { found.callees.append(name.text) }
@@ -216,7 +218,7 @@ final class PropertyDerivation {
     let column = { (part: Expression) in self.body == nil ? self.binder.column(part) : nil }
     // `bids[0]` of lists is an element of each row's list.
     if column(target).map(binder.columns.lists.contains) == true {
-      return rowwise(expression, [container], wholes: keys, after: before)
+      return rowwise(expression, [container], wholes: Array(zip(indices, keys)), after: before)
     }
     guard case .fixed(let origins?) = container, origins.count == 1, keys.count == 1, keys[0].isRows else {
       return whole(expression, [container] + keys, after: before)

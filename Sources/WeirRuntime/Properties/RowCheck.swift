@@ -34,6 +34,8 @@ final class RowCheck {
   let properties: ExpressionProperties
   private var operands: [Node] = []
   private var lookups: [Node] = []
+  /// The variables that are given to functions such as `each`.
+  private var callees: [Node] = []
   private var subqueries: [Subquery] = []
 
   /// - Parameter bound: the expression, if it is bound already.
@@ -46,6 +48,9 @@ final class RowCheck {
     guard properties.blocker == nil, properties.volatileCall == nil else { return }
     operands = try properties.operands.map { try binder.bind($0).node }
     lookups = try properties.lookups.map { try binder.bind($0.container).node }
+    if properties.callsArguments {
+      callees = properties.callees.compactMap { binder.lowerer.variable($0, binder.scope, at: expression.span) }
+    }
     if properties.hasSubquery { subqueries = try (bound ?? binder.bind(expression)).subqueries }
   }
 
@@ -53,6 +58,7 @@ final class RowCheck {
   /// - Parameter takesVectors: whether the caller aligns `vectors` with the rows.
   func obstacle(_ frame: Frame, takesVectors: Bool = false) throws -> SplitObstacle? {
     if let part = properties.obstacle { return SplitObstacle(part) }
+    if try callsVariable(frame) { return SplitObstacle(expression, "calls the function of a variable") }
     func positional(_ subject: String) -> SplitObstacle {
       SplitObstacle(
         "\(subject) in `\(TreePrinter.metacode.text(expression))` compares by position", at: expression.span)
@@ -83,6 +89,7 @@ final class RowCheck {
   /// Whether the variables of this run allow that evaluation.
   /// - Precondition: `isOfAllGroups`.
   func fits(rowCount: Int, _ frame: Frame) throws -> Bool {
+    if try callsVariable(frame) { return false }
     for node in operands {
       let value = try node.eval(frame)
       guard value.isScalar || properties.isElementwise && value.vector?.count == rowCount else { return false }
@@ -94,6 +101,13 @@ final class RowCheck {
   func vectors(_ frame: Frame) throws -> [(operand: Expression, values: Vector)] {
     try zip(properties.operands, operands).compactMap { operand, node in
       try node.eval(frame).vector.map { (operand, $0) }
+    }
+  }
+
+  /// Such a function may have side effects.
+  private func callsVariable(_ frame: Frame) throws -> Bool {
+    try callees.contains { node in
+      try frame.tolerating { ExpressionProperties.mayHoldFunction(try node.eval(frame)) } == true
     }
   }
 

@@ -128,11 +128,14 @@ package final class PartialAggregates {
     if aggregation.arguments.isEmpty {
       return [try Vector.repeating(.int(Int32(clamping: query.rows.rowCount)), count: 1)]
     }
-    if form.parts.count == 1 {
+    // A script function may return a scalar, which has no parts.
+    if form.parts.count == 1, aggregation.call.properties(query).scriptUse == .none {
       let value = try query.value(of: aggregation.call)
       return value.isScalar ? [try Vector.repeating(value, count: 1)] : nil
     }
-    guard let columns = try columns(aggregation, query) else { return nil }
+    guard let columns = try columns(aggregation, query), !columns.contains(where: \.storage.isNested) else {
+      return nil
+    }
     return try form.parts.map { part in
       try Vector.repeating(try placed(aggregation) { try part.whole(columns, query.session.host.threads) }, count: 1)
     }
