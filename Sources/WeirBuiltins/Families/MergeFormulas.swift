@@ -1,7 +1,8 @@
 import WeirRuntime
 
 // The merging of aggregates that have no `MergeForm`. Moments merge as in Chan, Golub and LeVeque, "Updating formulae
-// and a pairwise algorithm for computing sample variances" (1979).
+// and a pairwise algorithm for computing sample variances" (1979). Each part counts from its first value, because the
+// mean of large and nearly equal values, such as timestamps, would lose their differences.
 extension MergeFormula {
   /// An aggregate whose value is another aggregate of its values for the parts, which are `part`.
   @inline(never)
@@ -20,23 +21,27 @@ extension MergeFormula {
   static let correlation = moments(
     "iif(sum(n) < 2 or nullFill(min(\(scatter("x", "x")), \(scatter("y", "y"))), 0) < 1e-12 * (sum(n) - 1), double(), "
       + "\(scatter("x", "y")) \\ (sqrt(\(scatter("x", "x"))) * sqrt(\(scatter("y", "y")))))")
-  /// The means of equal values may differ in their last digit, so the range tells whether `Y` is constant.
-  static let slope = moments(
-    "iif(max(high) == min(low), double(), \(scatter("x", "y")) \\ \(scatter("y", "y")))",
-    [("low", "min(\(y))"), ("high", "max(\(y))")])
+  static let slope = moments("\(scatter("x", "y")) \\ \(scatter("y", "y"))")
 
-  private static func moments(_ merged: String, _ further: [(String, String)] = []) -> MergeFormula {
+  private static func moments(_ merged: String) -> MergeFormula {
     let partials = [
-      ("n", "count(\(x))"), ("x", "avg(\(x))"), ("y", "avg(\(y))"), ("xx", "varp(\(x))"), ("yy", "varp(\(y))"),
-      ("xy", "covarp(X, Y)"),
+      ("x0", "firstNot(\(x))"), ("y0", "firstNot(\(y))"), ("n", "count(\(x))"), ("x", "avg(\(x) - x0)"),
+      ("y", "avg(\(y) - y0)"), ("xx", "varp(\(x) - x0)"), ("yy", "varp(\(y) - y0)"), ("xy", "covarp(X, Y)"),
     ]
-    return MergeFormula(2, partials + further, merged: merged)
+    return MergeFormula(2, partials, originCount: 2, merged: merged)
+  }
+
+  /// The distance of the mean of each part from the mean of all.
+  @inline(never)
+  private static func distance(of name: String) -> String {
+    let mean = "\(name)0 - firstNot(\(name)0) + \(name)"
+    return "(\(mean) - wavg(\(mean), n))"
   }
 
   /// The sum of the products of the distances from the means.
   @inline(never)
   private static func scatter(_ left: String, _ right: String) -> String {
-    "wsum(\(left)\(right) + (\(left) - wavg(\(left), n)) * (\(right) - wavg(\(right), n)), n)"
+    "wsum(\(left)\(right) + \(distance(of: left)) * \(distance(of: right)), n)"
   }
 
   static let tanimoto = products("1 - sum(xy) \\ (sum(xx) + sum(yy) - sum(xy))")
@@ -48,16 +53,16 @@ extension MergeFormula {
 
   // MARK: Higher moments
 
-  private static let distance = "(mid - wavg(mid, n))"
-  private static let second = "wavg(v + square(\(distance)), n)"
+  private static let shift = distance(of: "x")
+  private static let second = "wavg(v + square(\(shift)), n)"
   private static let thirdOfPart = "nullFill(s, 0) * pow(v, 1.5)"
 
   static let skewness = shape(
-    "wavg(\(thirdOfPart) + 3 * v * \(distance) + pow(\(distance), 3), n) \\ pow(\(second), 1.5)",
+    "wavg(\(thirdOfPart) + 3 * v * \(shift) + pow(\(shift), 3), n) \\ pow(\(second), 1.5)",
     unbiased: { "\($0) * sqrt(double(sum(n)) * (sum(n) - 1)) \\ (sum(n) - 2)" }, from: 3)
   static let kurtosis = shape(
-    "wavg(nullFill(k, 0) * v * v + 4 * \(thirdOfPart) * \(distance) + 6 * v * square(\(distance)) "
-      + "+ pow(\(distance), 4), n) \\ square(\(second))",
+    "wavg(nullFill(k, 0) * v * v + 4 * \(thirdOfPart) * \(shift) + 6 * v * square(\(shift)) "
+      + "+ pow(\(shift), 4), n) \\ square(\(second))",
     unbiased: { "(sum(n) - 1) \\ (sum(n) - 2) \\ (sum(n) - 3) * ((sum(n) + 1) * \($0) - 3 * (sum(n) - 1)) + 3" },
     from: 4)
 
@@ -65,11 +70,11 @@ extension MergeFormula {
   @inline(never)
   private static func shape(_ biased: String, unbiased: (String) -> String, from least: Int) -> MergeFormula {
     let partials = [
-      ("n", "count(X)"), ("mid", "avg(X)"), ("v", "varp(X)"), ("s", "skew(X)"), ("k", "kurtosis(X)"),
-      ("low", "min(double(X))"), ("high", "max(double(X))"),
+      ("x0", "firstNot(double(X))"), ("n", "count(X)"), ("x", "avg(double(X) - x0)"), ("v", "varp(double(X) - x0)"),
+      ("s", "skew(double(X) - x0)"), ("k", "kurtosis(double(X) - x0)"),
     ]
     let value = "iif(bool(option), \(biased), iif(sum(n) < \(least), double(), \(unbiased("(\(biased))"))))"
-    return MergeFormula(1, partials, merged: "iif(max(high) == min(low), double(), \(value))", option: "true")
+    return MergeFormula(1, partials, originCount: 1, merged: value, option: "true")
   }
 
   // MARK: Positions

@@ -10,14 +10,20 @@ import WeirTables
 package final class MergeFormula: Sendable {
   let columnCount: Int
   fileprivate let partials: [(name: String, call: String)]
+  /// The number of leading partial aggregates that the others may name. Each row has the value of its group then.
+  fileprivate let originCount: Int
   fileprivate let merged: String
   /// The text of the default of the argument that may follow the columns, which the formulas call `option`.
   fileprivate let option: String?
 
   /// - Parameter partials: each is one call of an aggregate, and has a value also for no rows.
-  package init(_ columnCount: Int, _ partials: [(name: String, call: String)], merged: String, option: String? = nil) {
+  package init(
+    _ columnCount: Int, _ partials: [(name: String, call: String)], originCount: Int = 0, merged: String,
+    option: String? = nil
+  ) {
     self.columnCount = columnCount
     self.partials = partials
+    self.originCount = originCount
     self.merged = merged
     self.option = option
   }
@@ -48,10 +54,19 @@ final class BoundFormula {
 
   /// The partial aggregates of each group.
   func partials(_ columns: [Vector], _ grouping: RowGrouping, _ frame: Frame) throws -> [Vector] {
-    let groups = try groups(Array(["X", "Y"].prefix(columns.count)), columns, grouping, frame)
-    return try expressions(frame.session).dropLast().map { partial in
-      try groups.kernelValues(AggregateCall(partial.expression, groups.query.binder)) ?? values(partial, groups)
+    func compute(_ partials: ArraySlice<PlannedExpression>, with origins: [Vector]) throws -> [Vector] {
+      let names = Array(["X", "Y"].prefix(columns.count)) + formula.partials.prefix(origins.count).map(\.name)
+      let groups = try self.groups(names, columns + origins, grouping, frame)
+      return try partials.map { partial in
+        try groups.kernelValues(AggregateCall(partial.expression, groups.query.binder)) ?? values(partial, groups)
+      }
     }
+    let partials = try expressions(frame.session).dropLast()
+    guard formula.originCount > 0 else { return try compute(partials, with: []) }
+    let origins = try compute(partials.prefix(formula.originCount), with: [])
+    let ids = grouping.ids.pointer(Int32.self)
+    let groupOfRow = (0..<grouping.rowCount).map { Int(ids[$0]) }
+    return try origins + compute(partials.dropFirst(origins.count), with: origins.map { try $0.gather(groupOfRow) })
   }
 
   func merged(_ partials: [Vector], _ grouping: RowGrouping, _ frame: Frame) throws -> Vector {
