@@ -173,6 +173,7 @@ final class EventStreamCore: StreamCore {
     guard !plan.isFormat4, plan.trigger.windows?.program.rule.isInterval == true else { return }
     for (number, group) in groups.enumerated() {
       let closings = try withWindows(of: number) { $0.earlyClosings() } ?? group.nested?.earlyClosings()
+      if plan.options.countsDeleted { withWindows(of: number) { $0.noteEarlyResults() } }
       try handle(closings ?? [], number, now)
     }
     try finishStep()

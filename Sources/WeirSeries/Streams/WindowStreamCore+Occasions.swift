@@ -320,6 +320,14 @@ extension WindowStreamCore {
     return events.map(\.occasion)
   }
 
+  /// Notes that the open intervals have results, which must not stay when a delete takes their last rows.
+  func noteEarlyResults() {
+    guard rules.computesClosings, let limit = threshold else { return }
+    for place in firstOpenPlace(in: partition, limit)..<windowCount where query.program.qualifies(window(place)) {
+      written[partition].insert(window(place).start)
+    }
+  }
+
   // MARK: The previous window
 
   /// The starts of the windows whose `_tpre_wstart` and `_tpre_wend` may change with some windows.

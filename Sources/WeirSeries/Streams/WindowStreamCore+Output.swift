@@ -232,7 +232,10 @@ extension WindowStreamCore {
     switch options.trigger {
     case .maxDelay: return due.contains(WindowID(partition: partition, start: window.start)) ? .shown : .unchanged
     case .continuousWindowClose: return window.start <= lastHistoryStart ?? .min ? .shown : .hidden
-    default: return .hidden
+    default:
+      // The last intervals of a trigger's history have results although they are open.
+      let hasResult = isTrigger && query.program.rule.isInterval && written[partition].contains(window.start)
+      return hasResult ? .unchanged : .hidden
     }
   }
 
