@@ -480,8 +480,12 @@ class Plan:
         database = self.database
         for name in VIRTUAL_CHILDREN if database.virtual is None else ():
             self._link_table(name)
-        children = [child for name, child in (database.virtual or {}).items() if source in (name, "vm")]
-        return bool(children) and all(database.child(table) for child in children for table in child.sources)
+        return any(source in (name, "vm") for name in database.virtual or {}) and not self._lacks_source(source)
+
+    def _lacks_source(self, table: str) -> bool:
+        """Whether a table is virtual, and cannot be read because one of its sources has been dropped."""
+        children = [child for name, child in (self.database.virtual or {}).items() if table in (name, "vm")]
+        return not all(self.database.child(source) for child in children for source in child.sources)
 
     # Streams and topics
 
@@ -542,7 +546,9 @@ class Plan:
 
     def _recalculate(self) -> None:
         stream, (_, first, last) = self.streams.get(self._chance.choice(STREAMS)), self._range()
-        if stream and stream.is_newer and stream.kind != "period" and stream.name not in self.orphans and last >= 0:
+        if stream is None or stream.name in self.orphans or self._lacks_source(stream.source):
+            return
+        if stream.is_newer and stream.kind != "period" and last >= 0:
             change = Change(recalculated=(stream.name, first, last + 1))
             self._add(f"recalculate stream {stream.name} from {first} to {last + 1}", change)
 
