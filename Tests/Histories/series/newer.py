@@ -203,7 +203,9 @@ class NewerModel(StreamModel):
             is_reached = any(window.times[0] <= time <= window.times[1] for time in times)
             # A change moves the numbers of all later rows, or begins the intervals before the first remaining one.
             is_shifted = stream.kind == "count" and stream.step > 1 and bool(deleted)
-            is_begun = self.is_interval and not window.rows and (partition, window.start) not in self.shown
+            # A result of the history may be from a time at which its window was open.
+            is_new = (partition, window.start) not in self.shown or stream.has_history
+            is_begun = self.is_interval and not window.rows and is_new
             follows = min(times) < window.start
             is_reached |= is_shifted and follows
             if window.start in group.unsettled and window.is_closed and (partition, window.start) not in self.shown:
@@ -227,9 +229,10 @@ class NewerModel(StreamModel):
                 allowed[partition, window.start] = (UNCHANGED, self._compute(partition, window, stored))
             elif window.is_closed and is_reached and (stream.has_delete_recalc if deleted else not self.ignores_late):
                 allowed[partition, window.start] = (UNCHANGED, self._compute(partition, window, stored))
-        is_early = stream.has_delay or stream.has_history
-        for start, window in before.items() if deleted and is_early and stream.has_delete_recalc else ():
+        is_early = stream.has_history or (stream.has_delay and bool(deleted))
+        for start, window in before.items() if is_early and stream.has_delete_recalc else ():
             # `max_delay` or the history has computed this open window, and `delete_recalc` computes it again.
+            # An insert that replaces a row, even one of the same statement, counts as a delete after a history.
             if not window.is_closed and (partition, start) in self.shown and self.is_interval:
                 allowed.setdefault((partition, start), (UNCHANGED, self._compute(partition, window, stored)))
         if self.is_interval and stream.has_ignore_empty:
