@@ -15,7 +15,7 @@ package final class MergePlan {
     /// None for `count(*)`.
     let arguments: [PlannedExpression]
     let method: Method
-    /// Of `filter (where …)`. The number of rows that pass is then the last partial aggregate.
+    /// The condition of `filter (where …)`. The number of rows that pass is then the last partial aggregate.
     var condition: PlannedExpression?
 
     var form: MergeForm? { if case .form(let form) = method { form } else { nil } }
@@ -46,7 +46,7 @@ package final class MergePlan {
   private var scalars: [Node] = []
   /// Subqueries beside the aggregates, which have to be uncorrelated.
   private var subqueries: [Subquery] = []
-  /// What `having` and `order by` may name besides; for the items, the names of the keys.
+  /// The further names that `having` and `order by` may use; for the items, the names of the keys.
   private var resultNames: Set<String> = []
 
   /// The plan for rows that fit into memory; nil when some value needs all rows at once.

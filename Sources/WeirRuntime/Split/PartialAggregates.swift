@@ -2,7 +2,7 @@ import WeirHost
 import WeirSyntax
 import WeirTables
 
-/// What parts of the rows gave, until it is merged.
+/// The aggregates of the parts of the rows, until they are merged.
 package final class PartialAggregates {
   private let plan: MergePlan
   private var keys: [ColumnBuilder]
