@@ -159,7 +159,7 @@ def test_links_and_permissions_stay(tmp_path):
         ([], b'@testing: case="a", syntaxError=1\nx=)', 0, "expects a syntax error"),
         ([], b"(" * 100_000, 1, "nested deeper"),
         ([], b"\xff\x00\x01", 3, "not UTF-8"),
-        ([], gzip.compress(b"x=1"), 3, "compressed"),
+        ([], gzip.compress(b"x=1", mtime=0), 3, "compressed"),
         (["missing.dos"], b"", 3, "missing.dos"),
         (["--indent", "0"], b"", 2, "from 1 to 8"),
     ],
