@@ -6,7 +6,7 @@ enum Scale {
   /// `WEIR_TEST_SCALE`: 1 for a change, 100 for a night.
   static let factor = max(number("WEIR_TEST_SCALE") ?? 1, 1)
 
-  /// Scales the number of rounds that CI runs. Without `WEIR_TEST_SCALE`, a quarter of them run.
+  /// Scales a number of rounds. Without `WEIR_TEST_SCALE`, a quarter of them run.
   static func rounds(_ count: Int) -> Int { number("WEIR_TEST_SCALE") == nil ? max(count / 4, 1) : count * factor }
 
   /// The distance between the places at which a fault is tried. Without `WEIR_TEST_SCALE`, each fifth place is.
