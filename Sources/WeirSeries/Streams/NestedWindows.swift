@@ -133,9 +133,7 @@ final class NestedWindows {
     guard first <= limit else { return [] }
     let layers = root ?? LayerWindows(plan, level: 0, firstTick: first, now: now)
     root = layers
-    let rows = try plan.storedRows(key, first...limit, columns: plan.source.used, now: now).selecting {
-      !ledger.hasOwnMark(RowLedger.Key(time: $0, table: $1))
-    }
+    guard let rows = try rows(in: first...limit, now: now) else { return [] }
     let ticks = rows.ticks
     var found: [StreamOccasion] = []
     // A change may move the start of the next outermost window, and of all later ones where they count rows.
@@ -158,6 +156,16 @@ final class NestedWindows {
       if tick > changed?.upperBound ?? .max { laterWindows += 1 }
     }
     return found
+  }
+
+  /// The rows that count in a range of ticks after the present step. The table may have those of later steps already.
+  private func rows(in times: ClosedRange<Int64>, now: Int64) throws -> SeriesSource.Rows? {
+    let source = plan.source
+    let batches = try source.afterPresentStep { try plan.rowsBeforePendingSteps(key, times) }
+    guard let rows = try SeriesSource.Rows.joined(batches) else { return nil }
+    return try plan.counted(try source.withoutHidden(rows, in: [(key, times)]), now: now).selecting {
+      !source.ledger.hasOwnMark(RowLedger.Key(time: $0, table: $1))
+    }
   }
 
   func save(_ encoder: inout ByteEncoder) { for tick in [firstTick, resumeTick, limit] { encoder.add(tick) } }

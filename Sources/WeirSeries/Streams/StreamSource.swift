@@ -145,6 +145,14 @@ final class StreamSource {
     try source.read(used, range, tables: tables)
   }
 
+  /// Runs some work for which the core has taken the first of the pending steps.
+  func afterPresentStep<Result>(_ work: () throws -> Result) rethrows -> Result {
+    let steps = pendingSteps
+    pendingSteps = steps.dropFirst()
+    defer { pendingSteps = steps }
+    return try work()
+  }
+
   /// The rows in a range of ticks as the core knows them: without the changes that it has not taken yet.
   /// - Parameter tables: as for `storedRows`. The result may also have rows of other tables.
   func rowsBeforePendingSteps(_ range: ClosedRange<Int64>, of tables: [Int]?) throws -> [SeriesSource.Rows] {

@@ -256,14 +256,9 @@ extension WindowStreamCore {
     // The expiry of this step decides which rows from before the stream count. A delete has to wait: it may be the
     // first half of a change of tags, which the table does not have yet.
     guard evictable != nil, historyEnd != nil, input.inserted.count > 0 else { return }
-    let steps = source.pendingSteps
-    source.pendingSteps = steps.dropFirst()
     finalWindows = final
-    defer {
-      source.pendingSteps = steps
-      finalWindows = nil
-    }
-    try computeEarly(now: now)
+    defer { finalWindows = nil }
+    try source.afterPresentStep { try computeEarly(now: now) }
   }
 
   /// Drops the changes of `finalWindows`, and resets that.
