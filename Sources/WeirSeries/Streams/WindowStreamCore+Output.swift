@@ -288,10 +288,8 @@ extension WindowStreamCore {
       for index in first..<draft.lines.count where draft.lines[index].isWritten {
         let row = draft.lines[index].row
         draft.lines[index].isWritten = row.start >= firstWritable && (row.place != nil || row.start >= finalEnd)
-        // An open window of a trigger waits for its own `max_delay`.
-        if isTrigger, let place = row.place, case .maxDelay = options.trigger,
-          visibility(place, partition, limit, due) == .unchanged
-        {
+        // An open window of a trigger keeps its early result until it closes or its own `max_delay` has passed.
+        if isTrigger, let place = row.place, visibility(place, partition, limit, due) == .unchanged {
           draft.lines[index].isWritten = false
         }
         if row.start >= firstWritable { draft.starts.append(row.start) }

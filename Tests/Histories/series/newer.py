@@ -229,10 +229,9 @@ class NewerModel(StreamModel):
                 allowed[partition, window.start] = (UNCHANGED, self._compute(partition, window, stored))
             elif window.is_closed and is_reached and (stream.has_delete_recalc if deleted else not self.ignores_late):
                 allowed[partition, window.start] = (UNCHANGED, self._compute(partition, window, stored))
-        is_early = stream.has_history or (stream.has_delay and bool(deleted))
-        for start, window in before.items() if is_early and stream.has_delete_recalc else ():
+        is_early = stream.has_delay or stream.has_history
+        for start, window in before.items() if deleted and is_early and stream.has_delete_recalc else ():
             # `max_delay` or the history has computed this open window, and `delete_recalc` computes it again.
-            # An insert that replaces a row, even one of the same statement, counts as a delete after a history.
             if not window.is_closed and (partition, start) in self.shown and self.is_interval:
                 allowed.setdefault((partition, start), (UNCHANGED, self._compute(partition, window, stored)))
         if self.is_interval and stream.has_ignore_empty:
