@@ -116,7 +116,8 @@ enum Reduction {
     let rows = grouping.rowCount
     let pieces = pieceCount(rows, groups)
     let ids = grouping.ids.pointer(Int32.self)
-    var states = [State](repeating: State(), count: groups * pieces)
+    let step = pieceStep(State.self, groups)
+    var states = [State](repeating: State(), count: groups + step * (pieces - 1))
     states.withUnsafeMutableBufferPointer { states in
       guard let base = states.baseAddress else { return }
       perform(pieces, rows, grouping.threads) { piece in
@@ -124,13 +125,13 @@ enum Reduction {
         let end = (piece + 1) * rows / pieces
         while start < end, !StopFlag.isRaised {
           let next = min(end, start + morselRows)
-          scatter(source, ids, start, next, into: base + piece * groups)
+          scatter(source, ids, start, next, into: base + piece * step)
           start = next
         }
       }
-      for piece in 1..<max(pieces, 1) { for group in 0..<groups { base[group].merge(base[piece * groups + group]) } }
+      for piece in 1..<max(pieces, 1) { for group in 0..<groups { base[group].merge(base[piece * step + group]) } }
     }
-    states.removeLast(groups * (pieces - 1))
+    states.removeLast(step * (pieces - 1))
     return states
   }
 
@@ -139,6 +140,12 @@ enum Reduction {
   static func pieceCount(_ rows: Int, _ groups: Int) -> Int {
     guard rows >= parallelRowsMin else { return 1 }
     return max(1, min(8, rows / (4 * max(groups, 1))))
+  }
+
+  /// The number of elements from the states of one piece to those of the next. A page lies between them, because a
+  /// processor prefetches neighbouring cache lines, and would take them from the thread that writes them.
+  static func pieceStep<Element>(_ element: Element.Type, _ count: Int) -> Int {
+    count + 4096 / MemoryLayout<Element>.stride
   }
 
   /// - Precondition: every id is an index of `states`.

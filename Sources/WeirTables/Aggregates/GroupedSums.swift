@@ -117,13 +117,16 @@ private struct SumPass {
   /// The sums of a piece, and for each of its columns and groups the number of rows without a value.
   private typealias Totals = (sums: UnsafeMutablePointer<Int64>, missing: UnsafeMutablePointer<Int32>)
 
+  private var sumsStep: Int { Reduction.pieceStep(Int64.self, groups * groupWords) }
+  private var missingStep: Int { Reduction.pieceStep(Int32.self, groups * columns.count) }
+
   private func totals(of piece: Int, in all: Totals) -> Totals {
-    (all.sums + piece * groups * groupWords, all.missing + piece * groups * columns.count)
+    (all.sums + piece * sumsStep, all.missing + piece * missingStep)
   }
 
   func run(_ ids: FixedVector, _ threads: any Threads) throws -> [ColumnSums] {
-    try BufferPool.withScratch(Int64.self, pieces * groups * groupWords) { sums in
-      try BufferPool.withScratch(Int32.self, pieces * groups * columns.count) { missing in
+    try BufferPool.withScratch(Int64.self, (pieces - 1) * sumsStep + groups * groupWords) { sums in
+      try BufferPool.withScratch(Int32.self, (pieces - 1) * missingStep + groups * columns.count) { missing in
         let rows = ids.count
         try withExtendedLifetime((ids, columns)) {
           let numbers = ids.pointer(Int32.self)

@@ -28,7 +28,8 @@ final class DirectGroupTable: GroupTable {
       try Interruption.check()
       let count = min(groupingChunkRows, rows.upperBound - start)
       if let plain = keys.plain {
-        numberChunk(start, count, ids + start) { UInt64(UInt32(bitPattern: plain.values[start &+ $0] &- plain.base)) }
+        let values = plain.values + start
+        numberChunk(start, count, ids + start) { UInt64(UInt32(bitPattern: values[$0] &- plain.base)) }
       } else {
         keys.fill(start, count, chunk)
         numberChunk(start, count, ids + start) { chunk[$0] }
