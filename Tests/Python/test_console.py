@@ -135,6 +135,16 @@ def test_bad_messages_and_floods_leave_the_session_usable(connect: Connect) -> N
     assert all(page.answer("hello")["result"]["user"] == "guest" for _ in range(200))
 
 
+def test_an_unknown_name_in_the_editor_has_no_hint_about_the_home(connect: Connect) -> None:
+    document = {"uri": "untitled:a.dos", "languageId": "dolphindb", "version": 1, "text": "noSuchFunction(1)"}
+    messages = [
+        {"jsonrpc": "2.0", "id": 1, "method": "initialize", "params": {"capabilities": {}}},
+        {"jsonrpc": "2.0", "method": "textDocument/didOpen", "params": {"textDocument": document}},
+    ]
+    sent = json.dumps(connect().ask("language", messages=messages))
+    assert "noSuchFunction" in sent and "stored name" not in sent
+
+
 def test_other_requests_go_on_while_a_script_runs(connect: Connect) -> None:
     page = connect()
     page.send("run", script='print("begun"); do { sleep(10) } while (true)')
