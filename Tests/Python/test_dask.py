@@ -134,6 +134,12 @@ def test_each_shuffle_keeps_the_order_of_a_key(tables, method, client):
         weir.dask.sql("select id, prev(id) from t context by sym", tables, verify=True)
 
 
+def test_a_result_for_a_cluster_also_runs_in_this_process(tables, client):
+    joined = weir.dask.sql("select id, other from ej(t, u, `ts)", tables, partitions=2, ordered=False)
+    result = weir.dask.sql("select sum(other) as total from j group by id % 2", {"j": joined}, partitions=3)
+    assert sorted(result["total"].compute(scheduler="sync")) == [870, 900]
+
+
 @pytest.mark.parametrize(
     "query, culprit",
     [

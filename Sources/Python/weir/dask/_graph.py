@@ -14,7 +14,7 @@ import pandas
 import pyarrow
 
 from .._errors import refusal
-from . import _frames
+from . import _frames, _shuffles
 from ._job import Job, Plan, plan_of_task
 
 # So many partitions of partial aggregates are merged in one.
@@ -100,6 +100,18 @@ def _schemas(parcel: Any) -> Any:
 def _opened(parcel: Any, schema: Any) -> Any:
     tables = _frames.unpack(parcel)
     return _frames.to_pandas(tables[0], schema) if tables else _frames.empty_frame(schema)
+
+
+def _fused(frame: Any) -> Any:
+    """A frame with its final tasks for a cluster.
+
+    `compute` does not fuse, and would schedule seven tasks for a partition instead of two. Optimizing also fixes the
+    shuffle method, and the one for a single process loses rows on a cluster.
+    """
+    frame = frame.optimize()
+    # Dask fails when it fuses a fused expression again, so the tasks are wrapped.
+    graph, keys = _shuffles.with_local_fallback(frame.__dask_graph__()), frame.__dask_keys__()
+    return dask.dataframe.from_graph(graph, frame._meta, frame.divisions, keys, "weir")
 
 
 class _Stage(NamedTuple):
@@ -243,25 +255,21 @@ class Graph:
 
     def result(self, meta: Any, has_cluster: bool) -> tuple[Any, Any]:
         """The user's frame, and its Arrow schema."""
-        frame, schema = self._result(meta)
-        # `compute` does not fuse, and would schedule seven tasks for a partition instead of two. Optimizing also fixes
-        # the shuffle method, and the one for a single process loses rows on a cluster.
+        frame, schema = self._result(meta, has_cluster)
         if has_cluster:
-            frame = frame.optimize()
-            # Dask fails when it fuses a fused expression again, so the tasks are wrapped.
-            graph, keys = dict(frame.__dask_graph__()), frame.__dask_keys__()
-            return dask.dataframe.from_graph(graph, frame._meta, frame.divisions, keys, "weir"), schema
+            return _fused(frame), schema
         # Dask takes the columns of a frame with several sources for unrelated, and would align them by their index.
         # This step hides the sources, and makes no task.
         return frame.repartition(npartitions=frame.npartitions), schema
 
-    def _result(self, meta: Any) -> tuple[Any, Any]:
+    def _result(self, meta: Any, has_cluster: bool) -> tuple[Any, Any]:
         if meta is not None:
             schema = _frames.schema_of(dask.dataframe.utils.make_meta(meta))
         elif self._plan.knows_columns:
             schema = self._plan.shape.arrow().schema
         else:
-            parcels = self._tasks(self._last, _empty_parcel(), is_last=True).persist()
+            parcels = self._tasks(self._last, _empty_parcel(), is_last=True)
+            parcels = (_fused(parcels) if has_cluster else parcels).persist()
             schema = self._common_schema(self._map(_schemas, parcels, meta=pandas.Series(dtype=object)).compute())
             return self._map(functools.partial(_opened, schema=schema), parcels, meta=_frames.meta_of(schema)), schema
         return self._tasks(self._last, _frames.meta_of(schema), is_last=True, schema=schema), schema

@@ -15,7 +15,6 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 import dask.dataframe
-import distributed
 
 from .._errors import Error, refusal
 from .._native import Handle, lib
@@ -23,6 +22,7 @@ from .._query import _is_frame
 from .._session import Path, Session, connect
 from .._values import Table, Value
 from . import _frames
+from ._shuffles import is_on_worker
 
 VERSION: str = lib.weir_version().decode()
 
@@ -205,8 +205,7 @@ def plan_of_task(job: Job, digest: str) -> Iterator[Plan]:
         plan = _idle[job.token].pop() if _idle.get(job.token) else None
     if plan is None:
         # Dask already runs a task on each processor.
-        with contextlib.suppress(ValueError):
-            distributed.get_worker()
+        if is_on_worker():
             os.environ.setdefault("WEIR_THREADS", "1")
         plan = Plan(job)
     try:
