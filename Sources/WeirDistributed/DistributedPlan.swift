@@ -5,7 +5,7 @@ import WeirTables
 /// A query as steps over partitions, for `weir.dask`. The client and each worker make the same plan from the same text.
 /// The client gives Dask the graph of the steps, and the workers call them.
 ///
-///     plan = planner("select sum(qty) from t group by sym", {t: emptyRows}, keys, isOrdered, limit, now)
+///     plan = planner(zone)("select sum(qty) from t group by sym", {t: emptyRows}, keys, isOrdered, limit, now)
 ///     steps, run, knowsColumns = plan
 ///     rows, offsets = run(step, partition, targetCount, inputs)
 package final class DistributedPlan: @unchecked Sendable {
@@ -37,8 +37,16 @@ package final class DistributedPlan: @unchecked Sendable {
   /// Keeps the text for the locations of errors.
   private let source: SourceText
 
-  /// The function that makes plans. With keys, the result is shuffled by these columns.
+  /// The function that gives a session the time zone of the client, and returns the function that makes plans.
   package static func planner() -> Cell {
+    function("weir_client(zone)") { call in
+      try call.session.useClientZone(try call.string(0))
+      return planMaker()
+    }
+  }
+
+  /// The function that makes plans. With keys, the result is shuffled by these columns.
+  private static func planMaker() -> Cell {
     function("weir_plan(query, names, tables, keys, isOrdered, gatherLimit, now)") { call in
       var tables: [String: Large] = [:]
       let values = try call.vector(2)

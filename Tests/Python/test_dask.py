@@ -184,6 +184,13 @@ def test_all_workers_have_one_time(tables):
     assert weir.dask.sql("select id, now(true) as moment from t", tables).compute()["moment"].nunique() == 1
 
 
+def test_workers_use_the_zone_of_the_client(tables):
+    job, _ = _job.Job.of("select id from t", tables, "", (), None)
+    with dataclasses.replace(job, local_zone="Pacific/Kiritimati").session() as session:
+        assert session.run("hour(localtime(2024.01.01T00:00:00))") == 14
+        assert session.run("hour(gmtime(2024.01.01T14:00:00))") == 0
+
+
 def test_each_named_level_of_an_index_is_a_column(tables):
     totals = tables["t"].assign(odd=tables["t"]["id"] % 2).groupby(["sym", "odd"], observed=True)[["price"]].sum()
     assert list(weir.dask.sql("select * from g", {"g": totals}).compute().columns) == ["price", "sym", "odd"]

@@ -97,11 +97,11 @@ extension StandardCatalog {
       return .integer(TemporalConversion.floorDivide(nanoseconds, TemporalConversion.nanosecondsPerDay), .date)
     }.with(.stable),
     Builtin("gmtime(X)", axis: .elementwise) { call in
-      let zone = call.session.host.clock.localZone
+      let zone = call.session.localZone
       return try mapping(call) { try ZoneConversion.convert($0, from: zone, to: .utc) }
     },
     Builtin("localtime(X)", axis: .elementwise) { call in
-      let zone = call.session.host.clock.localZone
+      let zone = call.session.localZone
       return try mapping(call) { try ZoneConversion.convert($0, from: .utc, to: zone) }
     },
     Builtin("convertTZ(obj, srcTZ, destTZ)", axis: .elementwise) { call in

@@ -17,10 +17,10 @@ package protocol Clock: AnyObject, Sendable {
 }
 
 extension Clock {
-  /// Local time: nanoseconds since 1970-01-01T00:00:00 in the local time zone.
-  package func localNanoseconds() -> Int64 {
-    let now = wallNanoseconds()
-    return now + Int64(localZone.offsetSeconds(atUTC: now.flooredDivision(by: 1_000_000_000))) * 1_000_000_000
+  /// Local time: nanoseconds since 1970-01-01T00:00:00 in a time zone, by default the local one.
+  package func localNanoseconds(in zone: TimeZone? = nil) -> Int64 {
+    let (now, zone) = (wallNanoseconds(), zone ?? localZone)
+    return now + Int64(zone.offsetSeconds(atUTC: now.flooredDivision(by: 1_000_000_000))) * 1_000_000_000
   }
 }
 

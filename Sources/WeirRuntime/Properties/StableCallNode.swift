@@ -21,8 +21,3 @@ final class StableCallNode: Node {
     return try call.eval(frame)
   }
 }
-
-extension SessionContext {
-  /// The local time that `now` and `today` return, in nanoseconds.
-  package var localTime: Int64 { fixedTime ?? host.clock.localNanoseconds() }
-}

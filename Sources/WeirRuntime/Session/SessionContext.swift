@@ -59,6 +59,8 @@ package final class SessionContext: TableReader {
   package var isPortable: Bool { site.settings.configuration.isPortable && !ignoresPortability }
   /// The zone that `set timezone` has named: for time-series tables, and for zoned times from files and frames.
   package var timeSeriesZone: TimeZone?
+  /// On a worker of Dask: the zone of the client's process, which replaces that of this process.
+  var clientZone: TimeZone?
   /// The catalog whose databases are found by their schemas alone; empty for none.
   package var schemaCatalog = ""
   /// The user whose rights apply to the work of this session.

@@ -22,6 +22,7 @@ package struct SessionFactory: Sendable {
   private var moduleDirectories: [String]
   private var timeSeriesDatabase: String?
   private var timeSeriesZone: TimeZone?
+  private var clientZone: TimeZone?
   private var schemaCatalog = ""
   private var peer: RemotePeer?
   /// Nil gives each session a channel of its own.
@@ -60,6 +61,7 @@ package struct SessionFactory: Sendable {
     self.init(forClient: parent)
     (timeSeriesDatabase, schemaCatalog) = (parent.timeSeriesDatabase, parent.schemaCatalog)
     timeSeriesZone = parent.timeSeriesZone
+    clientZone = parent.clientZone
   }
 
   /// - Parameter output: by default the session is silent.
@@ -101,6 +103,7 @@ package struct SessionFactory: Sendable {
     session.modules.directories = moduleDirectories
     (session.timeSeriesDatabase, session.schemaCatalog) = (timeSeriesDatabase, schemaCatalog)
     session.timeSeriesZone = timeSeriesZone
+    session.clientZone = clientZone
     (session.isRemote, session.peer) = (identity.isRemote, peer)
     if let notices { session.notices = notices }
   }

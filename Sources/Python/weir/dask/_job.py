@@ -38,6 +38,12 @@ def _local_nanoseconds() -> int:
     return time.time_ns() + time.localtime().tm_gmtoff * 10**9
 
 
+def _local_zone() -> str:
+    """The time zone of this process, as a value of `TZ`."""
+    path = os.path.realpath("/etc/localtime")
+    return os.environ.get("TZ", path.rpartition("/zoneinfo/")[2] if os.path.exists(path) else "UTC")
+
+
 @dataclasses.dataclass(frozen=True)
 class Job:
     query: str
@@ -55,6 +61,8 @@ class Job:
     gather_limit: int = GATHER_LIMIT
     # The time that `now` and `today` return on all workers.
     now: int = dataclasses.field(default_factory=_local_nanoseconds)
+    # The zone that replaces `TZ` on all workers.
+    local_zone: str = dataclasses.field(default_factory=_local_zone)
     version: str = VERSION
     token: str = dataclasses.field(default_factory=lambda: uuid.uuid4().hex)
 
@@ -100,6 +108,8 @@ class Job:
                     (folder / name).parent.mkdir(parents=True, exist_ok=True)
                     (folder / name).write_bytes(data)
             with connect(module_dirs=folders, timezone=self.timezone) as session:
+                session["weirPlanner"] = Value(Handle.of(lib.weir_new_planner))
+                session["weirPlanner"] = session.run("weirPlanner", self.local_zone)
                 session.upload({**self.values, **self.paths})
                 session.run(self.script)
                 yield session
@@ -162,7 +172,6 @@ class Plan:
                     raise refusal("name", f"`{name}` is a Dask frame, and also a variable of the script")
             if job.function is not None and not isinstance(session.run(job.function), Value):
                 raise refusal("type", f"`{job.function}` is no function")
-            session["weirPlanner"] = Value(Handle.of(lib.weir_new_planner))
             large = {**{name: _frames.empty_table(schema) for name, schema in job.schemas.items()}, **job.paths}
             options = job.keys, job.is_ordered, job.gather_limit, job.now
             arguments = job.query, tuple(large), tuple(large.values()), *options
