@@ -52,26 +52,33 @@ class NewerModel(StreamModel):
         """Leaves out the windows that had been opened again before they expired."""
         windows = {(part, start): one for part, group in self.groups.items() for start, one in group.windows.items()}
         closed = (key for key in super().final_keys() if key not in windows or windows[key].is_closed)
-        return [key for key in closed if key not in self.reopened]
+        return [key for key in closed if key not in self.reopened and not self._may_await_closing(key)]
 
-    def _find_reopened(self, stored: list[Row]) -> set[tuple]:
-        """Needs no windows of the model, so it holds in spite of doubts."""
+    def _may_await_closing(self, key: tuple) -> bool:
+        """Whether a result that looks closed may belong to an open window."""
         stream = self.stream
-        rows = [(stream.partition(row), row) for row in stored if stream.passes(row)]
+        if stream.kind == "session" and stream.has_open_events:
+            # A late row moves the start of an open session, and the result of its former opening stays.
+            return self._is_open(key, self.stored)
+        # Count windows that start at rows with one timestamp write the same row of the target.
+        return stream.kind == "count" and [row.time for row in self._rows_from(key, self.stored)].count(key[1]) > 1
 
-        def is_open(key: tuple) -> bool:
-            later = [row for partition, row in rows if partition == key[0] and row.time >= key[1]]
-            if stream.kind == "session":
-                times, gap = sorted(row.time for row in later), stream.length * self.unit
-                end = next((a for a, b in pairwise(times) if b - a > gap), max(times, default=NEVER))
-                return bool(times) and end + gap >= times[-1] - stream.watermark * self.unit
-            if stream.kind == "event":
-                return not any(row.v is not None and row.v < 4 for row in later)
-            if stream.kind == "count":
-                return len(later) < stream.length
-            return len({row.s for row in later} - {None}) < 2
+    def _rows_from(self, key: tuple, stored: list[Row]) -> list[Row]:
+        stream = self.stream
+        return [row for row in stored if row.time >= key[1] and stream.passes(row) and stream.partition(row) == key[0]]
 
-        return set(filter(is_open, self.shown.keys() - self.final_keys()))
+    def _is_open(self, key: tuple, stored: list[Row]) -> bool:
+        """Needs no windows of the model, so it holds in spite of doubts."""
+        stream, later = self.stream, self._rows_from(key, stored)
+        if stream.kind == "session":
+            times, gap = sorted(row.time for row in later), stream.length * self.unit
+            end = next((a for a, b in pairwise(times) if b - a > gap), max(times, default=NEVER))
+            return bool(times) and end + gap >= times[-1] - stream.watermark * self.unit
+        if stream.kind == "event":
+            return not any(row.v is not None and row.v < 4 for row in later)
+        if stream.kind == "count":
+            return len(later) < stream.length
+        return len({row.s for row in later} - {None}) < 2
 
     def start(self, stored: list[Row]) -> dict[tuple, tuple]:
         self.stored = stored
@@ -86,7 +93,7 @@ class NewerModel(StreamModel):
         stream, allowed, early = self.stream, {}, {}
         is_run = stream.kind in ("session", "state", "event", "count")
         if is_run and self.doubts and (change.deleted or change.inserted or change.retagged):
-            self.reopened = self._find_reopened(stored)
+            self.reopened = {key for key in self.shown.keys() - self.final_keys() if self._is_open(key, stored)}
         if change.retagged and stream.reads_tag(change.retagged[1]):
             allowed = self._retag(*change.retagged, stored)
         for partition in [*self.groups] if change.dropped else ():
