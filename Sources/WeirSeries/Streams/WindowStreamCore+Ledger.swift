@@ -25,9 +25,23 @@ extension WindowStreamCore {
 
   /// Marks the keys of an input that the windows do not get.
   func markIgnored(_ input: StreamInput, now: Int64) throws {
-    guard evictable == nil else { return }
+    guard evictable == nil else {
+      if input.isMove { markRowsLeftBehind(input.inserted) }
+      return
+    }
     let new = ledger.hasRoom(forLateRows: input.inserted.count) ? input.inserted : nil
     try mark(old: [input.deleted, input.replaced], new: new, now: now)
+  }
+
+  /// Treats the expired rows that have not moved with their table as rows from before the stream. A window of the new
+  /// partition that is computed from the table would otherwise count them until a flush.
+  private func markRowsLeftBehind(_ rows: SeriesSource.Rows) {
+    var lastTicks: [Word: Int64] = [:]
+    for (time, table) in zip(rows.ticks, rows.tables) where time < ledger.expiry {
+      lastTicks[table] = max(lastTicks[table] ?? .min, time)
+    }
+    for (table, tick) in lastTicks { ledger.markEarlier(through: tick, of: Int(table)) }
+    ledger.removeMarks { $0.time <= lastTicks[$0.table] ?? .min }
   }
 
   /// - Parameter old: rows that have left the table. Those before a horizon are kept, since they still count.
