@@ -56,7 +56,7 @@ extension SeriesSite: TimeSeriesStatements {
       if !statement.onlyReads { try requireNoCall() }
       if session.isPortable { try requirePortable(statement, in: session) }
       if let values {
-        try InsertRun(StatementRun(self, session, variables).withRules(ofFormat2: statement.isFormat2), values).run()
+        try InsertRun(StatementRun(self, session, variables).following(statement.legacy), values).run()
         return .missing
       }
       guard statement.changesDatabases else { return try StatementRun(self, session, variables).run(statement) }

@@ -7,7 +7,7 @@ struct SeriesDialectTests {
   private func replay(_ text: String, _ player: Player) throws {
     let session = player.session
     var options = session.parserOptions()
-    options.readsFormat2Statements = true
+    options.legacy = LegacyRules(format: 2)
     let statement = try #require(
       parseUnit(session.addSource(text, name: "journal"), options: options).unit.statements.first)
     let series = try #require(session.timeSeries)

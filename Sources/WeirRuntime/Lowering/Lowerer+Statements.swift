@@ -17,7 +17,7 @@ extension Lowerer {
   func lowerStatement(_ written: Statement, _ scope: Scope) -> Action {
     switch written.kind {
     case .update, .delete:
-      guard !written.isFormat2 else { return lowerChecked(written, scope) }
+      guard !written.legacy.skipsChangeChecks else { return lowerChecked(written, scope) }
       let reading = ChangeReading(
         isVariable: { self.isVariable($0, scope) },
         isElementwise: { name in

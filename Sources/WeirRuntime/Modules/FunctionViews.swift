@@ -18,8 +18,8 @@ package struct FunctionView: Sendable {
   package let text: String
   /// Whether a remote session wrote it. Its file then has `RemoteCode.mark` before the text.
   fileprivate let isRemote: Bool
-  /// Whether its file lacks `StoredCode.mark` as its last line.
-  fileprivate var isOfFormat4 = false
+  /// `unmarkedFunctions` when its file lacks `StoredCode.mark` as its last line.
+  fileprivate var legacy = LegacyRules.current
 }
 
 /// The function views of a process. Each is a text file in the home directory, so that they survive the process.
@@ -113,7 +113,7 @@ extension FunctionView {
     let kind = isModule ? "module" + (chosen.map { ":" + $0.sorted().joined(separator: ",") } ?? "") : "function"
     let mark = String(decoding: FunctionView.mark.bytes, as: UTF8.self)
     return "\(mark) \(name) \(kind) \(created) \(owner)\n\(isRemote ? RemoteCode.mark : "")\(text)\n"
-      + (isOfFormat4 ? "" : StoredCode.mark)
+      + (legacy == .unmarkedFunctions ? "" : StoredCode.mark)
   }
 
   fileprivate init?(fileText: String) {
@@ -129,7 +129,7 @@ extension FunctionView {
       chosen: kind.count > 1 ? Set(kind[1].split(separator: ",").map(String.init)) : nil, owner: String(words[3]),
       created: created,
       text: String(decoding: parts[1].utf8.dropFirst(isRemote ? RemoteCode.mark.utf8.count : 0), as: UTF8.self),
-      isRemote: isRemote, isOfFormat4: !hasMark)
+      isRemote: isRemote, legacy: hasMark ? .current : .unmarkedFunctions)
   }
 }
 
@@ -231,8 +231,8 @@ extension SessionContext {
     let text = definition.source.text(definition.span)
     for word in text.split(whereSeparator: { !($0.isLetter || $0.isNumber || $0 == "_") }) {
       guard let called = functions[String(word)] as? ScriptFunction else { continue }
-      // A view of format 4 is read by its own rules, so it is found by its name.
-      if called.definition.source.isOfFormat4, keptView(String(word)) != nil { continue }
+      // A view of an earlier format is read by its own rules, so it is found by its name.
+      if called.definition.source.legacy != .current, keptView(String(word)) != nil { continue }
       collect(called.definition, &texts, &seen)
     }
     texts.append(text)
@@ -266,7 +266,7 @@ extension SessionContext {
   }
 
   private func source(of view: FunctionView) -> SourceText {
-    sources.add(view.text, name: view.sourceName, isRemote: view.isRemote, isOfFormat4: view.isOfFormat4)
+    sources.add(view.text, name: view.sourceName, isRemote: view.isRemote, legacy: view.legacy)
   }
 
   /// Nil also where the home directory cannot be read: a name that is not known is then the error to tell.

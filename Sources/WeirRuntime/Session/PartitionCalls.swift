@@ -27,7 +27,7 @@ enum PartitionCalls {
     let session = SessionFactory.isolatedHelper(of: running, output: running.output)
     session.measureStack()
     // Rows lie where the function put them, so it has to keep its meaning.
-    session.readsFormat4Text = function.definitions.last != StoredCode.mark
+    session.legacy = function.definitions.last == StoredCode.mark ? .current : .unmarkedFunctions
     for text in function.definitions {
       session.receive(definitions: text, of: Set(function.definedNames), calledAs: function.call)
     }

@@ -84,7 +84,7 @@ extension SessionContext {
     nonisolated(unsafe) let globals = globals
     var options = ParserOptions(
       ofTask: { (scripted.contains($0) || catalog.documents($0)) && !globals.isDefined($0) }, timeSeriesNames)
-    options.readsFormat4Text = readsFormat4Text
+    options.legacy = legacy
     return options
   }
 
@@ -101,9 +101,11 @@ extension SessionContext {
 
   /// Registers a source text, for the locations of its errors.
   /// - Parameter linesBefore: how many lines of the file stand before the text.
-  package func addSource(_ text: String, name: String, linesBefore: Int = 0, isOfFormat4: Bool = false) -> SourceText {
+  package func addSource(
+    _ text: String, name: String, linesBefore: Int = 0, legacy: LegacyRules = .current
+  ) -> SourceText {
     scriptName = scriptName ?? name
-    let source = sources.add(text, name: name, linesBefore: linesBefore, isRemote: isRemote, isOfFormat4: isOfFormat4)
+    let source = sources.add(text, name: name, linesBefore: linesBefore, isRemote: isRemote, legacy: legacy)
     if peer != nil, requestSources.count < 8 { requestSources.append(source) }
     return source
   }

@@ -51,8 +51,8 @@ package final class SessionContext: TableReader {
   package var timeSeriesDatabase: String?
   /// Whether statements are read as with a time-series database in use, also without one: for TDengine's clients.
   package var prefersTimeSeries = false
-  /// Set in a session that binds a stream or view of format 4 or earlier: see `ParserOptions.readsFormat4Text`.
-  package var readsFormat4Text = false
+  /// The former meanings of the stored code that the session binds or runs.
+  package var legacy = LegacyRules.current
   /// Set in a session that runs stored code or Weir's own scripts, to which the setting `portable` does not apply.
   package var ignoresPortability = false
   /// Whether statements are refused that the vendor's server would refuse.

@@ -66,10 +66,10 @@ package final class SourceLibrary: Sendable {
   }
 
   func add(
-    _ text: String, name: String, linesBefore: Int = 0, isRemote: Bool = false, isOfFormat4: Bool = false
+    _ text: String, name: String, linesBefore: Int = 0, isRemote: Bool = false, legacy: LegacyRules = .current
   ) -> SourceText {
     let file = state.withLock { $0.takeNumber() }
-    let source = SourceText(name: name, text: text, file: file, linesBefore: linesBefore, isOfFormat4: isOfFormat4)
+    let source = SourceText(name: name, text: text, file: file, linesBefore: linesBefore, legacy: legacy)
     state.withLock { $0.keep(source, isRemote: isRemote) }
     return source
   }

@@ -11,9 +11,10 @@ enum StoredCode {
 extension SessionContext {
   /// Runs a time-series statement by the rules of the code that it stands in.
   func followingRules<Value: ~Copyable>(at span: SourceSpan, _ body: () throws -> Value) rethrows -> Value {
-    guard !readsFormat4Text, sources[span]?.isOfFormat4 == true else { return try body() }
-    readsFormat4Text = true
-    defer { readsFormat4Text = false }
+    let outer = legacy
+    guard let own = sources[span]?.legacy, outer.combined(with: own) != outer else { return try body() }
+    legacy = own
+    defer { legacy = outer }
     return try body()
   }
 }

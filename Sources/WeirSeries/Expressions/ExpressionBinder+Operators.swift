@@ -9,7 +9,7 @@ extension ExpressionBinder {
   func comparison(
     _ operation: BinaryOperator, _ left: VectorExpression, _ right: VectorExpression
   ) throws -> VectorExpression {
-    if !isFormat4, [left.known, right.known].contains(.integer(.min)) {
+    if !legacy.losesExtremeLiterals, [left.known, right.known].contains(.integer(.min)) {
       return try comparisonWithSmallest(operation, left, right)
     }
     if left.type == .jsonMember || right.type == .jsonMember { return .jsonComparison(operation, left, right) }
@@ -64,7 +64,9 @@ extension ExpressionBinder {
 
   /// Whether numbers are rounded to FLOAT before they are compared with an operand, so that `current = 10.3` finds the
   /// rows into which 10.3 was inserted.
-  func comparesAsFloat(_ operand: VectorExpression) -> Bool { comparesFloatsAsStored && operand.type.kind == .float }
+  func comparesAsFloat(_ operand: VectorExpression) -> Bool {
+    !legacy.comparesFloatsAsDoubles && operand.type.kind == .float
+  }
 
   /// An operand in the type in which it is compared. A text counts as 0 unless all of it is a number.
   func compared(_ operand: VectorExpression, as type: DataType) -> VectorExpression {

@@ -48,10 +48,7 @@ struct ExpressionBinder {
   var system: SystemFunctions?
   /// Calls functions of the script language; nil where they have no place.
   var caller: ScriptCaller?
-  /// Whether a number that is compared with a FLOAT is rounded to a FLOAT first.
-  var comparesFloatsAsStored = true
-  /// See `QueryOwner.isFormat4`.
-  var isFormat4 = false
+  var legacy = LegacyRules.current
   /// Whether numbers that count ticks are refused: a statement changes a table, and counts finer than that does.
   var refusesTicks = false
   /// The places of the expressions whose values an integer column gets.
@@ -132,12 +129,12 @@ struct ExpressionBinder {
     case .bool(let value): return .constant(.integer(value ? 1 : 0), .bool)
     case .number(let literal):
       if let whole = literal.bigint { return .constant(.integer(whole), .bigint) }
-      if !isFormat4, let whole = literal.unsigned { return .constant(whole, .bigintUnsigned) }
+      if !legacy.losesExtremeLiterals, let whole = literal.unsigned { return .constant(whole, .bigintUnsigned) }
       if literal.duration != nil { return .constant(.integer(try ticks(expression)), .bigint) }
       guard let value = Double((literal.isNegative ? "-" : "") + literal.text) else {
         throw KernelError.value("`\(literal.text)` is no number")
       }
-      return .constant(.real(isFormat4 ? value : value.apartFromNull), .double)
+      return .constant(.real(legacy.losesExtremeLiterals ? value : value.apartFromNull), .double)
     case .string(let literal):
       guard literal.style == .closedWord || literal.style == .word else { return .constant(.text(literal.text), .text) }
       let name = Identifier(literal.text, span: expression.span, isQuoted: true)
@@ -205,7 +202,8 @@ struct ExpressionBinder {
     if operation.kernel.isComparison {
       return try comparison(operation, bindKeepingKind(left), bindKeepingKind(right))
     }
-    var joins = try operation == .add && (isJoining || isFormat4 || asksToJoin(right) || asksToJoin(left))
+    var joins =
+      try operation == .add && (isJoining || legacy.alwaysJoinsStrings || asksToJoin(right) || asksToJoin(left))
     if operation == .add, !joins, storesString, let sum = try storedSum(left, right) { return sum }
     if operation == .subtract { try refuseSubtraction(from: left.lastOperand) }
     if let shifted = try shiftedByMonths(operation, left, right) { return shifted }
@@ -250,7 +248,8 @@ struct ExpressionBinder {
 
   /// Binds an operand. If one `+` of a chain joins strings, all do.
   private func bindTerm(_ operand: Expression, isJoining: Bool) throws -> VectorExpression {
-    guard isJoining, !isFormat4, case .binary(.add, let left, let right) = operand.kind, try scope.whole(operand) == nil
+    guard isJoining, !legacy.alwaysJoinsStrings, case .binary(.add, let left, let right) = operand.kind,
+      try scope.whole(operand) == nil
     else { return try bind(operand) }
     return try bindBinary(.add, left, right, isJoining: true).plain
   }
@@ -360,7 +359,7 @@ struct ExpressionBinder {
 
   /// The results among which an expression chooses. Beside strings a truth value is a word, as `cast` gives it.
   private func worded(_ results: [VectorExpression]) -> [VectorExpression] {
-    guard !isFormat4, SeriesFunctions.commonType(results).form == .text else { return results }
+    guard !legacy.keepsTruthValuesNumeric, SeriesFunctions.commonType(results).form == .text else { return results }
     return results.map { $0.type == .bool ? SeriesFunctions.cast($0, to: .text, clock) : $0 }
   }
 
@@ -387,8 +386,8 @@ struct ExpressionBinder {
     if let first = ["if": 1, "nvl2": 1, "ifnull": 0, "nvl": 0, "coalesce": 0][name] {
       bound = bound.prefix(first) + worded(Array(bound.dropFirst(first)))
     }
-    // There is no logarithm to the base 0. Format 4 gives 0.
-    if name == "log", bound.count == 2, !isFormat4, bound[1].known?.number ?? 0 == 0 {
+    // There is no logarithm to the base 0.
+    if name == "log", bound.count == 2, !legacy.acceptsLogarithmBaseZero, bound[1].known?.number ?? 0 == 0 {
       let base = bound[1].converted(to: .double, clock)
       bound[1] = try SeriesFunctions.call("nullif", [base, .constant(.real(0), .double)], clock)
     }

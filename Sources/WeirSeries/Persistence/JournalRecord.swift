@@ -1,5 +1,6 @@
 import WeirHost
 import WeirLog
+import WeirSyntax
 import WeirTables
 
 /// An entry of the journal.
@@ -68,7 +69,7 @@ struct JournalStatement {
   /// The format whose syntax and meaning the text has. Format 4 has those of format 3.
   var rules: UInt8 = 2
 
-  static let currentRules: UInt8 = 5
+  static let currentRules = LegacyRules.currentFormat
 
   func encode(into encoder: inout ByteEncoder) {
     encoder.add(now)

@@ -133,7 +133,7 @@ extension SeriesStream {
       let queued = try restore(&decoder)
       restoreBacklog(try decoder.states())
       evictedBefore = try decoder.word()
-      if format < 6 { try assumeHistory(queued: queued) }
+      if JournalLayout(format: format).lacksStreamHistory { try assumeHistory(queued: queued) }
     }
     // The state may have had input without output. It ends with the length of an empty backlog and one more word.
     if !isRestored, isPaused || state.dropLast(8).suffix(8).contains(where: { $0 != 0 }) { unwrittenFrom = .min }

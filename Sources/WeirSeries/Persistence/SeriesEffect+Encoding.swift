@@ -199,7 +199,7 @@ extension StreamCommand: SavedState {
       encoder.add(ticks: ticks)
     case .published: encoder.add(Kind.published.rawValue)
     case .checkpoint(let state, let format):
-      encoder.add((format < 6 ? Kind.format5Checkpoint : .checkpoint).rawValue)
+      encoder.add((JournalLayout(format: format).lacksStreamHistory ? Kind.format5Checkpoint : .checkpoint).rawValue)
       encoder.add(counted: state)
     case .target(let isOwned, let loss):
       encoder.add(Kind.target.rawValue)

@@ -146,7 +146,7 @@ extension SeriesSite {
       }
     }
     do {
-      guard format > 2 else {
+      guard !JournalLayout(format: format).hasStatements else {
         var replay = format2
         defer { format2 = replay }
         return try replay.run(record, at: place, in: self)
@@ -219,11 +219,12 @@ extension SeriesSite {
       throw KernelError(.io, "`\(Secrets.masked(recorded.text))` was stored by a newer Weir")
     }
     let session = SessionFactory(catalog: catalog).makeSession(at: site)
-    session.readsFormat4Text = recorded.rules < 5
+    let legacy = LegacyRules(format: recorded.rules)
+    session.legacy = legacy.ofSession
     session.ignoresPortability = true
     let variables = try recorded.scriptVariables()
     var options = session.parserOptions(knowing: recorded.defineFunctions(in: session))
-    options.readsFormat2Statements = recorded.rules == 2
+    options.legacy = legacy
     let source = session.addSource(recorded.text, name: "journal")
     guard let statement = parseUnit(source, options: options).unit.statements.first else {
       throw KernelError.value("the stored statement cannot be read: \(Secrets.masked(recorded.text))")
@@ -247,7 +248,7 @@ extension SeriesSite {
       guard case .createNamed(let create) = statement.kind else {
         throw KernelError.value("a view is stored without its statement: \(Secrets.masked(definition.text))")
       }
-      return try run.withRules(ofFormat2: statement.isFormat2).view(create, definition)
+      return try run.following(statement.legacy).view(create, definition)
     }
   }
 
@@ -274,8 +275,9 @@ extension SeriesSite {
       return nil
     }
     stream.number = number
-    // Earlier formats do not say who has made the target.
-    if replayedFormat < 6 { stream.target.isOwned = stream.target.destination.created == saved.created }
+    if JournalLayout(format: replayedFormat).lacksTargetOwner {
+      stream.target.isOwned = stream.target.destination.created == saved.created
+    }
     try restore(stream)
     try add(stream)
     network.note(stream)

@@ -58,7 +58,7 @@ extension SeriesStream {
   /// Restores the record of an image that has the horizons. It follows the record of the core.
   func restoreLimits(image decoder: inout ByteDecoder, format: Int) throws {
     try restoreLimits(&decoder)
-    guard format < 6, source.store.isVirtual, core.hasEvictedRows else { return }
+    guard JournalLayout(format: format).lacksStreamHistory, source.store.isVirtual, core.hasEvictedRows else { return }
     // A compaction has evicted rows, which the marks of `markVirtualRows` would keep from being read back.
     core.rereadSource?.ledger.removeAll()
     core.assumeHistory()

@@ -236,8 +236,8 @@ struct SiteImage {
     case .lines:
       let store = try store(&decoder)
       store.arrange(try decoder.words().map { Int($0) })
-      // Earlier formats say only that the database has such rows.
-      guard site.replayedFormat < 6, let database = site.database(store.database), database.hasReportedExpiredRows
+      guard JournalLayout(format: site.replayedFormat).lacksExpiredRows, let database = site.database(store.database),
+        database.hasReportedExpiredRows
       else { return }
       _ = store.showExpired(0..<store.count, before: database.firstTime(now: site.site.host.clock.wallNanoseconds()))
     case .retention:

@@ -19,11 +19,11 @@ struct InterpolationItems {
   private let fill: GapFill
   private let clock: SeriesClock
   private let scope: InterpolationScope
-  private let isFormat4: Bool
+  private let legacy: LegacyRules
 
   init(_ binding: QueryBinding) throws {
     clock = binding.context.clock
-    isFormat4 = binding.context.owner.isFormat4
+    legacy = binding.context.owner.legacy
     let tellsOrigin = [.previous, .next, .near].contains(binding.statement.fill?.mode)
     scope = InterpolationScope(binding.binder, binding.keys, binding.source, tellsOrigin: tellsOrigin)
     let binder = binding.context.binder(scope)
@@ -75,7 +75,7 @@ struct InterpolationItems {
       return stored(after.time - time < time - before.time ? after : before)
     case .linear:
       guard let before, let after else { return nil }
-      if isFormat4, form == .boolean { return Value(word: form.nullWord) }
+      if legacy.interpolatesTruthAsNull, form == .boolean { return Value(word: form.nullWord) }
       let ends = [before, after].map {
         ($0.time, form.scalar(rows.word(input, of: $0) ?? form.nullWord, encoder.pool))
       }

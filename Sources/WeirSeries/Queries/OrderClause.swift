@@ -7,7 +7,7 @@ struct OrderClause {
   /// For each key its index among the columns that are listed, then hidden.
   private let targets: [(item: OrderItem, place: (_ listed: ArraySlice<SeriesColumn>) -> Int?)]
   let expressions: [Expression]
-  /// Whether null is the least value where a key has no `nulls first` or `nulls last`. In format 4 it is the greatest.
+  /// Whether null is the least value where a key has no `nulls first` or `nulls last`.
   private let isNullLeast: Bool
 
   init(_ statement: SelectStatement, _ context: QueryContext) {
@@ -27,7 +27,7 @@ struct OrderClause {
       return (item, { [index = hidden.count - 1] in $0.count + index })
     }
     expressions = hidden
-    isNullLeast = !context.owner.isFormat4
+    isNullLeast = !context.owner.legacy.sortsNullsAsGreatest
   }
 
   /// - Parameter result: with the hidden columns of `expressions` behind the others.

@@ -128,7 +128,8 @@ struct ProjectionQuery {
     if ticks != nil, binding.source.hasSecondKey, sequences.contains(where: \.function.readsOneRowAtATime) {
       let tables = rows.tables
       let choice = TimestampChoice(
-        times: try times(rows), seconds: rows.columns[1], table: binding.context.owner.isFormat4 ? { tables[$0] } : nil)
+        times: try times(rows), seconds: rows.columns[1],
+        table: binding.context.owner.legacy.choosesRowsByTable ? { tables[$0] } : nil)
       let kept = ranges.flatMap(choice.chosen)
       ranges = ranges.map(kept.positions)
       try rows.keep(kept)

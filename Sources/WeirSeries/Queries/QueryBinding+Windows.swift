@@ -67,7 +67,7 @@ extension QueryBinding {
     case .family: guard keys.contains(where: { $0.column == SeriesSource.tableName }) else { return [] }
     case .table: break
     }
-    return context.owner.isFormat2 ? [] : Set(source.columns[source.valueCount...].map(\.name))
+    return context.owner.legacy.lacksFixedTags ? [] : Set(source.columns[source.valueCount...].map(\.name))
   }
 
   /// Tags are filled like other items if `fill(value, …)` has a value for each of them too.
@@ -92,23 +92,23 @@ extension QueryBinding {
     for state in bound where state.type.form.isFractional || state.type.form == .time {
       throw KernelError.type("a state is an integer, a truth value or a text, not \(state.type.name)")
     }
-    let (clock, isFormat2) = (context.clock, context.owner.isFormat2)
+    let (clock, legacy) = (context.clock, context.owner.legacy)
     func key(_ value: VectorExpression) -> VectorExpression {
       bound.count > 1 ? value.converted(to: .text, clock) : value
     }
     let state =
       bound.count == 1
-      ? bound[0] : .scalars(bound.map(key), .text) { isFormat2 && $0.contains(.null) ? .null : StateRule.joined($0) }
+      ? bound[0]
+      : .scalars(bound.map(key), .text) { legacy.skipsNullStates && $0.contains(.null) ? .null : StateRule.joined($0) }
     let leftOut = try zip(bound, zeroth).map { state, value -> Scalar? in
       if value.seriesName?.text.lowercased() == "no_zeroth" { return nil }
       return try key(context.constants.bind(value).converted(to: state.type, clock)).scalar(now: context.now)
     }
-    // Streams of format 2 have written the windows of the zeroth state.
-    let showsAll = leftOut.allSatisfy { $0 == nil } || (isFormat2 && context.caller?.isLasting == true)
+    let showsAll = leftOut.allSatisfy { $0 == nil } || (legacy.writesZerothState && context.caller?.isLasting == true)
     scope.stateKeys = states.map(\.canonicalText)
     return StateRule(
       input: scope.add(state, of: scope.stateKeys.joined(separator: ",") + " "), keyCount: states.count, side: side,
-      zeroth: showsAll ? [] : leftOut, countsNullRows: !isFormat2 || side != .none)
+      zeroth: showsAll ? [] : leftOut, countsNullRows: !legacy.skipsNullStates || side != .none)
   }
 
   /// With several start conditions a window begins when one of them holds, and also ends when none does.

@@ -25,7 +25,7 @@ final class QueryBinding {
     (self.statement, self.source, self.context) = (statement, source, context)
     bounds = try TimeBounds(statement.conditions, source, context)
     rows = RowScope(source, hasWindow: statement.window != nil, bounds: bounds.range)
-    rows.hasNullBounds = !context.owner.isFormat4
+    rows.hasNullBounds = !context.owner.legacy.showsExtremeBounds
     binder = context.binder(rows)
     keyRows = RowScope(source, hasWindow: statement.window != nil, bounds: bounds.range)
     let keyBinder = context.binder(keyRows)

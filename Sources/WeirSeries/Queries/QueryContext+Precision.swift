@@ -6,7 +6,7 @@ extension QueryContext {
   /// The finest precision among the subqueries in the expressions of a query, and the times that it takes from a query
   /// around it. Milliseconds without any.
   func precisionOfOperands(in query: SelectStatement) throws -> TimePrecision {
-    guard !owner.isFormat2 else { return .milliseconds }
+    guard !owner.legacy.assumesMilliseconds else { return .milliseconds }
     var own = query
     own.conditions += query.source?.joinConditions ?? []
     (own.source, own.setOperations) = (nil, [])

@@ -82,7 +82,7 @@ struct QueryContext {
     return ExpressionBinder(
       clock: clock, variables: variables, scope: scope, placeholders: moment?.values ?? [:],
       random: { entropy.makeRandom(for: "time-series rand") }, system: SystemFunctions(owner: owner), caller: caller,
-      comparesFloatsAsStored: !owner.isFormat2, isFormat4: owner.isFormat4,
+      legacy: owner.legacy,
       refusesTicks: refusesTicks, storedIntegers: storedIntegers, storedStrings: storedStrings,
       flagConditions: flagConditions, notify: { [weak owner = site.site] in owner?.notifyOnce([$0]) })
   }
@@ -142,7 +142,7 @@ struct QueryContext {
       name += quote == nil ? letter.lowercased() : String(letter)
       spaced += quote == nil ? letter.lowercased() : String(letter)
     }
-    return partsWords && !owner.isFormat2 ? spaced : name
+    return partsWords && !owner.legacy.joinsWordsOfColumnNames ? spaced : name
   }
 }
 
@@ -168,14 +168,12 @@ struct QueryOwner {
   private let sources: SourceLibrary
   /// See `SessionContext.isPortable`.
   let isPortable: Bool
-  /// The statement comes from a journal of format 2, and keeps the meaning that it had there.
-  var isFormat2 = false
-  /// The statement was stored in format 4 or earlier, and keeps the meaning that it had there.
-  let isFormat4: Bool
+  /// The former meanings that a stored statement keeps.
+  var legacy: LegacyRules
 
   init(_ session: SessionContext, database: String?) {
     (self.database, principal, sources) = (database, session.principal.copy(), session.sources)
-    isFormat4 = session.readsFormat4Text
+    legacy = session.legacy
     isPortable = session.isPortable
   }
 

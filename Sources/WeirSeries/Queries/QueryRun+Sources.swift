@@ -82,7 +82,7 @@ extension QueryRun {
     }
     let parts = try result.spilled?.source() ?? ColumnSlices(result.values, rowCount: result.count)
     var source = SeriesSource(columns, result.precision) { _ in parts }
-    if !context.owner.isFormat4 {
+    if !context.owner.legacy.ignoresDrivingTime {
       source.drivingTimeColumn = try drivingTimeColumn(of: query, columns)
     }
     if query.order.first?.isDescending == true, let time = source.timeColumn {

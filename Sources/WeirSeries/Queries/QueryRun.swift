@@ -20,7 +20,7 @@ final class QueryRun {
       let (first, second) = (result, try run(operation.query, maySpill: true))
       context.caller?.statementSession?.checkColumnOrder(
         second.columns.map(\.name), of: operation, into: first.columns.map(\.name))
-      let untyped = context.owner.isFormat4 ? [] : first.untypedColumns
+      let untyped = context.owner.legacy.keepsNullColumnType ? [] : first.untypedColumns
       result = try context.attempt {
         try combined(try first.whole(), try second.whole(), operation, untyped: untyped)
       } inParts: {
@@ -114,16 +114,19 @@ final class QueryRun {
       let columns = Set(source.columns.map { $0.name.lowercased() })
       statement = try QueryDivision(statement, context, columns: columns).withAliases()
     }
-    let limitsGroups = !statement.grouping.isEmpty && !statement.isDistinct && !context.owner.isFormat4
+    let limitsGroups = !statement.grouping.isEmpty && !statement.isDistinct && !context.owner.legacy.limitsAcrossGroups
     // The points of `interp` are counted across partitions.
     let limitsEach =
-      limitsGroups || (!statement.partition.isEmpty && (statement.range.isEmpty || context.owner.isFormat4))
+      limitsGroups
+      || (!statement.partition.isEmpty && (statement.range.isEmpty || context.owner.legacy.limitsPointsByPartition))
     if source.columns.last?.name == SeriesJoin.driverColumn {
       // Functions of several rows see the window of one driving row at a time.
       let driver = SelectItem(expression: Expression(.quotedColumn(SeriesJoin.driverColumn)))
       if try statement.computedExpressions.contains(where: context.namesAggregate) {
         statement.grouping.insert(GroupingClause(kind: .group, keys: [driver], span: statement.span), at: 0)
-      } else if statement.callsSequenceFunction, statement.partition.isEmpty, !context.owner.isFormat4 {
+      } else if statement.callsSequenceFunction, statement.partition.isEmpty,
+        !context.owner.legacy.runsSequencesAcrossJoinWindows
+      {
         statement.partition = [driver]
       }
     }
@@ -226,11 +229,12 @@ final class QueryRun {
       throw KernelError.value("`\(function.kind.rawValue)` does not go with `fill`")
     }
     let table = try binding.settlingEmptyInput(of: query, in: try binding.windows(of: query))
-    let listed = try WindowList(query, table, binding.bounds, isFormat4: context.owner.isFormat4)
+    let listed = try WindowList(query, table, binding.bounds, legacy: context.owner.legacy)
     var values = try listed.columns(now: context.now)
     try query.fill?.apply(
       to: &values, query.items.map { ($0.expression.type, $0.isFilled) }, isEmpty: listed.windows.map { $0 < 0 },
-      times: listed.starts, parts: listed.parts.map(\.rows), fillsNulls: !context.owner.isFormat4, context.clock)
+      times: listed.starts, parts: listed.parts.map(\.rows), fillsNulls: !context.owner.legacy.fillsOnlyEmptyWindows,
+      context.clock)
     var result = SeriesResult(query.items, of: statement, values, try partitions(of: listed, table, statement))
     if binding.source.isPart { result.origin = try table.firstRows.map { try $0.gather(listed.spread { $0 }) } }
     try result.spreadBins(

@@ -11,7 +11,7 @@ final class SequenceCall {
   private let parameters: [Scalar]
   /// The ticks of the unit of `derivative`, where a tag gives them.
   private let unitOfTag: VectorExpression?
-  /// Whether `unique` shows null as a value, and `sample` shows it where there is no other. Format 4 does not.
+  /// Whether `unique` shows null as a value, and `sample` shows it where there is no other.
   private let showsNull: Bool
 
   /// - Throws: `.arguments`, `.type` and `.range` for arguments that the function does not take.
@@ -20,7 +20,7 @@ final class SequenceCall {
       throw KernelError.arguments("`\(name)` does not take \(arguments.count) argument(s)")
     }
     self.function = function
-    showsNull = !binder.isFormat4
+    showsNull = !binder.legacy.hidesNullSamples
     let input = try binder.bind(arguments[0])
     guard function.accepts(input.type) else {
       throw KernelError.type("`\(name)` needs numbers, got \(input.type.name)")

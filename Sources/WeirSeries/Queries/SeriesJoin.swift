@@ -167,7 +167,9 @@ struct SeriesJoin {
   func source(where conditions: [Expression] = []) -> SeriesSource {
     var source = SeriesSource(columns, left.source.precision) { try rows($0, where: conditions) }
     source.isOfSession = left.source.isOfSession && right.source.isOfSession
-    if [.right, .rightAnti, .rightAsof].contains(kind), !right.source.isOfSession, !context.owner.isFormat4 {
+    if [.right, .rightAnti, .rightAsof].contains(kind), !right.source.isOfSession,
+      !context.owner.legacy.ignoresDrivingTime
+    {
       source.drivingTimeColumn = right.source.timeColumn.map { left.source.columns.count + $0 }
     }
     if kind == .inner {
@@ -263,7 +265,7 @@ struct SeriesJoin {
   }
 
   private func nearPairs(_ nearness: Nearness, _ lefts: RowBatch, _ rights: RowBatch) throws -> JoinedRows {
-    if nearness.rowsMax == 0, !context.owner.isFormat4 { return JoinedRows(left: [], right: []) }
+    if nearness.rowsMax == 0, !context.owner.legacy.ignoresZeroJoinLimit { return JoinedRows(left: [], right: []) }
     // The time, then the keys.
     var sides = try [(lefts, \Comparison.left), (rights, \Comparison.right)].map { rows, side in
       try ([nearness.times] + equalities).map { try $0[keyPath: side].values(rows) }

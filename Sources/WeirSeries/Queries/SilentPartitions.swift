@@ -4,7 +4,7 @@ import WeirTables
 extension QueryBinding {
   /// Applies the rules for aggregates that find no row or no value, in a query without windows.
   func settlingEmptyInput(of query: WindowedQuery, in found: WindowTable) throws -> WindowTable {
-    guard statement.window == nil, source.areTags(keyColumns), !context.owner.isFormat4 else {
+    guard statement.window == nil, source.areTags(keyColumns), !context.owner.legacy.settlesEmptyInputByCounts else {
       return try addingSilentPartitions(to: found, of: query)
     }
     var table = found
@@ -34,10 +34,10 @@ extension QueryBinding {
   /// That holds for a query with `count` and without windows, whose keys are tags or `tbname`.
   /// - Source: TDengine, `tests/system-test/2-query/group_partition.py`.
   private func addingSilentPartitions(to found: WindowTable, of query: WindowedQuery) throws -> WindowTable {
-    guard statement.window == nil, !context.owner.isFormat2, let snapshot = source.snapshot,
+    guard statement.window == nil, !context.owner.legacy.omitsEmptyPartitions, let snapshot = source.snapshot,
       found.partitionCount < snapshot.tables.count, !keyColumns.isEmpty,
       source.areTags(keyColumns),
-      context.owner.isFormat4
+      context.owner.legacy.settlesEmptyInputByCounts
         ? query.program.aggregates.contains(where: \.function.isCount)
         : statement.computedExpressions.contains(where: { $0.calledFunctions.contains("count") })
     else { return found }
@@ -89,8 +89,9 @@ extension QueryBinding {
 
 extension WindowedQuery {
   /// Whether an aggregate gives 0 for no rows, so that a query without keys has a row then.
-  func countsNothing(isFormat4: Bool) -> Bool {
-    isFormat4 ? countsRows && keys.isEmpty : program.aggregates.contains(where: \.function.isCount)
+  func countsNothing(_ legacy: LegacyRules) -> Bool {
+    legacy.settlesEmptyInputByCounts
+      ? countsRows && keys.isEmpty : program.aggregates.contains(where: \.function.isCount)
   }
 
   /// Whether the query asks only for `first`, `last` and columns of their rows, and finds no row. It has none then.

@@ -1,4 +1,5 @@
 import WeirHost
+import WeirSyntax
 import WeirTables
 
 /// Aggregates windows that need all their rows at once: those that follow from the rows before them, and those with a
@@ -9,13 +10,12 @@ final class SortedAggregation {
   let states: AggregateStates
   /// The instant of the statement, in ticks.
   let now: Int64
-  /// See `QueryOwner.isFormat4`.
-  let isFormat4: Bool
+  let legacy: LegacyRules
 
-  init(states: AggregateStates, now: Int64, isFormat4: Bool) {
+  init(states: AggregateStates, now: Int64, legacy: LegacyRules) {
     self.states = states
     self.now = now
-    self.isFormat4 = isFormat4
+    self.legacy = legacy
   }
   private var query: WindowedQuery { states.query }
 
@@ -40,7 +40,7 @@ final class SortedAggregation {
     let rows = sorted.values
     // A count over no rows is one row.
     let isUngrouped = query.keys.allSatisfy { $0.column == SeriesJoin.driverColumn && !query.source.isPart }
-    let counts = query.countsNothing(isFormat4: isFormat4)
+    let counts = query.countsNothing(legacy)
     let isCountOfNothing = sorted.partitions.isEmpty && query.program.rule.isWhole && isUngrouped && counts
     let partitions = isCountOfNothing ? [0..<0] : sorted.partitions
     var windows = try WindowRanges(query.program, rows, partitions: partitions)
@@ -71,7 +71,7 @@ final class SortedAggregation {
 
   /// Takes the plain columns from the row that `mode` chooses, if that is the only aggregate.
   private func takeModeRows(for table: inout WindowTable, _ rows: PartialWindows.Rows, _ windows: WindowRanges) throws {
-    guard !isFormat4, query.program.aggregates.count == 1, let aggregate = query.program.aggregates.first,
+    guard !legacy.ignoresModeRow, query.program.aggregates.count == 1, let aggregate = query.program.aggregates.first,
       case .whole(let function) = aggregate.function, function.kind == .mode, query.values.count > 1
     else { return }
     let values = rows.inputs[aggregate.input]
@@ -111,7 +111,8 @@ final class SortedAggregation {
     var (times, values) = (sorted.values.times, sorted.values.inputs[input])
     var choice: TimestampChoice?
     if function.readsOneRowAtATime, let seconds = sorted.values.seconds {
-      choice = TimestampChoice(times: times, seconds: seconds, table: isFormat4 ? { sorted.table(at: $0) } : nil)
+      choice = TimestampChoice(
+        times: times, seconds: seconds, table: legacy.choosesRowsByTable ? { sorted.table(at: $0) } : nil)
     }
     var counted: [Int]?
     if choice != nil || values.hasNull {
@@ -152,7 +153,7 @@ final class SortedAggregation {
         let values = rows.inputs[aggregate.input].slice(range.lowerBound, range.count)
         let own = try function.chosenRows(values).map { range.lowerBound + $0 }
         // A window that has only nulls shows its first row.
-        return own.isEmpty && !isFormat4 ? Array(range.prefix(1)) : own
+        return own.isEmpty && !legacy.omitsNullWindows ? Array(range.prefix(1)) : own
       }
     }
     guard !chosen.isEmpty else { return }
@@ -177,7 +178,7 @@ final class SortedAggregation {
 extension QueryBinding {
   /// Finds the windows of a query, with the values of their aggregates.
   func windows(of query: WindowedQuery) throws -> WindowTable {
-    let sorted = SortedAggregation(states: AggregateStates(query), now: context.now, isFormat4: context.owner.isFormat4)
+    let sorted = SortedAggregation(states: AggregateStates(query), now: context.now, legacy: context.owner.legacy)
     guard let scan = ScanAggregation(self, sorted.states) else { return try sorted.run(self) }
     return try scan.run() ?? sorted.withoutRows()
   }

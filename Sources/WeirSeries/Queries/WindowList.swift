@@ -1,4 +1,5 @@
 import WeirHost
+import WeirSyntax
 import WeirTables
 
 /// The windows that a query shows, partition by partition, with those between that have no rows where they are filled.
@@ -11,8 +12,7 @@ struct WindowList {
   private var ends: [Int64] = []
   private let query: WindowedQuery
   private let table: WindowTable
-  /// In format 4, `fill` begins with the last sliding window over the lower bound, not with the first.
-  private let isFormat4: Bool
+  private let legacy: LegacyRules
 
   /// More windows than this are a mistake in the range.
   private static let filledMax = 10_000_000
@@ -20,9 +20,10 @@ struct WindowList {
 
   /// - Parameter order: the keys by which partitions are ordered; by default their first rows.
   init(
-    _ query: WindowedQuery, _ table: WindowTable, _ bounds: TimeBounds, order: [Vector]? = nil, isFormat4: Bool = false
+    _ query: WindowedQuery, _ table: WindowTable, _ bounds: TimeBounds, order: [Vector]? = nil,
+    legacy: LegacyRules = .current
   ) throws {
-    (self.query, self.table, self.isFormat4) = (query, table, isFormat4)
+    (self.query, self.table, self.legacy) = (query, table, legacy)
     var filled: IntervalRule?
     if query.fill != nil, case .interval(let rule) = query.program.rule { filled = rule }
     for partition in try SortKernel.order(keys: (order ?? table.firstRows).map { SortKey($0) }) {
@@ -44,7 +45,7 @@ struct WindowList {
 
   private mutating func fill(_ own: Range<Int>, _ rule: IntervalRule, _ bounds: TimeBounds) throws {
     let firstStart = own.first.map { table.starts[$0] }
-    let earliest = bounds.hasLow && !isFormat4 ? rule.starts(over: bounds.low).last : nil
+    let earliest = bounds.hasLow && !legacy.fillsFromLastSlidingWindow ? rule.starts(over: bounds.low).last : nil
     guard var start = bounds.hasLow ? earliest ?? rule.start(before: bounds.low) : firstStart,
       let last = bounds.hasHigh ? rule.start(before: bounds.high) : own.last.map({ table.starts[$0] })
     else { return }

@@ -190,9 +190,9 @@ final class WindowScope: ExpressionScope {
     }
     // A rate is one per second.
     if name == "irate", parameters.isEmpty { parameters = [.integer(rows.clock.precision.ticksPerSecond)] }
-    if name == "irate" { parameters.append(rows.isFormat4 ? .null : .real(0)) }
-    // Statements of format 4 keep the exact percentile, which the other method gives.
-    if name == "apercentile", rows.isFormat4,
+    if name == "irate" { parameters.append(rows.legacy.hasNullRates ? .null : .real(0)) }
+    // The other method gives the exact percentile.
+    if name == "apercentile", rows.legacy.hasExactPercentiles,
       parameters.count == 1 || parameters.last?.letters?.lowercased() == "default"
     {
       parameters = [parameters[0], .text("t-digest")]
@@ -214,7 +214,7 @@ final class WindowScope: ExpressionScope {
     let index = aggregates.firstIndex { $0.function == function && $0.input == input } ?? aggregates.count
     if index == aggregates.count { aggregates.append(PartitionProgram.Aggregate(function: function, input: input)) }
     let result = value(.aggregate(index), function.resultType(of: type))
-    guard name == "hyperloglog", !rows.isFormat4 else { return (index, result) }
+    guard name == "hyperloglog", !rows.legacy.hasNullCardinality else { return (index, result) }
     return (index, try SeriesFunctions.call("ifnull", [result, .constant(.integer(0), .bigint)], rows.clock))
   }
 

@@ -7,7 +7,7 @@ extension SeriesSource {
   func guarding(
     _ context: QueryContext, conditions: [Expression], settings: [UpdateStatement.Setting] = []
   ) throws -> QueryContext {
-    guard !context.owner.isFormat2 else { return context }
+    guard !context.owner.legacy.skipsChangeChecks else { return context }
     func index(_ operand: Expression) -> Int? {
       guard let name = SelectItem(expression: operand).columnName else { return nil }
       // `order.id` is a member of a variable.

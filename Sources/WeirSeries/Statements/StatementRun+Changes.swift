@@ -114,7 +114,9 @@ extension StatementRun {
     switch change {
     case .addTag(let definition):
       let changes = try added([definition], to: family, isTag: true)
-      guard isFormat2 || !(family.tags + changes.map(\.column)).contains(where: { $0.type.kind == .json }) else {
+      guard
+        legacy.acceptsAnyJSONTag || !(family.tags + changes.map(\.column)).contains(where: { $0.type.kind == .json })
+      else {
         throw KernelError.value("a JSON tag is the only tag of its super table")
       }
       return changes

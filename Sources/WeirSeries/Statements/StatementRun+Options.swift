@@ -5,8 +5,7 @@ import WeirTables
 extension StatementRun {
   /// Reads `ttl`, `comment` and, for a new super table, `virtual`. Other options change nothing.
   func options(_ written: [Argument], over old: TableOptions, isNewFamily: Bool = false) throws -> TableOptions {
-    // Journals of format 2 have statements whose options were not checked.
-    guard !isFormat2, !written.isEmpty else { return old }
+    guard !legacy.ignoresTableOptions, !written.isEmpty else { return old }
     let reader = ValueReader(context(.milliseconds))
     var options = old
     for option in written {

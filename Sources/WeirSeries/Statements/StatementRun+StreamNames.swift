@@ -13,7 +13,9 @@ extension StatementRun {
 
   func stream(_ name: QualifiedName, ifExists: Bool) throws -> SeriesStream? {
     let named = site.streams.filter { $0.name == name.last.seriesText }
-    if let stream = try isFormat2 ? named.first : choose(among: named, in: name.qualifiers.last?.seriesText) {
+    if let stream = try legacy.hasGlobalStreamNames
+      ? named.first : choose(among: named, in: name.qualifiers.last?.seriesText)
+    {
       try site.requireRights(for: stream)
       return stream
     }
@@ -42,7 +44,8 @@ extension StatementRun {
   func dropStreams(_ drop: DropStatement) throws {
     func isNamed(_ lost: SeriesSite.LostStream, _ name: QualifiedName) -> Bool {
       lost.name == name.last.seriesText
-        && (isFormat2 || lost.belongs(to: name.qualifiers.last?.seriesText ?? session.timeSeriesDatabase))
+        && (legacy.hasGlobalStreamNames
+          || lost.belongs(to: name.qualifiers.last?.seriesText ?? session.timeSeriesDatabase))
     }
     let streams = try drop.names.compactMap { name in
       site.lostStreams.contains { isNamed($0, name) } ? nil : try stream(name, ifExists: drop.ifExists)
@@ -53,7 +56,7 @@ extension StatementRun {
 }
 
 extension CreateStreamStatement {
-  var hasLocalName: Bool { event != nil && !isFormat2 }
+  var hasLocalName: Bool { event != nil && !legacy.hasGlobalStreamNames }
 }
 
 extension SeriesSite.LostStream {

@@ -11,7 +11,7 @@ extension StatementRun {
 
   func createStream(_ create: CreateStreamStatement) throws {
     guard try !createStream(create, admitsWriters: true) else { return }
-    let again = StatementRun(site, session, variables).withRules(ofFormat2: isFormat2)
+    let again = StatementRun(site, session, variables).following(legacy)
     _ = try again.createStream(create, admitsWriters: false)
   }
 

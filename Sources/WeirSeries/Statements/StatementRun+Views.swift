@@ -9,7 +9,7 @@ extension StatementRun {
     case "view": try createView(create, text: session.text(of: span))
     case "topic": try createTopic(create, text: session.text(of: span))
     case "tsma", "recursive tsma": try createTSMA(create)
-    default: if let indexed = create.indexed, !isFormat2 { try checkIndex(on: indexed.table, indexed.tag) }
+    default: if let indexed = create.indexed, !legacy.skipsIndexCheck { try checkIndex(on: indexed.table, indexed.tag) }
     }
   }
 
@@ -51,7 +51,7 @@ extension StatementRun {
     let database = try site.database(of: create.name, in: session)
     guard let query = create.query else { throw KernelError.arguments("a view needs `as` and a query") }
     var owner = QueryOwner(session, database: database.name)
-    owner.isFormat2 = isFormat2
+    owner.legacy = legacy
     owner.principal.identity = session.identityOfStoredCode
     return SeriesView(
       name: create.name.last.seriesText, definition: definition, owner: owner,

@@ -7,8 +7,7 @@ struct StatementRun {
   let site: SeriesSite
   let session: SessionContext
   let variables: CapturedVariables
-  /// See `QueryOwner.isFormat2`.
-  private(set) var isFormat2 = false
+  private var statementLegacy = LegacyRules.current
   /// Filled when the statement binds a stream.
   let bindings: BindingResults
 
@@ -19,15 +18,18 @@ struct StatementRun {
     (self.site, self.session, self.variables, self.bindings) = (site, session, variables, bindings)
   }
 
-  func withRules(ofFormat2 isFormat2: Bool) -> StatementRun {
+  /// The former meanings of the statement and of the stored code that it stands in.
+  var legacy: LegacyRules { statementLegacy.combined(with: session.legacy) }
+
+  func following(_ legacy: LegacyRules) -> StatementRun {
     var run = self
-    run.isFormat2 = isFormat2
+    run.statementLegacy = legacy
     return run
   }
 
   func context(_ precision: TimePrecision) -> QueryContext {
     var context = QueryContext(site, session, variables, precision)
-    context.owner.isFormat2 = isFormat2
+    context.owner.legacy = legacy
     return context
   }
 
@@ -41,7 +43,7 @@ struct StatementRun {
 
   /// - Returns: what the statement shows; `.missing` for most.
   func run(_ statement: Statement) throws -> Cell {
-    if statement.isFormat2, !isFormat2 { return try withRules(ofFormat2: true).run(statement) }
+    if legacy.combined(with: statement.legacy) != legacy { return try following(statement.legacy).run(statement) }
     switch statement.kind {
     case .createDatabase(let create): try createDatabase(create)
     case .use(let use): try self.use(use)
@@ -100,8 +102,8 @@ struct StatementRun {
 
   private func retention(_ old: Retention, _ options: [Argument]) throws -> Retention {
     var retention = old
-    // In format 2 `keep` removed nothing, and a migration must not lose rows.
-    if site.rules > 2 { try retention.read(options) }
+    // A migration must not lose rows.
+    if !LegacyRules(format: site.rules).ignoresRetention { try retention.read(options) }
     return retention
   }
 

@@ -12,7 +12,7 @@ struct ValueReader {
     guard let expression else { throw KernelError.arguments("`\(column.name)` gets no value") }
     do {
       return try column.fitting(
-        try written(expression, for: column), context.clock, takesNested: context.owner.isFormat2)
+        try written(expression, for: column), context.clock, takesNested: context.owner.legacy.acceptsAnyJSONTag)
     } catch { throw ScriptError(error, at: expression.span) }
   }
 
@@ -29,7 +29,7 @@ struct ValueReader {
     switch value {
     case .integer where form == .text, .real where form == .text || form.isDecimal: return nil
     case .text(let text) where form == .time && text.utf8.count <= 7: return nil
-    default: return try column.fitting(value, context.clock, takesNested: context.owner.isFormat2)
+    default: return try column.fitting(value, context.clock, takesNested: context.owner.legacy.acceptsAnyJSONTag)
     }
   }
 
@@ -67,7 +67,7 @@ struct ValueReader {
 
   /// The string that a column gets for a number, a truth value, `now` or `today`: its spelling in small letters.
   private func unquotedText(_ expression: Expression) -> String? {
-    guard !context.owner.isFormat4 else { return nil }
+    guard !context.owner.legacy.evaluatesUnquotedText else { return nil }
     switch expression.kind {
     case .constant(.bool(let value)): return String(value)
     case .constant(.number(let literal)) where literal.bigint != nil || Double(literal.text) != nil:

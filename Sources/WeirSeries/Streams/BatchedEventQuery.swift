@@ -37,7 +37,7 @@ final class BatchedEventQuery {
   /// The index of the first placeholder among the columns of a batch.
   private let firstPlaceholder: Int
   private let clock: SeriesClock
-  private let isFormat4: Bool
+  private let legacy: LegacyRules
 
   // MARK: Binding
 
@@ -121,7 +121,7 @@ final class BatchedEventQuery {
     self.placeholders = placeholders.map(\.value)
     self.firstPlaceholder = firstPlaceholder
     clock = context.clock
-    isFormat4 = context.owner.isFormat4
+    legacy = context.owner.legacy
   }
 
   // MARK: Running
@@ -172,7 +172,7 @@ final class BatchedEventQuery {
     }
     var (offsets, ranges): ([Int], [Range<Int>]) = ([], [])
     var end = 0
-    let countsRows = query.countsNothing(isFormat4: isFormat4)
+    let countsRows = query.countsNothing(legacy)
     for offset in 0..<eventCount {
       let first = end
       while end < rows.count, rows.tables[end] == offset { end += 1 }
@@ -183,7 +183,7 @@ final class BatchedEventQuery {
     }
     var inputs = try query.values(of: rows.columns, times: rows.columns[0], inputCount: rows.count, now: now)
     inputs.isOrdered = states.needOrder
-    let table = try SortedAggregation(states: states, now: now, isFormat4: isFormat4)
+    let table = try SortedAggregation(states: states, now: now, legacy: legacy)
       .windows(of: SortedRows(inputs, partitions: ranges))
     let values = table.values.compactMap { $0 }
     precondition(values.count == table.values.count, "a query without windows and keys has only values of rows")
@@ -191,7 +191,7 @@ final class BatchedEventQuery {
     var result = SeriesResult(
       columns: columns, values: try query.items.map { try $0.expression.values(batch) }, count: offsets.count,
       partitions: offsets)
-    if !isFormat4, values.contains(where: \.hasNull) {
+    if !legacy.settlesEmptyInputByCounts, values.contains(where: \.hasNull) {
       try result.keep(offsets.indices.filter { !query.findsNoValue(in: table, at: $0) })
     }
     return result

@@ -13,7 +13,7 @@ final class EventBuilder {
     (self.run, self.create, self.event, site) = (run, create, event, run.site)
   }
 
-  private var isFormat4: Bool { run.session.readsFormat4Text }
+  private var legacy: LegacyRules { create.legacy.combined(with: run.session.legacy) }
 
   func build() throws -> SeriesStream {
     let source = try source()
@@ -98,10 +98,12 @@ final class EventBuilder {
     if case .steps = trigger {
       windows.ignoresExpired = true
       // `max_delay` is for windows.
-      if !isFormat4 { windows.trigger = .windowClose }
+      if !legacy.delaysSlidingEvents { windows.trigger = .windowClose }
     }
     // A late row would move the borders of all later count windows, unless each row begins one.
-    if case .windows(let query) = trigger, case .count(_, let step) = query.program.rule, step > 1 || create.isFormat2 {
+    if case .windows(let query) = trigger, case .count(_, let step) = query.program.rule,
+      step > 1 || legacy.ignoresLateCountRows
+    {
       windows.ignoresExpired = true
     }
     var settled = options
@@ -123,7 +125,8 @@ final class EventBuilder {
     // A virtual table has a row wherever one of the columns that are read has one. A source that the trigger does not
     // use must not make the rows of the others late.
     let isNarrow =
-      source.store?.isVirtual == true && options.windows.ignoresExpired && !isFormat4 && trigger.windows != nil
+      source.store?.isVirtual == true && options.windows.ignoresExpired && !legacy.watchesAllVirtualSources
+      && trigger.windows != nil
       && triggerColumns.contains { $0 > 0 && $0 < source.valueCount }
     let all = try StreamSource(
       source, used: Set(source.columns.indices.filter { !isNarrow || $0 >= source.valueCount }).union(triggerColumns))
@@ -142,7 +145,7 @@ final class EventBuilder {
         clock: context.clock, query: query, columns: columns, notice: notice,
         readsRows: query?.names("%%trows") == true,
         readsPrevious: query?.names("_tpre_wstart") == true || query?.names("_tpre_wend") == true, layers: layers,
-        createsChildren: create.createsChildren && query != nil && !keys.isEmpty, isFormat4: isFormat4,
+        createsChildren: create.createsChildren && query != nil && !keys.isEmpty, legacy: legacy,
         isTriggerRowWise: expressions.allSatisfy(\.isOwnAndStable),
         includesWindowEnd: trigger.windows?.program.rule.isInterval == false)
     }
@@ -214,11 +217,11 @@ final class EventBuilder {
       return .period(
         try PeriodRule(
           length: try TickSpan(length, .nanoseconds), offset: try offset.map { try TickSpan($0, .nanoseconds) },
-          zone: context.clock, created: site.now, isFormat2: create.isFormat2))
+          zone: context.clock, created: site.now, legacy: legacy))
     case .sliding(let length, let offset):
       var steps = try windows(.interval(length: length, offset: offset, sliding: nil), nil, source, options, context)
       // A row at the moment itself belongs to its event, and starts it.
-      if case .interval(let rule) = steps.program.rule, !create.isFormat2 {
+      if case .interval(let rule) = steps.program.rule, !legacy.excludesSlidingEnd {
         (steps.program.rule, steps.program.closesWithLastRow) = (.interval(rule.includingEnds), true)
       }
       return .steps(steps)
@@ -246,11 +249,11 @@ final class EventBuilder {
       switch window {
       case .event, .count: true
       // The row with the next state may have the timestamp of the last row.
-      case .state: options.windows.watermark == 0 && !context.owner.isFormat4
-      case .interval: !isFormat4
+      case .state: options.windows.watermark == 0 && !legacy.closesWithLaterRow
+      case .interval: !legacy.closesWithLaterRow
       default: false
       }
-    bound.program.outputsEqualStarts = !bound.program.rule.isInterval && !context.owner.isFormat4
+    bound.program.outputsEqualStarts = !bound.program.rule.isInterval && !legacy.mergesEqualStarts
     bound.program.hasManyBooks = !event.layers.isEmpty
     return bound
   }

@@ -83,7 +83,7 @@ extension EventPlan {
   private func rows(of occasion: StreamOccasion, _ key: [Scalar], now: Int64) throws -> SeriesSource.Rows {
     guard let times = ticks(of: occasion) else { return try noRows() }
     var rows = try storedRows(key, times, columns: Set(source.source.columns.indices), now: now)
-    if occasion.event == .open, !isFormat4 {
+    if occasion.event == .open, !legacy.opensWithAllRows {
       let (ticks, first) = (rows.ticks, rows.earliestTick)
       try rows.keep(ticks.indices.filter { ticks[$0] == first })
     }

@@ -63,8 +63,8 @@ final class EventPlan {
   let layers: [Layer]
   /// Whether each partition has its child in the target before its first result.
   let createsChildren: Bool
-  /// The stream was stored in format 4 or earlier, and keeps the events that it had there.
-  let isFormat4: Bool
+  /// The former meanings that a stored stream keeps.
+  let legacy: LegacyRules
   /// Whether the expressions of the trigger give the same for the rows of all partitions at once.
   let isTriggerRowWise: Bool
   /// Whether the end of a window is the time of its last row.
@@ -75,7 +75,8 @@ final class EventPlan {
   init(
     trigger: Trigger, source: StreamSource, namedColumns: Set<Int>, partitionColumns: Set<Int>, keys: [WindowScope.Key],
     filter: VectorExpression?, options: EventOptions, clock: SeriesClock, query: EventQuery?, columns: [SeriesColumn],
-    notice: EventNotice?, readsRows: Bool, readsPrevious: Bool, layers: [Layer], createsChildren: Bool, isFormat4: Bool,
+    notice: EventNotice?, readsRows: Bool, readsPrevious: Bool, layers: [Layer], createsChildren: Bool,
+    legacy: LegacyRules,
     isTriggerRowWise: Bool, includesWindowEnd: Bool
   ) {
     self.trigger = trigger
@@ -93,7 +94,7 @@ final class EventPlan {
     self.readsPrevious = readsPrevious
     self.layers = layers
     self.createsChildren = createsChildren
-    self.isFormat4 = isFormat4
+    self.legacy = legacy
     self.isTriggerRowWise = isTriggerRowWise
     self.includesWindowEnd = includesWindowEnd
   }
@@ -137,7 +138,7 @@ final class EventPlan {
     let windows = WindowStreamCore(
       query, source, options, clock, readsClock: false, eventRules: EventRules(self), now: now)
     windows.fillsTail = query.fill != nil
-    windows.isTrigger = !isFormat4
+    windows.isTrigger = !legacy.writesTriggersAsWindows
     windows.keepsAllWindows = readsPrevious
     return windows
   }
@@ -154,7 +155,7 @@ final class EventPlan {
   // MARK: Rows
 
   /// Earlier rows trigger nothing, whenever they come.
-  var firstTick: Int64 { isFormat4 ? .min : options.historyStart }
+  var firstTick: Int64 { legacy.triggersBeforeHistory ? .min : options.historyStart }
 
   /// The ordinals of the tables that a partition has now, ascending.
   func tables(of key: [Scalar]) throws -> [Int] {

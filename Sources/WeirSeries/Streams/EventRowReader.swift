@@ -166,7 +166,7 @@ struct EventRowReader {
         row += 1
       }
     }
-    if isOpening, !plan.isFormat4, let first = picked[before...].lazy.map({ ticks[$0] }).min() {
+    if isOpening, !plan.legacy.opensWithAllRows, let first = picked[before...].lazy.map({ ticks[$0] }).min() {
       picked.replaceSubrange(before..., with: picked[before...].filter { ticks[$0] == first })
     }
     withExtendedLifetime(column) {}

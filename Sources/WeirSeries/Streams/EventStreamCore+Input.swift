@@ -157,7 +157,7 @@ extension EventStreamCore {
     let input = try withoutExpired(input, group, now)
     if let nested = group.nested { return draft.append(try nested.take(input, now: now), in: number) }
     let rows = try plan.counted(input.stored, now: now)
-    group.hasRows = group.hasRows || (plan.isFormat4 ? input.inserted : rows).count > 0
+    group.hasRows = group.hasRows || (plan.legacy.countsIgnoredRows ? input.inserted : rows).count > 0
     if plan.readsRows { group.rows.append(rows) }
   }
 

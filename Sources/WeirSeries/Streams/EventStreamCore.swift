@@ -170,7 +170,9 @@ final class EventStreamCore: StreamCore {
     isHistory = true
     defer { isHistory = false }
     try takeStored(rows, now: now)
-    guard !plan.isFormat4, plan.trigger.windows?.program.rule.isInterval == true else { return }
+    guard !plan.legacy.withholdsLastHistoryInterval, plan.trigger.windows?.program.rule.isInterval == true else {
+      return
+    }
     for (number, group) in groups.enumerated() {
       let closings = try withWindows(of: number) { $0.earlyClosings() } ?? group.nested?.earlyClosings()
       if plan.options.countsDeleted { withWindows(of: number) { $0.noteEarlyResults() } }

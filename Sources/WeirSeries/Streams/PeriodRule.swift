@@ -1,3 +1,4 @@
+import WeirSyntax
 import WeirTables
 
 /// The moments of `period(length, offset)`. Those of a length below one day begin anew at each midnight; longer ones
@@ -15,7 +16,7 @@ struct PeriodRule {
   private static let day: Int64 = 86_400_000_000_000
 
   /// - Throws: `.value` for lengths that the statement does not take.
-  init(length: TickSpan, offset: TickSpan?, zone: SeriesClock, created: Int64, isFormat2: Bool) throws {
+  init(length: TickSpan, offset: TickSpan?, zone: SeriesClock, created: Int64, legacy: LegacyRules) throws {
     clock = SeriesClock(precision: .nanoseconds, zone: zone.zone)
     guard (1...120).contains(length.months) || (10_000_000...3650 * PeriodRule.day).contains(length.ticks) else {
       throw KernelError.value("a period has 10 ms to 3650 days")
@@ -29,7 +30,7 @@ struct PeriodRule {
     }
     if length.isCalendar {
       grid = try IntervalRule(length: length, offset: offset, step: nil, clock)
-    } else if length.ticks >= PeriodRule.day, !isFormat2 {
+    } else if length.ticks >= PeriodRule.day, !legacy.countsPeriodsFromCreation {
       // 1 January 1970 was a Thursday.
       let monday = length.ticks % (7 * PeriodRule.day) == 0 ? 4 * PeriodRule.day : 0
       grid = try IntervalRule(

@@ -160,7 +160,7 @@ extension SeriesStream {
       try core.restore(&decoder)
       evictedBefore = try decoder.word()
       if !decoder.isAtEnd { try restoreLimits(&decoder) }
-      if format < 6 { assumeHistory() } else { try restoreCoreHistory(&decoder) }
+      if JournalLayout(format: format).lacksStreamHistory { assumeHistory() } else { try restoreCoreHistory(&decoder) }
     }
   }
 }

@@ -114,7 +114,7 @@ final class SeriesStream {
 
   /// The state in the words of the TDengine release whose syntax the stream has.
   var status: String {
-    guard (core as? EventStreamCore)?.plan.isFormat4 == false else { return state }
+    guard (core as? EventStreamCore)?.plan.legacy.showsFormerStatus == false else { return state }
     return ["ready": "Running", "paused": "Stopped", "failed": "Failed"][state] ?? state
   }
 

@@ -10,7 +10,7 @@ struct StreamBuilder {
   private let site: SeriesSite
 
   init(_ run: StatementRun, _ create: CreateStreamStatement) {
-    (self.run, self.create, site) = (run.withRules(ofFormat2: create.isFormat2), create, run.site)
+    (self.run, self.create, site) = (run.following(create.legacy), create, run.site)
     query = create.query ?? SelectStatement()
   }
 

@@ -40,7 +40,9 @@ final class TargetBuilder {
         try tag.value.map(keyValue) ?? { _ in .null }
       }, from: context.clock, childName: try childName())
     // The newer form lets partitions share a table.
-    if create.subtable != nil, create.event == nil, !context.owner.isFormat4 { target.owners = SubtableOwners() }
+    if create.subtable != nil, create.event == nil, !context.owner.legacy.sharesSubtables {
+      target.owners = SubtableOwners()
+    }
     return target
   }
 

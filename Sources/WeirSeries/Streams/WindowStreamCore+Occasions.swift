@@ -9,7 +9,7 @@ struct EventRules {
   let computesOpenings: Bool
   let computesClosings: Bool
   let readsPrevious: Bool
-  let isFormat4: Bool
+  let opensAtOnce: Bool
   /// Whether a row in an open window can cause an event, or start a timer.
   let followsOpenWindows: Bool
 
@@ -19,8 +19,8 @@ struct EventRules {
     computesOpenings = plan.options.events.contains(.open)
     computesClosings = plan.options.events.contains(.close)
     readsPrevious = plan.readsPrevious
-    isFormat4 = plan.isFormat4
-    followsOpenWindows = followsOpenings || readsPrevious || isFormat4 || plan.options.windows.trigger != .windowClose
+    opensAtOnce = plan.legacy.opensWindowsAtOnce
+    followsOpenWindows = followsOpenings || readsPrevious || opensAtOnce || plan.options.windows.trigger != .windowClose
   }
 }
 
@@ -199,8 +199,8 @@ extension WindowStreamCore {
     for start in changedStarts where start >= firstStart && !opened[partition].contains(start) {
       guard let place = place(of: start, in: partition) else { continue }
       let window = window(place)
-      guard rules.isFormat4 ? !window.isLeftOut : query.program.qualifies(window) else { continue }
-      guard !rules.isFormat4 else {
+      guard rules.opensAtOnce ? !window.isLeftOut : query.program.qualifies(window) else { continue }
+      guard !rules.opensAtOnce else {
         opened[partition].insert(start)
         found.append(StreamOccasion(event: .open, start: start, end: window.end))
         continue

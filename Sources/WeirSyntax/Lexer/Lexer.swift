@@ -37,7 +37,7 @@ struct Lexer {
     isSQLFile = source.isSQLFile
     var names = options.timeSeries
     names.isDatabaseInUse = names.isDatabaseInUse || isSQLFile
-    sql = options.readsFormat2Statements ? nil : SQLTracker(names)
+    sql = options.legacy.lexesSQLAsScript ? nil : SQLTracker(names)
   }
 
   private mutating func run(_ isStopped: (() -> Bool)?) {

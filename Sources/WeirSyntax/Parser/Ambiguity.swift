@@ -86,7 +86,7 @@ package final class Ambiguity: Sendable {
     let range: Range<Int>
     let mode: Parser.Mode
     let functionDepth: Int
-    let readsFormat4Text: Bool
+    let legacy: LegacyRules
     /// The names that the parser has asked for, also in nested blocks.
     let shapes: [String: NameShape]
   }
@@ -129,7 +129,7 @@ package final class Ambiguity: Sendable {
     _ choices: Choices, _ options: ParserOptions, _ parse: (inout Parser) throws(SyntaxError) -> Tree
   ) throws(SyntaxError) -> Tree {
     var options = options
-    options.readsFormat4Text = origin.readsFormat4Text
+    options.legacy = origin.legacy
     var parser = Parser(source: origin.source, tokens: origin.tokens, origin.tightComments, options: options)
     let corrections = choices.isFunction.mapValues { $0 ? NameShape.function : .variable }
     parser.names = NameShapes(origin.shapes.merging(corrections) { $1 }, functionDepth: origin.functionDepth)

@@ -25,16 +25,16 @@ extension Parser {
     }
     guard lookups.entries.count > mark.lookupCount || ambiguousQueries.count > mark.queryCount else { return nil }
     let outer = lookups.entries[mark.lookupCount...].filter { $0.definitionMark < statementNamesMark }
-    let assumed = outer.filter { $0.isOpen && !options.readsFormat4Text }.map {
+    let assumed = outer.filter { $0.isOpen && !options.legacy.keepsAssumedNames }.map {
       Ambiguity.AssumedName(text: $0.name, isFunction: $0.shape == .function, mayBeColumn: $0.mayBeColumn)
     }
     for entry in mark.lookupCount..<lookups.entries.count { lookups.entries[entry].isOpen = false }
     let queries = Array(ambiguousQueries[mark.queryCount...])
     ambiguousQueries.removeLast(queries.count)
-    guard !assumed.isEmpty || !queries.isEmpty, !options.readsFormat2Statements else { return nil }
+    guard !assumed.isEmpty || !queries.isEmpty, !options.legacy.ignoresAmbiguities else { return nil }
     let origin = Ambiguity.Origin(
       source: source, tokens: tokens, tightComments: tightComments, range: mark.index..<index, mode: mark.mode,
-      functionDepth: names.functionDepth, readsFormat4Text: options.readsFormat4Text,
+      functionDepth: names.functionDepth, legacy: options.legacy,
       shapes: Dictionary(outer.map { ($0.name, $0.shape) }) { first, _ in first })
     return Ambiguity(names: assumed, queries: queries, origin: origin)
   }
@@ -77,7 +77,7 @@ extension Parser {
 
   /// The text of a stream, view or topic is stored, so it reads the same in every session.
   mutating func beginStoredDefinition() {
-    guard !options.readsFormat2Statements else { return }
+    guard !options.legacy.readsDefinitionsAsScript else { return }
     mode.isStored = true
     mode.reading = .timeSeries
   }

@@ -28,7 +28,9 @@ extension Parser {
 
   /// Whether `distinct` stands before an operand that begins with a sign or a name: `count(distinct - a)`.
   private func startsDistinctOperand() -> Bool {
-    guard mode.isQuery, isAt(.distinct), !options.readsFormat4Text, peek(1).hasBlankBefore else { return false }
+    guard mode.isQuery, isAt(.distinct), !options.legacy.readsDistinctAsName, peek(1).hasBlankBefore else {
+      return false
+    }
     return [.add, .subtract].contains(peek(1).kind) || isName(peek(1)) && startsOperand(1)
   }
 

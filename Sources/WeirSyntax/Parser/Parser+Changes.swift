@@ -64,7 +64,7 @@ extension Parser {
   /// - Parameter first: the index of the statement's first token.
   mutating func endChange(from first: Int, changesAllRows: Bool) throws(SyntaxError) {
     noteOpenEnd(changesAllRows ? .condition : .clause)
-    guard !options.readsFormat2Statements else { return }
+    guard !options.legacy.skipsChangeChecks else { return }
     var isInConditions = tokens[first].keyword == .delete
     for offset in first..<index {
       if tokens[offset].keyword == .where { isInConditions = true }

@@ -18,7 +18,7 @@ extension Parser {
     if continuesTimeSeries(token) || token.kind == .subtract && mode.bareAliases && isBeforeSource() { return true }
     switch token.kind {
     case .identifier: return isOperatorWord() || isNamedOperator()
-    case .subtract: return peek(1).hasBlankBefore && !options.readsFormat2Statements
+    case .subtract: return peek(1).hasBlankBefore && !options.legacy.endsQueryBeforeLeadingMinus
     // `&x = y`, `&f` and `@jit` begin statements.
     case .bitAnd, .at: return !isName(peek(1)) || peek(1).hasBlankBefore && peek(2).kind != .assign
     case .less, .joinSign: return !isMetacodeLine()

@@ -47,7 +47,7 @@ extension Parser {
 
   /// Whether the operand of the `not` here is the left side of `in`, `like` or `between`.
   private func negatesTest() -> Bool {
-    guard !options.readsFormat4Text else { return false }
+    guard !options.legacy.bindsNotBeforeTests else { return false }
     var depth = 0
     for distance in 1..<min(4_000, tokens.count - index) {
       let token = peek(distance)

@@ -37,7 +37,7 @@ extension Parser {
   private func canCall(_ base: Expression) -> Bool {
     switch base.kind {
     case .constant, .constants: return false
-    case .name: return isAdjacent(current) || !mode.bareAliases || !options.readsFormat4Text
+    case .name: return isAdjacent(current) || !mode.bareAliases || !options.legacy.readsSpacedCallAsPrefix
     // `def(a, b) {…} (1, 2)`
     case .lambda(let definition): return isAdjacent(current) || definition.parameters.count > 1
     default: return isAdjacent(current)

@@ -101,7 +101,7 @@ extension Parser {
       throw SyntaxError("there is no `lambda` here", at: function.span, hint: "write `x -> …`")
     }
     var function = function
-    if isAt(.subtract), case .name(var name) = function.kind, !name.isFunction, !options.readsFormat2Statements {
+    if isAt(.subtract), case .name(var name) = function.kind, !name.isFunction, !options.legacy.ignoresAmbiguities {
       name.isCalledWithMinus = true
       function = Expression(.name(name), span: function.span)
     }

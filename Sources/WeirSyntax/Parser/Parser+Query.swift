@@ -108,7 +108,7 @@ extension Parser {
   /// Whether `all` is the opposite of `distinct` here. `all(x)` and `all` alone are a function and a column, and so is
   /// `all - x` unless it is written in capitals.
   func isAllQuantifier() -> Bool {
-    guard isAt(.all), !options.readsFormat4Text, !endsItem(1) else { return false }
+    guard isAt(.all), !options.legacy.readsAllAsName, !endsItem(1) else { return false }
     switch peek(1).kind {
     case .leftParenthesis, .leftBracket, .leftBrace: return false
     case .multiply: return endsItem(2)

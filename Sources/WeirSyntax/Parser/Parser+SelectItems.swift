@@ -9,7 +9,7 @@ extension Parser {
   /// Sets `keepsQualifier` of the items `t.a`.
   func markQualifiedItems(_ items: inout [SelectItem]) {
     guard items.contains(where: { if case .member = $0.expression.kind { true } else { false } }) else { return }
-    var keepsAll = options.readsFormat2Statements
+    var keepsAll = options.legacy.keepsColumnQualifiers
     let names = items.map { item -> String? in
       if let alias = item.aliases.first { return alias.text.lowercased() }
       switch item.expression.kind {

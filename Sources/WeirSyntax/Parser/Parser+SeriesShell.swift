@@ -126,7 +126,9 @@ extension Parser {
   func startsWordOption() -> Bool {
     guard isAt(.identifier) else { return false }
     guard endsLine(current) else { return true }
-    guard !options.readsFormat2Statements, Self.isSeriesOption(text(current)), !endsLine(peek(1)) else { return false }
+    guard !options.legacy.endsOptionsAtLineEnd, Self.isSeriesOption(text(current)), !endsLine(peek(1)) else {
+      return false
+    }
     let takesList = isAt(.rollup) || text(current).lowercased() == "sma"
     return takesList ? current.flags.contains(.timeSeries) && peek(1).kind == .leftParenthesis : startsConstant(1)
   }

@@ -13,7 +13,7 @@ extension Parser {
     var statement = Statement(kind, span: span(from: start))
     statement.ambiguity = endAmbiguity(mark)
     if options.takesParameters { try checkParameters(of: statement, from: first) }
-    statement.isFormat2 = options.readsFormat2Statements
+    statement.legacy = options.legacy.ofStatement
     statement.isVertical = isAt(.semicolon) && current.end - current.start > 1
     if isAt(.endOfText), openEnd == nil, awaitsSemicolon(statement) { noteOpenEnd(.clause) }
     return statement

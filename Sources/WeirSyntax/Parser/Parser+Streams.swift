@@ -8,7 +8,7 @@ extension Parser {
     let ifNotExists = takeIfNotExists()
     let name = try parseStreamName()
     var statement = CreateStreamStatement(ifNotExists: ifNotExists, name: name.last)
-    (statement.database, statement.isFormat2) = (name.qualifiers.last, options.readsFormat2Statements)
+    (statement.database, statement.legacy) = (name.qualifiers.last, options.legacy.ofStatement)
     if startsStreamEvent() {
       statement.event = try parseStreamEvent()
     } else {

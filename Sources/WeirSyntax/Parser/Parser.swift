@@ -81,7 +81,7 @@ struct Parser {
     self.tokens = tokens
     self.tightComments = tightComments
     var options = options
-    if source.isOfFormat4 { options.readsFormat4Text = true }
+    options.legacy = options.legacy.combined(with: source.legacy)
     self.options = options
     guard options.recoversInBlocks else { return }
     missingBraces = tokens.reduce(0) { $0 + ($1.kind == .leftBrace ? 1 : $1.kind == .rightBrace ? -1 : 0) }

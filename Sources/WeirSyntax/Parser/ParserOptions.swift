@@ -16,13 +16,8 @@ package struct ParserOptions: Sendable {
   package var isNearStackEnd: (@Sendable () -> Bool)?
   /// Tells the lexer which statements are on time-series tables.
   package var timeSeries: TimeSeriesNames
-  /// Reads the text by the rules of the release that wrote time-series journals of format 2. The statements are marked
-  /// (`Statement.isFormat2`), so that they also run by those rules.
-  package var readsFormat2Statements = false
-  /// Reads a stream, view or function that was stored in format 4 or earlier as it was read when it was
-  /// stored: `count (*)` among the items takes all to its right, `all` is a function, `not` binds before `in`, and a
-  /// member does not hide a function before a minus.
-  package var readsFormat4Text = false
+  /// Reads stored code as it was read when it was stored.
+  package var legacy = LegacyRules.current
   /// Goes on after an error within a block, and keeps the names that a statement with an error defines. The tree is
   /// then for tools only, and must not run.
   package var recoversInBlocks = false

@@ -7,11 +7,11 @@ package final class SourceText: Sendable {
   private let lineStarts: [UInt32]
   /// Lines of the file that stand before this text.
   private let linesBefore: Int
-  /// Whether it is code that was stored in format 4 or earlier: see `ParserOptions.readsFormat4Text`.
-  package let isOfFormat4: Bool
+  /// The former meanings that the text keeps, if it is stored code.
+  package let legacy: LegacyRules
 
-  package init(name: String, text: String, file: UInt32 = 0, linesBefore: Int = 0, isOfFormat4: Bool = false) {
-    self.isOfFormat4 = isOfFormat4
+  package init(name: String, text: String, file: UInt32 = 0, linesBefore: Int = 0, legacy: LegacyRules = .current) {
+    self.legacy = legacy
     self.linesBefore = linesBefore
     self.name = name
     self.bytes = Array(text.utf8)
@@ -21,7 +21,7 @@ package final class SourceText: Sendable {
 
   package init(name: String, bytes: [UInt8], file: UInt32 = 0) {
     linesBefore = 0
-    isOfFormat4 = false
+    legacy = .current
     self.name = name
     self.bytes = bytes
     self.file = file

@@ -2,8 +2,8 @@
 package struct Statement: Sendable {
   package var kind: Kind
   package var span: SourceSpan
-  /// See `ParserOptions.readsFormat2Statements`.
-  package var isFormat2 = false
+  /// See `LegacyRules.ofStatement`.
+  package var legacy = LegacyRules.current
   /// Whether it ends with `\G`, which shows each row as lines of names and values.
   package var isVertical = false
   /// Nil if the statement has one reading. A statement that is made from the parts of another one has none.

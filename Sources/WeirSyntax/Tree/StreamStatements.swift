@@ -5,8 +5,8 @@ package struct CreateStreamStatement: Sendable {
   package var name: Identifier
   /// The database before the name.
   package var database: Identifier?
-  /// See `ParserOptions.readsFormat2Statements`.
-  package var isFormat2 = false
+  /// See `LegacyRules.ofStatement`.
+  package var legacy = LegacyRules.current
   package var options: [StreamOption]
   @Indirect package var event: StreamEvent?
   /// Nil for an event that only notifies.

@@ -1,0 +1,15 @@
+/// The parts that the records of an earlier journal format lack. `LegacyRules` has the former meanings of statements.
+struct JournalLayout {
+  private let format: Int
+
+  init(format: Int) { self.format = format }
+
+  /// The journal has statements to run again instead of effects.
+  var hasStatements: Bool { format <= 2 }
+  /// The saved state of a stream does not say which rows it has seen or ignored.
+  var lacksStreamHistory: Bool { format <= 5 }
+  /// A saved stream does not say whether it has made its target.
+  var lacksTargetOwner: Bool { format <= 5 }
+  /// Only the database records that it has reported expired rows; its tables do not.
+  var lacksExpiredRows: Bool { format <= 5 }
+}

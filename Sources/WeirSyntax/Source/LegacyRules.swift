@@ -1,0 +1,181 @@
+/// The former meanings that stored code keeps. Streams, views, function views and partition functions are stored as
+/// text with a format number, and must go on meaning what they meant when they were stored.
+///
+///     let legacy = LegacyRules(format: record.rules)
+///     if legacy.sortsNullsAsGreatest { … }
+///
+/// Only this file compares the number. Each option names one former meaning, and is false for new code. A release that
+/// changes a meaning raises `currentFormat` and adds an option.
+package struct LegacyRules: Sendable, Equatable {
+  private let format: UInt8
+
+  /// The format with which code is stored now.
+  package static let currentFormat: UInt8 = 5
+  /// The rules of new code.
+  package static let current = LegacyRules(format: currentFormat)
+  /// The rules of functions that were stored before functions had a format mark.
+  package static let unmarkedFunctions = LegacyRules(format: 4)
+
+  package init(format: UInt8) { self.format = format }
+
+  /// The former meanings of both.
+  package func combined(with other: LegacyRules) -> LegacyRules { format <= other.format ? self : other }
+
+  /// The rules that a session applies to all code. The options of format 2 belong to single statements instead.
+  package var ofSession: LegacyRules { isUpTo2 ? .unmarkedFunctions : self }
+  /// The rules that a syntax tree records for its statement, and for the stream or view that the statement makes.
+  package var ofStatement: LegacyRules { isUpTo2 ? self : .current }
+
+  private var isUpTo2: Bool { format <= 2 }
+  private var isUpTo4: Bool { format <= 4 }
+}
+
+// MARK: Syntax
+
+extension LegacyRules {
+  /// Time-series statements are split into tokens like the rest of a script, so `--` begins no comment.
+  package var lexesSQLAsScript: Bool { isUpTo2 }
+  /// The query of a stream or view is not fixed to the time-series reading.
+  package var readsDefinitionsAsScript: Bool { isUpTo2 }
+  /// Ambiguous texts such as `f -x` are neither recorded nor reported.
+  package var ignoresAmbiguities: Bool { isUpTo2 }
+  /// `update` and `delete` are not checked for layouts, names and numbers that may select unexpected rows.
+  package var skipsChangeChecks: Bool { isUpTo2 }
+  /// A line that begins with a minus does not continue a query.
+  package var endsQueryBeforeLeadingMinus: Bool { isUpTo2 }
+  /// The options of a statement end with its line.
+  package var endsOptionsAtLineEnd: Bool { isUpTo2 }
+  /// The column of `t.a` is always called `t.a`.
+  package var keepsColumnQualifiers: Bool { isUpTo2 }
+
+  /// The parser's guess whether a name is a function is final, so a member does not hide a function before a minus.
+  package var keepsAssumedNames: Bool { isUpTo4 }
+  /// `distinct` before a sign or a name in an argument is no keyword, as in `count(distinct - a)`.
+  package var readsDistinctAsName: Bool { isUpTo4 }
+  /// `all` after `select` is a function or a column.
+  package var readsAllAsName: Bool { isUpTo4 }
+  /// `not` binds more tightly than `in`, `like` and `between`.
+  package var bindsNotBeforeTests: Bool { isUpTo4 }
+  /// `count (*)` among the items is a prefix call, which takes everything to its right.
+  package var readsSpacedCallAsPrefix: Bool { isUpTo4 }
+}
+
+// MARK: Time-series statements and expressions
+
+extension LegacyRules {
+  /// `keep` and the other retention options remove no rows.
+  package var ignoresRetention: Bool { isUpTo2 }
+  /// Table options are neither checked nor stored.
+  package var ignoresTableOptions: Bool { isUpTo2 }
+  /// `create index` does not check its table and tag.
+  package var skipsIndexCheck: Bool { isUpTo2 }
+  /// A JSON tag may hold lists and objects, and may stand beside other tags.
+  package var acceptsAnyJSONTag: Bool { isUpTo2 }
+  /// The name of a stream is unique among all databases.
+  package var hasGlobalStreamNames: Bool { isUpTo2 }
+  /// A query without a time-series table of its own counts in milliseconds.
+  package var assumesMilliseconds: Bool { isUpTo2 }
+  /// The name of a computed column has no blanks, not even between two words.
+  package var joinsWordsOfColumnNames: Bool { isUpTo2 }
+  /// A number that is compared with a FLOAT is not rounded to a FLOAT first.
+  package var comparesFloatsAsDoubles: Bool { isUpTo2 }
+
+  /// Literals above the range of BIGINT are DOUBLE, and the smallest BIGINT and DOUBLE are null.
+  package var losesExtremeLiterals: Bool { isUpTo4 }
+  /// Each `+` of two strings joins them, whatever the rest of the expression is.
+  package var alwaysJoinsStrings: Bool { isUpTo4 }
+  /// `case`, `if` and their kin do not turn a truth value into a word beside strings.
+  package var keepsTruthValuesNumeric: Bool { isUpTo4 }
+  /// The logarithm to the base 0 is 0 instead of null.
+  package var acceptsLogarithmBaseZero: Bool { isUpTo4 }
+  /// A string column gets the value of an unquoted literal instead of its spelling.
+  package var evaluatesUnquotedText: Bool { isUpTo4 }
+  /// `_qstart` and `_qend` are the extreme timestamps instead of null where the query has no bound.
+  package var showsExtremeBounds: Bool { isUpTo4 }
+}
+
+// MARK: Time-series queries
+
+extension LegacyRules {
+  /// Windows do not treat the tags of a partition with one table as constants.
+  package var lacksFixedTags: Bool { isUpTo2 }
+  /// A row with a null among its states has no state, and belongs to no window unless windows are extended.
+  package var skipsNullStates: Bool { isUpTo2 }
+  /// A stream writes the windows of the zeroth state too.
+  package var writesZerothState: Bool { isUpTo2 }
+  /// Partitions without rows never appear in the result of `count`.
+  package var omitsEmptyPartitions: Bool { isUpTo2 }
+
+  /// Null is the greatest value of a key without `nulls first` or `nulls last`.
+  package var sortsNullsAsGreatest: Bool { isUpTo4 }
+  /// `limit` counts the rows of all groups of `group by` together.
+  package var limitsAcrossGroups: Bool { isUpTo4 }
+  /// `limit` counts the points of `interp` in each partition.
+  package var limitsPointsByPartition: Bool { isUpTo4 }
+  /// A `NULL` column of a union does not take the type of the other query.
+  package var keepsNullColumnType: Bool { isUpTo4 }
+  /// The time of a joined row is its first timestamp, even where the other table drives the join.
+  package var ignoresDrivingTime: Bool { isUpTo4 }
+  /// Functions such as `diff` run across the windows of a window join.
+  package var runsSequencesAcrossJoinWindows: Bool { isUpTo4 }
+  /// `jlimit 0` does not make the result of a join empty.
+  package var ignoresZeroJoinLimit: Bool { isUpTo4 }
+  /// Among rows with one timestamp and a second key, functions choose a row for each table.
+  package var choosesRowsByTable: Bool { isUpTo4 }
+  /// Without rows or values, only counts decide whether a query or partition has a result row.
+  package var settlesEmptyInputByCounts: Bool { isUpTo4 }
+  /// `fill` leaves the nulls of windows that have rows.
+  package var fillsOnlyEmptyWindows: Bool { isUpTo4 }
+  /// `fill` begins with the last sliding window over the lower bound instead of the first.
+  package var fillsFromLastSlidingWindow: Bool { isUpTo4 }
+  /// Linear interpolation of truth values gives null.
+  package var interpolatesTruthAsNull: Bool { isUpTo4 }
+  /// `unique` and `sample` never show null.
+  package var hidesNullSamples: Bool { isUpTo4 }
+  /// The plain columns beside `mode` do not come from the row that it chooses.
+  package var ignoresModeRow: Bool { isUpTo4 }
+  /// A function that chooses rows shows none for a window that has only nulls.
+  package var omitsNullWindows: Bool { isUpTo4 }
+  /// `irate` is null instead of 0 where it has too few rows.
+  package var hasNullRates: Bool { isUpTo4 }
+  /// The default method of `apercentile` gives the exact percentile.
+  package var hasExactPercentiles: Bool { isUpTo4 }
+  /// `hyperloglog` is null instead of 0 without values.
+  package var hasNullCardinality: Bool { isUpTo4 }
+}
+
+// MARK: Streams
+
+extension LegacyRules {
+  /// Count windows ignore late rows, even where each row begins a window.
+  package var ignoresLateCountRows: Bool { isUpTo2 }
+  /// Periods of a day or more count from the day of the stream's creation.
+  package var countsPeriodsFromCreation: Bool { isUpTo2 }
+  /// A row at the moment of a `sliding` trigger belongs to the next event.
+  package var excludesSlidingEnd: Bool { isUpTo2 }
+
+  /// `max_delay` applies to a `sliding` trigger too.
+  package var delaysSlidingEvents: Bool { isUpTo4 }
+  /// Each source of a virtual table moves the watermark, even one that the trigger does not read.
+  package var watchesAllVirtualSources: Bool { isUpTo4 }
+  /// State and interval windows of a trigger close only with a row after the one that ends them.
+  package var closesWithLaterRow: Bool { isUpTo4 }
+  /// Only the first of several windows with one start is an event.
+  package var mergesEqualStarts: Bool { isUpTo4 }
+  /// The windows of a trigger are written like those of the older `create stream`: see `WindowStreamCore.isTrigger`.
+  package var writesTriggersAsWindows: Bool { isUpTo4 }
+  /// A window opens with its first row, before `true_for` holds, and empty intervals do not open.
+  package var opensWindowsAtOnce: Bool { isUpTo4 }
+  /// `%%trows` of an opening has all rows of the window so far, not only those of its first timestamp.
+  package var opensWithAllRows: Bool { isUpTo4 }
+  /// Rows before the start of `fill_history` trigger events too.
+  package var triggersBeforeHistory: Bool { isUpTo4 }
+  /// The last interval of the history gives no result until it closes.
+  package var withholdsLastHistoryInterval: Bool { isUpTo4 }
+  /// Each inserted row makes its partition active, even one that the trigger does not count.
+  package var countsIgnoredRows: Bool { isUpTo4 }
+  /// Partitions to which `subtable` gives one name share that table.
+  package var sharesSubtables: Bool { isUpTo4 }
+  /// The status of a stream is `ready`, `paused` or `failed`, whatever its syntax is.
+  package var showsFormerStatus: Bool { isUpTo4 }
+}
