@@ -85,7 +85,7 @@ public struct WeirError: Error, CustomStringConvertible {
   func asScriptError(in session: SessionContext) -> ScriptError {
     guard let origin else { return ScriptError(ScriptError.Kind(rawValue: kind) ?? .user, message, at: .none) }
     guard origin.sources !== session.sources else { return origin.error }
-    return ScriptError(origin.error.kind, message, at: .none, hint: origin.error.hint)
+    return ScriptError(origin.error.kind, message, at: .none, hint: origin.error.hint, cause: origin.error.cause)
   }
 }
 

@@ -21,7 +21,7 @@ extension KernelError {
   /// Runs `body`, and adds the name of a column to its errors.
   static func inColumn<Value>(_ name: String, _ body: () throws -> Value) throws -> Value {
     do { return try body() } catch let error as KernelError where error.kind != .interrupted {
-      throw KernelError(error.kind, "column `\(name)`: \(error.text)", hint: error.hint)
+      throw error.prefixed("column `\(name)`: ")
     }
   }
 }

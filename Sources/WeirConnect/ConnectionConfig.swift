@@ -60,7 +60,7 @@ extension Builtin {
       do { return try naming(call.name) { try body(call) } } catch let error as KernelError where error.kind == .type {
         let text = error.text.utf8
         let end = text.indices.first { text[$0...].starts(with: ", got ".utf8) } ?? text.endIndex
-        throw KernelError.type(String(error.text[..<end]))
+        throw KernelError(.type, String(error.text[..<end]), cause: error.cause)
       }
     }
   }

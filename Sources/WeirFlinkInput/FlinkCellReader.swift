@@ -37,10 +37,11 @@ package struct FlinkCellReader {
   private func load(_ cells: [Int], as type: (Int) -> ElementType) throws -> [Vector] {
     do {
       return try loader.load(cells.map { TextColumn(name: loader.names[$0], type: type($0), index: $0) }).columns
-    } catch let error as KernelError where error.text.contains("`format`") {
+    } catch let error as KernelError where error.cause == .unknownDateFormat {
       // The loader advises a schema, which this command does not take.
       let reason = error.text.split(separator: ";").dropLast().joined(separator: ";")
-      throw KernelError(error.kind, reason, hint: "convert the file first, with `saveText(loadText(…, schema=…), …)`")
+      let hint = "convert the file first, with `saveText(loadText(…, schema=…), …)`"
+      throw KernelError(error.kind, reason, hint: hint, cause: error.cause)
     }
   }
 

@@ -9,7 +9,7 @@ extension SeriesSite {
   func commit(_ effects: [SeriesEffect]) throws {
     guard !effects.isEmpty else { return }
     let record: Int
-    do { record = try self.record(effects) } catch let error as KernelError where error.isDiskFull {
+    do { record = try self.record(effects) } catch let error as KernelError where error.cause == .diskFull {
       guard effects.allSatisfy(\.isDrop), segments.releaseReserve() else { throw error }
       record = try self.record(effects)
     }

@@ -221,7 +221,7 @@ import WeirHost
     try sandbox.disk.write(bytes, to: path)
     let errors = try Self.read(2, in: sandbox)
     #expect(errors.contains("\(file)' was written by a newer Weir"), "\(errors)")
-    #expect(!errors.contains("damaged") && !errors.contains("isPassing"), "\(errors)")
+    #expect(!errors.contains("damaged") && !errors.contains("changedInput"), "\(errors)")
     #expect(try sandbox.disk.contents(of: path) == bytes)
   }
 

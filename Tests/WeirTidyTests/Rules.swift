@@ -24,6 +24,7 @@ extension RepositoryFile {
       for text in [
         leftoverMark(line), commentedCode(line), issueNumber(line), forced(line), testableImport(line),
         publicName(line), forbiddenImport(line), looseVector(line), ownWait(line), longLine(line),
+        matchedWording(line), lostCause(line),
       ] {
         if let text { findings.append(Finding(line: line.number, text: text)) }
       }
@@ -102,6 +103,27 @@ extension RepositoryFile {
   private static let hostServices: Set<String> = [
     "usleep", "nanosleep", "clock_gettime", "clock_nanosleep", "gettimeofday",
   ]
+
+  /// The wording of a message may change, so code recognises an error by its `ErrorCause`.
+  private func matchedWording(_ line: CodeLine) -> String? {
+    guard isSwift, module != nil, line.code.has("rror") || line.code.has("ailure") else { return nil }
+    guard [".text", ".message", ".hint", ".description"].contains(where: line.code.has) else { return nil }
+    let code = line.code.replacing(" == nil", with: "").replacing(" != nil", with: "")
+    return Self.wordingMatches.contains(where: code.has) ? "an error matched by its wording" : nil
+  }
+
+  private static let wordingMatches = ["error", "errors[0]", "Error)", "failure"].flatMap { error in
+    [".text", ".message", ".hint", ".description", "?.text", "?.message", "?.hint", ".hint?"].flatMap { field in
+      [".contains", ".hasPrefix", ".hasSuffix", ".starts", ".firstRange", " == ", " != "].map { error + field + $0 }
+    }
+  }
+
+  /// An error that takes the kind of another one takes its cause too.
+  private func lostCause(_ line: CodeLine) -> String? {
+    guard isSwift, module != nil, line.code.has(".kind, "), !line.code.has("cause:") else { return nil }
+    let isRebuilt = line.code.has("Error(error.kind, ") || line.code.has("Error(failure.kind, ")
+    return isRebuilt ? "an error rebuilt without its cause" : nil
+  }
 
   private func publicName(_ line: CodeLine) -> String? {
     guard isSwift, let module, module != "Weir", module != "WeirFoundation" else { return nil }

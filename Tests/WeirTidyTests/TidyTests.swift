@@ -35,6 +35,11 @@ import Testing
       ("// As issue #12 says.", "an issue's number"),
       ("/// Headed `#0`, `#1`.", nil),
       ("let a = #line", nil),
+      ("if error.text.contains(\"full\") {}", "an error matched by its wording"),
+      ("if (error as? KernelError)?.hint == advice {}", "an error matched by its wording"),
+      ("if error.hint == nil, word.text.hasPrefix(\"_\") {}", nil),
+      ("throw KernelError(error.kind, text)", "an error rebuilt without its cause"),
+      ("throw KernelError(error.kind, text, cause: error.cause)", nil),
       ("let text = \"" + String(repeating: "a", count: 200) + "\"", nil),
       ("let " + String(repeating: "a", count: 120), "124 letters"),
     ] as [(String, String?)])

@@ -296,7 +296,7 @@ import WeirTables
     let view = try reader.partitions()
     try table.update(.delete, choosing: { $0.all }) { snapshot in Array(0..<snapshot.rowCount - 1) }
     let error = #expect(throws: KernelError.self) { try view.open(2).column(1) }
-    #expect(error?.isPassing == true)
+    #expect(error?.cause == .changedInput)
     #expect(try DatabaseTests.contents(reader) == DatabaseTests.contents(table))
   }
 
@@ -328,7 +328,7 @@ import WeirTables
     // A packed row takes about four bytes.
     memory.inject(DiskFaults(capacityBytes: used + 35_000))
     let error = #expect(throws: KernelError.self) { try table.append(rows(20_000)) }
-    #expect(error?.isDiskFull == true)
+    #expect(error?.cause == .diskFull)
     #expect(memory.usedBytes == used)
     try table.append(rows(6000))
     #expect(try table.listing(withBytes: false)[0].fileCount == 4)

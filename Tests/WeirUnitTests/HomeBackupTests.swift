@@ -67,7 +67,7 @@ import WeirStorage
     let disk = try prepared()
     for room in [0, 3, 20] {
       disk.inject(DiskFaults(capacityBytes: disk.usedBytes + room))
-      #expect(#expect(throws: KernelError.self) { try backUp(on: disk) }?.isDiskFull == true)
+      #expect(#expect(throws: KernelError.self) { try backUp(on: disk) }?.cause == .diskFull)
       #expect(try verifiedCopy(on: disk) == Self.first)
     }
   }

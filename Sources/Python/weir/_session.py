@@ -62,6 +62,7 @@ class Session:
         self._subscriptions: set[Subscription] = set()
         # The threads that wait for a task, other than those of handlers.
         self._callers: set[int] = set()
+        self._is_shut_down = False
         self._has_ended = False
         workspace.functions.add(self._functions)
         workspace.open_sessions.add(id(self))
@@ -202,6 +203,7 @@ class Session:
             for subscription in subscriptions:
                 subscription._finish("the wait was interrupted", 0)
                 subscription._stop()
+            self._is_shut_down = True
             lib.weir_shutdown(self._handle, 0)
             lib.weir_interrupt(self._handle)
             raise
@@ -236,6 +238,7 @@ class Session:
     def _shut_down(self) -> bool:
         """Waits for the end of the session, unless a Python function keeps it from ending."""
         workspace, deadline = self._workspace, time.monotonic() + _GRACE_SECONDS
+        self._is_shut_down = True
         if _callbacks.is_in_function():
             return bool(lib.weir_shutdown(self._handle, 0))
         while not lib.weir_shutdown(self._handle, _SLICE_MILLISECONDS):

@@ -113,13 +113,19 @@ class Subscription:
             self._session._subscriptions.remove(self)
         except KeyError:
             return
+        # The subscriber's session may be busy for long.
         try:
-            # The subscriber's session may be busy for long.
-            with self._session.session() as helper:
+            helper = self._session.session()
+        except Error:
+            if self._session._is_shut_down:
+                return
+            raise
+        with helper:
+            try:
                 helper.run(_UNSUBSCRIBE, self._table, self._action)
-        except Error as error:
-            if "closed" not in error.message:
-                raise
+            except Error:
+                if not helper._is_shut_down:
+                    raise
 
     def _join(self) -> None:
         if self._thread is not threading.current_thread():

@@ -92,7 +92,8 @@ struct PieceParser {
           throw KernelError.value("a quoted cell is never closed")
         }
         do { try sinks[cell].store(field, row, format) } catch let error as KernelError {
-          throw KernelError.value("'\(field.text)' in `\(sinks[cell].column.name)`: \(error.text)")
+          throw KernelError(
+            .value, "'\(field.text)' in `\(sinks[cell].column.name)`: \(error.text)", cause: error.cause)
         }
         position = field.end
       }

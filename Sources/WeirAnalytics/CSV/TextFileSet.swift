@@ -75,7 +75,7 @@ package struct TextFileSet: Sendable {
   }
 
   /// Some columns of a part. Without any, the rows are only counted.
-  /// - Throws: an error with `isPassing` for a cell that needs a wider type, which a new set then has.
+  /// - Throws: an error with the cause `changedInput` for a cell that needs a wider type, which a new set then has.
   package func read(_ indices: [Int], of part: Part) throws -> (rowCount: Int, columns: [Vector]) {
     let records = try part.records.get()
     let loader = try records.map { try TextLoader($0, on: host.disk, threads: host.threads) } ?? loader(of: part.path)
@@ -90,7 +90,7 @@ package struct TextFileSet: Sendable {
       }
       remember(forms, column: column.name, of: part.path)
       failure = loader.error(cell, piece, columns[index], "run the statement again, or use `loadText`")
-      failure?.isPassing = true
+        .caused(by: .changedInput)
     }
     if let failure { throw failure }
     let vectors = try assembly.vectors(host.threads)

@@ -85,6 +85,7 @@ extension TextLoader {
         TextLoader.isNull(vectors[position])
       else { continue }
       errors[position] = error(cell, piece, column, "describe its cells in a column `format` of the schema")
+        .caused(by: .unknownDateFormat)
     }
     return errors
   }

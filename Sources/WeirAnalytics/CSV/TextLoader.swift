@@ -236,7 +236,7 @@ package struct TextLoader {
         let choices = reading.dateChoices.map { "\"\($0)\"" }.joined(separator: " or ")
         throw KernelError.value(
           "'\(path)': the dates of `\(names[column.index])` can be read in two ways; add a column `format` to the schema, with \(choices)"
-        )
+        ).caused(by: .unknownDateFormat)
       }
       column.pattern = reading.pattern
       return column

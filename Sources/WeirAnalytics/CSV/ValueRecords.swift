@@ -54,7 +54,7 @@ package struct ValueRecords {
           position += 1
         } while position[-1] != 10
       } catch let error as KernelError {
-        throw KernelError.value("'\(input.path)', line \(line): \(error.text)")
+        throw KernelError(.value, "'\(input.path)', line \(line): \(error.text)", cause: error.cause)
       }
       add(Record(line: line, cells: cells))
       line += ByteScan.count(10, 0, from: start, to: position).0

@@ -61,8 +61,9 @@ package enum ParquetCatalog {
       let file = String(name.lowercased().split(separator: "/").last ?? "")
       let builtIn = ["parquet", "feather", "backtest", "matchingenginesimulator", "mqtt", "mqttclient", "httpclient"]
       guard builtIn.contains(where: { file == $0 || file == "plugin\($0).txt" }) else {
-        throw KernelError.unsupported(
-          "\(call.name): \(UnbuiltFunction.noPlugIns); \(plugIns) are built in, got '\(name)'")
+        throw KernelError(
+          .unsupported, "\(call.name): \(UnbuiltFunction.noPlugIns); \(plugIns) are built in, got '\(name)'",
+          cause: .notBuilt)
       }
       return .missing
     }.givingWay
@@ -70,12 +71,11 @@ package enum ParquetCatalog {
 
   private static func naming(_ call: borrowing Call, _ body: () throws -> Cell) throws -> Cell {
     do { return try body() } catch let error as KernelError {
-      guard !error.text.hasPrefix(call.name) else { throw error }
-      throw KernelError(error.kind, "\(call.name): \(error.text)", hint: error.hint)
+      throw error.begins(withName: call.name) ? error : error.prefixed("\(call.name): ")
     } catch let error as DuckDBFailure {
       throw KernelError(.io, "\(call.name): \(error.message)")
     } catch {
-      throw KernelError(.io, "\(call.name): \(error)")
+      throw KernelError(converting: error).prefixed("\(call.name): ")
     }
   }
 }
@@ -157,7 +157,8 @@ private struct ParquetArguments {
         where error.kind == .type
       {
         let reason = error.text.prefix { $0 != ";" }
-        throw KernelError(.type, "column `\(column.name)`: \(reason)", hint: "leave it out with `columnsToLoad`")
+        throw KernelError(
+          .type, "column `\(column.name)`: \(reason)", hint: "leave it out with `columnsToLoad`", cause: error.cause)
       }
     }
     return (rows?.map(\.name) ?? read.map(\.name), read)

@@ -127,7 +127,7 @@ extension KernelError {
   /// Runs `body`, and adds the path of a file to its errors.
   static func inFile<Value>(_ path: String, _ body: () throws -> Value) throws -> Value {
     do { return try body() } catch let error as KernelError where error.kind != .interrupted {
-      throw KernelError(error.kind, "'\(path)': \(error.text)", hint: error.hint)
+      throw error.prefixed("'\(path)': ")
     }
   }
 }

@@ -133,7 +133,7 @@ final class ParquetParts: FilteringFileParts, @unchecked Sendable {
         common = try common.map { try Self.commonColumn($0, own) } ?? own
       }
     } catch let error as KernelError {
-      failures[name] = KernelError(error.kind, "column `\(name)`: \(error.text)")
+      failures[name] = KernelError(error.kind, "column `\(name)`: \(error.text)", cause: error.cause)
     }
     let empty = try common ?? .empty(.double)
     for index in files.indices { files[index].columns[name]?.type = (empty.type, empty.scale, empty is ArrayVector) }
@@ -206,7 +206,7 @@ final class ParquetParts: FilteringFileParts, @unchecked Sendable {
 
   private static func naming<Value>(_ path: String, _ body: () throws -> Value) throws -> Value {
     do { return try body() } catch let error as KernelError where error.kind == .range || error.kind == .type {
-      throw KernelError(error.kind, "'\(path)': \(error.text)", hint: error.hint)
+      throw error.prefixed("'\(path)': ")
     }
   }
 

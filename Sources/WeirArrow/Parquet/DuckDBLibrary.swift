@@ -83,7 +83,7 @@ package final class DuckDBLibrary: Sendable {
         loaded.withLock { $0 = library }
         return library
       } catch let error as KernelError {
-        if !error.text.hasPrefix(systemName + ": cannot open") { reasons.append(error.text) }
+        if path != systemName || error.cause != .missingLibrary { reasons.append(error.text) }
       }
     }
     let otherWay = DynamicLibrary.isSupported ? ", or set WEIR_DUCKDB to the path of \(systemName)" : ""

@@ -27,7 +27,7 @@ extension Call {
       do {
         return try aggregate.whole([x, y], threads)
       } catch let error as KernelError {
-        throw KernelError(error.kind, "\(name): \(error.text)")
+        throw KernelError(error.kind, "\(name): \(error.text)", cause: error.cause)
       }
     }
   }

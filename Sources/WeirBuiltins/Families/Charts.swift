@@ -49,7 +49,7 @@ private enum ChartArguments {
     let keys = try extras.keys
     for index in 0..<keys.count where !["multiYAxes", "keepPauses"].contains(keys.text(at: index)) {
       let error = call.invalid(5, "has the unknown key `\(keys.text(at: index))`; there is `multiYAxes`")
-      throw KernelError(error.kind, error.text, hint: "for time axes also `keepPauses`")
+      throw error.hinting("for time axes also `keepPauses`")
     }
     if let flag = try extras.value(.string("multiYAxes")) { chart.hasOwnAxes = try flag.asInt64() == 1 }
     if let flag = try extras.value(.string("keepPauses")) { chart.keepsPauses = try flag.asInt64() == 1 }

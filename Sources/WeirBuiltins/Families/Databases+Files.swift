@@ -105,7 +105,7 @@ private enum DatabaseLoading {
       let batches = try TextArguments.batches(call, .loadTextEx, for: target)
     else { return try whole() }
     do { return try batches.untilTypesFit { try body(.batches(batches)) } } catch let failure as KernelError
-      where failure.isSpillFailure || failure.isDiskFull
+      where failure.cause == .spillFailure || failure.cause == .diskFull
     {
       // Batches need room on disk besides that of the table.
       do { return try whole() } catch  where error.isOutOfMemory { throw failure }
@@ -160,8 +160,7 @@ private enum DatabaseLoading {
     do {
       read = try TextArguments.table(call, .loadTextEx)
     } catch let error as KernelError where error.kind == .memory {
-      throw KernelError(
-        .memory, error.text, hint: "`transform` gets all records at once; `textChunkDS` and `mr` take a file in pieces")
+      throw error.hinting("`transform` gets all records at once; `textChunkDS` and `mr` take a file in pieces")
     }
     let made = try FunctionCall.apply(try call.function(7), call.session, .table(read))
     guard let table = made.table else {

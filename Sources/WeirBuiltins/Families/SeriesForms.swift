@@ -16,7 +16,7 @@ enum SeriesForms {
         return try eachColumn(call, index, numericOnly: numericOnly, body)
       } catch let error as KernelError where error.kind == .type && call[index].vector?.storage == .array {
         let function = call.count > 1 ? "\(call.name){, …}" : call.name
-        throw KernelError.type("\(error.text); `byRow(\(function), X)` computes each row")
+        throw KernelError(.type, "\(error.text); `byRow(\(function), X)` computes each row", cause: error.cause)
       }
     }
   }
@@ -26,9 +26,9 @@ enum SeriesForms {
     do {
       return try body()
     } catch let error as KernelError
-      where [.type, .value, .shape].contains(error.kind) && !error.text.hasPrefix("\(name): ")
+      where [.type, .value, .shape].contains(error.kind) && !error.begins(withName: "\(name): ")
     {
-      throw KernelError(error.kind, "\(name): \(error.text)")
+      throw KernelError(error.kind, "\(name): \(error.text)", cause: error.cause)
     }
   }
 

@@ -158,12 +158,12 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
     do {
       try readLog(of: id)
       damage[id] = nil
-    } catch { damage[id] = error as? KernelError ?? KernelError(.io, "\(error)") }
+    } catch { damage[id] = KernelError(converting: error) }
   }
 
   /// Stops a node that cannot open its files, and keeps it down.
   func reportDamage(_ error: any Error, on id: NodeID) {
-    damage[id] = error as? KernelError ?? KernelError(.io, "\(error)")
+    damage[id] = KernelError(converting: error)
     loop.note("group \(self.id): \(nodes[id].alias) cannot read its files: \(error)")
     reportDiskError(on: id)
   }

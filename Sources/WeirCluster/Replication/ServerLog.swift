@@ -82,7 +82,7 @@ final class ServerLog: @unchecked Sendable {
   private func work() {
     while let job = nextJob() {
       var failure: KernelError?
-      do { try storage.write(job.write) } catch { failure = error as? KernelError ?? KernelError(.io, "\(error)") }
+      do { try storage.write(job.write) } catch { failure = KernelError(converting: error) }
       monitor.withLock {
         isWriting = false
         monitor.wakeAll()

@@ -93,7 +93,7 @@ package struct ClusterHome: Sendable {
     do {
       for group in groups { try group.openLogs(in: self, areNew: false) }
     } catch let error as KernelError where error.hint == nil {
-      throw KernelError(error.kind, error.text, hint: "restore the home from a backup, or choose another --home")
+      throw error.hinting("restore the home from a backup, or choose another --home")
     }
   }
 

@@ -34,7 +34,7 @@ package struct ClusterPlan {
         let own = try Configuration(configuration.text(for: alias), path: alias).localSite
         return (alias, own.flatMap { $0.alias == alias ? $0.port : nil } ?? ClusterNode.port(of: id))
       }
-    } catch let error as KernelError { throw KernelError(error.kind, "\(path): \(error.text)", hint: error.hint) }
+    } catch let error as KernelError { throw error.prefixed("\(path): ") }
   }
 
   /// Starts the nodes, and waits until each group has a leader and its running members have all committed rows.

@@ -182,7 +182,7 @@ final class StreamFeed: RemoteStream, @unchecked Sendable {
       let hasRoom = try table.receive(columns, for: origin)
       nextOffset += columns.first?.count ?? 0
       ask(when: hasRoom)
-    } catch { end(KernelError(.value, ScriptError(error, at: .none).text)) }
+    } catch { end(KernelError(.value, ScriptError(error, at: .none).text, cause: .of(error))) }
   }
 
   private func ask(when hasRoom: @escaping () -> Bool) {
@@ -254,7 +254,7 @@ final class StreamFeed: RemoteStream, @unchecked Sendable {
         return .rows(rows)
       }
       return .failed(MessageBlock.gone(offset, first: source.firstOffset(of: name, on: server, in: cluster)))
-    } catch { return .failed(KernelError(.io, ScriptError(error, at: .none).text)) }
+    } catch { return .failed(KernelError(.io, ScriptError(error, at: .none).text, cause: .of(error))) }
   }
 }
 

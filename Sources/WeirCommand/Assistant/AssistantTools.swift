@@ -106,7 +106,7 @@ final class AssistantTools: @unchecked Sendable {
   private static func text(_ seconds: Double) -> String { Int(exactly: seconds).map(String.init) ?? String(seconds) }
 
   /// Runs `body` under a time limit.
-  /// - Returns: the text of its errors; nil without any.
+  /// - Returns: the text of its errors, with advice after a forbidden path; nil without any.
   private func failure(within seconds: Double, _ body: () throws -> Void) -> String? {
     let start = session.host.clock.monotonicNanoseconds()
     do {
@@ -115,7 +115,9 @@ final class AssistantTools: @unchecked Sendable {
     } catch {
       if let status = session.cancellation.exitStatus { return "the script has called exit(\(status))" }
       let isOver = Double(session.host.clock.monotonicNanoseconds() - start) >= seconds * 1e9
-      let lines = ScriptError.list(error).map { DiagnosticRenderer.render($0, in: session.sources) }
+      let errors = ScriptError.list(error)
+      var lines = errors.map { DiagnosticRenderer.render($0, in: session.sources) }
+      if errors.contains(where: { $0.cause == .forbiddenPath }) { lines.append(fileAdvice) }
       return ((isOver ? ["stopped at the time limit of \(Self.text(seconds)) s"] : []) + lines).joined(separator: "\n")
     }
   }
@@ -129,8 +131,7 @@ final class AssistantTools: @unchecked Sendable {
       seconds = min(seconds, given)
     }
     let failure = failure(within: seconds) { try session.run(script, name: "script") }
-    let advice = failure?.contains("--allow-files") == true ? fileAdvice : ""
-    let parts = [output.take(), takeNotices(), failure ?? "", advice].filter { !$0.isEmpty }
+    let parts = [output.take(), takeNotices(), failure ?? ""].filter { !$0.isEmpty }
     return Answer(text: parts.isEmpty ? "(no output)" : parts.joined(separator: "\n"), isError: failure != nil)
   }
 

@@ -107,7 +107,8 @@ struct FileImport {
     try session.site.host.disk.removeTree(directory)
     do { return (try table.get(), path) } catch {
       let failure = ScriptError.list(error)[0]
-      throw ScriptError(failure.kind, namingFile(in: failure.text, insteadOf: path), at: .none, hint: failure.hint)
+      let text = namingFile(in: failure.text, insteadOf: path)
+      throw ScriptError(failure.kind, text, at: .none, hint: failure.hint, cause: failure.cause)
     }
   }
 

@@ -10,7 +10,7 @@ extension CommandLineTool {
     do {
       let configuration = try configuration(at: path)
       do { try engine.startCluster(configuration, seed: settings.simulationSeed ?? 1) } catch let error as KernelError {
-        throw KernelError(error.kind, "\(path): \(error.text)")
+        throw KernelError(error.kind, "\(path): \(error.text)", cause: error.cause)
       }
       return nil
     } catch let error as KernelError {

@@ -57,7 +57,7 @@ final class LocalSharedFile: OpenFile, @unchecked Sendable {
     do { try reserve(start + count) } catch {
       // On a full disk the window ends with the file.
       count = try file.size() - start
-      guard error.isDiskFull, start + count >= offset + byteCount else { throw error }
+      guard error.cause == .diskFull, start + count >= offset + byteCount else { throw error }
     }
     let region = mmap(nil, count, PROT_READ | PROT_WRITE, MAP_SHARED, file.descriptor, off_t(start))
     guard let region, region != MAP_FAILED else { throw .last("map", path) }

@@ -1,7 +1,7 @@
 import CLibrary
 
 /// An error of the operating system: the failed operation, the path and `errno`.
-package struct HostError: Error, Equatable, CustomStringConvertible {
+package struct HostError: CausedError, Equatable, CustomStringConvertible {
   /// The operation as an infinitive: `open`, `write`, `rename`.
   package var operation: String
   /// The file or directory; empty when the operation has none, such as starting a thread.
@@ -44,5 +44,8 @@ package struct HostError: Error, Equatable, CustomStringConvertible {
   }
 
   package var isMissingFile: Bool { code == ENOENT }
-  package var isDiskFull: Bool { code == ENOSPC || code == EDQUOT }
+
+  package var cause: ErrorCause? {
+    code == ENOSPC || code == EDQUOT ? .diskFull : code == HostError.notAllowed ? .forbiddenPath : nil
+  }
 }

@@ -1,8 +1,12 @@
 extension KernelError {
   /// Converts an error of the operating system to an error of the script.
   package init(_ error: HostError) {
-    self.init(.io, error.description)
-    isDiskFull = error.isDiskFull
+    self.init(.io, error.description, cause: error.cause)
+  }
+
+  /// Keeps a `KernelError`, and converts any other error to one of kind `.io`.
+  package init(converting error: any Error) {
+    self = error as? KernelError ?? KernelError(.io, "\(error)", cause: .of(error))
   }
 }
 

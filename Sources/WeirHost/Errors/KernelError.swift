@@ -3,7 +3,7 @@
 ///
 /// Kernels throw nothing else. Their `throws` is untyped all the same, because a typed one would have to be repeated in
 /// every closure.
-package struct KernelError: Error, Sendable {
+package struct KernelError: CausedError, Sendable {
   /// The kind of an error, as scripts and machine-readable output show it.
   package enum Kind: String, Sendable {
     case type, shape, value, range, name, overflow, memory, io, unsupported, interrupted, depth, arguments, immutable,
@@ -16,26 +16,23 @@ package struct KernelError: Error, Sendable {
   package let text: String
   /// A suggestion for a correction.
   package let hint: String?
-  /// Another process replaced the file during the read. A retry reads the new file.
-  package var isPassing = false
-  /// There was no room for what was to be written.
-  package var isDiskFull = false
-  /// The kind of object that a `.name` error did not find. Clients get a code for each.
-  package var missing: Missing?
-
-  package enum Missing: Sendable { case database, table, column }
+  /// The reason, where code has to recognise it.
+  package let cause: ErrorCause?
 
   @inline(never)
-  package init(missing: Missing, _ text: String, hint: String? = nil) {
-    self.init(.name, text, hint: hint)
-    self.missing = missing
-  }
-
-  @inline(never)
-  package init(_ kind: Kind, _ text: String, hint: String? = nil) {
+  package init(_ kind: Kind, _ text: String, hint: String? = nil, cause: ErrorCause?) {
     self.kind = kind
     self.text = text
     self.hint = hint
+    self.cause = cause
+  }
+
+  @inline(never)
+  package init(_ kind: Kind, _ text: String, hint: String? = nil) { self.init(kind, text, hint: hint, cause: nil) }
+
+  @inline(never)
+  package init(missing: ErrorCause.Object, _ text: String, hint: String? = nil) {
+    self.init(.name, text, hint: hint, cause: .missing(missing))
   }
 
   package static func type(_ text: String) -> KernelError { KernelError(.type, text) }
@@ -46,6 +43,27 @@ package struct KernelError: Error, Sendable {
   package static func unsupported(_ text: String) -> KernelError { KernelError(.unsupported, text) }
   package static func arguments(_ text: String) -> KernelError { KernelError(.arguments, text) }
   package static func memory(_ text: String) -> KernelError { KernelError(.memory, text) }
+
+  /// DolphinDB's clients look for this mark at the start of a message.
+  package static let noPrivilegeMark = "<NoPrivilege>"
+
+  package static func noPrivilege(_ text: String) -> KernelError {
+    KernelError(.value, noPrivilegeMark + text, cause: .noPrivilege)
+  }
+}
+
+extension KernelError {
+  /// The same error with `prefix` before its text.
+  package func prefixed(_ prefix: String) -> KernelError { KernelError(kind, prefix + text, hint: hint, cause: cause) }
+
+  /// The same error with another hint.
+  package func hinting(_ hint: String?) -> KernelError { KernelError(kind, text, hint: hint, cause: cause) }
+
+  /// The same error with another cause.
+  package func caused(by cause: ErrorCause) -> KernelError { KernelError(kind, text, hint: hint, cause: cause) }
+
+  /// Whether the text begins with the name of a function already, so that it must not get the name again.
+  package func begins(withName name: String) -> Bool { text.hasPrefix(name) }
 }
 
 extension KernelError: CustomStringConvertible {
@@ -62,9 +80,10 @@ extension KernelError {
   /// How often something is read that another process replaces meanwhile.
   private static let readingsMax = 16
 
-  /// Runs `read`, and retries once when the file was replaced during the read.
-  package static func rereading<Result>(_ isPassing: (any Error) -> Bool, _ read: () throws -> Result) throws -> Result
-  {
+  /// Runs `read`, and runs it again while it fails because its input has changed.
+  package static func rereading<Result>(
+    after isPassing: (any Error) -> Bool = { ErrorCause.of($0) == .changedInput }, _ read: () throws -> Result
+  ) throws -> Result {
     for _ in 1..<readingsMax {
       do { return try read() } catch  where isPassing(error) { try Interruption.check() }
     }

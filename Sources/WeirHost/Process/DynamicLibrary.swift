@@ -13,7 +13,9 @@ package struct DynamicLibrary: @unchecked Sendable {
   /// - Precondition: `isSupported`.
   package init(_ name: String) throws {
     guard let handle = dlopen(SystemName.bytes(name), RTLD_LAZY | RTLD_LOCAL) else {
-      throw KernelError(.io, dlerror().map { SystemName.text($0) } ?? "cannot load \(name)")
+      // The loader gives no code, only its message.
+      let reason = dlerror().map { SystemName.text($0) } ?? "cannot load \(name)"
+      throw KernelError(.io, reason, cause: reason.hasPrefix(name + ": cannot open") ? .missingLibrary : nil)
     }
     self.handle = handle
   }

@@ -23,7 +23,7 @@ final class AccountAction: Action {
     let isExact = statement.user.isQuoted || users.user(written) != nil || users.groupNames.contains(written)
     let name = isExact ? written : written.lowercased()
     guard session.isAdministrator || changesOwnPassword(of: name, in: session) else {
-      throw KernelError.value("<NoPrivilege>Only administrators change users and their privileges")
+      throw KernelError.noPrivilege("Only administrators change users and their privileges")
     }
     session.matchedRowCount = 0
     switch statement.change {

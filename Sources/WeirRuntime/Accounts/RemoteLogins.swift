@@ -12,7 +12,7 @@ package final class RemoteLogins: Sendable {
 
   package static let guest = "guest"
   package static let defaultPasswords = [UserDirectory.administrator: "123456", "root": "taosdata"]
-  package static let failure = KernelError.value("The user name or password is incorrect.")
+  package static let failure = KernelError(.value, "The user name or password is incorrect.", cause: .wrongLogin)
   private static let delayNanoseconds: Int64 = 100_000_000
   /// A client that does not wait for its answers cannot make the delay longer than this.
   private static let backlogNanoseconds: Int64 = 60_000_000_000

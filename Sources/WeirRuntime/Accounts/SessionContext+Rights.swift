@@ -39,7 +39,7 @@ extension SessionContext {
   /// - Throws: `.value` unless the user of this session is an administrator.
   package func requireAdministrator(_ function: String) throws {
     guard isAdministrator else {
-      throw KernelError.value("<NoPrivilege>Only administrators execute function \(function)")
+      throw KernelError.noPrivilege("Only administrators execute function \(function)")
     }
   }
 
@@ -101,6 +101,6 @@ extension JobRequest {
 
   /// - Throws: `.value` for the job of another user.
   func requireCaller(id: String) throws {
-    guard isOfCaller else { throw KernelError.value("<NoPrivilege>The job [\(id)] is that of another user") }
+    guard isOfCaller else { throw KernelError.noPrivilege("The job [\(id)] is that of another user") }
   }
 }

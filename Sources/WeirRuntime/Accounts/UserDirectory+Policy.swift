@@ -81,7 +81,7 @@ extension UserDirectory: AccessPolicy {
     case .orphaned: if isOpen, access == .read || access == .describe { return nil }
     case .unlimited, .barred: break
     }
-    return KernelError.value("<NoPrivilege>Not granted to \(Self.action(access, object))")
+    return KernelError.noPrivilege("Not granted to \(Self.action(access, object))")
   }
 
   /// A test for the children of a super table that have rights of their own, by their names.

@@ -79,7 +79,7 @@ final class MethodCallNode: Node {
       if let function = frame.session.catalog.unbuilt.function(name) {
         return try call(ConstantNode(.function(function), span: span), value, frame)
       }
-      throw ScriptError(.name, "Cannot recognize the token \(name)", at: span, hint: hint)
+      throw ScriptError.unknownName(name, at: span, hint: hint)
     } catch { throw placed(error) }
   }
 
@@ -149,7 +149,7 @@ final class MethodPartialNode: Node {
     }
     let unbuilt = frame.session.catalog.unbuilt.function(name).map { ConstantNode(.function($0), span: span) }
     guard let function = function ?? unbuilt else {
-      throw ScriptError(.name, "Cannot recognize the token \(name)", at: span)
+      throw ScriptError.unknownName(name, at: span)
     }
     let all = [ArgumentNode(keyword: nil, node: HeldNode(value, span: target.span))] + arguments
     return try PartialNode(function, all, span: span).eval(frame)

@@ -40,14 +40,17 @@ extension ScriptError {
   /// A recursion may throw an error again at each level.
   private static let notesMax = 4
 
-  /// The error of a `throw` that passes `cause` on, with the location and the stack trace of `cause`.
-  func continuing(_ cause: ScriptError) -> ScriptError {
-    guard span != cause.span else { return self }
-    var error = ScriptError(kind, text, at: cause.span, hint: text.hasSuffix(cause.text) ? cause.hint : nil)
-    error.calls = cause.calls
-    error.frames = cause.frames
-    error.endedSession = cause.endedSession
-    error.notes = cause.notes.prefix(Self.notesMax - 1) + [Note(text: "caught, and thrown again here", span: span)]
+  /// The error of a `throw` that passes `caught` on, with the cause, location and stack trace of `caught`.
+  func continuing(_ caught: ScriptError) -> ScriptError {
+    var error = self
+    error.cause = caught.cause
+    guard span != caught.span else { return error }
+    error.span = caught.span
+    error.hint = text.hasSuffix(caught.text) ? caught.hint : nil
+    error.calls = caught.calls
+    error.frames = caught.frames
+    error.endedSession = caught.endedSession
+    error.notes = caught.notes.prefix(Self.notesMax - 1) + [Note(text: "caught, and thrown again here", span: span)]
     return error
   }
 

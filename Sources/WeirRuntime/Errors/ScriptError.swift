@@ -3,7 +3,7 @@ import WeirSyntax
 import WeirTables
 
 /// An error with its location in the script, as `try` catches it.
-package struct ScriptError: Error, Sendable {
+package struct ScriptError: CausedError, Sendable {
   package enum Kind: String, Sendable {
     case syntax, name, type, shape, value, range, overflow, memory, io, unsupported, interrupted, depth, arguments,
       immutable, assertion, runtime, user
@@ -24,18 +24,27 @@ package struct ScriptError: Error, Sendable {
   package var calls = CallChain()
   /// A suggestion for a correction.
   package var hint: String?
-  /// See `KernelError.isPassing`.
-  package var isPassing = false
-  package var missing: KernelError.Missing?
+  /// The reason, where code has to recognise it.
+  package var cause: ErrorCause?
   /// The calls that the error has ended, the innermost first; empty unless the site has a debugger.
   package var frames: [ScriptFrame] = []
   /// The `number` of the session of a job that the error has ended. The debugger has taken the frames of that job.
   package var endedSession: Int?
 
   @inline(never)
-  package init(missing: KernelError.Missing, _ text: String, at span: SourceSpan, hint: String? = nil) {
-    self.init(.name, text, at: span, hint: hint)
-    self.missing = missing
+  package init(missing: ErrorCause.Object, _ text: String, at span: SourceSpan, hint: String? = nil) {
+    self.init(.name, text, at: span, hint: hint, cause: .missing(missing))
+  }
+
+  @inline(never)
+  package init(_ kind: Kind, _ text: String, at span: SourceSpan, hint: String? = nil, cause: ErrorCause?) {
+    self.init(kind, text, at: span, hint: hint)
+    self.cause = cause
+  }
+
+  /// The error for a name that no variable or function has.
+  package static func unknownName(_ name: String, at span: SourceSpan, hint: String? = nil) -> ScriptError {
+    ScriptError(.name, "Cannot recognize the token \(name)", at: span, hint: hint, cause: .unknownName)
   }
 
   @inline(never)
@@ -73,13 +82,13 @@ package struct ScriptError: Error, Sendable {
     }
     switch error {
     case let error as KernelError:
-      self.init(Kind(rawValue: error.kind.rawValue) ?? .value, error.text, at: span, hint: error.hint)
-      (isPassing, missing) = (error.isPassing, error.missing)
+      self.init(
+        Kind(rawValue: error.kind.rawValue) ?? .value, error.text, at: span, hint: error.hint, cause: error.cause)
     case let error as SyntaxError:
       self.init(.syntax, error.message, at: error.span, hint: error.hint)
       notes = error.notes.map { Note(text: $0.message, span: $0.span) }
     case let error as UnitErrors where !error.errors.isEmpty: self = error.errors[0]
-    default: self.init(.io, "\(error)", at: span)
+    default: self.init(.io, "\(error)", at: span, cause: .of(error))
     }
   }
 }

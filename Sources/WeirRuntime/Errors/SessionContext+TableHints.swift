@@ -5,7 +5,7 @@ extension SessionContext {
   ///
   /// The search opens the databases, so it is made only for a name after `from`, `join` or `into`.
   func hintingAtDatabase(_ error: ScriptError) -> ScriptError {
-    guard error.kind == .name, error.text.hasPrefix("Cannot recognize"), let source = sources[error.span] else {
+    guard error.kind == .name, error.cause == .unknownName, let source = sources[error.span] else {
       return error
     }
     let before = source.bytes.prefix(Int(error.span.start)).suffix(64)

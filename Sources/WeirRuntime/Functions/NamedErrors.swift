@@ -6,13 +6,8 @@ package func naming<Result: ~Copyable>(_ function: String, _ body: () throws -> 
   do {
     return try body()
   } catch let error as HostError {
-    throw KernelError(.io, "\(function): \(error.description)")
+    throw KernelError(error).prefixed("\(function): ")
   } catch let error as KernelError {
-    var named = KernelError(
-      error.kind, error.text.hasPrefix(function) ? error.text : "\(function): \(error.text)", hint: error.hint)
-    named.isPassing = error.isPassing
-    named.isDiskFull = error.isDiskFull
-    named.missing = error.missing
-    throw named
+    throw error.begins(withName: function) ? error : error.prefixed("\(function): ")
   }
 }

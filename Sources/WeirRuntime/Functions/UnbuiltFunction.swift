@@ -16,18 +16,11 @@ package final class UnbuiltFunction: Function, @unchecked Sendable {
   /// The words of each error about a plug-in that Weir lacks.
   package static let noPlugIns = "external plug-ins cannot be loaded"
 
-  /// Whether an error comes from a function or plug-in that Weir lacks, in whichever way it was called.
-  static func isCause(of error: ScriptError) -> Bool {
-    let text = error.text.utf8
-    // The error of a job keeps its text, but not its kind.
-    return [status, noPlugIns].contains { words in text.indices.contains { text[$0...].starts(with: words.utf8) } }
-  }
-
   /// The text for help and errors.
   package var explanation: String { Self.status + (advice.map { ": " + $0 } ?? "") }
 
   package override func invoke(_ call: borrowing Call) throws -> Cell {
-    throw KernelError.unsupported("`\(name)` is \(explanation)")
+    throw KernelError(.unsupported, "`\(name)` is \(explanation)", cause: .notBuilt)
   }
 }
 

@@ -58,7 +58,7 @@ package final class ConsoleJobs: SiteService {
     try jobs.withLock { jobs in
       guard let job = jobs[id] else { return }
       guard session.controlsClients(of: job.user) else {
-        throw KernelError.value("<NoPrivilege>Only admin and root cancel the jobs of other users")
+        throw KernelError.noPrivilege("Only admin and root cancel the jobs of other users")
       }
       // Under the lock, so that the next request of the connection is never cancelled instead.
       job.cancellation.request()

@@ -411,7 +411,11 @@ package final class JobBoard: @unchecked Sendable {
         case .failed(var error):
           // The interruption of a job must not stop its reader.
           if error.kind == .interrupted { throw KernelError.value(error.text) }
-          (error.isPassing, error.missing) = (false, nil)
+          // The reader's own statement has no input to read again, and lacks no table.
+          switch error.cause {
+          case .changedInput, .missing: error.cause = nil
+          default: break
+          }
           throw error.leaving("getJobReturn")
         case .waiting, .running:
           guard waits else { throw KernelError.value("The job [\(id)] is not complete yet.") }

@@ -72,7 +72,7 @@ extension Lowerer {
     checkChangeable(name, scope, at: nameSpan)
     if isReadOnly(name, scope) { return failedAction(readOnlyError(name, scope, at: nameSpan)) }
     guard let place = existingPlace(name, scope) else {
-      return failedAction(.name, "Cannot recognize the token \(name)", at: nameSpan)
+      return failedAction(.unknownName(name, at: nameSpan))
     }
     if case .field(let field) = place.kind {
       return AssignAction(

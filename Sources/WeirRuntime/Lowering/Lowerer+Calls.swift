@@ -300,8 +300,7 @@ extension Lowerer {
       let hint =
         functionNode(method.text, scope, at: span) == nil ? session.hint(for: method.text, among: functionNames) : nil
       return failed(
-        .name, "Cannot recognize the token \(library.text)", at: target.span,
-        hint: hint ?? "a function stands alone: `\(method.text)(…)`")
+        .unknownName(library.text, at: target.span, hint: hint ?? "a function stands alone: `\(method.text)(…)`"))
     }
     if mayBeMethod(method, scope, at: span) {
       let function = plainFunction(method, scope, at: span)

@@ -144,8 +144,7 @@ extension Lowerer {
   func unknownFunction(_ name: String, _ scope: Scope, at span: SourceSpan, isCalled: Bool = false) -> Node {
     if let function = session.catalog.unbuilt.function(name) { return ConstantNode(.function(function), span: span) }
     if namesOfFailedModules.contains(name) { return ConstantNode(.void, span: span) }
-    return failed(
-      .name, "Cannot recognize the token \(name)", at: span, hint: suggestion(for: name, scope, isCalled: isCalled))
+    return failed(.unknownName(name, at: span, hint: suggestion(for: name, scope, isCalled: isCalled)))
   }
 
   private func suggestion(for name: String, _ scope: Scope, isCalled: Bool) -> String? {

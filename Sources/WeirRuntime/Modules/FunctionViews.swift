@@ -318,7 +318,7 @@ private final class ViewAction: Action, GuardingAction {
     }
     // The caller's own rights apply, so the code must be that of a user who has them all.
     guard !session.isLimited(viewOwner: owner) else {
-      throw KernelError.value("<NoPrivilege>Not granted to execute view \(name)")
+      throw KernelError.noPrivilege("Not granted to execute view \(name)")
     }
     return try body.run(frame)
   }
@@ -352,11 +352,11 @@ extension SessionContext {
     guard !isAdministrator else { return }
     let identity = principal.identity
     guard site.users.hasRight("VIEW_OWNER", to: name, for: identity) else {
-      throw KernelError.value("<NoPrivilege>Only administrators and users with VIEW_OWNER execute function \(function)")
+      throw KernelError.noPrivilege("Only administrators and users with VIEW_OWNER execute function \(function)")
     }
     let module = name.split(separator: ":").dropLast().joined(separator: "::")
     if let view = keptView(name) ?? keptView(module), view.owner != identity.name {
-      throw KernelError.value("<NoPrivilege>The function view \(view.name) is that of another user")
+      throw KernelError.noPrivilege("The function view \(view.name) is that of another user")
     }
   }
 }

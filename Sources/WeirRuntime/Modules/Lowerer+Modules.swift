@@ -74,7 +74,7 @@ extension Lowerer {
       if let function = rootFunction(named: name.text) ?? session.catalog.unbuilt.function(name.text) {
         return ConstantNode(.function(function), span: span)
       }
-      return failed(.name, "Cannot recognize the token ::\(name.text)", at: span)
+      return failed(.unknownName("::\(name.text)", at: span))
     }
     let moduleName = name.modulePath.joined(separator: "::")
     if moduleName == module?.name, let own = functionOfModule(named: name.text) {
@@ -89,17 +89,19 @@ extension Lowerer {
         return ConstantNode(.function(function), span: span)
       }
       let isType = TypeDesignator.read(named: name.text.uppercased()) != nil
-      return failed(
-        .name, "the module `\(moduleName)` is not loaded", at: span,
-        hint: isType
-          ? "to convert `\(moduleName)`, write `\(name.text.lowercased())(\(moduleName))`"
-          : "write `use \(moduleName)` before")
+      let hint =
+        isType
+        ? "to convert `\(moduleName)`, write `\(name.text.lowercased())(\(moduleName))`"
+        : "write `use \(moduleName)` before"
+      let text = "the module `\(moduleName)` is not loaded"
+      return failed(ScriptError(.name, text, at: span, hint: hint, cause: .unknownName))
     }
     guard let function = named.functions[name.text] else {
       if namesOfFailedModules.contains(name.text) { return ConstantNode(.void, span: span) }
       let known = moduleName == module?.name ? unitFunctions : named.functions
       let hint = Suggestion.nearest(to: name.text, among: known.keys.sorted()).map { "did you mean `\($0)`?" }
-      return failed(.name, "the module `\(moduleName)` has no function `\(name.text)`", at: span, hint: hint)
+      let text = "the module `\(moduleName)` has no function `\(name.text)`"
+      return failed(ScriptError(.name, text, at: span, hint: hint, cause: .unknownName))
     }
     return ConstantNode(.function(function), span: span)
   }

@@ -156,7 +156,8 @@ package final class ModuleLibrary {
         return session.addSource(text, name: found)
       }
     } catch {
-      throw ScriptError(.io, "the module `\(name)` cannot be read: \(ScriptError(error, at: span).text)", at: span)
+      let error = ScriptError(error, at: span)
+      throw ScriptError(.io, "the module `\(name)` cannot be read: \(error.text)", at: span, cause: error.cause)
     }
     if let kept = session.moduleView(named: name) { return kept }
     if session.catalog.names.contains(where: { $0.hasPrefix(name + "::") }) { return nil }

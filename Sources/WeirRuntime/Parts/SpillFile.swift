@@ -12,8 +12,6 @@ final class SpillFile {
 
   /// The bytes of all spill files of the process.
   private static let totalBytes = Atomic(0)
-  fileprivate static let hint =
-    "the settings `spillDir` and `maxSpillSize` name the folder and the most that it may hold"
 
   /// - Throws: `.io`
   init(_ budget: PartBudget) throws {
@@ -45,7 +43,10 @@ final class SpillFile {
   deinit { SpillFile.totalBytes.subtract(size, ordering: .relaxed) }
 
   private static func failure(_ reason: String, in folder: String) -> KernelError {
-    KernelError(.io, "the rows do not fit into memory, and cannot spill to '\(folder)': \(reason)", hint: hint)
+    KernelError(
+      .io, "the rows do not fit into memory, and cannot spill to '\(folder)': \(reason)",
+      hint: "the settings `spillDir` and `maxSpillSize` name the folder and the most that it may hold",
+      cause: .spillFailure)
   }
 
   /// - Returns: the offset of the bytes.
@@ -65,10 +66,6 @@ final class SpillFile {
     do { count = try file.read(into: bytes, at: offset) } catch { throw SpillFile.failure(error.reason, in: folder) }
     guard count == bytes.count else { throw SpillFile.failure("a file has lost its end", in: folder) }
   }
-}
-
-extension KernelError {
-  package var isSpillFailure: Bool { hint == SpillFile.hint }
 }
 
 /// A column in a spill file. Its rows are cut into blocks, and any range of blocks can be read.

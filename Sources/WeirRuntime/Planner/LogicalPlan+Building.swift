@@ -64,7 +64,9 @@ extension Frame {
   package func tolerating<Value>(_ body: () throws -> Value) throws -> Value? {
     do { return try body() } catch {
       let error = ScriptError(error, at: .none)
-      guard error.kind != .interrupted, error.kind != .memory, !error.isPassing, !error.isMissingOuterRow else {
+      guard error.kind != .interrupted, error.kind != .memory, error.cause != .changedInput,
+        error.cause != .missingOuterRow
+      else {
         throw error
       }
       try session.checkCancellation()

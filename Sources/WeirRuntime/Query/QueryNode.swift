@@ -130,9 +130,7 @@ package final class QueryNode: Node {
   }
 
   private func result(_ frame: Frame, from table: borrowing Cell) throws -> (QueryResult, QueryPlan) {
-    try KernelError.rereading { error in
-      (error as? KernelError)?.isPassing ?? (error as? ScriptError)?.isPassing ?? false
-    } _: {
+    try KernelError.rereading {
       try resultAtOnce(frame, from: table)
     }
   }

@@ -131,7 +131,7 @@ private struct ExpectedError {
     guard var first = errors.first else {
       return [ScriptError(.assertion, "an error was expected", at: statement ?? span)]
     }
-    guard first.kind != .interrupted, !UnbuiltFunction.isCause(of: first) else { return errors }
+    guard first.kind != .interrupted, first.cause != .notBuilt else { return errors }
     let isMistake = isMistakeOfText(first)
     if wantsException, !isMistake { return [] }
     if wantsSyntaxError, isMistake || stage == .lowering || [.syntax, .name, .arguments].contains(first.kind) {
@@ -148,8 +148,7 @@ private struct ExpectedError {
   /// Whether the case does not parse, or has an unknown name. A query finds its functions only when it runs.
   private func isMistakeOfText(_ error: ScriptError) -> Bool {
     guard stage == .running else { return stage == .parsing || [.name, .unsupported].contains(error.kind) }
-    guard error.kind == .name, error.span.file == span.file,
-      ["Cannot recognize the token", "the module `"].contains(where: error.text.hasPrefix),
+    guard error.kind == .name, error.cause == .unknownName, error.span.file == span.file,
       let source = session.sources[error.span]
     else { return false }
     return source.bytes.dropFirst(Int(error.span.end)).first == UInt8(ascii: "(")

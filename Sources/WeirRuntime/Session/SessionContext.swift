@@ -261,7 +261,7 @@ package final class SessionContext: TableReader {
     }
     if let function = catalog.unbuilt.function(name) { return .function(function) }
     let known = globals.definedNames + shared.names + functions.keys + catalog.names
-    throw ScriptError(.name, "Cannot recognize the token \(name)", at: span, hint: hint(for: name, among: known))
+    throw ScriptError.unknownName(name, at: span, hint: hint(for: name, among: known))
   }
 
   /// What may be meant by a name that nothing has.

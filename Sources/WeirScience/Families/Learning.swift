@@ -193,7 +193,7 @@ private enum ModelFile {
     try ("weirmdl1" as FormatMark).matches(text.utf8, in: path)
     let value: Cell
     do { value = try TypedJSON.value(try JSONParser.document(text)) } catch let error as KernelError {
-      throw KernelError.value("'\(path)' holds no model: \(error.text)")
+      throw KernelError(.value, "'\(path)' holds no model: \(error.text)", cause: error.cause)
     }
     guard let loaded = value.dictionary, let name = try loaded.value(.string("modelName"))?.stringValue else {
       throw KernelError.value("'\(path)' holds no model")

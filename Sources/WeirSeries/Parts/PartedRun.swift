@@ -127,9 +127,7 @@ extension QueryContext {
     do { return try inMemory() } catch  where error.isOutOfMemory {
       if let value = try parted() { return value }
       guard let failure = error as? KernelError, failure.hint == nil else { throw error }
-      throw KernelError(
-        .memory, failure.text,
-        hint: "this query needs all its rows at once; narrow it, or use `partition by` without `slimit`")
+      throw failure.hinting("this query needs all its rows at once; narrow it, or use `partition by` without `slimit`")
     }
   }
 }

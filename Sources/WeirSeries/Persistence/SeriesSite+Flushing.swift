@@ -240,7 +240,7 @@ extension SeriesSite {
     guard !lock.hasClaims, needsImageAfterDrop else { return }
     guard flushes.heads.bytes <= Self.rewrittenBytesMax else { return startFlush() }
     do {
-      do { try rewrite(journal) } catch let error as KernelError where error.isDiskFull {
+      do { try rewrite(journal) } catch let error as KernelError where error.cause == .diskFull {
         _ = segments.releaseReserve()
         try journal.trim()
         try rewrite(journal)

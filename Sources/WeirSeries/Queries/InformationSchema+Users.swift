@@ -57,7 +57,7 @@ extension InformationSchema {
   /// - Throws: `.value` for a table about the server, when the user has `sysinfo 0`.
   func requireSystemAccess(to table: String) throws {
     guard Self.serverTables.contains(table), directory.user(context.owner.user)?.seesSystem == false else { return }
-    throw KernelError.value("<NoPrivilege>Not granted to read table \(Self.name).\(table): the user has `sysinfo 0`")
+    throw KernelError.noPrivilege("Not granted to read table \(Self.name).\(table): the user has `sysinfo 0`")
   }
 
   private static let serverTables: Set = [

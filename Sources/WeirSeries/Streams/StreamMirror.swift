@@ -93,7 +93,8 @@ struct StreamMirror {
     else { throw KernelError.value("the names of `\(publishedName)` do not fit a time-series table") }
     do { _ = try site.run(statement, [:], in: session) } catch let error as ScriptError {
       // The location is one in `text`, which the user has never seen.
-      throw KernelError.value("the rows of `\(publishedName)` cannot be stored for the stream: \(error.text)")
+      throw KernelError(
+        .value, "the rows of `\(publishedName)` cannot be stored for the stream: \(error.text)", cause: error.cause)
     }
   }
 

@@ -104,7 +104,7 @@ final class NativeConversation {
 
   func failure(_ error: any Error) -> WireAnswer {
     // Clients look for this text as it is.
-    if (error as? KernelError)?.text == RemoteLogins.failure.text { return .error(RemoteLogins.failure.text) }
+    if (error as? KernelError)?.cause == .wrongLogin { return .error(RemoteLogins.failure.text) }
     return Self.inCluster(WireAnswer(error, in: session.context.sources))
   }
 

@@ -166,12 +166,12 @@ final class RestSession: Sendable {
     let start = source?.bytes.firstIndex { $0 > UInt8(ascii: " ") }
     let isUnknown = error is UnitErrors && errors.contains { $0.kind == .name && Int($0.span.start) == start }
     let code =
-      switch errors[0].missing {
-      case .database: RestFailure.noDatabase
-      case .table: RestFailure.noTable
-      case .column: RestFailure.noColumn
-      case nil where errors[0].text.hasPrefix("<NoPrivilege>"): RestFailure.noPrivilege
-      case nil: errors[0].kind == .syntax || isUnknown ? RestFailure.syntax : RestFailure.other
+      switch errors[0].cause {
+      case .missing(.database): RestFailure.noDatabase
+      case .missing(.table): RestFailure.noTable
+      case .missing(.column): RestFailure.noColumn
+      case .noPrivilege: RestFailure.noPrivilege
+      default: errors[0].kind == .syntax || isUnknown ? RestFailure.syntax : RestFailure.other
       }
     let position = source.map { $0.position(of: errors[0].span.start) }.map {
       " (line \($0.line), column \($0.column))"

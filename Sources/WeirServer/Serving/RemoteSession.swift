@@ -62,7 +62,7 @@ package final class RemoteSession: @unchecked Sendable {
 
   private func requireAccount() throws {
     guard let user = endedUser else { return }
-    throw KernelError.value("<NoPrivilege>The session has ended, because the user [\(user)] was locked or deleted.")
+    throw KernelError.noPrivilege("The session has ended, because the user [\(user)] was locked or deleted.")
   }
 
   /// - Throws: `RemoteLogins.failure`, after the delay.

@@ -35,8 +35,6 @@ extension DatabaseBackup {
   ) throws -> Int {
     for table in tables { try table.require(.read) }
     return try KernelError.rereading {
-      ($0 as? KernelError)?.isPassing ?? false
-    } _: {
       try onDisk { try disk.makeDurableDirectories(folder) }
       if case .query = scope { try require(.sqlObj) } else { try require(.dbPath) }
       let parts = try tables.map { try TableBackup($0, scope, in: self) }

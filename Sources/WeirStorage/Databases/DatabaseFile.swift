@@ -201,9 +201,8 @@ final class DatabaseFile: Sendable {
   }
 
   private func reading<Value>(_ body: (MappedFile) throws -> Value) throws -> Value {
-    do { return try body(try onDisk { try disk.map(path) }) } catch var error as KernelError {
-      error.isPassing = try onDisk { try !disk.exists(path) }
-      throw error
+    do { return try body(try onDisk { try disk.map(path) }) } catch let error as KernelError {
+      throw try onDisk { try disk.exists(path) } ? error : error.caused(by: .changedInput)
     }
   }
 

@@ -6,8 +6,6 @@ extension DatabaseTable {
     try require(.read)
     let wanted = paths.map { Set($0) }
     return try KernelError.rereading {
-      ($0 as? KernelError)?.isPassing ?? false
-    } _: {
       let view = try view()
       let chosen = view.partitions.indices.filter { wanted?.contains(view.partitions[$0].path) ?? true }
       return try DatabaseTable.joined(try chosen.map { try view.snapshot(of: $0) }, view.shape)

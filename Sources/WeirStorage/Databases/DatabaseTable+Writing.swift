@@ -56,7 +56,7 @@ extension DatabaseTable: SegmentedTable {
       }
     }
     // Merging writes old rows once more, for which a disk may have no room when it has for the new ones.
-    do { try add(true) } catch let error as KernelError where error.isDiskFull { try add(false) }
+    do { try add(true) } catch let error as KernelError where error.cause == .diskFull { try add(false) }
     WrittenRows.dfs.add(routed.rowCount)
     return routed.rowCount
   }

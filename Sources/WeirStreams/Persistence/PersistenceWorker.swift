@@ -173,7 +173,7 @@ final class PersistenceWorker: @unchecked Sendable {
     while let (queue, blocks) = nextBlocks() {
       var failure: KernelError?
       do { try queue.files.append(try MessageBlock.joined(blocks)) } catch {
-        failure = error as? KernelError ?? KernelError(.io, "\(error)")
+        failure = KernelError(converting: error)
       }
       end(queue, blocks, failure)
     }

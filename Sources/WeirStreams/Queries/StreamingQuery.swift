@@ -105,7 +105,7 @@ final class StreamingQuery: ReadPreparation, ChangeObserver {
   /// The query runs in the session of its reader, so that of a limited user would get the rights of another.
   private func requireAuthor(_ session: SessionContext) throws {
     guard let author, author != session.identityOfStoredCode.user else { return }
-    throw KernelError.value("<NoPrivilege>The streaming SQL query '\(id)' is that of another user")
+    throw KernelError.noPrivilege("The streaming SQL query '\(id)' is that of another user")
   }
 
   func rows(in session: SessionContext) throws -> TableSnapshot {

@@ -367,6 +367,7 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   var failureSummary: ScriptError? {
     guard let error = counts.lastError else { return nil }
     let times = counts.failedCalls == 1 ? "once" : "\(counts.failedCalls) times"
-    return ScriptError(error.kind, "the handler of \(topic) failed \(times), at last with: \(error.text)", at: .none)
+    let text = "the handler of \(topic) failed \(times), at last with: \(error.text)"
+    return ScriptError(error.kind, text, at: .none, cause: error.cause)
   }
 }

@@ -27,7 +27,7 @@ extension Indexing {
 
   private static func selection(_ index: borrowing Cell, extent: Int, labels: Vector?) throws -> ResolvedIndex {
     do { return try ResolvedIndex(index, extent: extent) } catch let error as KernelError where error.kind == .type {
-      throw KernelError(.type, error.text, hint: labels.map { _ in "`loc(m, rows, columns)` takes labels" })
+      throw error.hinting(labels.map { _ in "`loc(m, rows, columns)` takes labels" })
     }
   }
 

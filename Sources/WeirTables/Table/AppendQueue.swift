@@ -98,7 +98,7 @@ extension Table {
   ) {
     var others: [AppendQueue.Request] = []
     for (request, error) in refused {
-      let error = error as? KernelError ?? KernelError(.io, "\(error)")
+      let error = KernelError(converting: error)
       if error.kind == .interrupted, request !== mine {
         others.append(request)
       } else {

@@ -93,7 +93,7 @@ final class WideShard {
 
   private func syncing<Value>(_ body: () throws -> Value) throws -> Value {
     do { return try onDisk(body) } catch let error as KernelError {
-      if !error.isDiskFull { failure = error }
+      if error.cause != .diskFull { failure = error }
       throw error
     }
   }

@@ -44,7 +44,7 @@ final class WideTable: @unchecked Sendable {
     try lock.withLock {
       guard home.isReadOnly else { return try changing(body) }
       // The other process may replace a file during the read.
-      return try KernelError.rereading({ $0 is HostError || ($0 as? KernelError)?.kind == .io }) {
+      return try KernelError.rereading(after: { $0 is HostError || ($0 as? KernelError)?.kind == .io }) {
         guard let manifest = try WideManifest.read(in: directory, on: home.disk), manifest.schema == schema else {
           throw dropped
         }

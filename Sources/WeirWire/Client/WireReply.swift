@@ -81,7 +81,10 @@ package struct WireReply {
     {
       (text, origin) = (text.dropFirst(mark.count + number.count + 2), "\(origin), line \(number)")
     }
+    // The protocol has no codes, only this mark.
+    let cause: ErrorCause? = text.hasPrefix(KernelError.noPrivilegeMark) ? .noPrivilege : nil
     // An interruption there is an ordinary error here, which `try` may catch.
-    return ScriptError(kind == .interrupted ? .runtime : kind ?? .runtime, String(text), at: .none, hint: origin)
+    return ScriptError(
+      kind == .interrupted ? .runtime : kind ?? .runtime, String(text), at: .none, hint: origin, cause: cause)
   }
 }

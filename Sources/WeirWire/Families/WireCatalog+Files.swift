@@ -82,7 +82,8 @@ extension WireCatalog {
       if let refusal = decoder.refusal { throw refusal }
       return value.isMissing ? .void : value.copy()
     } catch let error as KernelError where error.kind == .io || error.kind == .unsupported {
-      throw KernelError(.io, "the file '\(file.path)' has no readable object at byte \(start): \(error.text)")
+      throw KernelError(
+        .io, "the file '\(file.path)' has no readable object at byte \(start): \(error.text)", cause: error.cause)
     }
   }
 }

@@ -34,8 +34,7 @@ extension Prompt {
       let isNew = try engine.chooseNode(name.isEmpty ? nil : name)
       if isNew, tool.streams.input.isTerminal { say("started the node \(name), which belongs to no Raft group") }
     } catch {
-      let error = ScriptError.list(error)[0]
-      complain(error.text + (error.hint.map { (error.text.hasSuffix(".") ? " " : "; ") + $0 } ?? ""))
+      complain(ScriptError.list(error)[0].description)
     }
   }
 

@@ -56,7 +56,7 @@ package final class OuterRow {
     guard !state.available.contains(column) else { return }
     named.insert(column)
     state.hasMissed = true
-    throw ScriptError(.name, ScriptError.missingOuterRow, at: span)
+    throw ScriptError(.name, "this column needs a row of the outer query", at: span, cause: .missingOuterRow)
   }
 
   fileprivate func value(_ column: Int, at span: SourceSpan) throws -> Cell {
@@ -66,12 +66,6 @@ package final class OuterRow {
     }
     return state.row.map { vector.cell(at: $0) } ?? .null(vector.rowType, scale: vector.scale)
   }
-}
-
-extension ScriptError {
-  fileprivate static let missingOuterRow = "this column needs a row of the outer query"
-
-  var isMissingOuterRow: Bool { kind == .name && text == ScriptError.missingOuterRow }
 }
 
 /// A column of the outer query inside a subquery: its value in the present row.

@@ -1,0 +1,43 @@
+/// The reason of an error, for code that reacts to it. Such code never reads the message, whose wording may change.
+///
+///     do { try write() } catch let error as KernelError where error.cause == .diskFull { try writeLess() }
+///
+/// Only errors that some code has to recognise have a cause. An error that is made from another one keeps its cause.
+package enum ErrorCause: Sendable, Equatable {
+  /// The input changed during the read, as when another process replaces a file. A retry reads the new input.
+  case changedInput
+  /// The disk or the quota has no room for a write.
+  case diskFull
+  /// A spill file cannot be made, written or read.
+  case spillFailure
+  /// `FileRules` reject the path.
+  case forbiddenPath
+  /// The loader finds no shared library of that name.
+  case missingLibrary
+  /// A time-series object does not exist. Clients get a code for each kind.
+  case missing(Object)
+  /// No variable, function or module has the name.
+  case unknownName
+  /// A subquery names a column of the outer query, and has no row of it.
+  case missingOuterRow
+  /// The user lacks a privilege.
+  case noPrivilege
+  /// The user name or the password is incorrect.
+  case wrongLogin
+  /// Weir does not implement the function or plug-in.
+  case notBuilt
+  /// The dates of a text file cannot be read without a pattern.
+  case unknownDateFormat
+
+  package enum Object: Sendable { case database, table, column }
+}
+
+/// An error that can have a cause.
+package protocol CausedError: Error {
+  var cause: ErrorCause? { get }
+}
+
+extension ErrorCause {
+  /// The cause of an error of any type; nil when it has none.
+  package static func of(_ error: any Error) -> ErrorCause? { (error as? any CausedError)?.cause }
+}
