@@ -170,20 +170,14 @@ package enum Association {
     return covariance * Double(rows.count) / Double(rows.count - 1)
   }
 
-  /// The mean, which is exactly the value of a constant series: 0.1 + 0.1 + 0.1 is not 0.3.
-  package static func mean(_ values: [Double]) -> Double {
-    guard let first = values.first else { return .null }
-    return first + values.reduce(0) { $0 + ($1 - first) } / Double(values.count)
-  }
-
   /// The autocorrelation at `lag`, about the mean of the whole series.
   package static func autocorrelation(_ values: [Double], lag: Int) -> Double {
-    guard lag >= 0, lag < values.count else { return .null }
-    let mean = mean(values)
-    let scatter = values.reduce(0) { $0 + ($1 - mean) * ($1 - mean) }
+    guard lag >= 0, lag < values.count, let (origin, shift) = values.centre else { return .null }
+    func distance(_ value: Double) -> Double { value - origin - shift }
+    let scatter = values.reduce(0.0) { $0 + distance($1) * distance($1) }
     guard scatter > 0 else { return .null }
     var products = 0.0
-    for row in 0..<(values.count - lag) { products += (values[row] - mean) * (values[row + lag] - mean) }
+    for row in 0..<(values.count - lag) { products += distance(values[row]) * distance(values[row + lag]) }
     return products / scatter
   }
 }

@@ -9,8 +9,8 @@ package enum WindowDispersion {
   }
 
   @Sendable private static func meanDeviation(_ values: UnsafeBufferPointer<Double>) -> Double {
-    guard let mean = values.mean else { return .null }
-    return (values.reduce(0) { $0 + abs($1 - mean) } / Double(values.count)).orNull
+    guard let (origin, shift) = values.centre else { return .null }
+    return (values.reduce(0) { $0 + abs($1 - origin - shift) } / Double(values.count)).orNull
   }
 
   /// The average with a weight for each position in the window; the last weight belongs to the current row. Nulls and

@@ -17,10 +17,11 @@ extension StandardCatalog {
     Builtin("zscore(X)", axis: .vector, isConcurrent: true) { call in
       let values = try numbers(call, 0)
       let known = values.filter { !$0.isNull && !$0.isNaN }
-      let mean = Association.mean(known)
-      let deviation = (known.reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / Double(known.count - 1)).squareRoot()
+      let (origin, shift) = known.centre ?? (0, 0)
+      func distance(_ value: Double) -> Double { value - origin - shift }
+      let deviation = (known.reduce(0.0) { $0 + distance($1) * distance($1) } / Double(known.count - 1)).squareRoot()
       return .vector(
-        try FixedVector.ofDoubles(values.map { $0.isNull || deviation == 0 ? .nan : ($0 - mean) / deviation }))
+        try FixedVector.ofDoubles(values.map { $0.isNull || deviation == 0 ? .nan : distance($0) / deviation }))
     },
   ]
 

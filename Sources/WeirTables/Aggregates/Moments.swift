@@ -126,10 +126,13 @@ extension Aggregate {
 }
 
 extension Collection where Element == Double {
-  /// Nil without values. When all values are equal it is exactly this value, which a sum divided by its count may miss.
-  @inlinable package var mean: Double? {
+  /// The mean as the first value and its distance from that value; nil without values.
+  ///
+  /// The distance of a value from the mean is `value - origin - shift`. The sum of the two parts would be rounded as
+  /// coarsely as the values are, which is too coarse for large values that lie close together.
+  @inlinable package var centre: (origin: Double, shift: Double)? {
     guard let first else { return nil }
-    return first + reduce(0) { $0 + ($1 - first) } / Double(count)
+    return (first, reduce(0) { $0 + ($1 - first) } / Double(count))
   }
 }
 
@@ -141,10 +144,10 @@ struct HigherMoments {
   private var fourth = 0.0
 
   init(_ values: [Double]) {
-    guard let mean = values.mean else { return }
+    guard let (origin, shift) = values.centre else { return }
     count = Double(values.count)
     for value in values {
-      let distance = value - mean
+      let distance = value - origin - shift
       let square = distance * distance
       second += square
       third += square * distance

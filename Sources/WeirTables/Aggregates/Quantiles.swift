@@ -102,9 +102,8 @@ package enum Quantiles {
 
   /// The mean absolute distance from the mean.
   package static func meanDeviation(_ values: [Double]) -> Double {
-    guard values.count > 0 else { return .null }
-    let mean = values.reduce(0, +) / Double(values.count)
-    return values.reduce(0) { $0 + abs($1 - mean) } / Double(values.count)
+    guard let (origin, shift) = values.centre else { return .null }
+    return values.reduce(0) { $0 + abs($1 - origin - shift) } / Double(values.count)
   }
 
   /// The median absolute distance from the median.
