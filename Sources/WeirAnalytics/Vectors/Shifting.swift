@@ -38,7 +38,9 @@ package enum Shifting {
     case .float: return try difference(values, steps, Float.self, threads)
     case .double: return try difference(values, steps, Double.self, threads)
     case .wide where values.type == .decimal128:
-      return try differences(values.doubles(), steps).cast(to: .decimal128, scale: values.scale)
+      let result = try OperatorKernel.apply(.subtract, .vector(values), .vector(try moved(values, by: steps)))
+      guard let differences = result.vector else { preconditionFailure("two vectors give a vector") }
+      return differences
     default: throw KernelError.type("numbers or temporal values are expected, got a vector of \(values.type.name)")
     }
   }

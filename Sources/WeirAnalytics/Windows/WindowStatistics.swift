@@ -5,27 +5,23 @@ import WeirTables
 ///
 /// Nulls are skipped; a window with fewer values than the extent requires gives null.
 package enum WindowStatistics {
-  /// LONG for integers, the type itself for decimals, else DOUBLE.
+  /// LONG for integers, the next wider type for decimals, else DOUBLE.
   package static let sum = WindowFunction(
     whole: { values, extent in
-      if values.type.isDecimal, values.storage.isFixedWidth { return try DecimalSums.of(values, extent) }
+      if DecimalSums.accepts(values) { return try DecimalSums.of(values, extent) }
       guard values.type.isIntegerLike else { return try ofDoubles(values, extent, SumResult()) }
       return try ofIntegers(values, extent, IntegerSumResult())
     },
     running: { columns, extent in
       let values = columns[columns.count - 1]
       guard values.type.isIntegerLike else {
-        return try .windows(SumResult(), over: WindowDoubles.self, extent, like: columns, type: .double) {
-          try inSumType($0, of: values)
-        }
+        let inDoubles = try RunningFunction.windows(
+          SumResult(), over: WindowDoubles.self, extent, like: columns, type: .double
+        ) { try DecimalSums.inSumType($0, of: values) }
+        return DecimalSums.accepts(values) ? try DecimalSums.running(columns, extent, inDoubles: inDoubles) : inDoubles
       }
       return try .windows(IntegerSumResult(), over: WindowIntegers.self, extent, like: columns, type: .long)
     })
-
-  private static func inSumType(_ sums: Vector, of values: Vector) throws -> Vector {
-    guard values.type.isDecimal else { return sums }
-    return try sums.cast(to: values.type == .decimal32 ? .decimal64 : values.type, scale: values.scale)
-  }
 
   package static let average = ofDoubles(MeanResult())
   package static let sum2 = ofDoubles(SquareSumResult())
