@@ -167,10 +167,25 @@ private struct PenaltyArguments {
 
   // MARK: Coefficients
 
+  /// Looks at an argument itself, because `RegressionInput` has turned its nulls into 0.
+  private static func hasNull(_ value: borrowing Cell) -> Bool {
+    if let table = value.table { return table.snapshot.columns.contains { $0.hasNull } }
+    if let matrix = value.matrix { return (0..<matrix.columns).contains { matrix.column($0).hasNull } }
+    if let tuple = value.tuple {
+      return (0..<tuple.count).contains { index in tuple.withCell(index) { $0.vector?.hasNull == true } }
+    }
+    return value.vector?.hasNull == true
+  }
+
   /// In the forms of `ols`.
   func report(_ call: borrowing Call) throws -> Cell {
     let (input, weights) = try RegressionInput(call, intercept: interceptAt).separating(weightColumn, call)
     try check(call, input.response, input.factors, weights)
+    // `ridgeBasic` has no `checkInput`.
+    let (responseHasNull, factorsHaveNull) = (Self.hasNull(call[0]), Self.hasNull(call[1]))
+    if checksInput, kind != .ridge, responseHasNull || factorsHaveNull {
+      throw KernelError.value("\(call.name): `Y` and `X` must not have nulls; with `checkInput=false` they count as 0")
+    }
     let fit = try fit(input.response, input.factors, weights, input.hasIntercept, alpha: alphas[0])
     let coefficients = (input.hasIntercept ? [fit.intercept] : []) + fit.coefficients
     let report = try LeastSquares(
