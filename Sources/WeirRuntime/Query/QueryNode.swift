@@ -101,6 +101,9 @@ package final class QueryNode: Node {
     return .string(try frame.session.profiled { _ = try value(frame) })
   }
 
+  /// The result of a `select`.
+  package func rows(_ frame: Frame) throws -> TableSnapshot { try QuerySource.rows(of: try eval(frame), at: span) }
+
   private func value(_ frame: Frame) throws -> Cell {
     guard frame.session.profile != nil else { return try run(frame, from: .missing) }
     return try frame.session.step(statement.isExec ? "exec" : "select") {

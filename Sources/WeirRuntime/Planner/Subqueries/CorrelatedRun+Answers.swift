@@ -44,6 +44,26 @@ extension CorrelatedRun {
   /// The one value of the subquery; null where it has no row.
   func values() throws -> Vector {
     guard groups.groupCount > 0 else { return try noValues() }
+    let values = try valuesOfGroups()
+    // A value of a SYMBOL column is a STRING.
+    return try spread(values.type == .symbol ? values.cast(to: .string) : values)
+  }
+
+  /// An aggregate whose join does not fit into memory is computed for all its keys, once in a run.
+  private func valuesOfGroups() throws -> Vector {
+    func grouped() throws -> Vector? {
+      let answers = try subquery.grouped ?? GroupedSubquery.of(subquery.query, outer, frame)
+      subquery.grouped = answers
+      return try answers?.values(for: self)
+    }
+    if subquery.grouped != nil || PartBudget.isSet(in: frame.session), let values = try grouped() { return values }
+    do { return try joinedValues() } catch  where error.isOutOfMemory {
+      guard let values = try grouped() else { throw error }
+      return values
+    }
+  }
+
+  private func joinedValues() throws -> Vector {
     let cells = AnyVector(capacity: 0)
     var whole: Vector?
     try forEachBatch { batch in
@@ -51,13 +71,12 @@ extension CorrelatedRun {
         return try forEachResult(in: batch) { cells.push(try onlyValue($1)) }
       }
       if batch.groups.count == groups.groupCount {
-        // A value of a SYMBOL column is a STRING.
-        whole = values.type == .symbol ? try values.cast(to: .string) : values
+        whole = values
       } else {
         for index in 0..<values.count { cells.push(values.cell(at: index)) }
       }
     }
-    return try spread(try whole ?? ResultAssembly.collapsed(cells))
+    return try whole ?? ResultAssembly.collapsed(cells)
   }
 
   private func onlyValue(_ result: borrowing Cell) throws -> Cell {
@@ -94,10 +113,7 @@ extension CorrelatedRun {
   /// The aggregate of each group, by `group by` over the matches. A group without matches gets the value for no rows.
   private func aggregated(_ matches: Decorrelation.Matches, _ batch: Batch) throws -> Vector? {
     let query = matches.query
-    let statement = query.node.statement
-    guard matches.isFiltered, statement.grouping.isEmpty, statement.items.count == 1, statement.top == nil,
-      statement.limit == nil
-    else { return nil }
+    guard matches.isFiltered, query.node.isOneValue else { return nil }
     let values = try outer.withoutRow(frame) { () -> Vector? in
       guard try AggregateUse.of(query.shape)?.areOperandsRowwise(frame) == true else { return nil }
       let (rows, owners) = try matches.rows(in: try NeededOrder(query.shape))
@@ -117,7 +133,7 @@ extension CorrelatedRun {
   }
 
   /// The values and one more, in their common type.
-  private static func appending(_ last: borrowing Cell, to values: Vector) throws -> Vector {
+  static func appending(_ last: borrowing Cell, to values: Vector) throws -> Vector {
     if last.elementType == values.type, last.scale == values.scale {
       let all = values.sharingHeader()
       try all.append(last)

@@ -8,8 +8,8 @@ struct CorrelatedRun {
   let frame: Frame
   let outer: OuterRow
   let groups: RowGrouping
-  private let subquery: Subquery
-  private let columns: [Int: Vector]
+  let subquery: Subquery
+  let columns: [Int: Vector]
 
   /// Some groups, with their matches where the subquery has become a join.
   struct Batch {

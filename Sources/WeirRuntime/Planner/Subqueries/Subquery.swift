@@ -38,6 +38,12 @@ package final class Subquery {
   /// Whether it names a column of the query around with its table, and so is correlated in every run.
   var namesOuterTable: Bool { !qualified.isEmpty }
 
+  /// The answers for all keys, once this run has computed them.
+  var grouped: GroupedSubquery? {
+    get { results?[groupsOf: self] }
+    set { results?[groupsOf: self] = newValue }
+  }
+
   private func resolution(_ frame: Frame) throws -> Resolution {
     if let known = results?[self] { return known }
     let found: Resolution
@@ -110,6 +116,7 @@ final class SubqueryResults {
     var known: [ObjectIdentifier: (subquery: Subquery, resolution: Subquery.Resolution)] = [:]
     /// The uncorrelated results by `Subquery.origin`. The planner binds an expression several times.
     var constants: [String: EmbeddedValue] = [:]
+    var groups: [ObjectIdentifier: (subquery: Subquery, answers: GroupedSubquery)] = [:]
     var time: Int64?
   }
 
@@ -129,6 +136,11 @@ final class SubqueryResults {
     let time = run?.time ?? now
     run?.time = time
     return time
+  }
+
+  fileprivate subscript(groupsOf subquery: Subquery) -> GroupedSubquery? {
+    get { run?.groups[ObjectIdentifier(subquery)]?.answers }
+    set { run?.groups[ObjectIdentifier(subquery)] = newValue.map { (subquery, $0) } }
   }
 
   fileprivate subscript(subquery: Subquery) -> Subquery.Resolution? {
