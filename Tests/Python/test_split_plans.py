@@ -23,6 +23,17 @@ ROWS = """i = 0..47; h = i * i % 607 * i % 607
 rows = table(2024.01.01 + i / 12 * 45 as day, i % 3 as part, iif(h % 7 == 0, double(), h % 90 * 0.25) as x,
   iif(h % 11 == 0, int(), h % 15) as k, timestamp(2024.01.01 + i / 12 * 45) + h * 100000 as ts,
   "s" + string(h % 9) as s)
+def either(x, isOwn): iif(isOwn, x, 1)
+def scaled(x, kind) {
+  if (kind == 0) return 1
+  if (kind == 1) { twice = x * 2; y = twice + 1 } else if (kind == 2) { y = x } else { throw "no such kind" }
+  return y
+}
+def centred(x, isCentred) { y = x; if (isCentred) y = x - avg(x); return y }
+def counted(x, isOwn) { if (isOwn) { y = x } else { y = 1..3 }; return x + size(y) }
+def period(day, rule): transFreq(day, rule)
+def doubled(day, n) { months = n * 2; return monthBegin(day, NULL, months) }
+no = false; yes = true; one = 1; two = 2; daily = "1D"; often = "2D"
 def show(query) {
   try { answer = runSQL(query); print(toStdJson([schema(answer).colDefs.typeString, answer.values()])) }
   catch (error) { print("null") }
@@ -43,6 +54,9 @@ ARGUMENTS = {
     "format": ['"yyyy-MM"'],
     "unit": ['"d"'],
     "interpolation": ['"lower"'],
+    "W": ["k - 7"],
+    "score": ["2", "2.1", "-1"],
+    "method": ['"rank"', '"strict"', '"weak"', '"mean"'],
 }
 # These read the clock, change the session, or take long.
 SKIPPED = re.compile(r"now|today|.*MarketHoliday|.*!|arima|vectorAR|varma|garch|stl|esd|seasonalEsd|adfuller|coint")
@@ -103,3 +117,65 @@ def expected(tmp_path_factory) -> dict[str, object]:
 def test_a_call_has_one_result_however_its_rows_are_split(tmp_path, expected, settings):
     found = answers(tmp_path, PARTITIONED, list(expected), settings)
     assert [query for query, answer in zip(expected, found, strict=True) if not is_close(expected[query], answer)] == []
+
+
+# The values of their variables decide whether these are scalars or columns, and whether they look at other rows.
+CHOICES = [
+    *(
+        call.replace("FLAG", flag)
+        for flag in ["no", "yes"]
+        for call in [
+            "either(k, FLAG)",
+            "iif(FLAG, k, 1)",
+            "(FLAG ? k : 1)",
+            "(case when FLAG then k else 1 end)",
+            "centred(k, FLAG)",
+            "counted(k, FLAG)",
+        ]
+    ),
+    *["nullFill(one, k)", "coalesce(one, k)", "scaled(k, 0)", "scaled(k, one)", "scaled(k, two)"],
+    *["int(transFreq(day, daily))", "int(transFreq(day, often))", "int(period(day, often))"],
+    *["int(monthBegin(day, NULL, two))", "int(doubled(day, one))", "iif((exec max(k) from rows) > 99, k, 1)"],
+]
+FORMS = [
+    "select {} as c from t",
+    "select sum({}) as c from t",
+    "select sum({}) as c from t group by part",
+    "select count(distinct {0}) as c, med({0}) as d from t",
+    "select count(*) as c from t where {} % 2 == 1",
+    "select sum(c) as c from (select {} as c from t)",
+]
+# Each of these has to run in parts.
+SPLIT = [
+    "select sum(iif(yes, k, 1)), sum(scaled(k, one)) from t",
+    "select count(*) as c from t group by transFreq(day, daily) as d",
+    "select count(*) as c from t where period(day, daily) > monthBegin(day, NULL, one)",
+    "select wcovar(x, k, part), percentileRank(x, two), skew(x, no), maxPositiveStreak(k - 3) from t",
+    "select isMonotonic(day), isMonotonic(part), isMonotonicDecreasing(-int(day)), isMonotonic(s) from t",
+    "select isMonotonic(ts.hour()), isMonotonic(day), maxPositiveStreak(k) from t group by part",
+    "select maxPositiveStreak(k) filter (where k > 99) as a, wcovar(x, k, k) filter (where part = 1) as b from t",
+]
+CORRELATED = [
+    "select x from t a where x > (select avg(x) from t b where b.s = a.s)",
+    "select (select count(*) from t b where b.k = a.k and a.part = b.part, b.x > 9) as c from t a",
+    "select (select last(s) from t b where b.k + 1 = a.k) as c from t a",
+    "select (select sum(b.x * a.k) from t b where b.s = a.s) as c from t a",
+    "select (select sum(1) from t b where b.s = a.s) as c from t a",
+]
+
+
+def test_the_values_of_variables_decide_how_a_query_is_split(tmp_path):
+    queries = [form.format(choice) for choice in CHOICES for form in FORMS] + SPLIT + CORRELATED
+    expected = answers(tmp_path, WHOLE, queries)
+    assert [query for query, answer in zip(queries, expected, strict=True) if not answer] == []
+    spilled = "spillThreshold=1e-6"
+    for table, settings in [(PARTITIONED, ""), (WHOLE, spilled), (PARTITIONED, spilled)]:
+        found = zip(queries, expected, answers(tmp_path, table, queries, settings), strict=True)
+        assert [query for query, wanted, answer in found if not is_close(wanted, answer)] == []
+
+
+def test_these_queries_need_no_gather(tmp_path):
+    explained = [query.replace("select", "select [HINT_EXPLAIN]", 1) for query in SPLIT]
+    plans = [f"table([runSQL({json.dumps(query)})] as plan)" for query in explained]
+    found = answers(tmp_path, PARTITIONED, [f"select * from {plan}" for plan in plans], "spillThreshold=1e-6")
+    assert [query for query, (_, [[plan]]) in zip(SPLIT, found, strict=True) if "combine" not in plan] == []

@@ -28,7 +28,7 @@ extension StandardCatalog {
       }
       return try Aggregate.maximum.whole(
         [try StreakCounting.positiveSum(column, .cumulative())], call.session.host.threads)
-    },
+    }.merging(by: .positiveStreak),
     .cumulative("cumpercentile(X, percent, [interpolation='linear'])") { call in
       try WindowOrder.percentile(try call.double(1), try OrderArguments.interpolation(call, 2))
     },

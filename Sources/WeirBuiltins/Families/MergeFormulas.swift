@@ -7,7 +7,7 @@ extension MergeFormula {
   /// An aggregate whose value is another aggregate of its values for the parts, which are `part`.
   @inline(never)
   static func again(_ call: String, _ merged: String, columns: Int = 1, option: String? = nil) -> MergeFormula {
-    MergeFormula(columns, [("part", call)], merged: merged, option: option)
+    MergeFormula(columns, [("part", call)], merged: merged, options: option.map { [$0] } ?? [])
   }
 
   /// The two columns in the rows where both have a value.
@@ -44,6 +44,23 @@ extension MergeFormula {
     "wsum(\(left)\(right) + \(distance(of: left)) * \(distance(of: right)), n)"
   }
 
+  /// The weights of a part may add up to zero, so the parts give sums instead of means.
+  static let weightedCovariance: MergeFormula = {
+    let (x, y) = ("mask(\(MergeFormula.x), isNull(W))", "mask(\(MergeFormula.y), isNull(W))")
+    let w = "mask(double(W), isNull(X) or isNull(Y))"
+    func offset(_ name: String) -> String {
+      let origin = "(\(name)0 - firstNot(\(name)0))"
+      return "(\(origin) - sum(\(name)w + \(origin) * weight) \\ sum(weight))"
+    }
+    let partials = [
+      ("x0", "firstNot(\(x))"), ("y0", "firstNot(\(y))"), ("n", "count(\(w))"), ("weight", "sum(\(w))"),
+      ("xw", "wsum(\(x) - x0, \(w))"), ("yw", "wsum(\(y) - y0, \(w))"), ("xy", "wsum((\(x) - x0) * (\(y) - y0), \(w))"),
+    ]
+    let (a, b) = (offset("x"), offset("y"))
+    let merged = "sum(xy + \(a) * yw + \(b) * xw + \(a) * \(b) * weight) \\ sum(weight) * sum(n) \\ (sum(n) - 1)"
+    return MergeFormula(3, partials, originCount: 2, merged: merged)
+  }()
+
   static let tanimoto = products("1 - sum(xy) \\ (sum(xx) + sum(yy) - sum(xy))")
   static let cosine = products("sum(xy) \\ (sqrt(sum(xx)) * sqrt(sum(yy)))")
 
@@ -74,8 +91,51 @@ extension MergeFormula {
       ("s", "skew(double(X) - x0)"), ("k", "kurtosis(double(X) - x0)"),
     ]
     let value = "iif(bool(option), \(biased), iif(sum(n) < \(least), double(), \(unbiased("(\(biased))"))))"
-    return MergeFormula(1, partials, originCount: 1, merged: value, option: "true")
+    return MergeFormula(1, partials, originCount: 1, merged: value, options: ["true"])
   }
+
+  // MARK: Order and ranks
+
+  /// The parts are monotonic, and so are their first and last values in turn.
+  @inline(never)
+  static func monotonic(_ name: String) -> MergeFormula {
+    let turns = "til(2 * size(head))"
+    return MergeFormula(
+      1, [("holds", "\(name)(X)"), ("head", "first(X)"), ("tail", "last(X)")],
+      merged: "all(holds) and \(name)(join(head, tail)[\(turns) / 2 + \(turns) % 2 * size(head)])")
+  }
+
+  /// A streak goes on through the parts in which no value ends it.
+  static let positiveStreak: MergeFormula = {
+    let ends = "nullFill(long(X), 1) <= 0"
+    let partials = [
+      ("best", "maxPositiveStreak(X)"), ("head", "nullFill(sum(mask(long(X), cumsum(\(ends)) > 0)), 0)"),
+      ("tail", "nullFill(last(cumPositiveStreak(X)), 0)"), ("isCut", "any(\(ends))"),
+    ]
+    let carried = "cumsum(tail) - cummax(iif(isCut, cumsum(tail) - tail, 0))"
+    return MergeFormula(1, partials, merged: "max(max(best, best * 0 + head + nullFill(prev(\(carried)), 0)))")
+  }()
+
+  /// The score is `option`, and the method `option2`. Excel's method interpolates between the neighbours of the score.
+  static let percentileRank: MergeFormula = {
+    let (x, score) = ("double(X)", "double(option)")
+    let partials = [
+      ("below", "max(mask(\(x), \(x) >= \(score)))"), ("above", "min(mask(\(x), \(x) <= \(score)))"), ("n", "count(X)"),
+      ("less", "count(mask(\(x), \(x) >= \(score)))"), ("same", "count(mask(\(x), \(x) != \(score)))"),
+      ("atBelow", "count(mask(\(x), \(x) != below))"), ("atAbove", "count(mask(\(x), \(x) != above))"),
+    ]
+    let (atBelow, atAbove) = ("wsum(atBelow, below == max(below))", "wsum(atAbove, above == min(above))")
+    let (low, high) = ("(sum(less) - \(atBelow)) \\ (sum(n) - \(atBelow))", "sum(less) \\ (sum(n) - \(atAbove))")
+    let excel =
+      "iif(sum(same) > 0, nullFill(sum(less) \\ (sum(n) - sum(same)), 1.0), "
+      + "\(low) + (\(high) - \(low)) * (\(score) - max(below)) \\ (min(above) - max(below)))"
+    let counted =
+      "[sum(same) + (sum(same) > 0), 0, 2 * sum(same), sum(same)][find(`rank`strict`weak`mean, lower(option2))]"
+    return MergeFormula(
+      1, partials, originCount: 2,
+      merged: "100 * iif(lower(option2) == 'excel', \(excel), (sum(less) + \(counted) \\ 2) \\ sum(n))",
+      options: ["NULL", "'excel'"])
+  }()
 
   // MARK: Positions
 

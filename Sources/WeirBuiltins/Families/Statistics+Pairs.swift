@@ -30,7 +30,7 @@ extension StandardCatalog {
     ) { call in try call.pairAggregate(.slope) }.merging(by: .slope),
     Builtin("wcovar(X, Y, W)", isAggregate: true) { call in
       .double(try Association.weightedCovariance(try call.vector(0), try call.vector(1), weights: try call.vector(2)))
-    },
+    }.merging(by: .weightedCovariance),
     Builtin("contextSum(X, Y)", isAggregate: true) { call in try ofBothPresent(call, .sum) }
       .merging(by: .again("contextSum(X, Y)", "sum(part)", columns: 2)),
     Builtin("contextSum2(X, Y)", isAggregate: true) { call in try ofBothPresent(call, .sumOfSquares) }

@@ -25,7 +25,7 @@ extension StandardCatalog {
     Builtin("percentileRank(X, score, [method='excel'])", axis: .aggregate) { call in
       let values = try Numbers.present(try call.aggregateColumn(0))
       return .double(Quantiles.percentileRank(values, try call.double(1), try call.choice(2, default: .excel)))
-    },
+    }.merging(by: .percentileRank),
     Builtin("qcut(X, q, [labels], [dropDuplicates=false])") { call in try quantileCut(call) },
     Builtin("stat(X)", wantsArgumentNames: true) { call in try statistics(call) },
     Builtin("summary(X, [interpolation], [characteristic], [percentile], [precision], [partitionSampling])") { call in

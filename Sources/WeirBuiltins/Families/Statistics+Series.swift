@@ -21,10 +21,10 @@ extension StandardCatalog {
     Builtin("isValley(X, [strict=true])", axis: .vector) { call in try peaks(call, isValley: true) },
     Builtin("isMonotonicIncreasing(X)", aliases: ["isMonotonic"], axis: .aggregate) { call in
       .bool(try SeriesShape.isMonotonic(try call.vectorOrScalar(0), descending: false))
-    },
+    }.merging(by: .monotonic("isMonotonicIncreasing")),
     Builtin("isMonotonicDecreasing(X)", axis: .aggregate) { call in
       .bool(try SeriesShape.isMonotonic(try call.vectorOrScalar(0), descending: true))
-    },
+    }.merging(by: .monotonic("isMonotonicDecreasing")),
     Builtin("wc(X)", axis: .elementwise) { call in try wordCount(call) },
     Builtin("zigzag(HL, [change=10], [percent=true], [retrace=false], [lastExtreme=true])") { call in
       try zigzag(call)

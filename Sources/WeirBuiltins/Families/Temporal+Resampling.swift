@@ -59,7 +59,7 @@ extension StandardCatalog {
   ]
 
   /// Whether the windows of `transFreq` are the same wherever its values begin and end.
-  private static func hasFixedWindows(_ argument: (Int) -> WrittenArgument) -> Bool {
+  private static func hasFixedWindows(_ argument: (Int) -> KnownArgument) -> Bool {
     // A wrong rule is reported when the function runs.
     guard case .text(let text) = argument(1), let rule = try? SamplingRule(text) else { return false }
     guard case .clock(let nanoseconds) = rule.step else { return rule.count == 1 }

@@ -59,7 +59,7 @@ final class StoredChange {
       }
       try flush()
     case .exchange where shape.limitsGroups:
-      if let found = try QueryAttempt.run(shape, rowCount: { self.rowCount }, canGoInParts: { true }, whole) {
+      if let found = try QueryAttempt.run(shape, rowCount: rowCount, canGoInParts: { true }, body: whole) {
         return try finish(found)
       }
       try runInParts(shape, split, units)

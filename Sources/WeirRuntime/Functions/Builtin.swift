@@ -1,4 +1,3 @@
-import WeirSyntax
 import WeirTables
 
 /// How a function written for scalars and vectors is applied to matrices, tables, tuples and dictionaries. See
@@ -146,8 +145,8 @@ package final class Builtin: @unchecked Sendable {
   private var declaredStability: Stability?
   /// Whether the function calls functions among its arguments, and so has their stability too.
   package private(set) var callsArguments = false
-  /// Tells from the written arguments that an elementwise function does not count from the least value of its input.
-  private var hasFixedOrigin: (@Sendable (_ argument: (Int) -> WrittenArgument) -> Bool)?
+  /// Tells from the other arguments that an elementwise function does not count from the least value of its input.
+  private var hasFixedOrigin: (@Sendable (_ argument: (Int) -> KnownArgument) -> Bool)?
   /// How partial results are merged where `merge` does not say it.
   package private(set) var formula: MergeFormula?
 
@@ -201,7 +200,7 @@ package final class Builtin: @unchecked Sendable {
   }
 
   /// Sets `hasFixedOrigin`.
-  package func anchored(unless isFixed: @escaping @Sendable ((Int) -> WrittenArgument) -> Bool) -> Builtin {
+  package func anchored(unless isFixed: @escaping @Sendable ((Int) -> KnownArgument) -> Bool) -> Builtin {
     hasFixedOrigin = isFixed
     return self
   }
@@ -319,8 +318,13 @@ package final class Builtin: @unchecked Sendable {
   }
 
   /// Whether the values of a call may depend on the least value of its input, as those of `transFreq(day, "2D")` do.
-  package func isAnchored(_ arguments: [Expression]) -> Bool {
-    hasFixedOrigin?({ WrittenArgument($0 < arguments.count ? arguments[$0] : nil) }) == false
+  func isAnchored(_ arguments: [KnownArgument]) -> Bool {
+    hasFixedOrigin?({ $0 < arguments.count ? arguments[$0] : .omitted }) == false
+  }
+
+  /// Whether `isAnchored` holds for some values of so many arguments.
+  func mayBeAnchored(argumentCount: Int) -> Bool {
+    hasFixedOrigin?({ $0 < argumentCount ? .unknown : .omitted }) == false
   }
 
   /// Whether the function looks at earlier rows of a single column, and so at those of each column of a matrix.

@@ -4,13 +4,12 @@ import WeirTables
 
 /// The run of a query in memory, which may be given up for a run in parts.
 ///
-///     let result = try QueryAttempt.run(shape, rowCount: { rows }, canGoInParts: { true }) { try inMemory() }
-///       ?? inParts()
+///     let result = try QueryAttempt.run(shape, rowCount: rows) { try inMemory() } ?? inParts()
 ///
 /// The attempt is given up when it runs out of memory, or when a lower bound shows that it will. After it has called a
 /// volatile function, it is not given up any more. An estimate therefore decides whether such a query is attempted.
 final class QueryAttempt {
-  private let rowCount: () -> Int
+  private let rowCount: Int
   private let isPartable: () throws -> Bool
   private var hasEffects = false
   /// Whether the joins of the query can go in parts without a disk; nil for a query without joins.
@@ -19,22 +18,24 @@ final class QueryAttempt {
   /// Tables with fewer rows are not the reason why memory is short.
   private static let rowCountMin = 1 << 10
 
-  private init(rowCount: @escaping () -> Int, isPartable: @escaping () throws -> Bool) {
+  private init(rowCount: Int, isPartable: @escaping () throws -> Bool) {
     self.rowCount = rowCount
     self.isPartable = isPartable
   }
 
   /// - Parameters:
   ///   - shape: the query over the columns of its source.
-  ///   - rowCount: gives the rows of its largest table.
+  ///   - rowCount: of its largest table.
+  ///   - canGoInParts: nil when the `SplitPlan` alone decides it.
   ///   - isSubquery: whether the query is a table of the present attempt, which is then given up in its place.
   /// - Returns: nil when the query has to run in parts.
   static func run<Value>(
-    _ shape: QueryExecution, isSubquery: Bool = false, rowCount: @escaping () -> Int,
-    canGoInParts: @escaping () throws -> Bool, _ body: () throws -> Value
+    _ shape: QueryExecution, isSubquery: Bool = false, rowCount: Int,
+    canGoInParts: (() throws -> Bool)? = nil, body: () throws -> Value
   ) throws -> Value? {
     let session = shape.session
-    if try startsInParts(shape, rowCount: rowCount()), try canGoInParts() { return nil }
+    let canGoInParts = canGoInParts ?? { try SplitPlan(shape, for: .spilling, rowCount: rowCount).obstacle == nil }
+    if try startsInParts(shape, rowCount: rowCount), try canGoInParts() { return nil }
     let reader = session.attempt
     let attempt = QueryAttempt(rowCount: rowCount, isPartable: canGoInParts)
     session.attempt = attempt
@@ -66,14 +67,14 @@ final class QueryAttempt {
 
   /// Adds to an out-of-memory error why the query does not run in parts.
   private func explaining(_ error: any Error, _ shape: QueryExecution) throws -> any Error {
-    guard error.isOutOfMemory, rowCount() >= Self.rowCountMin else { return error }
+    guard error.isOutOfMemory, rowCount >= Self.rowCountMin else { return error }
     let obstacle =
-      try SplitPlan(shape, for: .spilling, rowCount: rowCount()).obstacle
+      try SplitPlan(shape, for: .spilling, rowCount: rowCount).obstacle
       ?? shape.properties.volatileCall.map { SplitObstacle($0, "has run already, and must not run twice") }
     return obstacle?.explaining(error) ?? error
   }
 
-  func canBeGivenUp() throws -> Bool { try !hasEffects && rowCount() >= Self.rowCountMin && isPartable() }
+  func canBeGivenUp() throws -> Bool { try !hasEffects && rowCount >= Self.rowCountMin && isPartable() }
 
   /// Records that something has run that must not run again.
   func noteEffects() { hasEffects = true }
@@ -111,13 +112,9 @@ extension QueryExecution {
       return try query.run()
     }
     let shape = QueryExecution(plan, rows.withoutRows, frame)
-    let result = try QueryAttempt.run(shape, isSubquery: reader == .query) {
-      rows.rowCount
-    } canGoInParts: {
-      try SplitPlan(shape, for: .spilling, rowCount: rows.rowCount).obstacle == nil
-    } _: {
-      try QueryExecution(plan, rows, frame).run()
-    }
+    let result = try QueryAttempt.run(
+      shape, isSubquery: reader == .query, rowCount: rows.rowCount,
+      body: { try QueryExecution(plan, rows, frame).run() })
     if let result { return result }
     let budget = PartBudget(frame.session)
     let split = try SplitPlan(shape, for: .spilling, rowCount: rows.rowCount)

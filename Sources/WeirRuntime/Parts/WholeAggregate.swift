@@ -12,6 +12,7 @@ package final class WholeAggregate {
     let text: String
     fileprivate let name: String
     fileprivate let call: PlannedExpression
+    /// The caller has to check it in each run.
     let values: PlannedExpression
     /// The share and the interpolation of a quantile.
     fileprivate let options: [PlannedExpression]

@@ -55,7 +55,8 @@ struct AggregateUse {
       return try (operands.rows + operands.wholes).allSatisfy { try admit($0, binder) }
     }
     if let call = PlainCall(expression), let builtin = binder.lowerer.function(named: call.name) as? BuiltinFunction,
-      builtin.declaration.rowArguments(of: call.arguments.count) != nil, !builtin.declaration.isAnchored(call.arguments)
+      builtin.declaration.rowArguments(of: call.arguments.count) != nil,
+      !builtin.declaration.mayBeAnchored(argumentCount: call.arguments.count)
     {
       return try call.arguments.allSatisfy { try admit($0, binder) }
     }

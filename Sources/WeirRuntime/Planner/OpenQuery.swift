@@ -34,8 +34,8 @@ final class OpenQuery {
     default:
       if try !source.hasLargeSubquery || !canGoInParts(),
         let result = try QueryAttempt.run(
-          shape, isSubquery: reader == .query, rowCount: { self.source.tableRowsMax }, canGoInParts: canGoInParts,
-          { try plannedResult(implied, items) })
+          shape, isSubquery: reader == .query, rowCount: source.tableRowsMax, canGoInParts: canGoInParts,
+          body: { try plannedResult(implied, items) })
       {
         return result
       }

@@ -34,9 +34,13 @@ package struct ExpressionProperties {
 
   /// The first part that looks at other rows, such as `deltas(x)`.
   var blocker: Expression?
-  /// The first part that has a value for each row, but must be evaluated for all rows at once: `transFreq(day, "2D")`
-  /// counts from the first day.
+  /// The first part that must be evaluated for all rows at once, although it looks at no other rows: a function of a
+  /// subquery.
   var anchor: Expression?
+  /// The calls that are such parts for some values of their arguments.
+  var anchoredCalls: [AnchoredCall] = []
+  /// Whether it may give a scalar although it reads a column, as `iif(flag, x, 1)` does.
+  package var mayBeScalar = false
   /// The first volatile call outside of subqueries.
   var volatileCall: Expression?
 
@@ -62,6 +66,11 @@ package struct ExpressionProperties {
 
   /// Whether the value of a row depends on that row alone, provided that a `RowCheck` passes.
   var isRowwise: Bool { obstacle == nil }
+
+  /// The first part that must be evaluated for all rows at once, with the values that the variables have in this run.
+  func anchor(in frame: Frame) throws -> Expression? {
+    try anchor ?? anchoredCalls.first { try $0.isAnchored(frame) }?.expression
+  }
 
   /// Whether it has one value for all rows, which may be evaluated several times before the query runs.
   var isFixed: Bool { !readsColumns && !hasSubquery && stability != .volatile && cost != .costly }
@@ -104,12 +113,13 @@ extension QueryExecution {
 
 extension SessionContext {
   /// The properties of a call of a function with a column for each parameter.
-  package func properties(of function: Function) -> (stability: Stability, isRowwise: Bool) {
+  package func properties(of function: Function) throws -> (stability: Stability, isRowwise: Bool) {
     let scope = Scope(enclosing: nil, isTopLevel: false)
     let columns = QueryColumns(names: function.parameters.list.indices.map { "#\($0)" })
     let arguments = columns.names.map { Argument(value: Expression(.quotedColumn($0))) }
     let call = Expression(.call(Expression(.embedded(EmbeddedValue(.function(function)))), arguments))
     let found = ExpressionProperties(call, QueryBinder(session: self, scope: scope, columns: columns))
-    return (found.stability, found.isRowwise && found.operands.isEmpty)
+    let isAnchored = try !found.anchoredCalls.isEmpty && withFrame { try found.anchor(in: $0) != nil }
+    return (found.stability, found.isRowwise && found.operands.isEmpty && !isAnchored && !found.mayBeScalar)
   }
 }

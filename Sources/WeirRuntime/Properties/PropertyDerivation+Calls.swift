@@ -61,10 +61,10 @@ extension PropertyDerivation {
     if call.positional == nil || declaration?.isElementwise != true || call.callee.embeddedFunction != nil {
       found.isElementwise = false
     }
-    if let script = function as? ScriptFunction, call.positional != nil, !script.isAggregate,
+    if let script = function as? ScriptFunction, let arguments = call.positional, !script.isAggregate,
       forms.allSatisfy({ $0.isFixed || $0.isRows })
     {
-      return form(calling: script, forms, expression, after: before)
+      return form(calling: script, forms, arguments.map(source(of:)), expression, after: before)
     }
     if let function {
       noteUse(of: function, expression)
@@ -81,10 +81,11 @@ extension PropertyDerivation {
       return rowwise(expression, forms, after: before)
     }
     let wholes = forms.indices.filter { !rows.contains($0) }.map { (arguments[$0], forms[$0]) }
-    let form = rowwise(expression, Array(forms[rows]), wholes: wholes, after: before)
+    let combine = declaration.isElementwise || declaration.operation != nil ? rowwise : choice
+    let form = combine(expression, Array(forms[rows]), wholes, before)
     // Such a function may make a list of a scalar: `split`.
     if form.isFixed { return declaration.rowArguments == nil ? form : .fixed(nil) }
-    if declaration.isAnchored(arguments) { found.anchor = found.anchor ?? body?.call ?? expression }
+    noteAnchor(expression, declaration, Array(zip(arguments, forms)))
     return form
   }
 
@@ -114,7 +115,7 @@ extension PropertyDerivation {
     }
     noteScript(function)
     guard let script = function as? ScriptFunction else { return note(.volatile, expression) }
-    noteEffects { _ = result(of: script, script.parameters.list.map { _ in .fixed(nil) }, expression) }
+    noteEffects { _ = result(of: script, script.parameters.list.map { _ in .fixed(nil) }, [], expression) }
   }
 
   private func noteScript(_ function: Function) {
@@ -125,10 +126,11 @@ extension PropertyDerivation {
   // MARK: Script functions
 
   private func form(
-    calling script: ScriptFunction, _ forms: [Form], _ expression: Expression, after before: Expression?
+    calling script: ScriptFunction, _ forms: [Form], _ arguments: [Expression?], _ expression: Expression,
+    after before: Expression?
   ) -> Form {
     noteScript(script)
-    let result = result(of: script, forms, expression)
+    let result = result(of: script, forms, arguments, expression)
     guard forms.allSatisfy(\.isFixed) else {
       return result?.isRows == true ? .rows : whole(expression, [.rows], after: before)
     }
@@ -138,8 +140,11 @@ extension PropertyDerivation {
     return result?.isFixed == true ? result ?? .fixed(nil) : .fixed(nil)
   }
 
-  /// The form of the result; nil for a body with branches or loops, and for one that cannot be read.
-  private func result(of script: ScriptFunction, _ forms: [Form], _ expression: Expression) -> Form? {
+  /// The form of the result; nil unless the body `isPlain` and can be read.
+  /// - Parameter arguments: as `source(of:)` gives them.
+  private func result(
+    of script: ScriptFunction, _ forms: [Form], _ arguments: [Expression?], _ expression: Expression
+  ) -> Form? {
     let code = script.code
     guard !script.changesArguments, code.body != nil, !active.contains(where: { $0 === code }) else {
       note(.volatile, expression)
@@ -151,9 +156,13 @@ extension PropertyDerivation {
       let isScalar = index < code.defaults.count && code.defaults[index]?.value.isScalar == true
       locals[parameter.name.text] = index < forms.count ? forms[index] : .fixed(isScalar ? [] : nil)
     }
+    var inner = Body(functions: code.functions, locals: locals, call: body?.call ?? expression)
+    for (parameter, argument) in zip(code.definition.parameters, arguments) {
+      inner.arguments[parameter.name.text] = argument
+    }
     active.append(code)
     defer { active.removeLast() }
-    return result(of: code.definition, Body(functions: code.functions, locals: locals, call: body?.call ?? expression))
+    return result(of: code.definition, inner)
   }
 
   func form(ofLambda definition: FunctionDefinition, _ expression: Expression) -> Form {
@@ -174,56 +183,79 @@ extension PropertyDerivation {
     // The tree of an ambiguous text may not be the one that runs.
     switch definition.body {
     case .expression(let value) where definition.ambiguity == nil: return form(value)
-    case .block(let statements) where definition.ambiguity == nil: return result(of: statements)
+    case .block(let statements) where definition.ambiguity == nil:
+      if read(statements) { noteResult(.fixed([])) }
+      return body?.isPlain == true ? body?.result : nil
     default:
       note(.volatile, inner.call)
       return nil
     }
   }
 
-  /// The form that assignments and a final `return` give; nil for other statements.
+  private func noteResult(_ form: Form) {
+    let result = body?.result.map { either($0, form) } ?? form
+    body?.result = result
+  }
+
+  /// Follows the forms of the local variables through statements.
+  /// - Returns: whether the function may go on after them.
   @inline(never)
-  private func result(of statements: [Statement]) -> Form? {
-    var isStraight = true
-    func read(_ values: [Expression], _ blocks: [Statement]...) {
-      isStraight = false
+  private func read(_ statements: [Statement]) -> Bool {
+    func skip(_ values: [Expression], _ blocks: [Statement]...) {
+      body?.isPlain = false
       for value in values { _ = form(value) }
-      for block in blocks { _ = result(of: block) }
+      for block in blocks { _ = read(block) }
     }
-    for (index, statement) in statements.enumerated() {
+    for statement in statements {
       let unknown = { self.note(.volatile, Expression(.constant(.null), span: statement.span)) }
       if statement.ambiguity != nil { unknown() }
       switch statement.kind {
-      case .returnValues(let values) where values.count == 1 && index == statements.count - 1:
-        let form = form(values[0])
-        return isStraight ? form : nil
+      case .returnValues(let values) where values.count == 1:
+        noteResult(form(values[0]))
+        return false
+      case .throwValue(let value):
+        _ = form(value)
+        return false
       case .assignment(let assignment):
         let names = assignment.targets.compactMap(\.plainName)
         // An element may belong to a dictionary or table that others have too.
         if names.count < assignment.targets.count { unknown() }
-        guard names.count == 1, let target = assignment.targets.first else {
+        for name in names { body?.arguments[name] = nil }
+        guard names.count == 1, assignment.targets.count == 1 else {
           for name in names { body?.locals[name] = .fixed(nil) }
-          read([assignment.value])
+          skip([assignment.value])
           continue
         }
-        let changed = assignment.operation.map { Expression(.binary($0, target, assignment.value)) }
+        let changed = assignment.operation.map { Expression(.binary($0, assignment.targets[0], assignment.value)) }
         let form = form(changed ?? assignment.value)
         body?.locals[names[0]] = form
-      case .returnValues(let values): read(values)
-      case .expression(let value), .throwValue(let value): read([value])
-      case .block(let inner): read([], inner)
+      case .block(let inner): if !read(inner) { return false }
       case .ifElse(let branches, let otherwise):
-        for branch in branches { read([branch.condition], branch.body) }
-        read([], otherwise ?? [])
-      case .forIn(_, let value, let inner), .doWhile(let inner, let value): read([value], inner)
-      case .tryCatch(let inner, _, let handler): read([], inner, handler)
-      case .breakLoop, .continueLoop: read([])
+        for branch in branches where !form(branch.condition).isFixed { body?.isPlain = false }
+        if !read(oneOf: branches.map(\.body) + [otherwise ?? []]) { return false }
+      case .returnValues(let values): skip(values)
+      case .expression(let value): skip([value])
+      case .forIn(_, let value, let inner), .doWhile(let inner, let value): skip([value], inner)
+      case .tryCatch(let inner, _, let handler): skip([], inner, handler)
+      case .breakLoop, .continueLoop: skip([])
       default:
         unknown()
-        read([])
+        skip([])
       }
     }
-    return nil
+    return true
+  }
+
+  private func read(oneOf branches: [[Statement]]) -> Bool {
+    let before = body?.locals ?? [:]
+    var after: [String: Form]?
+    for branch in branches {
+      body?.locals = before
+      guard read(branch), let own = body?.locals else { continue }
+      after = after?.merging(own, uniquingKeysWith: either) ?? own
+    }
+    body?.locals = after ?? before
+    return after != nil
   }
 }
 

@@ -5,11 +5,13 @@ import WeirTables
 final class PropertyDerivation {
   /// The dependence of a value on the rows.
   enum Form {
-    /// One value for all rows. It is a scalar if these expressions of the query are; nil when that is unknown.
-    case fixed([Expression]?)
+    /// One value for all rows. It is a scalar if the `origins` at these indices are; nil when that is unknown.
+    case fixed(Set<Int>?)
     /// A value of subqueries, which may differ from row to row.
     case subquery
     case rows
+    /// A local variable that has rows after one branch, and an unknown value after another.
+    case mixed
 
     var isFixed: Bool { if case .fixed = self { true } else { false } }
     var isRows: Bool { if case .rows = self { true } else { false } }
@@ -22,10 +24,18 @@ final class PropertyDerivation {
     var locals: [String: Form]
     /// The part of the query that leads to it.
     let call: Expression
+    /// The expressions of the query that unchanged parameters stand for.
+    var arguments: [String: Expression] = [:]
+    /// The form of the values that it has returned so far.
+    var result: Form?
+    /// Whether it has only assignments, `return`, `throw`, and branches whose conditions read no rows.
+    var isPlain = true
   }
 
   let binder: QueryBinder
   private let resultNames: Set<String>
+  /// The parts of the query that read no column.
+  private var origins: [Expression] = []
   var found = ExpressionProperties()
   var body: Body?
   /// The script functions whose bodies are being read.
@@ -43,9 +53,11 @@ final class PropertyDerivation {
 
   func properties(of expression: Expression) -> ExpressionProperties {
     let form = form(expression)
-    if case .fixed(let operands) = form { found.operands += operands ?? [] }
+    if case .fixed(let operands) = form { found.operands += expressions(operands ?? []) }
     return found
   }
+
+  private func expressions(_ indices: Set<Int>) -> [Expression] { indices.sorted().map { origins[$0] } }
 
   @inline(never)
   func form(_ expression: Expression) -> Form {
@@ -58,7 +70,9 @@ final class PropertyDerivation {
     let form = !isInSubquery && isColumn(expression) ? .rows : derived(expression)
     if form.isRows { found.readsColumns = true }
     if case .constant = expression.kind { return form }
-    return form.isFixed && !expression.isEmbeddedScalar ? .fixed([expression]) : form
+    guard form.isFixed, !expression.isEmbeddedScalar else { return form }
+    origins.append(expression)
+    return .fixed([origins.count - 1])
   }
 
   private func isColumn(_ expression: Expression) -> Bool {
@@ -95,7 +109,9 @@ final class PropertyDerivation {
     case .methodPartial(_, let method, _): noteCallee(Expression(.name(method)), expression)
     case .computedMethodCall, .inlineTable: note(.volatile, expression)
     case .over, .filtered: return whole(expression, expression.children.map(form(_:)) + [.rows], after: before)
-    case .caseWhen(let cases): return rowwise(expression, cases.expressions.map(form(ofBranch:)), after: before)
+    case .caseWhen(let cases): return choice(expression, cases.expressions.map(form(ofBranch:)), after: before)
+    case .conditional(let condition, let then, let otherwise):
+      return choice(expression, [condition, then, otherwise].map(form(_:)), after: before)
     case .index(let target, let indices): return form(of: target, at: indices.compactMap(\.self), expression)
     default: break
     }
@@ -162,12 +178,54 @@ final class PropertyDerivation {
       if whole(part, [own], after: before).isRows { return whole(expression, [.rows], after: before) }
       isFixed = false
     }
-    var operands: [Expression]? = []
-    for case .fixed(let own) in forms { operands = own.flatMap { own in operands.map { $0 + own } } }
+    var operands: Set<Int>? = []
+    for case .fixed(let own) in forms { operands = own.flatMap { own in operands?.union(own) } }
     if isFixed { return .fixed(operands) }
     guard let operands else { return whole(expression, [.rows], after: before) }
-    found.operands += operands
+    found.operands += expressions(operands)
     return forms.contains(where: \.isRows) ? .rows : .subquery
+  }
+
+  /// As `rowwise`, for an operation whose result may be a scalar when its first operand is one.
+  func choice(
+    _ expression: Expression, _ forms: [Form], wholes: [(Expression, Form)] = [], after before: Expression?
+  ) -> Form {
+    let form = rowwise(expression, forms, wholes: wholes, after: before)
+    if form.isRows, forms.first?.isRows == false { found.mayBeScalar = true }
+    return form
+  }
+
+  /// The form of a value that comes from one of two branches, whose condition reads no rows.
+  func either(_ one: Form, _ other: Form) -> Form {
+    switch (one, other) {
+    case (.fixed(let own), .fixed(let others)): return .fixed(others.flatMap { own?.union($0) })
+    case (.rows, .rows): return .rows
+    case (.rows, .fixed(let operands?)), (.fixed(let operands?), .rows):
+      found.operands += expressions(operands)
+      found.mayBeScalar = true
+      return .rows
+    default: return .mixed
+    }
+  }
+
+  /// The expression of the query that has the value of a part; nil when a function computes it.
+  func source(of part: Expression) -> Expression? {
+    guard let body else { return part }
+    if case .constant = part.kind { return part }
+    return part.plainName.flatMap { body.arguments[$0] }
+  }
+
+  /// Records a call that may count from the least value of its input.
+  func noteAnchor(_ expression: Expression, _ declaration: Builtin, _ arguments: [(Expression, Form)]) {
+    guard declaration.mayBeAnchored(argumentCount: arguments.count), !isInSubquery else { return }
+    let nodes = arguments.map { argument, form -> Node? in
+      guard form.isFixed, let part = source(of: argument), ExpressionProperties(part, binder).isFixed else {
+        return nil
+      }
+      return bound(part)?.node
+    }
+    found.anchoredCalls.append(
+      AnchoredCall(expression: body?.call ?? expression, declaration: declaration, arguments: nodes))
   }
 
   /// Runs `derive` for the effects of code whose values do not matter here.
@@ -188,8 +246,12 @@ final class PropertyDerivation {
 
   private func form(ofName name: Name, _ expression: Expression) -> Form {
     if let local = body?.locals[name.text], !name.isFunction {
+      if case .mixed = local {
+        if passesFunctions { note(.volatile, expression) }
+        return whole(expression, [.rows], after: found.blocker)
+      }
       guard passesFunctions, case .fixed(let origins) = local else { return local }
-      let names = origins?.compactMap(\.plainName)
+      let names = origins.map(expressions)?.compactMap(\.plainName)
       if let names, names.count == origins?.count { found.callees += names } else { note(.volatile, expression) }
       // The argument may also have been the name of a function.
       if names?.contains(where: { binder.lowerer.function(named: $0) != nil }) == true { note(.volatile, expression) }
@@ -227,7 +289,7 @@ final class PropertyDerivation {
     if case .binary(let operation, _, _) = indices[0].kind {
       isInteger = [.add, .subtract, .divide, .modulo].contains(operation)
     }
-    found.lookups.append((origins[0], isInteger))
+    found.lookups.append((expressions(origins)[0], isInteger))
     return .rows
   }
 

@@ -37,6 +37,7 @@ final class RowCheck {
   /// The variables that are given to functions such as `each`.
   private var callees: [Node] = []
   private var subqueries: [Subquery] = []
+  private var bound: BoundExpression?
 
   /// - Parameter bound: the expression, if it is bound already.
   /// - Throws: the first error that binding finds.
@@ -57,7 +58,7 @@ final class RowCheck {
   /// Nil when the value of each row depends on that row alone. Runs the uncorrelated subqueries.
   /// - Parameter takesVectors: whether the caller aligns `vectors` with the rows.
   func obstacle(_ frame: Frame, takesVectors: Bool = false) throws -> SplitObstacle? {
-    if let part = properties.obstacle { return SplitObstacle(part) }
+    if let part = try properties.obstacle ?? properties.anchor(in: frame) { return SplitObstacle(part) }
     if try callsVariable(frame) { return SplitObstacle(expression, "calls the function of a variable") }
     func positional(_ subject: String) -> SplitObstacle {
       SplitObstacle(
@@ -72,6 +73,20 @@ final class RowCheck {
     guard try hasTables(frame) else { return SplitObstacle(expression) }
     for subquery in subqueries where try !subquery.isOfOneRow(frame) { return positional("a subquery of several rows") }
     return nil
+  }
+
+  /// Whether an expression that reads columns has a value for each row in this run. Its value for no rows shows it,
+  /// because only operands that read no column can choose a scalar. The query itself reports an error.
+  /// - Precondition: `obstacle` finds nothing.
+  func givesColumn(_ query: QueryExecution) throws -> Bool {
+    guard properties.mayBeScalar else { return true }
+    return try query.frame.tolerating {
+      let made = try bound ?? query.binder.bind(expression)
+      bound = made
+      // The query is planned again with the first part of a subquery, which has these columns.
+      if made.ownColumns.contains(where: { query.source.columns[$0].isUncomputed }) { return true }
+      return try QueryExecution(query.plan, query.source.withoutRows, query.frame).evaluate(made).vector != nil
+    } == true
   }
 
   /// Whether `obstacle` finds nothing. The query itself reports an operand that cannot be evaluated.

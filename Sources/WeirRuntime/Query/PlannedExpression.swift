@@ -95,6 +95,7 @@ package final class PlannedExpression {
   package func isColumnOfEachRow(_ query: QueryExecution) throws -> Bool {
     let check = try check(query)
     return try check.properties.readsColumns && !check.properties.hasSubquery && check.obstacle(query.frame) == nil
+      && check.givesColumn(query)
   }
 
   /// The expressions with commas between them.

@@ -11,10 +11,10 @@ package struct NameCollector {
   /// An `over` occurs.
   private(set) var hasWindowFunction = false
   /// A range of columns occurs: `price1...price5`.
-  private(set) var hasColumnRange = false
+  package private(set) var hasColumnRange = false
 
   /// The queries that occur in an expression, or as a table, the outer ones first.
-  private(set) var subqueries: [SelectStatement] = []
+  package private(set) var subqueries: [SelectStatement] = []
   var hasSubquery: Bool { !subqueries.isEmpty }
   /// A function with statements occurs, whose names are not collected.
   package private(set) var hasFunctionBody = false

@@ -39,14 +39,9 @@ struct SegmentExecution {
     // The pieces keep what was read of them, and must go before the query runs again.
     var execution = Optional(try SegmentExecution(plan, segments, frame))
     guard let shape = execution?.shape else { preconditionFailure("the execution is there") }
-    let rowCount = segments.rowCount
-    let result = try QueryAttempt.run(shape, isSubquery: reader == .query) {
-      rowCount
-    } canGoInParts: {
-      try SplitPlan(shape, for: .spilling, rowCount: rowCount).obstacle == nil
-    } _: {
-      try execution.take().map { try $0.withLongCounts(try $0.run()) }
-    }
+    let result = try QueryAttempt.run(
+      shape, isSubquery: reader == .query, rowCount: segments.rowCount,
+      body: { try execution.take().map { try $0.withLongCounts(try $0.run()) } })
     if let result = result.flatMap(\.self) { return result }
     return try SegmentExecution(plan, segments, frame).parted(PartBudget(frame.session)).collected(for: reader)
   }
@@ -285,13 +280,7 @@ struct SegmentExecution {
       .count
   }
 
-  private func column(_ expression: Expression) -> Int? {
-    switch expression.kind {
-    case .name(let name): shape.source.index(of: name.text)
-    case .quotedColumn(let name): shape.source.index(of: name)
-    default: nil
-    }
-  }
+  private func column(_ expression: Expression) -> Int? { shape.binder.column(expression) }
 
   /// The pieces in the order of their first key; nil when a partition has keys between those of another.
   private func sortedByFirstKey(_ clause: GroupingClause) throws -> [Int]? {

@@ -6,48 +6,45 @@ import WeirTables
 ///
 ///     MergeFormula(2, [("best", "max(X)"), ("element", "atImax(X, Y)")], merged: "atImax(best, element)")
 ///
-/// The columns of the call are `X` and `Y`. In `merged`, each partial aggregate is a vector in the order of the parts.
+/// The columns of the call are `X`, `Y` and `W`. In `merged`, each partial aggregate is a vector in the order of the
+/// parts.
 package final class MergeFormula: Sendable {
   let columnCount: Int
   fileprivate let partials: [(name: String, call: String)]
   /// The number of leading partial aggregates that the others may name. Each row has the value of its group then.
   fileprivate let originCount: Int
   fileprivate let merged: String
-  /// The text of the default of the argument that may follow the columns, which the formulas call `option`.
-  fileprivate let option: String?
+  /// The defaults of the scalars that may follow the columns, which the formulas call `option` and `option2`.
+  fileprivate let options: [String]
 
   /// - Parameter partials: each is one call of an aggregate, and has a value also for no rows.
   package init(
     _ columnCount: Int, _ partials: [(name: String, call: String)], originCount: Int = 0, merged: String,
-    option: String? = nil
+    options: [String] = []
   ) {
     self.columnCount = columnCount
     self.partials = partials
     self.originCount = originCount
     self.merged = merged
-    self.option = option
+    self.options = options
   }
 
-  /// Whether a call has the columns, and perhaps a constant for the option.
-  func takes(_ arguments: [Expression]) -> Bool {
-    arguments.count == columnCount
-      || option != nil && arguments.count == columnCount + 1
-        && arguments[columnCount].isLiteral
-  }
+  func takes(_ argumentCount: Int) -> Bool { (0...options.count).contains(argumentCount - columnCount) }
 }
 
 /// A `MergeFormula` for one call. Its texts are parsed when they are first needed.
 final class BoundFormula {
   private let formula: MergeFormula
-  private let option: Expression?
-  private var parsed: [PlannedExpression] = []
+  private let options: [Node]
+  /// The defaults of the options, the partial aggregates, and the merged value.
+  private var parsed: [Expression] = []
   /// The formulas see only built-in functions, as those of a module without imports do.
   private let scope = Scope(
     enclosing: nil, isTopLevel: false, module: Module(ModuleText(path: ["merge"], statements: [])))
 
-  init(_ formula: MergeFormula, options: [Expression]) {
+  init(_ formula: MergeFormula, options: [Node]) {
     self.formula = formula
-    option = options.first
+    self.options = options
   }
 
   var width: Int { formula.partials.count }
@@ -55,13 +52,13 @@ final class BoundFormula {
   /// The partial aggregates of each group.
   func partials(_ columns: [Vector], _ grouping: RowGrouping, _ frame: Frame) throws -> [Vector] {
     func compute(_ partials: ArraySlice<PlannedExpression>, with origins: [Vector]) throws -> [Vector] {
-      let names = Array(["X", "Y"].prefix(columns.count)) + formula.partials.prefix(origins.count).map(\.name)
+      let names = Array(["X", "Y", "W"].prefix(columns.count)) + formula.partials.prefix(origins.count).map(\.name)
       let groups = try self.groups(names, columns + origins, grouping, frame)
       return try partials.map { partial in
         try groups.kernelValues(AggregateCall(partial.expression, groups.query.binder)) ?? values(partial, groups)
       }
     }
-    let partials = try expressions(frame.session).dropLast()
+    let partials = try expressions(frame).dropLast()
     guard formula.originCount > 0 else { return try compute(partials, with: []) }
     let origins = try compute(partials.prefix(formula.originCount), with: [])
     let ids = grouping.ids.pointer(Int32.self)
@@ -71,7 +68,7 @@ final class BoundFormula {
 
   func merged(_ partials: [Vector], _ grouping: RowGrouping, _ frame: Frame) throws -> Vector {
     try values(
-      try expressions(frame.session)[width], try groups(formula.partials.map(\.name), partials, grouping, frame))
+      try expressions(frame)[width], try groups(formula.partials.map(\.name), partials, grouping, frame))
   }
 
   private func groups(
@@ -87,20 +84,22 @@ final class BoundFormula {
     return try ResultAssembly.collapsed(values)
   }
 
-  /// The partial aggregates, and then the merged value.
-  private func expressions(_ session: SessionContext) throws -> [PlannedExpression] {
-    guard parsed.isEmpty else { return parsed }
-    func parse(_ text: String) throws -> Expression {
-      guard case .expression(let expression) = try session.parseMetacode(text, of: "merge") else {
-        preconditionFailure("a formula is no expression")
+  /// The partial aggregates, and then the merged value, with the values that the options have in this run.
+  private func expressions(_ frame: Frame) throws -> [PlannedExpression] {
+    if parsed.isEmpty {
+      parsed = try (formula.options + formula.partials.map(\.call) + [formula.merged]).map { text in
+        guard case .expression(let expression) = try frame.session.parseMetacode(text, of: "merge") else {
+          preconditionFailure("a formula is no expression")
+        }
+        return expression
       }
-      return expression
     }
-    let option = try option ?? formula.option.map(parse)
-    let rewriter = TreeRewriter { $0.plainName == "option" ? option : nil }
-    parsed = try (formula.partials.map(\.call) + [formula.merged]).map {
-      PlannedExpression(try rewriter.rewrite(try parse($0)))
+    let rewriter = TreeRewriter { [self] part in
+      guard let index = ["option", "option2"].firstIndex(of: part.plainName) else { return nil }
+      guard index < options.count else { return parsed[index] }
+      let value = try options[index].eval(frame)
+      return value.isVoid ? parsed[index] : Expression(.embedded(EmbeddedValue(value)), span: part.span)
     }
-    return parsed
+    return try parsed.dropFirst(formula.options.count).map { PlannedExpression(try rewriter.rewrite($0)) }
   }
 }

@@ -54,7 +54,7 @@ package final class MergePlan {
   static func of(_ query: QueryExecution) throws -> MergePlan? {
     let made = try query.plan.merging ?? make(query, isOfParts: false)
     query.plan.merging = .some(made)
-    return try made?.holds(query.frame, takesVectors: false) == true ? made : nil
+    return try made?.holds(query, takesVectors: false) == true ? made : nil
   }
 
   /// The plan for rows that do not fit.
@@ -62,7 +62,7 @@ package final class MergePlan {
   static func ofParts(_ query: QueryExecution, takesVectors: Bool) throws -> MergePlan? {
     let made = try query.plan.mergingOfParts ?? make(query, isOfParts: true)
     query.plan.mergingOfParts = .some(made)
-    return try made?.holds(query.frame, takesVectors: takesVectors) == true ? made : nil
+    return try made?.holds(query, takesVectors: takesVectors) == true ? made : nil
   }
 
   /// A query that cannot be bound reports that when it runs.
@@ -74,11 +74,13 @@ package final class MergePlan {
   private init(isOfParts: Bool) { self.isOfParts = isOfParts }
 
   /// Whether the variables and subqueries of this run allow the plan.
-  private func holds(_ frame: Frame, takesVectors: Bool) throws -> Bool {
-    try frame.tolerating {
+  private func holds(_ query: QueryExecution, takesVectors: Bool) throws -> Bool {
+    let frame = query.frame
+    return try frame.tolerating {
       try scalars.allSatisfy { try $0.eval(frame).isScalar } && checks.allSatisfy { try $0.obstacle(frame) == nil }
         && argumentChecks.allSatisfy { try $0.obstacle(frame, takesVectors: takesVectors) == nil }
         && subqueries.allSatisfy { try $0.outerColumns(frame).isEmpty }
+        && (checks + argumentChecks).allSatisfy { try $0.givesColumn(query) }
     } == true
   }
 
@@ -133,11 +135,19 @@ package final class MergePlan {
 
   /// Whether an expression is computed from keys and aggregates, which are noted.
   private func admit(_ expression: Expression, _ query: QueryExecution) throws -> Bool {
-    let known = scalars.count
-    if try admitElementwise(expression, query) { return true }
+    // `GroupExecution` splits the expression in the same way. `size` is no aggregate there.
+    let splitter = ExpressionSplitter<Void>(query.binder) { [self] part in
+      if try isKey(part, query) || isResultColumn(part) { return () }
+      let name = PlainCall(part.withoutFilter.call)?.name
+      return try name.flatMap(query.binder.lowerer.function)?.isAggregate == true && admitAggregate(part, query)
+        ? () : nil
+    }
+    if let split = try splitter.split(expression), split.subqueries.isEmpty {
+      scalars += split.scalars
+      return true
+    }
     guard isOfParts else { return false }
     // Any other expression is evaluated for each group, and may read the rows only through aggregates.
-    scalars.removeSubrange(known...)
     let rest = try MergedGroups.replacingCalls(in: expression) { call in
       try self.admitAggregate(call, query) ? Expression(.constant(.null), span: call.span) : nil
     }
@@ -145,29 +155,6 @@ package final class MergePlan {
     guard !properties.readsColumns else { return false }
     subqueries += try query.binder.bind(rest).subqueries
     return true
-  }
-
-  /// Whether `ExpressionSplitter` computes an expression from the columns of the keys and aggregates.
-  private func admitElementwise(_ expression: Expression, _ query: QueryExecution) throws -> Bool {
-    if try isKey(expression, query) || isResultColumn(expression) { return true }
-    switch expression.kind {
-    case .constant: return true
-    case .name(let name):
-      guard query.binder.columns.index(of: name.text) == nil, query.binder.lowerer.function(named: name.text) == nil
-      else { return false }
-      scalars.append(try query.binder.bind(expression).node)
-      return true
-    case .unary(_, let operand): return try admitElementwise(operand, query)
-    case .binary(let operation, let left, let right):
-      return try operation.isElementwise && admitElementwise(left, query) && admitElementwise(right, query)
-    default:
-      guard let call = PlainCall(expression), query.binder.elementwiseFunction(call.name) != nil else {
-        // `size` is no aggregate for the splitter.
-        let name = PlainCall(expression.withoutFilter.call)?.name
-        return try name.flatMap(query.binder.lowerer.function)?.isAggregate == true && admitAggregate(expression, query)
-      }
-      return try call.arguments.allSatisfy { try admitElementwise($0, query) }
-    }
   }
 
   private func admitAggregate(_ expression: Expression, _ query: QueryExecution) throws -> Bool {
@@ -191,8 +178,11 @@ package final class MergePlan {
       method = .form(.size)
     } else if let form = declaration.merge, columns.count == form.columnCount {
       method = .form(form)
-    } else if isOfParts, let formula = declaration.formula, formula.takes(columns) {
-      method = .formula(BoundFormula(formula, options: Array(columns.dropFirst(formula.columnCount))))
+    } else if isOfParts, let formula = declaration.formula, formula.takes(columns.count) {
+      let options = try columns.dropFirst(formula.columnCount).map { try RowCheck($0, query.binder) }
+      guard options.allSatisfy(\.properties.isFixed) else { return false }
+      checks += options
+      method = .formula(BoundFormula(formula, options: try options.map { try query.binder.bind($0.expression).node }))
       columns = Array(columns.prefix(formula.columnCount))
     } else {
       return false

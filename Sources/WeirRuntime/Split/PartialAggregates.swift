@@ -38,11 +38,10 @@ package final class PartialAggregates {
       if let form = aggregation.form, aggregation.condition == nil, !hasVectors {
         found =
           try pickedValues(of: aggregation, form, grouping, query).map { [$0] }
-          ?? grouping.map({ try values(of: aggregation, form, $0, query) }) ?? values(of: aggregation, form, query)
+          ?? (grouping == nil ? values(of: aggregation, form, query) : nil)
       }
-      guard let parts = try found ?? (plan.isOfParts ? anyValues(of: aggregation, grouping, query) : nil) else {
-        return false
-      }
+      if found == nil, grouping != nil || plan.isOfParts { found = try values(of: aggregation, by: grouping, query) }
+      guard let parts = found else { return false }
       for (place, part) in parts.enumerated() { try values[index][place].add(.vector(part), count: count) }
     }
     rowCount += count
@@ -107,19 +106,6 @@ package final class PartialAggregates {
     return try Vector.repeating(try aggregate.whole([values], query.session.host.threads), count: 1)
   }
 
-  /// One value per group.
-  private func values(
-    of aggregation: MergePlan.Aggregation, _ form: MergeForm, _ grouping: RowGrouping, _ query: QueryExecution
-  ) throws -> [Vector]? {
-    guard let columns = try columns(aggregation, query) else { return nil }
-    var values: [Vector] = []
-    for part in form.parts {
-      guard let column = try placed(aggregation, { try part.byGroup(columns, grouping) }) else { return nil }
-      values.append(column)
-    }
-    return values
-  }
-
   /// The value over all rows. An aggregate that is its own partial aggregate is evaluated directly: one pass over long
   /// columns.
   private func values(
@@ -128,8 +114,7 @@ package final class PartialAggregates {
     if aggregation.arguments.isEmpty {
       return [try Vector.repeating(.int(Int32(clamping: query.rows.rowCount)), count: 1)]
     }
-    // A script function may return a scalar, which has no parts.
-    if form.parts.count == 1, aggregation.call.properties(query).scriptUse == .none {
+    if form.parts.count == 1 {
       let value = try query.value(of: aggregation.call)
       return value.isScalar ? [try Vector.repeating(value, count: 1)] : nil
     }
@@ -141,9 +126,9 @@ package final class PartialAggregates {
     }
   }
 
-  /// One value per group, also with a filter, by a formula, or for types without a kernel for groups.
-  private func anyValues(
-    of aggregation: MergePlan.Aggregation, _ grouping: RowGrouping?, _ query: QueryExecution
+  /// One value per group. Only a plan `isOfParts` takes types without a kernel for groups.
+  private func values(
+    of aggregation: MergePlan.Aggregation, by grouping: RowGrouping?, _ query: QueryExecution
   ) throws -> [Vector]? {
     guard var columns = try columns(aggregation, query) else { return nil }
     var groups = try grouping ?? RowGrouping.single(rowCount: query.rows.rowCount)
@@ -162,7 +147,10 @@ package final class PartialAggregates {
         values = try formula.partials(columns, groups, query.frame)
       case .form(let form):
         for part in form.parts {
-          guard let column = try part.byGroup(columns, groups) ?? part.groupByGroup(columns, groups) else { return nil }
+          guard
+            let column = try part.byGroup(columns, groups)
+              ?? (plan.isOfParts ? part.groupByGroup(columns, groups) : nil)
+          else { return nil }
           values.append(column)
         }
       }

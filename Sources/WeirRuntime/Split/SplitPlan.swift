@@ -117,7 +117,9 @@ package struct SplitPlan {
   }
 
   private func mergePlan() throws -> MergePlan? {
-    guard runner != .rewriting, !query.statement.isMap, query.properties.anchor == nil else { return nil }
+    guard runner != .rewriting, !query.statement.isMap, try query.properties.anchor(in: query.frame) == nil else {
+      return nil
+    }
     guard runner != .partitions else { return try MergePlan.of(query) }
     // A vector is matched with the rows of all groups only if it has a value for each of them.
     let takesVectors =
@@ -139,7 +141,11 @@ package struct SplitPlan {
       if let obstacle = independence.obstacle ?? (runner == .partitions ? nil : independence.obstacleOfParts) {
         return obstacle
       }
+      if let anchor = try query.properties.anchor(in: query.frame) { return SplitObstacle(anchor) }
       if let obstacle = try firstObstacle(independence.checks) { return obstacle }
+      if let items = independence.columnItems, try !items.contains(where: { try $0.givesColumn(query) }) {
+        return SplitObstacle("no item has a value for each row", at: query.statement.span)
+      }
       keys = independence.keys
       guard try !keys.isEmpty && namesRowVector() else { return nil }
       return SplitObstacle("a vector has a value for each row", at: query.statement.span)
@@ -165,13 +171,13 @@ final class RowIndependence {
   private(set) var keys: [PlannedExpression] = []
   /// The expressions that have to be computed row by row.
   private(set) var checks: [RowCheck] = []
+  /// The items of which one has to give a column; nil when the result has the rows of the source in any case.
+  private(set) var columnItems: [RowCheck]?
   private(set) var obstacle: SplitObstacle?
   /// An obstacle that does not concern groups which lie within one partition of a table.
   private(set) var obstacleOfParts: SplitObstacle?
 
-  fileprivate init(_ query: QueryExecution) throws {
-    obstacle = try findKeys(query) ?? query.properties.anchor.map { SplitObstacle($0) }
-  }
+  fileprivate init(_ query: QueryExecution) throws { obstacle = try findKeys(query) }
 
   private func findKeys(_ query: QueryExecution) throws -> SplitObstacle? {
     let statement = query.statement
@@ -224,21 +230,19 @@ final class RowIndependence {
       windows.append((part, call, clause))
       return clause.partition.first ?? part
     }
-    var readsColumns = false
-    for item in try query.items() {
+    let items = try query.items()
+    var reading: [RowCheck] = []
+    for item in items where item.column == nil {
       let value = item.value.expression
-      guard item.column == nil else {
-        readsColumns = true
-        continue
-      }
       guard item.names.count == 1 else { return SplitObstacle(value, "makes several columns") }
       let check = try RowCheck(try rewriter.rewrite(value), query.binder)
       if let blocker = check.properties.blocker { return SplitObstacle(try culprit(query) ?? blocker) }
-      readsColumns = readsColumns || check.properties.readsColumns
+      if check.properties.readsColumns { reading.append(check) }
       checks.append(check)
     }
     guard var common = windows.first?.clause.partition else {
-      return readsColumns ? nil : SplitObstacle("no item reads a column", at: query.statement.span)
+      if items.allSatisfy({ $0.column == nil }) { columnItems = reading }
+      return nil
     }
     for (whole, call, clause) in windows {
       guard let arguments = PlainCall(call)?.arguments.filter({ !$0.isStar }) else { return SplitObstacle(whole) }

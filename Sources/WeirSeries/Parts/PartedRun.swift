@@ -24,7 +24,7 @@ final class PartedRun {
   ) throws {
     limitsParts = limitsEach && statement.order.isEmpty && statement.limit != nil
     if case .external = statement.window { return nil }
-    guard statement.rowExpressions.allSatisfy(run.context.mayRunAgain), statement.partitionLimit == nil,
+    guard try statement.rowExpressions.allSatisfy(run.context.mayRunAgain), statement.partitionLimit == nil,
       statement.top == nil || statement.limit == nil, !(statement.isDistinct && limitsParts),
       !statement.calls("interp"), try statement.window == nil || !run.hasRowFunctions(statement)
     else { return nil }
@@ -155,12 +155,12 @@ extension QueryRun {
 
 extension QueryContext {
   /// Whether an expression calls only named functions of either dialect that are not volatile.
-  fileprivate func mayRunAgain(_ expression: Expression) -> Bool {
+  fileprivate func mayRunAgain(_ expression: Expression) throws -> Bool {
     guard !expression.isOwn else { return !expression.callsVolatile }
     guard let session = caller?.statementSession, !expression.callsVolatile, !expression.calledFunctions.contains("")
     else { return false }
-    return expression.calledNames.allSatisfy { name in
-      QueryClauses.isKnown(name.lowercased()) || ExpressionBinder.words.contains(name.lowercased())
+    return try expression.calledNames.allSatisfy { name in
+      try QueryClauses.isKnown(name.lowercased()) || ExpressionBinder.words.contains(name.lowercased())
         || variables[name] == nil && session.function(named: name).map(session.properties)?.stability == .immutable
     }
   }

@@ -22,7 +22,7 @@ final class ScriptCall {
     (self.text, self.function, self.operands, self.caller, self.clock) = (text, function, operands, caller, clock)
     let key = ([text] + operands.map(\.type.name)).joined(separator: " ")
     self.key = key
-    let properties = caller.statementSession?.properties(of: function)
+    let properties = try caller.statementSession?.properties(of: function)
     if properties?.isRowwise != true || properties?.stability != .immutable { caller.needsWholeColumns = true }
     shape = try caller.shape(of: key) {
       try ScriptCall.trial(key, function, operands, isAggregate: isAggregate, caller, clock)

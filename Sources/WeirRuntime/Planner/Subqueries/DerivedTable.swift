@@ -59,7 +59,7 @@ package final class DerivedTable {
     }
     if try !query.source.hasLargeSubquery || !canWait(),
       let rows = try QueryAttempt.run(
-        query.shape, rowCount: { self.tableRowsMax }, canGoInParts: canWait, { try result(implied: [], items: nil) })
+        query.shape, rowCount: tableRowsMax, canGoInParts: canWait, body: { try result(implied: [], items: nil) })
     {
       return rows
     }
