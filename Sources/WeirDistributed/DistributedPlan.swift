@@ -29,6 +29,8 @@ package final class DistributedPlan: @unchecked Sendable {
   var knowsColumns = true
   /// Whether a query was planned over the guessed types of a subquery.
   var guessesTypes = false
+  /// Whether a subquery of an expression is being planned, which may name the columns of a query around it.
+  var isLifting = false
   /// The most bytes that go to one worker for a step that needs all its rows.
   let gatherLimit: Int
   private var steps: [DistributedStep] = []

@@ -36,6 +36,30 @@ final class DistributedQuery {
     }
     statement.commonTables = []
     statement.setOperations = []
+    var result: Planned
+    do { result = try plan(single: statement, tables, owner, isInner, frame) } catch {
+      // A subquery that cannot run by itself is correlated. One worker reports any other error of the query too.
+      guard ScriptError(error, at: written.span).kind != .interrupted, !owner.isLifting,
+        let subquery = GatheredQuery.subquery(of: statement, reading: tables)
+      else { throw error }
+      result = try GatheredQuery(owner, frame).plan(statement, tables, for: subquery, isInner: isInner)
+    }
+    for operation in written.setOperations {
+      let other = try plan(operation.query, tables, owner, isInner: true, frame)
+      guard !result.names.isEmpty else {
+        throw ScriptError.undistributable("`\(operation.kind)` follows `pivot by`", at: operation.query.span)
+      }
+      result =
+        try operation.kind == .union
+        ? union(result, operation, other, frame) : GatheredQuery(owner, frame).plan(result, operation, other)
+    }
+    return result
+  }
+
+  private static func plan(
+    single written: SelectStatement, _ tables: Tables, _ owner: DistributedPlan, _ isInner: Bool, _ frame: Frame
+  ) throws -> Planned {
+    var statement = written
     let subqueries = try LiftedSubquery.lift(from: &statement, tables, owner, frame)
     let lowerer = Lowerer(session: frame.session)
     let lowered = lowerer.lowerSelect(statement, Scope(enclosing: nil, isTopLevel: true), outer: nil, at: written.span)
@@ -44,11 +68,7 @@ final class DistributedQuery {
       throw ScriptError.undistributable("this is no plain query of the script language", at: written.span)
     }
     let query = DistributedQuery(node, tables, subqueries, owner)
-    var result = try query.running([], frame) { try query.plan(written.conditions, isInner, frame) }
-    for operation in written.setOperations {
-      result = try union(result, operation, try plan(operation.query, tables, owner, isInner: true, frame), frame)
-    }
-    return result
+    return try query.running([], frame) { try query.plan(written.conditions, isInner, frame) }
   }
 
   /// Runs `body` as one run of the query, with the results of its subqueries.
@@ -72,9 +92,6 @@ final class DistributedQuery {
   private static func union(
     _ own: Planned, _ operation: SetOperation, _ other: Planned, _ frame: Frame
   ) throws -> Planned {
-    guard operation.kind == .union, !own.names.isEmpty else {
-      throw ScriptError.undistributable("`\(operation.kind)` needs all rows at once", at: operation.query.span)
-    }
     let (names, shape) = (own.names, own.step.shape)
     let converted = try DistributedStep(.map, "convert the columns", [other.step.ordered(frame)], frame) { run in
       let all = try Table(names: names, columns: shape.columns.map { try $0.emptyLike(capacity: 0) })
@@ -141,9 +158,14 @@ final class DistributedQuery {
     {
       try split.dropCombine()
     }
-    let planText = source.obstacle.map { "gather: " + $0.text } ?? split.text(hasFilter: source.movedCount > 0)
+    var obstacle = source.obstacle
+    // The plan is made before the values of subqueries are known, and these may choose between a scalar and a column.
+    if let subquery = subqueries.first(where: \.isValue), shape.properties.mayBeScalar {
+      obstacle = obstacle ?? SplitObstacle("a subquery may choose a scalar", at: subquery.span)
+    }
+    let planText = obstacle.map { "gather: " + $0.text } ?? split.text(hasFilter: source.movedCount > 0)
     let label = "\(text)  [\(planText)]"
-    if let obstacle = source.obstacle ?? split.obstacle {
+    if let obstacle = obstacle ?? split.obstacle {
       return try whole(try source.step.gathered(for: obstacle, limit: owner.gatherLimit, frame), label)
     }
     let names = ColumnNames.unique(try PartedQuery.names(shape) ?? [])

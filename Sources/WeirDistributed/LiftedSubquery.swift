@@ -9,7 +9,7 @@ struct LiftedSubquery {
   /// Whether the variable has the one value of the result, and not its table.
   let isValue: Bool
   private let variable: String
-  private let span: SourceSpan
+  let span: SourceSpan
   /// The variables of the script that it names.
   private let names: [String]
 
@@ -18,19 +18,17 @@ struct LiftedSubquery {
   static func lift(
     from statement: inout SelectStatement, _ tables: DistributedQuery.Tables, _ owner: DistributedPlan, _ frame: Frame
   ) throws -> [LiftedSubquery] {
+    let wasLifting = owner.isLifting
+    owner.isLifting = true
+    defer { owner.isLifting = wasLifting }
     var found: [LiftedSubquery] = []
     func lifted(_ query: SelectStatement, isValue: Bool) throws -> Expression? {
       var words = NameCollector()
       words.visit(query)
       guard words.operandNames.contains(where: { tables[$0] != nil }) else { return nil }
-      let planned: DistributedPlan.Planned
-      do { planned = try DistributedQuery.plan(query, tables, owner, isInner: true, frame) } catch {
-        var error = ScriptError(error, at: query.span)
-        if error.kind == .name || error.kind == .type && !words.members.isEmpty { error.hint = hint }
-        throw error
-      }
+      let planned = try DistributedQuery.plan(query, tables, owner, isInner: true, frame)
       guard !isValue || planned.step.shape.isScalar && planned.names.count == 1 else {
-        throw ScriptError.undistributable("this subquery is no aggregate over all rows", at: query.span, hint: hint)
+        throw ScriptError.undistributable("this subquery is no aggregate over all rows", at: query.span)
       }
       var own = NameCollector()
       own.visit(query.source)
@@ -88,8 +86,6 @@ struct LiftedSubquery {
     return found
   }
 
-  private static let hint = "a subquery on a large table runs once, without the columns around it; a join has both"
-
   func assign(_ rows: PartitionTable, _ frame: Frame) throws {
     guard !isValue || rows.rowCount == 1 else {
       throw ScriptError.undistributable("this subquery gives \(rows.rowCount) rows", at: span)
@@ -101,7 +97,7 @@ struct LiftedSubquery {
   /// Refuses a variable that one process would take for a column or table of the query around.
   func checkIndependence(of columns: QueryColumns) throws {
     for name in names where columns.index(of: name) != nil || columns.qualifiers.columns(of: name) != nil {
-      throw ScriptError.undistributable("`\(name)` may belong to the query around", at: span, hint: Self.hint)
+      throw ScriptError.undistributable("`\(name)` may belong to the query around", at: span)
     }
   }
 }

@@ -164,6 +164,30 @@ def test_a_step_that_needs_all_rows_runs_on_one_worker_up_to_a_limit(tables, que
     assert query.splitlines()[refusal.value.line - 1][refusal.value.column - 1 :].startswith(culprit)
 
 
+@pytest.mark.parametrize(
+    "query",
+    [
+        "select id from t except select other from u where other > 9",
+        "select sym from t intersect select sym from names union all select sym from u",
+        "select id from t where id > (select avg(other) from u where u.sym = t.sym)",
+        "select id from t where id in (select other from u where id > 3)",
+        "select * from t where exists (select * from u where other = t.id + 50)",
+        "select sum(n) from (select (select count(*) from t b where b.sym = a.sym) as n from t a)",
+        "select sum(case when (select max(other) from u) > 9 then 1 else id end) as total from t",
+    ],
+)
+def test_except_and_correlated_subqueries_run_on_one_worker_up_to_a_limit(tables, query):
+    weir.dask.sql(query, tables, script="id = 1", verify=True)
+    with pytest.raises(weir.Error, match=r"one worker would get \d+ rows of \d+ bytes; the limit is 10 "):
+        weir.dask.sql(query, tables, script="id = 1", gather_limit=10).compute()
+
+
+@pytest.mark.parametrize("items", ["iif(no, id, 1) as c", "sum(iif(no, id, 1)) as c", "transFreq(ts, rule) as c"])
+def test_the_values_of_variables_decide_the_steps(tables, items):
+    weir.dask.sql(f"select {items} from t", tables, script="no = false; rule = '7min'", verify=True)
+    weir.dask.sql(f"select {items} from t", tables, script="no = true; rule = '5min'", gather_limit=0, verify=True)
+
+
 def test_a_function_of_the_pivoted_columns(tables):
     weir.dask.sql("select ffill(last(price)) from t pivot by minute(ts), sym", tables, verify=True)
 
@@ -200,13 +224,11 @@ def test_bad_arguments(tables):
     for query, options, message in [
         ("exec id from t", {}, "one `select`"),
         ("select idd from t", {}, "idd"),
-        ("select id from t except select other from u", {}, "cannot run on many machines"),
+        ("select id from t where price > (select avg(othr) from u where u.sym = t.sym)", {}, "othr"),
         ("select strlen(z) from (select f(id) as z from t context by sym)", {"script": STRINGS}, "run it first"),
         ("select id from t", {"script": "t = 1"}, "also a variable"),
         ("select id from t", {"script": "n = size(t)"}, "A Dask frame is only a table"),
-        ("select id from t where id in (select other from u where id > 3)", {"script": "id = 1"}, "`id` may belong"),
         ("select id from t", {"module_dirs": ROOT / "missing"}, "no folder"),
-        ("select id from t where price > (select avg(other) from u where u.sym = t.sym)", {}, "a join has both"),
         ("select f(id) from t context by sym union all select 0.5 from u context by sym", {"script": STRINGS}, "types"),
     ]:
         with pytest.raises(weir.Error, match=message):
