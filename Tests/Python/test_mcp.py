@@ -93,6 +93,8 @@ def test_files_need_an_option(tmp_path: Path) -> None:
     read, written = answers(tmp_path, calls, "--allow-files", "data")
     assert read == (False, "[7]") and written[0] and not (tmp_path / "b.csv").exists()
     assert f"below {tmp_path / 'data'}; write their full paths" in written[1]
+    ((failed, text),) = answers(tmp_path, [run('#include "data/a.csv"')])
+    assert failed and "Scripts may use no files" in text
 
 
 def test_bad_lines_and_a_cancelled_call(tmp_path: Path) -> None:

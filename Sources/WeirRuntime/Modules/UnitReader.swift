@@ -123,7 +123,8 @@ package struct UnitReader {
       do {
         text = try session.modules.analysis?.textOfFile(file) ?? session.host.disk.text(of: file)
       } catch {
-        errors.append(ScriptError(.io, "`\(path)` cannot be included: \(ScriptError(error, at: span).text)", at: span))
+        let error = ScriptError(error, at: span)
+        errors.append(ScriptError(.io, "`\(path)` cannot be included: \(error.text)", at: span, cause: error.cause))
         return []
       }
       let known = errors.count
