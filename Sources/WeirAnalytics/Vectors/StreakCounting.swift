@@ -3,20 +3,15 @@ import WeirTables
 /// Sums and counts over consecutive rows.
 package enum StreakCounting {
   /// The sum of consecutive positive numbers up to each row; 0 where the row's number is not positive. A null leaves
-  /// the sum unchanged; before the first value the result is null. LONG, DOUBLE or a decimal.
+  /// the sum unchanged; before the first value the result is null. LONG or DOUBLE.
   package static let positiveSum = WindowFunction(
     whole: { values, _ in
-      if DecimalSums.accepts(values) { return try DecimalSums.positiveStreaks(values) }
       let sums = try RunningColumn.values(values, PositiveSum())
       return values.type.isIntegerLike ? try sums.cast(to: .long) : sums
     },
     running: { columns, _ in
-      let values = columns[0]
-      let inDoubles = try RunningFunction.column(PositiveSum(), like: columns) {
-        values.type.isIntegerLike ? try $0.cast(to: .long) : try DecimalSums.inSumType($0, of: values)
-      }
-      guard DecimalSums.accepts(values) else { return inDoubles }
-      return try DecimalSums.runningPositiveStreaks(columns, inDoubles: inDoubles)
+      let isInteger = columns[0].type.isIntegerLike
+      return try .column(PositiveSum(), like: columns) { isInteger ? try $0.cast(to: .long) : $0 }
     })
 
   /// The number of consecutive rows before each row that are smaller (or larger), within its window. Null is the

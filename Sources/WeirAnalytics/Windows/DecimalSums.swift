@@ -1,15 +1,17 @@
 import WeirTables
 
-/// Sums of decimals over windows, with all their digits: DECIMAL64 for DECIMAL32, else DECIMAL128.
+/// Sums of decimals over windows, with all their digits: DECIMAL64 for DECIMAL32, else the type of the values.
 /// A sum that this type cannot hold throws `.overflow`.
+///
+/// The types must not change: a snapshot of `prev(cumsum(x))` holds sums without their type.
 enum DecimalSums {
   static func accepts(_ values: Vector) -> Bool { values.type.isDecimal && values.storage.isFixedWidth }
 
   static func of(_ values: Vector, _ extent: WindowExtent) throws -> Vector {
-    let units = try DecimalElements.units(values)
+    let units = try Self.units(of: values)
     let sums = try FixedVector(.decimal128, count: values.count)
     try slide(Units([units]), count: values.count, extent, into: sums.pointer(Int128.self), Total())
-    return try withExtendedLifetime(units) { try DecimalElements.sums(sums, of: values) }
+    return try withExtendedLifetime(units) { try scaled(sums, like: values) }
   }
 
   /// - Parameter inDoubles: the same function in doubles, for the states that it has saved.
@@ -20,31 +22,37 @@ enum DecimalSums {
   {
     let values = columns[columns.count - 1]
     let exact = try RunningFunction.windows(Total(), over: Units.self, extent, like: columns, type: .decimal128) {
-      try DecimalElements.sums($0, of: values)
+      try scaled($0, like: values)
     }
     return replacing(inDoubles, by: exact)
   }
 
-  /// The sum of the consecutive positive values up to each row.
-  static func positiveStreaks(_ values: Vector) throws -> Vector {
-    let sums = try DecimalElements.units(values)
-    let units = sums.pointer(Int128.self)
-    var streak = Streak()
-    for row in 0..<values.count { units[row] = streak.step(units[row]) }
-    return try DecimalElements.sums(sums, of: values)
+  /// The unscaled integers of a vector of decimals, as `Int128`.
+  private static func units(of values: Vector) throws -> FixedVector {
+    let result = try FixedVector(.decimal128, count: values.count)
+    let target = result.pointer(Int128.self)
+    for row in 0..<values.count { target[row] = DecimalElements.unscaled(values, row) ?? .null }
+    return result
   }
 
-  static func runningPositiveStreaks(_ columns: [Vector], inDoubles: RunningFunction) throws -> RunningFunction {
-    let exact = try RunningFunction.states(
-      of: Streak(), common: (), like: columns, type: .decimal128, convert: { try Units.converted($0) },
-      rows: { Units($0) }, finish: { try DecimalElements.sums($0, of: columns[0]) })
-    return replacing(inDoubles, by: exact)
+  /// Gives unscaled sums of `values` their scale and type. `Int128.max` stands for an overflow.
+  private static func scaled(_ units: FixedVector, like values: Vector) throws -> Vector {
+    let (count, source) = (units.count, units.pointer(Int128.self))
+    let greatest = values.type == .decimal128 ? Int128.max.magnitude - 1 : UInt128(Int64.max)
+    guard (0..<count).allSatisfy({ source[$0].isNull || source[$0].magnitude <= greatest }) else {
+      throw KernelError(.overflow, "Decimal math overflow")
+    }
+    if values.type == .decimal128 { return units.reinterpreted(as: .decimal128, scale: values.scale) }
+    let result = try FixedVector(.decimal64, count: count, scale: values.scale)
+    let target = result.pointer(Int64.self)
+    for row in 0..<count { target[row] = source[row].isNull ? .null : Int64(source[row]) }
+    return withExtendedLifetime(units) { result }
   }
 
   /// Converts sums that were computed in doubles to the type of exact sums.
   static func inSumType(_ sums: Vector, of values: Vector) throws -> Vector {
     guard values.type.isDecimal else { return sums }
-    return try sums.cast(to: values.type == .decimal32 ? .decimal64 : .decimal128, scale: values.scale)
+    return try sums.cast(to: values.type == .decimal32 ? .decimal64 : values.type, scale: values.scale)
   }
 
   /// Runs `exact`, unless a snapshot of release 0.4.0 or earlier restores states in doubles: `inDoubles` then goes on.
@@ -73,7 +81,7 @@ enum DecimalSums {
       values = UnsafePointer(column.pointer(Int128.self))
     }
 
-    static func converted(_ columns: [Vector]) throws -> [Vector] { [try DecimalElements.units(columns[0])] }
+    static func converted(_ columns: [Vector]) throws -> [Vector] { [try DecimalSums.units(of: columns[0])] }
     func row(_ index: Int) -> Int128 { values[index] }
   }
 
@@ -99,17 +107,6 @@ enum DecimalSums {
     /// The greatest integer stands for an overflow.
     func value(_ summary: Sum, _ origin: Int128, _ start: Int) -> Int128 {
       summary.carries == 0 && !summary.low.isNull ? summary.low : .max
-    }
-  }
-
-  private struct Streak: WholeState, BitwiseCopyable {
-    private var sum = Int128.null
-
-    mutating func step(_ value: Int128) -> Int128 {
-      guard !value.isNull else { return sum }
-      let (next, overflows) = max(sum, 0).addingReportingOverflow(value)
-      sum = value <= 0 ? 0 : overflows ? .max : next
-      return sum
     }
   }
 }

@@ -5,7 +5,7 @@ import WeirTables
 ///
 /// Nulls are skipped; a window with fewer values than the extent requires gives null.
 package enum WindowStatistics {
-  /// LONG for integers, the next wider type for decimals, else DOUBLE.
+  /// LONG for integers, a decimal for decimals, else DOUBLE.
   package static let sum = WindowFunction(
     whole: { values, extent in
       if DecimalSums.accepts(values) { return try DecimalSums.of(values, extent) }

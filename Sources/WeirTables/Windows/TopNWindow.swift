@@ -152,7 +152,7 @@ package struct TopNKernel: Sendable {
   private let aggregate: TopNAggregate
   private let isSum: Bool
 
-  /// - Parameter isSum: sums of integers and decimals are exact, and have the type of `sum`.
+  /// - Parameter isSum: sums of integers are exact, and have type LONG.
   package init(
     isCumulative: Bool, ascending: Bool, size: TopNSize, ties: TopNTies, _ aggregate: TopNAggregate, isSum: Bool
   ) {
@@ -179,8 +179,8 @@ package struct TopNKernel: Sendable {
         "the columns have \(columns.map { String($0.count) }.joined(separator: ", ")) rows, the sorting column \(sorting.count)"
       )
     }
-    if isSum, columns[0].storage.isFixedWidth, columns[0].type.isIntegerLike || columns[0].type.isDecimal {
-      return try exactSums(columns[0], sorting: sorting, from: first, starts: starts)
+    if isSum, columns[0].storage.isFixedWidth, columns[0].type.isIntegerLike {
+      return try integerSums(columns[0], sorting: sorting, from: first, starts: starts)
     }
     let doubles = try columns.map { try Numbers.doubles($0) }
     let pointers = doubles.map { $0.pointer(Double.self) }
@@ -196,26 +196,19 @@ package struct TopNKernel: Sendable {
     }
   }
 
-  /// - Throws: `.overflow` for a sum of decimals that its type cannot hold. Sums of integers wrap around.
-  private func exactSums(_ values: Vector, sorting: Vector, from first: Int, starts: (Int) -> Int) throws -> Vector {
-    let units = try DecimalElements.units(values)
-    let sums = try FixedVector(.decimal128, count: sorting.count)
-    let (source, target) = (units.pointer(Int128.self), sums.pointer(Int128.self))
+  /// The sums wrap around, as those of `sum` do.
+  private func integerSums(_ values: Vector, sorting: Vector, from first: Int, starts: (Int) -> Int) throws -> Vector {
+    let longs = try values.cast(to: .long)
+    let sums = try FixedVector(.long, count: sorting.count)
+    let (source, target) = (longs.pointer(Int64.self), sums.pointer(Int64.self))
     var window = try window(sorting)
     for row in 0..<sorting.count {
       let taken = window.advance(to: row, from: starts(row))
-      var sum: Int128?
-      for index in taken where row >= first && !source[index].isNull {
-        let (next, overflows) = (sum ?? 0).addingReportingOverflow(source[index])
-        guard !overflows else { throw KernelError(.overflow, "Decimal math overflow") }
-        sum = next
-      }
+      var sum: Int64?
+      if row >= first { for index in taken where !source[index].isNull { sum = (sum ?? 0) &+ source[index] } }
       target[row] = sum ?? .null
     }
-    return try withExtendedLifetime(units) {
-      guard values.type.isDecimal else { return try DecimalElements.narrowed(sums, to: .long, scale: 0) }
-      return try DecimalElements.sums(sums, of: values)
-    }
+    return withExtendedLifetime(longs) { sums }
   }
 
   private func window(_ sorting: Vector) throws -> TopNWindow {
