@@ -61,7 +61,9 @@ class NewerModel(StreamModel):
             # A late row moves the start of an open session, and the result of its former opening stays.
             return self._is_open(key, self.stored)
         # Count windows that start at rows with one timestamp write the same row of the target.
-        return stream.kind == "count" and [row.time for row in self._rows_from(key, self.stored)].count(key[1]) > 1
+        times = sorted(row.time for row in self._rows_from(key, self.stored)) if stream.kind == "count" else []
+        last = times.count(key[1]) - 1
+        return last > 0 and min(times[last + stream.length - 1 :], default=END_OF_TIME) >= self.threshold(key[0])
 
     def _rows_from(self, key: tuple, stored: list[Row]) -> list[Row]:
         stream = self.stream
