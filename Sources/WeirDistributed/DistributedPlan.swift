@@ -5,7 +5,7 @@ import WeirTables
 /// A query as steps over partitions, for `weir.dask`. The client and each worker make the same plan from the same text.
 /// The client gives Dask the graph of the steps, and the workers call them.
 ///
-///     plan = planner(zone)("select sum(qty) from t group by sym", {t: emptyRows}, keys, isOrdered, limit, now)
+///     plan = planner(zones)("select sum(qty) from t group by sym", {t: emptyRows}, keys, isOrdered, limit, now)
 ///     steps, run, knowsColumns = plan
 ///     rows, offsets = run(step, partition, targetCount, inputs)
 package final class DistributedPlan: @unchecked Sendable {
@@ -41,8 +41,8 @@ package final class DistributedPlan: @unchecked Sendable {
 
   /// The function that gives a session the time zone of the client, and returns the function that makes plans.
   package static func planner() -> Cell {
-    function("weir_client(zone)") { call in
-      try call.session.useClientZone(try call.string(0))
+    function("weir_client(zones)") { call in
+      try call.session.useClientZone(try strings(call.vector(0)))
       return planMaker()
     }
   }

@@ -208,11 +208,19 @@ def test_all_workers_have_one_time(tables):
     assert weir.dask.sql("select id, now(true) as moment from t", tables).compute()["moment"].nunique() == 1
 
 
-def test_workers_use_the_zone_of_the_client(tables):
+@pytest.mark.parametrize("zones", [("Pacific/Kiritimati", "UTC0"), ("Not/Installed", "<+14>-14")])
+def test_workers_use_the_zone_of_the_client(tables, zones):
     job, _ = _job.Job.of("select id from t", tables, "", (), None)
-    with dataclasses.replace(job, local_zone="Pacific/Kiritimati").session() as session:
+    with dataclasses.replace(job, local_zones=zones).session() as session:
         assert session.run("hour(localtime(2024.01.01T00:00:00))") == 14
         assert session.run("hour(gmtime(2024.01.01T14:00:00))") == 0
+
+
+def test_the_client_sends_no_path_as_its_zone(monkeypatch, tmp_path):
+    (tmp_path / "localtime").write_bytes(Path("/usr/share/zoneinfo/Asia/Tokyo").read_bytes())
+    for setting, zones in [("Asia/Tokyo", ("Asia/Tokyo", "JST-9")), (f":{tmp_path}/localtime", ("JST-9",))]:
+        monkeypatch.setenv("TZ", setting)
+        assert _job._local_zones() == zones
 
 
 def test_each_named_level_of_an_index_is_a_column(tables):

@@ -8,12 +8,10 @@ extension SessionContext {
   package var localTime: Int64 { fixedTime ?? host.clock.localNanoseconds(in: clientZone) }
 
   /// Makes the zone of another process the local one.
-  /// - Parameter setting: the value of `TZ` in that process.
-  package func useClientZone(_ setting: String) throws {
-    guard setting != SystemProcess.environment("TZ") else { return }
-    guard let zone = TimeZone.described(by: setting, on: host.disk) else {
-      throw KernelError.value("the time zone `\(setting)` of the client is not known on this machine")
-    }
-    clientZone = zone
+  /// - Parameter settings: values of `TZ` for that zone. The first one counts that this machine knows.
+  package func useClientZone(_ settings: [String]) throws {
+    guard let first = settings.first, first != SystemProcess.environment("TZ") else { return }
+    clientZone = settings.compactMap { TimeZone.described(by: $0, on: host.disk) }.first
+    if clientZone == nil { throw KernelError.value("the time zone `\(first)` of the client is not known here") }
   }
 }

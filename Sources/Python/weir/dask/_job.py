@@ -11,6 +11,7 @@ import tempfile
 import threading
 import time
 import uuid
+import zoneinfo
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
@@ -38,10 +39,16 @@ def _local_nanoseconds() -> int:
     return time.time_ns() + time.localtime().tm_gmtoff * 10**9
 
 
-def _local_zone() -> str:
-    """The time zone of this process, as a value of `TZ`."""
-    path = os.path.realpath("/etc/localtime")
-    return os.environ.get("TZ", path.rpartition("/zoneinfo/")[2] if os.path.exists(path) else "UTC")
+def _local_zones() -> tuple[str, ...]:
+    """The zone of this process as values of `TZ`: its name, and its present rule for machines that lack the name."""
+    setting = os.environ.get("TZ", "/etc/localtime").removeprefix(":")
+    file = next((path for root in zoneinfo.TZPATH if (path := pathlib.Path(root, setting)).is_file()), None)
+    if file is None:
+        return ("UTC" if setting.startswith("/") else setting,)
+    # A zone file ends with a line that has the rule. Its path means another zone on another machine.
+    rule = file.read_bytes().removesuffix(b"\n").rpartition(b"\n")[2].decode(errors="replace")
+    _, is_named, name = str(file.resolve()).rpartition("/zoneinfo/")
+    return (name, rule) if is_named else (rule,)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -62,7 +69,7 @@ class Job:
     # The time that `now` and `today` return on all workers.
     now: int = dataclasses.field(default_factory=_local_nanoseconds)
     # The zone that replaces `TZ` on all workers.
-    local_zone: str = dataclasses.field(default_factory=_local_zone)
+    local_zones: tuple[str, ...] = dataclasses.field(default_factory=_local_zones)
     version: str = VERSION
     token: str = dataclasses.field(default_factory=lambda: uuid.uuid4().hex)
 
@@ -109,7 +116,7 @@ class Job:
                     (folder / name).write_bytes(data)
             with connect(module_dirs=folders, timezone=self.timezone) as session:
                 session["weirPlanner"] = Value(Handle.of(lib.weir_new_planner))
-                session["weirPlanner"] = session.run("weirPlanner", self.local_zone)
+                session["weirPlanner"] = session.run("weirPlanner", self.local_zones)
                 session.upload({**self.values, **self.paths})
                 session.run(self.script)
                 yield session
