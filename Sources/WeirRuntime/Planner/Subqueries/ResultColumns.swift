@@ -55,7 +55,8 @@ struct ResultColumns {
       key.plainName != nil || key.integerLiteral != nil || query.binder.column(key) != nil
     }
     guard statement.having == nil, statement.order.map(\.expression).allSatisfy(isPlain) else { return false }
-    for (index, item) in try query.items().enumerated() {
+    let items = try query.items()
+    for (index, item) in items.enumerated() {
       guard item.names.count == 1, !item.isRowCount else { return false }
       let value: PlanValue
       if let column = item.column {
@@ -70,7 +71,10 @@ struct ResultColumns {
     }
     // Without a column the result would have one row. A plain column costs least.
     let counting =
-      columns.firstIndex { $0.value?.column != nil } ?? columns.firstIndex { $0.value?.columns.isEmpty == false }
+      columns.firstIndex { $0.value?.column != nil }
+      ?? columns.indices.first {
+        columns[$0].value?.columns.isEmpty == false && !items[$0].value.properties(query).mayBeScalar
+      }
     guard let counting else { return false }
     columns[counting].isRequired = true
     return true
