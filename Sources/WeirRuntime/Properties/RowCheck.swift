@@ -85,7 +85,8 @@ final class RowCheck {
       bound = made
       // The query is planned again with the first part of a subquery, which has these columns.
       if made.ownColumns.contains(where: { query.source.columns[$0].isUncomputed }) { return true }
-      return try QueryExecution(query.plan, query.source.withoutRows, query.frame).evaluate(made).vector != nil
+      // A function may make a list of the scalar: `split`.
+      return try QueryExecution(query.plan, query.source.withoutRows, query.frame).evaluate(made).vector?.count == 0
     } == true
   }
 
