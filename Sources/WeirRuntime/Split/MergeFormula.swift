@@ -98,7 +98,7 @@ final class BoundFormula {
       guard let index = ["option", "option2"].firstIndex(of: part.plainName) else { return nil }
       guard index < options.count else { return parsed[index] }
       let value = try options[index].eval(frame)
-      return value.isVoid ? parsed[index] : Expression(.embedded(EmbeddedValue(value)), span: part.span)
+      return value.isVoid || value.isNull ? parsed[index] : Expression(.embedded(EmbeddedValue(value)), span: part.span)
     }
     return try parsed.dropFirst(formula.options.count).map { PlannedExpression(try rewriter.rewrite($0)) }
   }
