@@ -16,9 +16,9 @@ final class GroupedSubquery {
 
   /// Nil for a subquery of another form, and for one that fails.
   static func of(_ query: Node, _ outer: OuterRow, _ frame: Frame) throws -> GroupedSubquery? {
-    guard frame.session.plansQueries, let node = query as? QueryNode, node.canBeJoined, node.isOneValue else {
-      return nil
-    }
+    guard frame.session.plansQueries, let node = query as? QueryNode, node.canBeJoined, node.isOneValue,
+      !node.statement.isMap
+    else { return nil }
     // This query is no step of the query around.
     let attempt = frame.session.attempt.take()
     defer { frame.session.attempt = attempt }
