@@ -174,6 +174,25 @@ def test_the_values_of_variables_decide_how_a_query_is_split(tmp_path):
         assert [query for query, wanted, answer in found if not is_close(wanted, answer)] == []
 
 
+# Without the planner, each of these runs as it is written, on all rows at once.
+@pytest.mark.parametrize(
+    "query",
+    [
+        "select count(*) as c from t a where exists (select scaled(k, 0) from t b where b.k = a.k + 9)",
+        "select count(*) as c from t a where exists (select iif(no, k, 1) from t b where b.k = a.k + 9)",
+        "select count(*) as c from (select scaled(k, 0) as c, 2 as d from t) where c = 2",
+        'select split(iif(no, s, "a,b"), ",") as c from t',
+        "select skew(x, bool()) as a, kurtosis(x, int()) as b from t",
+        "select (select max(x) from t b where b.k = a.k map) as c from t a",
+    ],
+)
+def test_scalars_and_nulls_mean_the_same_in_every_plan(tmp_path, query):
+    [expected] = answers(tmp_path, WHOLE, [query], "enableQueryPlanner=false")
+    assert expected
+    for settings in ["", "spillThreshold=1e-6"]:
+        assert is_close(expected, answers(tmp_path, PARTITIONED, [query], settings)[0])
+
+
 def test_these_queries_need_no_gather(tmp_path):
     explained = [query.replace("select", "select [HINT_EXPLAIN]", 1) for query in SPLIT]
     plans = [f"table([runSQL({json.dumps(query)})] as plan)" for query in explained]
