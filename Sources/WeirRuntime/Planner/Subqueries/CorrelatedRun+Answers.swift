@@ -56,11 +56,15 @@ extension CorrelatedRun {
       subquery.grouped = answers
       return try answers?.values(for: self)
     }
-    if subquery.grouped != nil || PartBudget.isSet(in: frame.session), let values = try grouped() { return values }
-    do { return try joinedValues() } catch  where error.isOutOfMemory {
-      guard let values = try grouped() else { throw error }
+    // The join may fit where the groups do not, because it reads only the rows of the outer keys.
+    let isGroupedFirst = subquery.grouped != nil || PartBudget.isSet(in: frame.session)
+    do {
+      if let values = try isGroupedFirst ? grouped() : joinedValues() { return values }
+    } catch  where error.isOutOfMemory {
+      guard let values = try isGroupedFirst ? joinedValues() : grouped() else { throw error }
       return values
     }
+    return try joinedValues()
   }
 
   private func joinedValues() throws -> Vector {
