@@ -57,8 +57,8 @@ class NewerModel(StreamModel):
     def _may_await_closing(self, key: tuple) -> bool:
         """Whether a result that looks closed may belong to an open window."""
         stream = self.stream
-        if stream.kind == "session" and stream.has_open_events:
-            # A late row moves the start of an open session, and the result of its former opening stays.
+        if stream.kind in ("session", "state", "event") and stream.has_open_events:
+            # A late row moves the start of an open window, and the result of its former opening stays.
             return self._is_open(key, self.stored)
         # Count windows that start at rows with one timestamp write the same row of the target.
         times = sorted(row.time for row in self._rows_from(key, self.stored)) if stream.kind == "count" else []
@@ -76,6 +76,7 @@ class NewerModel(StreamModel):
             times, gap = sorted(row.time for row in later), stream.length * self.unit
             end = next((a for a, b in pairwise(times) if b - a > gap), max(times, default=NEVER))
             return bool(times) and end + gap >= times[-1] - stream.watermark * self.unit
+        later = [row for row in later if row.time <= self.threshold(key[0])]
         if stream.kind == "event":
             return not any(row.v is not None and row.v < 4 for row in later)
         if stream.kind == "count":
