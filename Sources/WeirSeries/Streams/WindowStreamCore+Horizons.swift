@@ -243,13 +243,14 @@ extension WindowStreamCore {
     var earliestOfAll = Int64.max
     var doubted: Set<Int> = []
     for (kind, batch) in [input.deleted, input.replaced, input.inserted].enumerated() {
-      guard let batch, batch.earliestTick < safeTick else { continue }
       let (isDeleted, isRemoved) = (kind == 0, kind < 2)
+      func firstChanged(_ time: Int64) -> Int64 { isRemoved ? time : firstRecalledTick(byRowAt: time) }
+      guard let batch, firstChanged(batch.earliestTick) < safeTick else { continue }
       let isRegular = !isRemoved || batch.earliestTick > max(ledger.lastMarkedTick, ledger.lastRetaggedTick)
       let rows = isRegular ? try filtered(batch, tick) : batch
       let spread = isRemoved ? spreadTables(of: rows) : []
       for (key, partition) in zip(rows.ledgerKeys(query.encoder), try knownPartitions(of: rows, now: now)) {
-        let (time, horizon) = (key.time, horizons[partition])
+        let (time, horizon) = (firstChanged(key.time), horizons[partition])
         let isIgnored = options.ignoresExpired && !isDeleted && time < limit && !hasOpenAnchor(in: partition)
         if isIgnored, !mayCountLateRows || time < horizon?.firstTick ?? .max { continue }
         if spread.contains(key.table) { earliestOfAll = min(earliestOfAll, time) }

@@ -371,6 +371,15 @@ final class WindowStreamCore: StreamCore {
 
   // MARK: Rows from before the stream
 
+  /// The time from which a late row may bring rows into the book: see `recallHistory`.
+  func firstRecalledTick(byRowAt time: Int64) -> Int64 {
+    guard let historyEnd, time < endOfEarlierWindows, !options.ignoresExpired, evictable == nil,
+      case .interval(let rule) = query.program.rule, case let start = rule.firstStart(reaching: time),
+      start <= historyEnd
+    else { return time }
+    return min(time, start)
+  }
+
   /// A closed window that is computed again counts the rows that were there before the stream, too.
   private func recallHistory(for rows: SeriesSource.Rows, _ intake: Intake) throws {
     guard let historyEnd, let limit = intake.limit, let intervals = book as? IntervalBook else { return }
