@@ -427,7 +427,10 @@ extension WindowStreamCore {
     guard changes.isEmpty else { return }
     var firstTicks: [Int: Int64] = [:]
     for partition in partitions where shortenedStarts[partition] == nil {
-      var place = book.place(of: finalBounds(in: partition, expiry: expiry).start, in: partition) - 1
+      var end = finalBounds(in: partition, expiry: expiry).start
+      // A delete can still empty a final interval that overlaps a later one.
+      if end > .min, case .interval(let rule) = query.program.rule { end = rule.firstStart(reaching: end) }
+      var place = book.place(of: end, in: partition) - 1
       while place > 0, !query.program.qualifies(book.window(place, of: partition)) { place -= 1 }
       guard place > 1, (book as? SequenceBook)?.lines[partition].beginsTimestamp(window: place - 1) != false else {
         continue
