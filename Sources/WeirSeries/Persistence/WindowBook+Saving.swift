@@ -19,7 +19,7 @@ extension SequenceBook {
     let count = try decoder.count()
     for _ in 0..<count {
       try Interruption.check()
-      var rows = TimeOrderedRows(inputCount: program.inputs.count)
+      var rows = TimeOrderedRows(inputCount: program.inputs.count, program.pool)
       try rows.restore(&decoder)
       let line = PartitionLine(rows, program) { _ in true }
       if let partition { lines[partition] = line } else { lines.append(line) }
@@ -163,7 +163,7 @@ extension PointStreamCore {
     try items.encoder.pool.restore(&decoder)
     numbers = try PartitionNumbers(saved: &decoder)
     for _ in 0..<(try decoder.count()) {
-      var line = TimeOrderedRows(inputCount: items.encoder.inputs.count)
+      var line = items.makeRows()
       try line.restore(&decoder)
       lines.append(line)
     }

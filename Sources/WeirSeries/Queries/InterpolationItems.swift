@@ -35,7 +35,10 @@ struct InterpolationItems {
     encoder = RowEncoder(
       keys: binding.keys.map(\.expression), inputs: scope.inputs.map(\.expression), timeColumn: time,
       secondColumn: binding.source.hasSecondKey ? 1 : nil, pool: TextPool())
+    if binding.source.hasSecondKey { encoder.pool.secondKeyForm = binding.source.columns[1].type.form }
   }
+
+  func makeRows() -> TimeOrderedRows { TimeOrderedRows(inputCount: encoder.inputs.count, encoder.pool) }
 
   /// - Returns: nil for a point that cannot be made.
   func point(_ time: Int64, partition: Int, _ rows: TimeOrderedRows) -> Point? {

@@ -51,10 +51,10 @@ struct InterpolationQuery {
     var (numbers, lines): (PartitionNumbers, [TimeOrderedRows]) = (PartitionNumbers(), [])
     words.forEach { row, key in
       let number = numbers.number(of: key)
-      if number == lines.count { lines.append(TimeOrderedRows(inputCount: encoder.inputs.count)) }
+      if number == lines.count { lines.append(items.makeRows()) }
       lines[number].insert(row)
     }
-    if lines.isEmpty, binding.keys.isEmpty { lines.append(TimeOrderedRows(inputCount: encoder.inputs.count)) }
+    if lines.isEmpty, binding.keys.isEmpty { lines.append(items.makeRows()) }
     if numbers.keys.isEmpty, binding.keys.isEmpty { numbers.addWhole() }
     var found: [InterpolationItems.Point] = []
     for (partition, line) in lines.enumerated() {

@@ -48,7 +48,7 @@ final class PointStreamCore: StreamCore {
     for partition in lines.indices where lines[partition].hasRow(of: isDropped) {
       let old = lines[partition]
       droppedEnds[partition] = max(old.last?.time ?? .min, droppedEnds[partition] ?? .min)
-      lines[partition] = TimeOrderedRows(inputCount: items.encoder.inputs.count)
+      lines[partition] = items.makeRows()
       old.forEach(from: old.start) { row in
         if !isDropped(row[1]) { lines[partition].insert(row) }
         return true
@@ -70,7 +70,7 @@ final class PointStreamCore: StreamCore {
       try stored.keep((0..<stored.count).filter { holds[$0] == 1 })
     }
     try forEach(in: stored) { row, partition in
-      if row[0] < input.expiry, let last = self.lines[partition].last, RowStamp(row) <= last { return }
+      if row[0] < input.expiry, !self.lines[partition].wouldBeLast(RowStamp(row)) { return }
       if row[0] < input.expiry, row[0] <= self.droppedEnds[partition] ?? .min { return }
       self.lines[partition].insert(row)
       self.touch(partition, row[0])
@@ -93,7 +93,7 @@ final class PointStreamCore: StreamCore {
     encoded.forEach { row, key in
       let partition = numbers.number(of: key)
       if partition == lines.count {
-        lines.append(TimeOrderedRows(inputCount: items.encoder.inputs.count))
+        lines.append(items.makeRows())
         written.append(SortedTimes())
       }
       body(row, partition)

@@ -16,7 +16,7 @@ struct PartitionLine {
   /// No state window that begins before this tick takes a row at or after it. Setting it changes no present window.
   var breakTick = Int64.min
 
-  init(_ program: PartitionProgram) { rows = TimeOrderedRows(inputCount: program.inputs.count) }
+  init(_ program: PartitionProgram) { rows = TimeOrderedRows(inputCount: program.inputs.count, program.pool) }
 
   /// The windows of some rows.
   init(
@@ -84,7 +84,7 @@ struct PartitionLine {
   mutating func add(_ row: UnsafePointer<Word>, _ program: PartitionProgram, _ effect: inout Effect) {
     let stamp = RowStamp(row)
     let previous = rows.last
-    let isLast = previous.map { $0 < stamp } ?? true
+    let isLast = rows.wouldBeLast(stamp)
     rows.insert(row)
     if case .state(let rule) = program.rule, !hasState(row, rule, program) { hasNullRows = true }
     if isLast, changes.isEmpty {
@@ -104,7 +104,7 @@ struct PartitionLine {
 
   /// Brings the windows up to date.
   mutating func settle(_ program: PartitionProgram, _ effect: inout Effect) throws {
-    let changes = self.changes.sortedInline { $0.stamp < $1.stamp }
+    let changes = self.changes.sortedInline { program.pool.precedes($0.stamp, $1.stamp) }
     self.changes = []
     var next = 0
     while next < changes.count {
@@ -146,7 +146,9 @@ struct PartitionLine {
       var index = windows.count - 1
       while index >= 0, windows[index].firstNumber + size > number {
         // Windows that were kept have seen the row already.
-        if windows[index].rowCount == 0 || windows[index].last < RowStamp(row) { extend(index, row, program, &effect) }
+        if windows[index].rowCount == 0 || program.pool.precedes(windows[index].last, RowStamp(row)) {
+          extend(index, row, program, &effect)
+        }
         index -= 1
       }
     }
@@ -250,7 +252,7 @@ struct PartitionLine {
   ) {
     let (rows, end) = (self.rows, RowStamp(row))
     rows.forEach(from: rows.position(after: first)) { skipped in
-      guard RowStamp(skipped) < end else { return false }
+      guard program.pool.precedes(RowStamp(skipped), end) else { return false }
       extendLast(skipped, program, &effect)
       return true
     }
@@ -281,8 +283,8 @@ struct PartitionLine {
   private mutating func addBetween(
     _ row: UnsafePointer<Word>, _ stamp: RowStamp, _ program: PartitionProgram, _ effect: inout Effect
   ) -> Bool {
-    let next = windows.partitionPoint(where: { $0.first < stamp })
-    let isInside = next > 0 && stamp < windows[next - 1].last
+    let next = windows.partitionPoint(where: { program.pool.precedes($0.first, stamp) })
+    let isInside = next > 0 && program.pool.precedes(stamp, windows[next - 1].last)
     switch program.rule {
     case .session(let tolerance):
       if !isInside {
@@ -344,16 +346,17 @@ struct PartitionLine {
   private mutating func rebuild(
     _ changes: [(stamp: RowStamp, weight: Int)], from index: Int, _ program: PartitionProgram, _ effect: inout Effect
   ) -> Int {
-    let first = changes[index].stamp
+    let (first, pool) = (changes[index].stamp, program.pool)
     var all = windows
     // Windows that ended before the change stay; the row behind may still join the last of them.
-    var kept = all.partitionPoint(where: { $0.first < first })
-    while kept > 0, !(all[kept - 1].last < first) { kept -= 1 }
-    var position = rows.position(of: kept < all.count ? min(all[kept].first, first) : first)
+    var kept = all.partitionPoint(where: { pool.precedes($0.first, first) })
+    while kept > 0, !pool.precedes(all[kept - 1].last, first) { kept -= 1 }
+    var beginsEarlier: Bool { kept < all.count && pool.precedes(all[kept].first, first) }
+    var position = rows.position(of: beginsEarlier ? all[kept].first : first)
     if case .event(let rule) = program.rule, rule.hasStreaks {
       // Rows after the last of them may have confirmed its end, or begun the next start.
       kept = max(0, kept - 1)
-      position = kept < all.count && all[kept].first < first ? rows.position(of: all[kept].first) : rows.start
+      position = beginsEarlier ? rows.position(of: all[kept].first) : rows.start
     }
     // The others are put aside, but for those that a new row may belong to.
     let base = max(0, kept - program.rule.overlap)
@@ -374,13 +377,13 @@ struct PartitionLine {
     rows.forEach(from: position) { row in
       let stamp = RowStamp(row)
       var isChanged = false
-      while nextChange < changes.count, changes[nextChange].stamp <= stamp {
+      while nextChange < changes.count, !pool.precedes(stamp, changes[nextChange].stamp) {
         isChanged = isChanged || changes[nextChange].stamp == stamp
         weight += changes[nextChange].weight
         nextChange += 1
         unchangedCount = 0
       }
-      while nextOld < all.count, all[nextOld].first < stamp { nextOld += 1 }
+      while nextOld < all.count, pool.precedes(all[nextOld].first, stamp) { nextOld += 1 }
       if nextChange > index, !isChanged, nextOld < all.count, all[nextOld].first == stamp {
         if case .count(let size, 1) = program.rule {
           // Each row begins a window, so the windows that begin after the change have the same rows as before.
@@ -412,7 +415,7 @@ struct PartitionLine {
       if !isChanged { unchangedCount += 1 }
       return true
     }
-    if slidesByRow { for window in windows where first <= window.last { effect.add(window.start) } }
+    if slidesByRow { for window in windows where !pool.precedes(window.last, first) { effect.add(window.start) } }
     let end = isSettled ? nextOld : all.count
     for index in kept..<end { effect.add(all[index].start) }
     // A window that is kept ends elsewhere when the one after it has gone.

@@ -159,7 +159,7 @@ final class SequenceBook: WindowBook {
 
   /// The rows of some entries.
   func ordered(_ entries: [Word]) throws -> TimeOrderedRows {
-    var rows = TimeOrderedRows(inputCount: program.inputs.count)
+    var rows = TimeOrderedRows(inputCount: program.inputs.count, program.pool)
     try RowEncoder.Rows(words: entries, width: entryWidth, keys: [], keyCount: 0).forEach { row, _ in
       try Interruption.check(atRow: rows.count)
       rows.insert(row)
@@ -298,7 +298,7 @@ final class SequenceBook: WindowBook {
 extension PartitionLine {
   fileprivate func forEachRow(of window: Window, _ program: PartitionProgram, _ body: (UnsafePointer<Word>) -> Void) {
     rows.forEach(from: rows.position(of: window.first)) { row in
-      guard RowStamp(row) <= window.last else { return false }
+      guard !program.pool.precedes(window.last, RowStamp(row)) else { return false }
       if case .state(let rule) = program.rule, !rule.countsNullRows,
         row[RowStamp.wordCount + rule.input] == program.inputs[rule.input].nullWord
       {

@@ -55,10 +55,11 @@ final class TextPool {
   /// The form of the second column of the rows' key. Only for `.integer` does `RowStamp.second` have its order.
   var secondKeyForm = ValueForm.integer
 
-  /// The order of two rows by their keys.
+  /// The order of two rows by their keys. A stamp without a second key is before those with one.
   @inline(__always)
   func precedes(_ left: RowStamp, _ right: RowStamp) -> Bool {
-    guard left.time == right.time, left.table == right.table, left.second != right.second, secondKeyForm != .integer
+    guard left.time == right.time, left.table == right.table, left.second != right.second, secondKeyForm != .integer,
+      left.second != .min, right.second != .min
     else { return left < right }
     return secondKeyForm.precedes(left.second, right.second, self)
   }

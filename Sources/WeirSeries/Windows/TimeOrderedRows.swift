@@ -1,6 +1,6 @@
 import CKernels
 
-/// The rows of one partition in the order of their stamps: the stamp and the inputs of a query, as words.
+/// The rows of one partition in the order of their keys: the stamp and the inputs of a query, as words.
 ///
 /// They lie in chunks, so that a late row moves few others.
 struct TimeOrderedRows {
@@ -8,10 +8,25 @@ struct TimeOrderedRows {
   let width: Int
   private var chunks: [[Word]] = []
   private(set) var count = 0
+  /// Nil where the words of the stamps have the order of the keys.
+  private let pool: TextPool?
 
   private static let chunkRowsMax = 512
 
-  init(inputCount: Int) { width = RowStamp.wordCount + inputCount }
+  init(inputCount: Int, _ pool: TextPool) {
+    width = RowStamp.wordCount + inputCount
+    self.pool = pool.secondKeyForm == .integer ? nil : pool
+  }
+
+  @inline(__always)
+  private func precedes(_ left: RowStamp, _ right: RowStamp) -> Bool {
+    guard left.time == right.time, let pool else { return left < right }
+    return pool.precedes(left, right)
+  }
+
+  /// Whether a row is after all present ones.
+  @inline(__always)
+  func wouldBeLast(_ stamp: RowStamp) -> Bool { last.map { precedes($0, stamp) } ?? true }
 
   /// A place between rows.
   struct Position: Comparable {
@@ -43,14 +58,14 @@ struct TimeOrderedRows {
     var (low, high) = (0, chunks.count)
     while low < high {
       let middle = (low + high) / 2
-      if stamp(middle, rowCount(middle) - 1) < wanted { low = middle + 1 } else { high = middle }
+      if precedes(stamp(middle, rowCount(middle) - 1), wanted) { low = middle + 1 } else { high = middle }
     }
     guard low < chunks.count else { return Position(chunk: low, row: 0) }
     let chunk = low
     (low, high) = (0, rowCount(chunk))
     while low < high {
       let middle = (low + high) / 2
-      if stamp(chunk, middle) < wanted { low = middle + 1 } else { high = middle }
+      if precedes(stamp(chunk, middle), wanted) { low = middle + 1 } else { high = middle }
     }
     return Position(chunk: chunk, row: low)
   }
@@ -86,7 +101,7 @@ struct TimeOrderedRows {
   mutating func insert(_ row: UnsafePointer<Word>) {
     let stamp = RowStamp(row)
     count += 1
-    if last.map({ $0 < stamp }) ?? true {
+    if wouldBeLast(stamp) {
       if chunks.isEmpty || chunks[chunks.count - 1].count >= Self.chunkRowsMax * width { chunks.append([]) }
       chunks[chunks.count - 1].append(contentsOf: UnsafeBufferPointer(start: row, count: width))
       last = stamp
@@ -109,7 +124,7 @@ struct TimeOrderedRows {
     var removed = 0
     while true {
       let position = position(of: first)
-      guard position.chunk < chunks.count, stamp(position.chunk, position.row) <= last else { break }
+      guard position.chunk < chunks.count, !precedes(last, stamp(position.chunk, position.row)) else { break }
       let start = position.row * width
       chunks[position.chunk].removeSubrange(start..<start + width)
       if chunks[position.chunk].isEmpty { chunks.remove(at: position.chunk) }

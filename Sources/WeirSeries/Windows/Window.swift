@@ -46,9 +46,12 @@ struct Window {
   mutating func add(_ row: UnsafePointer<Int64>, _ program: PartitionProgram) {
     let stamp = RowStamp(row)
     rowCount += 1
-    if stamp < last { isDisordered = true }
-    if stamp < first { first = stamp }
-    if last < stamp { last = stamp }
+    if program.pool.precedes(stamp, last) {
+      isDisordered = true
+      if program.pool.precedes(stamp, first) { first = stamp }
+    } else {
+      last = stamp
+    }
     for index in states.indices {
       let aggregate = program.aggregates[index]
       states[index].add(
