@@ -240,9 +240,11 @@ class NewerModel(StreamModel):
             elif window.is_closed and is_reached and (stream.has_delete_recalc if deleted else not self.ignores_late):
                 allowed[partition, window.start] = (UNCHANGED, self._compute(partition, window, stored))
         is_early = stream.has_delay or stream.has_history
-        for start, window in before.items() if deleted and is_early and stream.has_delete_recalc else ():
+        for start, window in before.items() if is_early and stream.has_delete_recalc and self.is_interval else ():
             # `max_delay` or the history has computed this open window, and `delete_recalc` computes it again.
-            if not window.is_closed and (partition, start) in self.shown and self.is_interval:
+            # An update also empties it if `pre_filter` leaves out the new row.
+            is_emptied = bool(window.rows) and not (start in group.windows and group.windows[start].rows)
+            if (deleted or is_emptied) and not window.is_closed and (partition, start) in self.shown:
                 allowed.setdefault((partition, start), (UNCHANGED, self._compute(partition, window, stored)))
         if self.is_interval and stream.has_ignore_empty:
             # A window that has lost its last row may be computed once more.
