@@ -60,10 +60,14 @@ class NewerModel(StreamModel):
         if stream.kind in ("session", "state", "event") and stream.has_open_events:
             # A late row moves the start of an open window, and the result of its former opening stays.
             return self._is_open(key, self.stored)
-        # Count windows that start at rows with one timestamp write the same row of the target.
-        times = sorted(row.time for row in self._rows_from(key, self.stored)) if stream.kind == "count" else []
+        # Windows that start at rows with one timestamp write the same row of the target.
+        times = sorted(row.time for row in self._rows_from(key, self.stored))
         last = times.count(key[1]) - 1
-        return last > 0 and min(times[last + stream.length - 1 :], default=END_OF_TIME) >= self.threshold(key[0])
+        if last < 1 or stream.kind not in ("count", "state", "event"):
+            return False
+        if stream.kind == "count":
+            return min(times[last + stream.length - 1 :], default=END_OF_TIME) >= self.threshold(key[0])
+        return self._is_open((key[0], key[1] + 1), self.stored)
 
     def _rows_from(self, key: tuple, stored: list[Row]) -> list[Row]:
         stream = self.stream
