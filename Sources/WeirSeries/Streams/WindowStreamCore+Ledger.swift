@@ -82,7 +82,9 @@ extension WindowStreamCore {
   /// change of tags needs that for all rows, and `withoutExpiredHistory` for those that have expired.
   func markRewrittenRows(_ rows: SeriesSource.Rows) {
     guard ledger.lastMarkedTick > .min, rows.earliestTick <= ledger.lastMarkedTick, evictable != nil else { return }
-    let readsTags = eventRules == nil && source.tagColumns.contains { reads($0) || source.used.contains($0) }
+    // Nested windows would take such a mark for that of an ignored row.
+    guard eventRules == nil else { return }
+    let readsTags = source.tagColumns.contains { reads($0) || source.used.contains($0) }
     guard readsTags || rows.earliestTick < ledger.expiry else { return }
     let keys = rows.ledgerKeys(query.encoder).filter { $0.time <= ledger.earlierTick(of: $0.table) }
     // The next flush removes the marks of expired rows, unless their windows are open.
