@@ -39,6 +39,7 @@ class _Session(Protocol):
     """The part of `Session` that a subscription uses."""
 
     _subscriptions: set[Subscription]
+    _is_shut_down: bool
 
     def run(self, script: str, *arguments: object) -> Any: ...
     def session(self) -> contextlib.AbstractContextManager[_Session]: ...
@@ -120,11 +121,11 @@ class Subscription:
             if self._session._is_shut_down:
                 return
             raise
-        with helper:
+        with helper as session:
             try:
-                helper.run(_UNSUBSCRIBE, self._table, self._action)
+                session.run(_UNSUBSCRIBE, self._table, self._action)
             except Error:
-                if not helper._is_shut_down:
+                if not session._is_shut_down:
                     raise
 
     def _join(self) -> None:
