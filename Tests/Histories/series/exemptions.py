@@ -42,9 +42,11 @@ def forbids_composite_key(stream: Definition) -> bool:
 def forbids_expired_row(streams: list[Definition], database: Database, table: str, time: int) -> bool:
     """A virtual table joins the expired rows of its sources only until a flush, unless a window retains them.
 
-    TDengine rejects such rows ("Data Ingestion"); `docs/storage.md` has Weir's rule.
+    No window retains rows from before its stream. TDengine rejects expired rows ("Data Ingestion"), and
+    `docs/storage.md` has Weir's rule.
     """
-    if time >= database.first_kept or not any(each.is_on_virtual_table and not each.has_windows for each in streams):
+    virtual = [each for each in streams if each.is_on_virtual_table]
+    if time >= database.first_kept or all(each.has_windows and not each.has_earlier_rows for each in virtual):
         return False
     others = {source for child in database.readers([table]).values() for source in child.sources} - {table}
     return any(row.time == time and row.tbname in others for row in database.rows.values())

@@ -518,6 +518,8 @@ class Plan:
         if stream.is_on_virtual_table:
             if not self._prepare_virtual(source):
                 return
+            if self.database.rows:
+                stream.flags.add("earlier_rows")
         elif not stream.is_chained:
             self._family(source)
         for other in self._upstreams(stream):
