@@ -69,9 +69,16 @@ final class PointStreamCore: StreamCore {
       let holds = mask.pointer(Int64.self)
       try stored.keep((0..<stored.count).filter { holds[$0] == 1 })
     }
+    // The last rows before the statement, whose own rows with one timestamp need not come in the order of their keys.
+    var lastRows: [Int: RowStamp] = [:]
     try forEach(in: stored) { row, partition in
-      if row[0] < input.expiry, !self.lines[partition].wouldBeLast(RowStamp(row)) { return }
-      if row[0] < input.expiry, row[0] <= self.droppedEnds[partition] ?? .min { return }
+      if row[0] < input.expiry {
+        let last = lastRows[partition] ?? self.lines[partition].last ?? RowStamp(time: .min)
+        lastRows[partition] = last
+        guard self.items.encoder.pool.precedes(last, RowStamp(row)), row[0] > self.droppedEnds[partition] ?? .min else {
+          return
+        }
+      }
       self.lines[partition].insert(row)
       self.touch(partition, row[0])
     }
