@@ -53,13 +53,13 @@ package struct KernelError: CausedError, Sendable {
 }
 
 extension KernelError {
-  /// The same error with `prefix` before its text.
+  /// Returns a copy of the error with `prefix` before its text.
   package func prefixed(_ prefix: String) -> KernelError { KernelError(kind, prefix + text, hint: hint, cause: cause) }
 
-  /// The same error with another hint.
+  /// Returns a copy of the error with another hint.
   package func hinting(_ hint: String?) -> KernelError { KernelError(kind, text, hint: hint, cause: cause) }
 
-  /// The same error with another cause.
+  /// Returns a copy of the error with another cause.
   package func caused(by cause: ErrorCause) -> KernelError { KernelError(kind, text, hint: hint, cause: cause) }
 
   /// Whether the text begins with the name of a function already, so that it must not get the name again.
