@@ -7,6 +7,7 @@ import dataclasses
 import hashlib
 import os
 import pathlib
+import re
 import tempfile
 import threading
 import time
@@ -121,6 +122,13 @@ class Job:
                 session.run(self.script)
                 yield session
 
+    def names_frame(self, line: int | None, column: int | None) -> bool:
+        """Tells whether the name of a Dask frame stands at this location of the script or of the query."""
+        if line is None or column is None:
+            return False
+        rests = (row[column - 1 :] for text in (self.script, self.query) for row in text.split("\n")[line - 1 : line])
+        return any(re.split(r"\W", rest)[0] in self.schemas for rest in rests)
+
     def finish(self, rows: Table) -> Any:
         """The result for the rows of the query, in Arrow. Each call of a function has a new session."""
         if self.function is None:
@@ -185,7 +193,7 @@ class Plan:
             steps, session["weirStep"], knows_columns, self.shape = session.run("weirPlanner", *arguments)
         except BaseException as error:
             self.close()
-            if isinstance(error, Error) and error.kind == "name" and error.message.split(" ")[-1] in job.schemas:
+            if isinstance(error, Error) and error.kind == "name" and job.names_frame(error.line, error.column):
                 error.args = (f"{error}\nA Dask frame is only a table after `from`, in the query or its subqueries.",)
             raise
         self.steps = [Step(kind, text, inputs.to_list(), details.to_list()) for kind, text, inputs, details in steps]
