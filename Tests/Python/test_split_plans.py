@@ -153,6 +153,10 @@ SPLIT = [
     "select wcovar(x, k, part), percentileRank(x, two), skew(x, no), maxPositiveStreak(k - 3) from t",
     "select isMonotonic(day), isMonotonic(part), isMonotonicDecreasing(-int(day)), isMonotonic(s) from t",
     "select isMonotonic(ts.hour()), isMonotonic(day), maxPositiveStreak(k) from t group by part",
+    "select maxDrawdown(x - 9) as a, mdd(k, no) as b, autocorr(x, two) as c, autocorr(ts, 13) as d, sum(k) from t",
+    "select autocorr(k, 0) as a, autocorr(k, 99) as b, maxDrawdown(x) * 2 as c from t where part = 1",
+    "select crossStat(x, k) as `a`b`c`d`e`f, crossStat(decimal64(x, 2), iif(day > 2024.02.01, k, NULL))[1] as g from t",
+    "select wslr(x, k, part + 1, yes) as `a`b`c, wslr(k, x, x)[1] as d from t",
     "select maxPositiveStreak(k) filter (where k > 99) as a, wcovar(x, k, k) filter (where part = 1) as b from t",
 ]
 CORRELATED = [

@@ -13,7 +13,8 @@ extension StandardCatalog {
       call.arguments[0] = .vector(try winsorized(call))
       return call[0].copy()
     },
-    Builtin("wslr(Y, X, W, [mse=false])", isAggregate: true) { call in try weightedRegression(call) },
+    Builtin("wslr(Y, X, W, [mse=false])", isAggregate: true) { call in try weightedRegression(call) }
+      .folding(columns: 3) { call in .weightedRegression(withError: try call.bool(3, default: false)) },
     Builtin("zscore(X)", axis: .vector, isConcurrent: true) { call in
       let values = try numbers(call, 0)
       let known = values.filter { !$0.isNull && !$0.isNaN }

@@ -37,7 +37,12 @@ extension StandardCatalog {
       .merging(by: .again("contextSum2(X, Y)", "sum(part)", columns: 2)),
     Builtin("contextCount(X, Y)", isAggregate: true) { call in try ofBothPresent(call, .count) }
       .merging(by: .again("contextCount(X, Y)", "int(sum(part))", columns: 2)),
-    Builtin("crossStat(X, Y)") { call in try crossStat(call) },
+    Builtin("crossStat(X, Y)") { call in
+      .vector(try crossStat(try call.vector(0), try call.vector(1), call.session))
+    }.folding(columns: 2) { call in
+      let session = call.session
+      return .sums { try crossStat($0[0], $0[1], session) }
+    },
     Builtin("corrMatrix(X)") { call in try columnsByColumns(call, .correlation) },
     Builtin("covarMatrix(X)") { call in try columnsByColumns(call, .covariance) },
   ]
@@ -65,7 +70,7 @@ extension StandardCatalog {
       let lag = try call.int(1)
       guard lag >= 0 else { throw call.invalid(1, "must not be negative") }
       return .double(Association.autocorrelation(try Numbers.present(try call.vectorOrScalar(0)), lag: lag))
-    },
+    }.folding { call in .autocorrelation(lag: try call.int(1)) },
     Builtin("acf(X, maxLag)") { call in
       let values = try Numbers.present(try call.vector(0))
       let lags = try call.int(1)
@@ -97,14 +102,13 @@ extension StandardCatalog {
     }
   }
 
-  private static func crossStat(_ call: borrowing Call) throws -> Cell {
-    let (x, y) = (try call.vector(0), try call.vector(1))
+  private static func crossStat(_ x: Vector, _ y: Vector, _ session: SessionContext) throws -> AnyVector {
     guard x.count == y.count else {
       throw KernelError.shape("crossStat: the vectors differ in length: \(x.count) and \(y.count)")
     }
     let rows = try (0..<x.count).filterRows { !x.isNull(at: $0) && !y.isNull(at: $0) }
     let (left, right) = (try x.gather(rows), try y.gather(rows))
-    let threads = call.session.host.threads
+    let threads = session.host.threads
     let result = AnyVector(capacity: 6)
     result.push(.int(rows.count))
     result.push(try Aggregate.sum.whole([left], threads))
@@ -112,7 +116,7 @@ extension StandardCatalog {
     result.push(try Aggregate.sumOfSquares.whole([left], threads))
     result.push(try Aggregate.sumOfSquares.whole([right], threads))
     result.push(try Aggregate.weightedSum.whole([left, right], threads))
-    return .vector(result)
+    return result
   }
 
   private static func columnsByColumns(_ call: borrowing Call, _ aggregate: Aggregate) throws -> Cell {

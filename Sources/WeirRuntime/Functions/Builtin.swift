@@ -59,8 +59,8 @@ package enum ElementTest: Sendable {
 /// A kernel for `over` windows: one value per range of rows; nil when it does not support these types.
 package typealias WindowedKernel = @Sendable (_ arguments: [Vector], _ ranges: RowRanges) throws -> Vector?
 
-/// A fast path for a call with one argument, which has no side effect and gives an inline scalar. Gives `.missing` when
-/// the body has to compute the result.
+/// A fast path for a call with one argument, which has no side effect and gives a scalar that the caller owns. Gives
+/// `.missing` when the body has to compute the result.
 package typealias ScalarFunction = @Sendable (RawCell) -> RawCell
 
 /// The declaration of a built-in function. Its description and examples are in `Sources/CWeir/Topics`.
@@ -149,6 +149,8 @@ package final class Builtin: @unchecked Sendable {
   private var hasFixedOrigin: (@Sendable (_ argument: (Int) -> KnownArgument) -> Bool)?
   /// How partial results are merged where `merge` does not say it.
   package private(set) var formula: MergeFormula?
+  /// How an aggregate that cannot be merged takes its rows in parts.
+  private(set) var fold: Fold.Form?
 
   package init(
     _ signature: String, aliases: [String] = [], axis: AxisRule = .whole, isAggregate: Bool? = nil,
@@ -208,6 +210,12 @@ package final class Builtin: @unchecked Sendable {
   /// Sets `formula`.
   package func merging(by formula: MergeFormula) -> Builtin {
     self.formula = formula
+    return self
+  }
+
+  /// Sets `fold`.
+  package func folding(columns: Int = 1, _ make: @escaping @Sendable (borrowing Call) throws -> Fold) -> Builtin {
+    fold = Fold.Form(columnCount: columns, make: make)
     return self
   }
 

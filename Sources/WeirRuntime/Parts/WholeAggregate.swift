@@ -1,8 +1,8 @@
 import WeirSyntax
 import WeirTables
 
-/// An aggregate over all rows that has no partial aggregates: a count of distinct values, or a quantile. It spills the
-/// values of its one column.
+/// An aggregate over all rows that has no partial aggregates: a `Fold`, a count of distinct values, or a quantile. The
+/// last two spill the values of their column.
 ///
 ///     let median = try WholeAggregate(plan, first, budget)
 ///     for part in parts { try median.add(part) }
@@ -10,32 +10,37 @@ import WeirTables
 package final class WholeAggregate {
   package struct Plan {
     let text: String
-    fileprivate let name: String
+    fileprivate let function: BuiltinFunction
     fileprivate let call: PlannedExpression
-    /// The caller has to check it in each run.
-    let values: PlannedExpression
-    /// The share and the interpolation of a quantile.
+    /// The caller has to check them in each run.
+    let columns: [PlannedExpression]
+    /// The other arguments, such as the share and the interpolation of a quantile.
     fileprivate let options: [PlannedExpression]
 
+    fileprivate var name: String { function.declaration.name }
+
     /// Nil for another aggregate.
-    /// - Parameter name: of the built-in function that is called.
-    init?(_ expression: Expression, _ call: PlainCall, name: String, _ query: QueryExecution) throws {
+    init?(_ expression: Expression, _ call: PlainCall, _ function: BuiltinFunction, _ query: QueryExecution) throws {
+      let (name, fold) = (function.declaration.name, function.declaration.fold)
       let optionCounts = ["count": 0...0, "nunique": 0...0, "med": 0...0, "quantile": 1...2, "percentile": 1...2]
-      guard optionCounts[name]?.contains(call.arguments.count - 1) == true,
-        let operand = name == "count" ? call.arguments[0].distinctOperand : call.arguments[0],
-        case let properties = ExpressionProperties(operand, query.binder), properties.readsColumns,
-        properties.isRowwise,
-        call.arguments.dropFirst().allSatisfy({ ExpressionProperties($0, query.binder).isFixed })
+      let columnCount = fold?.columnCount ?? 1
+      guard fold != nil || optionCounts[name]?.contains(call.arguments.count - 1) == true else { return nil }
+      let operands = call.arguments.prefix(columnCount).compactMap { name == "count" ? $0.distinctOperand : $0 }
+      let others = call.arguments.dropFirst(columnCount)
+      guard operands.count == columnCount,
+        operands.map({ ExpressionProperties($0, query.binder) }).allSatisfy({ $0.readsColumns && $0.isRowwise }),
+        others.allSatisfy({ ExpressionProperties($0, query.binder).isFixed })
       else { return nil }
       text = TreePrinter.metacode.text(expression)
-      self.name = name
+      self.function = function
       self.call = PlannedExpression(expression)
-      values = PlannedExpression(operand)
-      options = call.arguments.dropFirst().map { PlannedExpression($0) }
+      columns = operands.map { PlannedExpression($0) }
+      options = others.map { PlannedExpression($0) }
     }
   }
 
   private enum Values {
+    case folded(Fold)
     case distinct(DistinctRows)
     case sorted(RowSorter, fraction: Double, Interpolation)
   }
@@ -48,6 +53,14 @@ package final class WholeAggregate {
     self.plan = plan
     // The function itself checks its arguments.
     _ = try row.value(of: plan.call)
+    if let form = plan.function.declaration.fold {
+      let list = ArgumentList(capacity: plan.columns.count + plan.options.count)
+      for column in plan.columns { list.push(.vector(try row.keyColumn(column))) }
+      for option in plan.options { list.push(try row.value(of: option)) }
+      let call = Call(list.base, count: list.count, state: row.frame.state, function: plan.function)
+      values = .folded(try withExtendedLifetime(list) { try form.make(call) })
+      return
+    }
     guard plan.name != "count", plan.name != "nunique" else {
       values = .distinct(DistinctRows(keyCount: 1, isNumbered: false, budget))
       return
@@ -60,11 +73,12 @@ package final class WholeAggregate {
   }
 
   func add(_ part: QueryExecution) throws {
-    let column = try part.keyColumn(plan.values)
+    let columns = try plan.columns.map(part.keyColumn)
     switch values {
-    case .distinct(let rows): try rows.add([column])
+    case .folded(let fold): try fold.add(columns)
+    case .distinct(let rows): try rows.add(columns)
     case .sorted(let sorter, _, _):
-      let present = try Numbers.vector(try Numbers.present(column))
+      let present = try Numbers.vector(try Numbers.present(columns[0]))
       try sorter.add([present], keys: [SortKey(present)])
     }
   }
@@ -73,6 +87,10 @@ package final class WholeAggregate {
   /// - Precondition: a part was added.
   func finish() throws -> Vector {
     switch values {
+    case .folded(let fold):
+      let value = AnyVector(capacity: 1)
+      value.push(try fold.value())
+      return try ResultAssembly.collapsed(value)
     case .distinct(let rows):
       var count = 0
       try rows.finish { columns, _ in

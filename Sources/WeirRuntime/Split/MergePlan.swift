@@ -116,7 +116,8 @@ package final class MergePlan {
     else { return false }
     resultNames = isPivot ? [] : Set(named.map(\.name))
     let items = try query.items()
-    for item in items where try item.names.count > 1 || !admit(item.value.expression, query) { return false }
+    guard isOfParts && clause == nil || items.allSatisfy({ $0.names.count == 1 }) else { return false }
+    for item in items where try !admit(item.value.expression, query) { return false }
     // `order by` sees the columns of the pivot.
     if isPivot {
       return Set(items.map { TreePrinter.metacode.text($0.value.expression) }) == Set(aggregations.map(\.text))
@@ -160,15 +161,16 @@ package final class MergePlan {
   private func admitAggregate(_ expression: Expression, _ query: QueryExecution) throws -> Bool {
     let (function, filter) = expression.withoutFilter
     guard isOfParts || filter == nil, let call = PlainCall(function),
-      let declaration = (query.binder.lowerer.function(named: call.name) as? BuiltinFunction)?.declaration
+      let builtin = query.binder.lowerer.function(named: call.name) as? BuiltinFunction
     else { return false }
+    let declaration = builtin.declaration
     let text = TreePrinter.metacode.text(expression)
     if aggregations.contains(where: { $0.text == text }) || wholes.contains(where: { $0.text == text }) { return true }
     if isOfParts, query.plan.grouping == nil, filter == nil,
-      let whole = try WholeAggregate.Plan(expression, call, name: declaration.name, query)
+      let whole = try WholeAggregate.Plan(expression, call, builtin, query)
     {
       wholes.append(whole)
-      checks.append(try whole.values.check(query))
+      checks += try whole.columns.map { try $0.check(query) }
       return true
     }
     var columns = call.arguments

@@ -55,7 +55,7 @@ package struct MergedGroups {
   func result(of query: QueryExecution) throws -> QueryResult {
     var items: [ItemValue] = []
     for item in try query.items() {
-      if let column = values(of: item.value.expression) {
+      if item.names.count == 1, let column = values(of: item.value.expression), !(column is AnyVector) {
         items.append(ItemValue(name: item.names[0], content: .scalar(column)))
         continue
       }

@@ -12,6 +12,15 @@ extension ScienceCatalog {
       let column = try call.vector(0)
       let falls = try drawdowns(call).step([column], BatchGroups(rowCount: column.count))
       return column.isEmpty ? .double(.null) : falls.cell(at: column.count - 1)
+    }.folding { call in
+      let running = try drawdowns(call)
+      var worst = Double.null
+      return Fold { columns in
+        let count = columns[0].count
+        worst = try running.step(columns, BatchGroups(rowCount: count)).cell(at: count - 1).asDouble()
+      } value: {
+        .double(worst)
+      }
     },
     Builtin(alongRows: "cummdd(X, [ratio=true])", axis: .vector, running: RunningForm(columns: 0..<1, make: drawdowns)),
     Builtin(
