@@ -22,7 +22,10 @@ extension StepCompiler {
     case let node as IndexNode: return try load(try element(of: try value(node.target), at: node.indices))
     case let node as UnaryCallNode:
       let argument = try value(node.parts.arguments[0])
-      return try produce(.function, node.scalar(argument.sample).tag, argument, subject: node)
+      let sample = Cell(owning: node.scalar(argument.sample))
+      // A temporary owns no object.
+      guard !sample.isHeap else { throw Unsupported() }
+      return try produce(.function, sample.raw.tag, argument, subject: node)
     case let node as CallNode: return try call(node)
     case let node as ScriptCallNode: return try inline(node)
     case let node as DynamicCallNode: return try inline(node)
@@ -131,6 +134,13 @@ extension StepCompiler {
     guard !opcodes.isEmpty, let (first, second) = try promoted(left, right) else {
       let tag = operation.apply(scalars: left.sample, right.sample).tag
       return try produce(.operation, tag, left, right, operation: operation)
+    }
+    if operation == .divide || operation == .modulo, second.kind == .constant, second.sample.isInteger,
+      case let divisor = second.words.pointee.integer, divisor > 0
+    {
+      let result = try produce(operation == .divide ? .divideByConstant : .moduloByConstant, first.tag, first, second)
+      code.drafts[code.drafts.count - 1].instruction.subject = .init(bitPattern: UInt.max / UInt(divisor))
+      return result
     }
     let opcode = opcodes[first.tag == Cell.intTag ? 0 : first.tag == Cell.longTag ? 1 : 2]
     return try produce(opcode, operation == .ratio ? Cell.doubleTag : first.tag, first, second)

@@ -4,64 +4,139 @@ extension TypedInstruction.Opcode {
   /// The function that runs the instruction (threaded code); nil for one that `TypedProgram` runs itself.
   var handler: TypedInstruction.Handler? {
     switch self {
-    case .addInts: return { run($0) { $0.ints(AddOperation.self) } }
-    case .subtractInts: return { run($0) { $0.ints(SubtractOperation.self) } }
-    case .multiplyInts: return { run($0) { $0.ints(MultiplyOperation.self) } }
-    case .divideInts: return { run($0) { $0.ints(DivideOperation.self) } }
-    case .ratioInts: return { run($0) { $0.ints(RatioOperation.self) } }
-    case .moduloInts: return { run($0) { $0.ints(ModuloOperation.self) } }
-    case .addLongs: return { run($0) { $0.longs(AddOperation.self) } }
-    case .subtractLongs: return { run($0) { $0.longs(SubtractOperation.self) } }
-    case .multiplyLongs: return { run($0) { $0.longs(MultiplyOperation.self) } }
-    case .divideLongs: return { run($0) { $0.longs(DivideOperation.self) } }
-    case .ratioLongs: return { run($0) { $0.longs(RatioOperation.self) } }
-    case .moduloLongs: return { run($0) { $0.longs(ModuloOperation.self) } }
-    case .addDoubles: return { run($0) { $0.doubles(AddOperation.self) } }
-    case .subtractDoubles: return { run($0) { $0.doubles(SubtractOperation.self) } }
-    case .multiplyDoubles: return { run($0) { $0.doubles(MultiplyOperation.self) } }
-    case .divideDoubles: return { run($0) { $0.doubles(DivideOperation.self) } }
-    case .ratioDoubles: return { run($0) { $0.doubles(RatioOperation.self) } }
-    case .moduloDoubles: return { run($0) { $0.doubles(ModuloOperation.self) } }
-    case .lessIntegers: return { run($0) { $0.branch(LessOperation.compare($0.left.integer, $0.right.integer)) } }
-    case .lessOrEqualIntegers:
-      return { run($0) { $0.branch(LessOrEqualOperation.compare($0.left.integer, $0.right.integer)) } }
-    case .equalIntegers: return { run($0) { $0.branch(EqualOperation.compare($0.left.integer, $0.right.integer)) } }
-    case .lessDoubles: return { run($0) { $0.branch(LessOperation.compare($0.left.double, $0.right.double)) } }
-    case .lessOrEqualDoubles:
-      return { run($0) { $0.branch(LessOrEqualOperation.compare($0.left.double, $0.right.double)) } }
-    case .equalDoubles: return { run($0) { $0.branch(EqualOperation.compare($0.left.double, $0.right.double)) } }
-    case .negateDouble: return { run($0) { $0.give(NegateOperation.double($0.left.double)) } }
-    case .intToLong: return { run($0) { $0.give(.long(RawCell(tag: Cell.intTag, bits: $0.left.bits).widened)) } }
-    case .intToDouble: return { run($0) { $0.give(.double(RawCell(tag: Cell.intTag, bits: $0.left.bits).floated)) } }
-    case .longToDouble: return { run($0) { $0.give(.double(RawCell.long($0.left.integer).floated)) } }
-    case .move: return { run($0) { $0.give(RawCell(tag: $0.pointee.tag, bits: $0.left.bits)) } }
-    case .assign: return { run($0) { $0.assign(RawCell(tag: $0.pointee.tag, bits: $0.left.bits)) } }
-    case .jump: return { run($0) { $0.target } }
-    case .checkTag: return { run($0) { $0.left.tag == $0.pointee.tag ? $0 + 1 : $0.failure } }
-    case .checkCode: return { run($0) { $0.checkCode() } }
-    case .capture: return { run($0) { $0.capture() } }
-    case .operation: return { run($0) { $0.giveChecked($0.pointee.operation.apply(scalars: $0.left, $0.right)) } }
-    case .element: return { run($0) { $0.giveChecked(ElementNode.scalar($0.left, $0.right)) } }
-    case .function: return { run($0) { $0.function() } }
-    case .storeElement: return { run($0) { $0.storeElement() } }
-    case .locate: return { run($0) { $0.locate() } }
-    case .beginRange: return { run($0) { $0.beginRange() } }
-    case .nextNumber: return { run($0) { $0.next { $0.pointee.number } } }
-    case .nextElement: return { run($0) { $0.next { $0.pointee.vector.scalar(at: $0.pointee.position) } } }
-    case .turn: return { run($0) { $0.state.pointee.countQuietTurn() ? $0.target : $0.failure } }
+    case .addInts: return handleAddInts
+    case .subtractInts: return handleSubtractInts
+    case .multiplyInts: return handleMultiplyInts
+    case .divideInts: return handleDivideInts
+    case .ratioInts: return handleRatioInts
+    case .moduloInts: return handleModuloInts
+    case .addLongs: return handleAddLongs
+    case .subtractLongs: return handleSubtractLongs
+    case .multiplyLongs: return handleMultiplyLongs
+    case .divideLongs: return handleDivideLongs
+    case .ratioLongs: return handleRatioLongs
+    case .moduloLongs: return handleModuloLongs
+    case .addDoubles: return handleAddDoubles
+    case .subtractDoubles: return handleSubtractDoubles
+    case .multiplyDoubles: return handleMultiplyDoubles
+    case .divideDoubles: return handleDivideDoubles
+    case .ratioDoubles: return handleRatioDoubles
+    case .moduloDoubles: return handleModuloDoubles
+    case .divideByConstant: return handleDivideByConstant
+    case .moduloByConstant: return handleModuloByConstant
+    case .lessIntegers: return handleLessIntegers
+    case .lessOrEqualIntegers: return handleLessOrEqualIntegers
+    case .equalIntegers: return handleEqualIntegers
+    case .lessDoubles: return handleLessDoubles
+    case .lessOrEqualDoubles: return handleLessOrEqualDoubles
+    case .equalDoubles: return handleEqualDoubles
+    case .negateDouble: return handleNegateDouble
+    case .intToLong: return handleIntToLong
+    case .intToDouble: return handleIntToDouble
+    case .longToDouble: return handleLongToDouble
+    case .move: return handleMove
+    case .assign: return handleAssign
+    case .jump: return handleJump
+    case .checkTag: return handleCheckTag
+    case .checkCode: return handleCheckCode
+    case .capture: return handleCapture
+    case .operation: return handleOperation
+    case .element: return handleElement
+    case .function: return handleFunction
+    case .storeElement: return handleStoreElement
+    case .locate: return handleLocate
+    case .beginRange: return handleBeginRange
+    case .nextNumber: return handleNextNumber
+    case .nextElement: return handleNextElement
+    case .turn: return handleTurn
     case .assignElement, .endCursor, .runStatement, .runCondition, .runBegin, .runNext, .runTurn, .stub, .finish:
       return nil
     }
   }
 }
 
+private typealias Raw = UnsafeMutableRawPointer
+
+// The handlers are C functions, because a closure would be entered through a thunk: a second jump for each instruction.
+@c private func handleAddInts(_ at: Raw) -> Raw { run(at) { $0.ints(AddOperation.self) } }
+@c private func handleSubtractInts(_ at: Raw) -> Raw { run(at) { $0.ints(SubtractOperation.self) } }
+@c private func handleMultiplyInts(_ at: Raw) -> Raw { run(at) { $0.ints(MultiplyOperation.self) } }
+@c private func handleDivideInts(_ at: Raw) -> Raw { run(at) { $0.ints(DivideOperation.self) } }
+@c private func handleRatioInts(_ at: Raw) -> Raw { run(at) { $0.ints(RatioOperation.self) } }
+@c private func handleModuloInts(_ at: Raw) -> Raw { run(at) { $0.ints(ModuloOperation.self) } }
+@c private func handleAddLongs(_ at: Raw) -> Raw { run(at) { $0.longs(AddOperation.self) } }
+@c private func handleSubtractLongs(_ at: Raw) -> Raw { run(at) { $0.longs(SubtractOperation.self) } }
+@c private func handleMultiplyLongs(_ at: Raw) -> Raw { run(at) { $0.longs(MultiplyOperation.self) } }
+@c private func handleDivideLongs(_ at: Raw) -> Raw { run(at) { $0.longs(DivideOperation.self) } }
+@c private func handleRatioLongs(_ at: Raw) -> Raw { run(at) { $0.longs(RatioOperation.self) } }
+@c private func handleModuloLongs(_ at: Raw) -> Raw { run(at) { $0.longs(ModuloOperation.self) } }
+@c private func handleAddDoubles(_ at: Raw) -> Raw { run(at) { $0.doubles(AddOperation.self) } }
+@c private func handleSubtractDoubles(_ at: Raw) -> Raw { run(at) { $0.doubles(SubtractOperation.self) } }
+@c private func handleMultiplyDoubles(_ at: Raw) -> Raw { run(at) { $0.doubles(MultiplyOperation.self) } }
+@c private func handleDivideDoubles(_ at: Raw) -> Raw { run(at) { $0.doubles(DivideOperation.self) } }
+@c private func handleRatioDoubles(_ at: Raw) -> Raw { run(at) { $0.doubles(RatioOperation.self) } }
+@c private func handleModuloDoubles(_ at: Raw) -> Raw { run(at) { $0.doubles(ModuloOperation.self) } }
+@c private func handleDivideByConstant(_ at: Raw) -> Raw {
+  run(at) { $0.divideByConstant(DivideOperation.self) { quotient, _ in quotient } }
+}
+@c private func handleModuloByConstant(_ at: Raw) -> Raw {
+  run(at) { $0.divideByConstant(ModuloOperation.self) { _, rest in rest } }
+}
+@c private func handleLessIntegers(_ at: Raw) -> Raw {
+  run(at) { $0.branch(LessOperation.compare($0.left.integer, $0.right.integer)) }
+}
+@c private func handleLessOrEqualIntegers(_ at: Raw) -> Raw {
+  run(at) { $0.branch(LessOrEqualOperation.compare($0.left.integer, $0.right.integer)) }
+}
+@c private func handleEqualIntegers(_ at: Raw) -> Raw {
+  run(at) { $0.branch(EqualOperation.compare($0.left.integer, $0.right.integer)) }
+}
+@c private func handleLessDoubles(_ at: Raw) -> Raw {
+  run(at) { $0.branch(LessOperation.compare($0.left.double, $0.right.double)) }
+}
+@c private func handleLessOrEqualDoubles(_ at: Raw) -> Raw {
+  run(at) { $0.branch(LessOrEqualOperation.compare($0.left.double, $0.right.double)) }
+}
+@c private func handleEqualDoubles(_ at: Raw) -> Raw {
+  run(at) { $0.branch(EqualOperation.compare($0.left.double, $0.right.double)) }
+}
+@c private func handleNegateDouble(_ at: Raw) -> Raw { run(at) { $0.give(NegateOperation.double($0.left.double)) } }
+@c private func handleIntToLong(_ at: Raw) -> Raw {
+  run(at) { $0.give(.long(RawCell(tag: Cell.intTag, bits: $0.left.bits).widened)) }
+}
+@c private func handleIntToDouble(_ at: Raw) -> Raw {
+  run(at) { $0.give(.double(RawCell(tag: Cell.intTag, bits: $0.left.bits).floated)) }
+}
+@c private func handleLongToDouble(_ at: Raw) -> Raw {
+  run(at) { $0.give(.double(RawCell.long($0.left.integer).floated)) }
+}
+@c private func handleMove(_ at: Raw) -> Raw { run(at) { $0.give(RawCell(tag: $0.pointee.tag, bits: $0.left.bits)) } }
+@c private func handleAssign(_ at: Raw) -> Raw {
+  run(at) { $0.assign(RawCell(tag: $0.pointee.tag, bits: $0.left.bits)) }
+}
+@c private func handleJump(_ at: Raw) -> Raw { run(at) { $0.target } }
+@c private func handleCheckTag(_ at: Raw) -> Raw { run(at) { $0.left.tag == $0.pointee.tag ? $0 + 1 : $0.failure } }
+@c private func handleCheckCode(_ at: Raw) -> Raw { run(at) { $0.checkCode() } }
+@c private func handleCapture(_ at: Raw) -> Raw { run(at) { $0.capture() } }
+@c private func handleOperation(_ at: Raw) -> Raw {
+  run(at) { $0.giveChecked($0.pointee.operation.apply(scalars: $0.left, $0.right)) }
+}
+@c private func handleElement(_ at: Raw) -> Raw { run(at) { $0.giveChecked(ElementNode.scalar($0.left, $0.right)) } }
+@c private func handleFunction(_ at: Raw) -> Raw { run(at) { $0.function() } }
+@c private func handleStoreElement(_ at: Raw) -> Raw { run(at) { $0.storeElement() } }
+@c private func handleLocate(_ at: Raw) -> Raw { run(at) { $0.locate() } }
+@c private func handleBeginRange(_ at: Raw) -> Raw { run(at) { $0.beginRange() } }
+@c private func handleNextNumber(_ at: Raw) -> Raw { run(at) { $0.next { $0.pointee.number } } }
+@c private func handleNextElement(_ at: Raw) -> Raw {
+  run(at) { $0.next { $0.pointee.vector.scalar(at: $0.pointee.position) } }
+}
+@c private func handleTurn(_ at: Raw) -> Raw { run(at) { $0.state.pointee.countQuietTurn() ? $0.target : $0.failure } }
+
 /// Runs an instruction, and by tail calls those that follow it in memory, up to a jump. Without optimisation these
 /// would be plain calls, which fill the stack.
 /// - Returns: the instruction that is to run next.
 @inline(__always)
-private func run(
-  _ instruction: UnsafeMutableRawPointer, _ work: (TypedInstruction.Address) -> TypedInstruction.Address
-) -> UnsafeMutableRawPointer {
+private func run(_ instruction: Raw, _ work: (TypedInstruction.Address) -> TypedInstruction.Address) -> Raw {
   let at = instruction.assumingMemoryBound(to: TypedInstruction.self)
   let next = work(at)
   #if !DEBUG
@@ -132,6 +207,19 @@ extension UnsafeMutablePointer<TypedInstruction> {
     give(Operation.doubles(left.double, right.double))
   }
 
+  /// Multiplies by the reciprocal, which is several times as quick as a division. The estimate is at most 1 too small.
+  @inline(__always)
+  fileprivate func divideByConstant<Operation: ScalarOperation>(
+    _ operation: Operation.Type, _ choose: (_ quotient: UInt64, _ remainder: UInt64) -> UInt64
+  ) -> Self {
+    let (dividend, divisor) = (left.bits, right.bits)
+    guard _fastPath(left.integer >= 0) else { return pointee.tag == Cell.intTag ? ints(operation) : longs(operation) }
+    let estimate = dividend.multipliedFullWidth(by: UInt64(UInt(bitPattern: pointee.subject))).high
+    let rest = dividend &- estimate &* divisor
+    let bits = rest < divisor ? choose(estimate, rest) : choose(estimate &+ 1, rest &- divisor)
+    return give(RawCell(tag: pointee.tag, bits: bits))
+  }
+
   @inline(__always)
   fileprivate func branch(_ holds: Bool) -> Self { holds == pointee.flag ? target : self + 1 }
 
@@ -139,11 +227,12 @@ extension UnsafeMutablePointer<TypedInstruction> {
   fileprivate func next(_ read: (UnsafeMutablePointer<LoopCursor>) -> RawCell?) -> Self {
     let cursor = cursor
     if cursor.pointee.remaining == 0 { return self + 1 }
-    guard let value = read(cursor), _fastPath(value.tag == pointee.tag), state.pointee.countQuietTurn() else {
-      return failure
-    }
+    let variable = pointee.result.unsafelyUnwrapped
+    guard let value = read(cursor), _fastPath(value.tag == pointee.tag && !variable.pointee.isHeap),
+      state.pointee.countQuietTurn()
+    else { return failure }
     cursor.pointee.advance()
-    assign(value)
+    variable.pointee = value
     return target
   }
 

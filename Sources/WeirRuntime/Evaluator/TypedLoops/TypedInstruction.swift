@@ -12,6 +12,8 @@ struct TypedInstruction {
     case addInts, subtractInts, multiplyInts, divideInts, ratioInts, moduloInts
     case addLongs, subtractLongs, multiplyLongs, divideLongs, ratioLongs, moduloLongs
     case addDoubles, subtractDoubles, multiplyDoubles, divideDoubles, ratioDoubles, moduloDoubles
+    /// `result = left op right`, for integers of `tag` and a positive constant. `subject` is (2^64 - 1) / `right`.
+    case divideByConstant, moduloByConstant
     /// `result = op left`. Only `assign` releases the old value.
     case negateDouble, intToLong, intToDouble, longToDouble, move, assign
     /// Goes to `target` when the comparison of `left` and `right` equals `flag`.
@@ -35,7 +37,8 @@ struct TypedInstruction {
     /// Sets the cursor `subject` to `left..right`, or without `flag` to `left:right`. Fails for a null.
     case beginRange
     /// Moves the next value of the cursor `subject` to `result` and goes to `target`; goes on when there is none. Fails
-    /// unless the value has `tag`, and when the turn needs `checkTurn` of the `ExecutionState` at `left`.
+    /// unless the value has `tag`, when `result` holds an object, and when the turn needs `checkTurn` of the
+    /// `ExecutionState` at `left`.
     case nextNumber, nextElement
     /// Counts a turn and goes to `target`. Fails when the turn needs `checkTurn`.
     case turn
