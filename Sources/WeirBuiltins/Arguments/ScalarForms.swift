@@ -27,6 +27,14 @@ enum ScalarForms {
     value.isPlain ? Cell.bool(Cell(owning: value).isNull == answer).raw : Cell.missing.raw
   }
 
+  /// Gives an object or nothing, so a typed loop never calls it.
+  static func text(_ number: RawCell) -> RawCell {
+    guard number.tag == Cell.intTag || number.tag == Cell.longTag, !Cell(owning: number).isNull else {
+      return Cell.missing.raw
+    }
+    return Cell.string(String(Int64(bitPattern: number.bits))).intoRaw()
+  }
+
   static func size(_ value: RawCell) -> RawCell {
     guard value.kindByte == HeapKind.vector.byte else { return Cell.missing.raw }
     return Cell.int(value.withObject(as: Vector.self) { $0.count }).raw

@@ -68,7 +68,7 @@ extension StandardCatalog {
   }
 
   private static let conversionToTexts: [Builtin] = [
-    Builtin("string([X])", rowwiseFrom: 1) { call in
+    Builtin("string([X])", scalar: { ScalarForms.text($0) }, rowwiseFrom: 1) { call in
       guard call.has(0) else { return .string("") }
       switch call[0].heapKind {
       case .function, .code, .instance, .resource: return .string(ConsoleDisplay.text(call[0]))

@@ -80,6 +80,7 @@ extension StandardCatalog {
 /// Changes a variable's value in place.
 enum Mutation {
   static func append(_ call: borrowing Call) throws -> Cell {
+    if call.count == 2, try appendScalar(call.arguments) { return call[0].copy() }
     if call[0].heapKind != .vector { try call.checkColumnOrder(of: 1, into: call[0]) }
     if let spilled = call[1].spilledResult {
       if let table = call[0].databaseTable {
@@ -113,6 +114,20 @@ enum Mutation {
     default: throw call.expected(0, "a vector, tuple, matrix, set or table")
     }
     return call[0].copy()
+  }
+
+  /// The step of a loop that builds a vector, without counting references. False for other arguments.
+  @inline(__always)
+  private static func appendScalar(_ arguments: UnsafeMutablePointer<Cell>) throws -> Bool {
+    let (target, value) = (arguments[0].raw, arguments[1].raw)
+    guard target.kindByte == HeapKind.vector.byte, value.isPlain || value.kindByte == HeapKind.string.byte else {
+      return false
+    }
+    return try target.withObject(as: Vector.self) { vector in
+      guard !vector.storage.isNested else { return false }
+      try vector.append(arguments[1])
+      return true
+    }
   }
 
   private static func appendNamed(_ call: borrowing Call, to vector: Vector) throws {

@@ -47,7 +47,8 @@ extension Cell {
     _ cells: UnsafeMutablePointer<Cell>, count: Int, to target: UnsafeMutablePointer<Cell>
   ) throws -> Bool {
     for index in 0..<count where cells[index].kindByte != HeapKind.string.byte { return false }
-    guard let text = textToGrow(in: target) else { return false }
+    guard holdsOwnText(target) else { return false }
+    let text = target.pointee.unsafeObject(as: StringObject.self)
     try text.checkRoom(
       for: (0..<count).reduce(0) { $0 + cells[$1].unsafeObject(as: StringObject.self).value.utf8.count })
     for index in 0..<count { text.value.append(cells[index].unsafeObject(as: StringObject.self).value) }
@@ -56,24 +57,25 @@ extension Cell {
 
   /// The same with one string, given by its words.
   package static func appendText(_ other: RawCell, to target: UnsafeMutablePointer<Cell>) throws -> Bool {
-    guard other.kindByte == HeapKind.string.byte, let text = textToGrow(in: target) else { return false }
-    let end = other.unsafeObject(as: StringObject.self).value
-    try text.checkRoom(for: end.utf8.count)
-    text.value.append(end)
+    guard other.kindByte == HeapKind.string.byte, holdsOwnText(target) else { return false }
+    let end = other.withObject(as: StringObject.self) { $0.value }
+    try target.pointee.raw.withObject(as: StringObject.self) { text in
+      try text.checkRoom(for: end.utf8.count)
+      text.value.append(end)
+    }
     return true
   }
 
-  /// The text of the STRING in `target`; nil when it has another holder, too.
+  /// Whether `target` holds a STRING that has no other holder.
   @inline(__always)
-  private static func textToGrow(in target: UnsafeMutablePointer<Cell>) -> StringObject? {
-    guard target.pointee.kindByte == HeapKind.string.byte, target.pointee.elementType == .string else { return nil }
+  private static func holdsOwnText(_ target: UnsafeMutablePointer<Cell>) -> Bool {
+    guard target.pointee.kindByte == HeapKind.string.byte, target.pointee.elementType == .string else { return false }
     var reference = target.pointee.bits
-    let isUnique = withUnsafeMutablePointer(to: &reference) { pointer in
+    return withUnsafeMutablePointer(to: &reference) { pointer in
       // The bits are the one reference that `target` holds: rebinding them takes none. A plain `AnyObject` would be
       // opened as a generic argument, which takes one in builds without optimisation.
       pointer.withMemoryRebound(to: AnyObject?.self, capacity: 1) { isKnownUniquelyReferenced(&$0.pointee) }
     }
-    return isUnique ? target.pointee.unsafeObject(as: StringObject.self) : nil
   }
 }
 
