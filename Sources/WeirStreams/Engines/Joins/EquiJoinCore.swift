@@ -14,15 +14,11 @@ final class EquiJoinCore: SavedCore {
     var maxDelayedTime: Int64
   }
 
-  private struct Moment: Hashable {
-    let group: Int
-    let time: Int64
-  }
-
   /// The rows of one input that wait, or have met rows already and may meet more.
   private struct Cache {
     var rows: KeptRows
-    var entries: [Moment: (row: Int, isJoined: Bool)] = [:]
+    /// The rows of its entries ascend.
+    var index = MomentIndex()
     /// How many rows were left when old ones were removed last.
     var leftCount = 0
   }
@@ -54,20 +50,25 @@ final class EquiJoinCore: SavedCore {
   func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws {
     for side in caches.indices { try removeOldRows(side) }
     let batch = try JoinBatch(rows, groups: try groups.ids(of: rows, input: input), time: tables.sides[input].time)
-    let moments = zip(batch.groups, batch.times).map { Moment(group: $0, time: $1) }
-    var joined: (own: [Int], other: [Int]) = ([], [])
-    var waiting: [Moment: Int] = [:]
-    for (row, moment) in moments.enumerated() where groups.canMatch[moment.group] && !moment.time.isNull {
-      if let entry = caches[1 - input].entries[moment] {
+    // The rows of the batch that have a match, and the entries of their matches.
+    var joined: (own: [Int], entries: [Int]) = ([], [])
+    var waiting = MomentIndex()
+    let other = 1 - input
+    for row in 0..<batch.count {
+      let (group, time) = (batch.groups[row], batch.times[row])
+      guard groups.canMatch[group], !time.isNull else { continue }
+      if let entry = caches[other].index.find(group: group, time: time) {
         joined.own.append(row)
-        joined.other.append(entry.row)
+        joined.entries.append(entry)
       } else {
-        waiting[moment] = row
+        waiting.reserve(batch.count - row)
+        waiting.insert(MomentIndex.Entry(group: group, time: time, row: row))
       }
     }
-    try give(ChosenRows(columns: rows.columns, rows: joined.own), joined.other, input, results)
-    try keep(waiting, of: batch, input)
-    for row in joined.own { caches[1 - input].entries[moments[row]]?.isJoined = true }
+    let matches = joined.entries.map { caches[other].index[$0].row }
+    try give(ChosenRows(columns: rows.columns, rows: joined.own), matches, input, results)
+    try keep(waiting.entries, of: batch, input)
+    for entry in joined.entries { caches[other].index[entry].isJoined = true }
     newestTime = batch.times.reduce(newestTime, max)
   }
 
@@ -78,11 +79,11 @@ final class EquiJoinCore: SavedCore {
     try groups.encode(into: &writer)
     for cache in caches {
       try cache.rows.encode(into: &writer)
-      let entries = cache.entries.sortedInline { $0.value.row < $1.value.row }
-      try writer.add(entries.map(\.key.group))
-      try writer.add(entries.map(\.key.time))
-      try writer.add(entries.map(\.value.row))
-      try writer.add(entries.map(\.value.isJoined))
+      let entries = cache.index.entries
+      try writer.add(entries.map(\.group))
+      try writer.add(entries.map(\.time))
+      try writer.add(entries.map(\.row))
+      try writer.add(entries.map(\.isJoined))
       try writer.add([cache.leftCount])
     }
     try writer.add([newestTime])
@@ -95,12 +96,17 @@ final class EquiJoinCore: SavedCore {
     for side in caches.indices {
       try caches[side].rows.decode(&reader)
       let groups = try reader.integers()
-      let moments = zip(groups, try reader.numbers(groups.count)).map { Moment(group: $0, time: $1) }
+      let times = try reader.numbers(groups.count)
       let (rows, areJoined) = (try reader.integers(groups.count), try reader.flags())
       guard areJoined.count == groups.count, rows.allSatisfy({ $0 < caches[side].rows.count }) else {
         throw RunningFunction.damaged
       }
-      caches[side].entries = Dictionary(zip(moments, zip(rows, areJoined).map { (row: $0, isJoined: $1) })) { $1 }
+      caches[side].index = MomentIndex()
+      for saved in rows.indices.sorted(by: { rows[$0] < rows[$1] }) {
+        var entry = MomentIndex.Entry(group: groups[saved], time: times[saved], row: rows[saved])
+        entry.isJoined = areJoined[saved]
+        caches[side].index.insert(entry)
+      }
       caches[side].leftCount = try reader.integers(1)[0]
     }
     newestTime = try reader.numbers(1)[0]
@@ -115,14 +121,18 @@ final class EquiJoinCore: SavedCore {
       try leading.map { try left.column($0) } + (try metrics.values(left, right, count: others.count)))
   }
 
-  private func keep(_ waiting: [Moment: Int], of batch: JoinBatch, _ input: Int) throws {
+  private func keep(_ waiting: [MomentIndex.Entry], of batch: JoinBatch, _ input: Int) throws {
     guard !waiting.isEmpty else { return }
     var batch = batch
-    let rows = waiting.values.sorted()
-    try batch.keep(rows)
-    let first = try caches[input].rows.append(batch.rows)
-    for (place, (group, time)) in zip(batch.groups, batch.times).enumerated() {
-      caches[input].entries[Moment(group: group, time: time)] = (first + place, false)
+    try batch.keep(waiting.map(\.row))
+    insert(waiting, from: try caches[input].rows.append(batch.rows), input)
+  }
+
+  /// Adds entries that have not met a row yet, under consecutive row numbers.
+  private func insert(_ entries: [MomentIndex.Entry], from firstRow: Int, _ side: Int) {
+    caches[side].index.reserve(entries.count)
+    for (offset, entry) in entries.enumerated() {
+      caches[side].index.insert(MomentIndex.Entry(group: entry.group, time: entry.time, row: firstRow + offset))
     }
   }
 
@@ -130,12 +140,10 @@ final class EquiJoinCore: SavedCore {
   private func removeOldRows(_ side: Int) throws {
     guard caches[side].rows.count > max(options.garbageSize, 2 * caches[side].leftCount) else { return }
     let oldest = newestTime.subtractingReportingOverflow(options.maxDelayedTime)
-    let kept = caches[side].entries.filter { moment, entry in
-      !entry.isJoined && (oldest.overflow || moment.time >= oldest.partialValue)
-    }.sortedInline { $0.value.row < $1.value.row }
-    try caches[side].rows.keep(kept.map(\.value.row))
+    let kept = caches[side].index.entries.filter { !$0.isJoined && (oldest.overflow || $0.time >= oldest.partialValue) }
+    try caches[side].rows.keep(kept.map(\.row))
     caches[side].leftCount = kept.count
-    caches[side].entries = Dictionary(
-      uniqueKeysWithValues: kept.enumerated().map { ($1.key, (row: $0, isJoined: false)) })
+    caches[side].index = MomentIndex()
+    insert(kept, from: 0, side)
   }
 }
