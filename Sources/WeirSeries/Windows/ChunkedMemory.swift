@@ -10,12 +10,14 @@ final class ChunkedMemory<Element: BitwiseCopyable> {
 
   /// The binary logarithm of the entries of a chunk.
   private let shift: Int
-  private var chunkEntries: Int { 1 &<< shift }
+  /// The entries of a chunk, less one.
+  private let mask: Int
 
   /// - Parameter isSmall: whether it is one of many, most of which have few entries.
   init(width: Int, isSmall: Bool) {
     self.width = max(width, 1)
     shift = isSmall ? 4 : 10
+    mask = 1 << shift - 1
     chunks = .allocate(capacity: chunkCapacity)
   }
 
@@ -27,14 +29,14 @@ final class ChunkedMemory<Element: BitwiseCopyable> {
   /// The first element of an entry.
   @inline(__always)
   subscript(number: Int) -> UnsafeMutablePointer<Element> {
-    chunks[number &>> shift] + (number & (chunkEntries &- 1)) &* width
+    chunks[number &>> shift] + (number & mask) &* width
   }
 
   /// Adds up to `wanted` entries that lie one behind the other, at least one. The caller writes them.
   func extend(_ wanted: Int) -> Range<Int> {
-    if count == chunkCount << shift { addChunk() }
+    if count == chunkCount &<< shift { addChunk() }
     let first = count
-    count = min(first + wanted, (first | (chunkEntries - 1)) + 1)
+    count = min(first + wanted, (first | mask) + 1)
     return first..<count
   }
 
@@ -47,7 +49,7 @@ final class ChunkedMemory<Element: BitwiseCopyable> {
       chunks.deallocate()
       (chunks, chunkCapacity) = (longer, 2 * chunkCapacity)
     }
-    (chunks + chunkCount).initialize(to: .allocate(capacity: chunkEntries * width))
+    (chunks + chunkCount).initialize(to: .allocate(capacity: (mask + 1) * width))
     chunkCount += 1
   }
 }

@@ -95,7 +95,7 @@ extension IntervalBook {
   private func drop(_ index: Int, at place: Int) {
     let partition = Int(slices[index].pointee.partition)
     let start = slices[index].pointee.start
-    lines[partition].slices.remove(at: place)
+    lines[partition].slices.edit { $0.remove(at: place) }
     if current[partition].pointee.slice == index { current[partition].pointee = Current() }
     guard !rule.isTumbling else { return }
     for window in rule.starts(over: start) {

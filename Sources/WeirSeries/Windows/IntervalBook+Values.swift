@@ -176,12 +176,12 @@ private struct SliceMerger {
     (self.book, self.aggregate, wanted) = (book, aggregate, book.program.aggregates[aggregate])
   }
 
-  static func slices(of row: WindowedQuery.Row, in book: IntervalBook) -> ArraySlice<Int> {
+  static func slices(of row: WindowedQuery.Row, in book: IntervalBook) -> SliceList.SubSequence {
     if book.isTumbling, let place = row.place { return book.lines[row.partition].slices[place..<place + 1] }
     return book.slices(from: row.start, before: row.end, in: row.partition)
   }
 
-  func slices(of row: WindowedQuery.Row) -> ArraySlice<Int> { SliceMerger.slices(of: row, in: book) }
+  func slices(of row: WindowedQuery.Row) -> SliceList.SubSequence { SliceMerger.slices(of: row, in: book) }
 
   /// What is known of the rows in a window.
   mutating func state(of row: WindowedQuery.Row) -> AggregateAccumulator {
@@ -199,7 +199,7 @@ private struct SliceMerger {
     return book.states[index, aggregate]
   }
 
-  private mutating func merged(_ slices: ArraySlice<Int>, in partition: Int) -> AggregateAccumulator {
+  private mutating func merged(_ slices: SliceList.SubSequence, in partition: Int) -> AggregateAccumulator {
     if partition != self.partition || slices.endIndex < end || slices.startIndex < middle - front.count {
       (self.partition, middle, end, front, back) = (partition, 0, 0, [], nil)
     }
@@ -223,7 +223,7 @@ private struct SliceMerger {
   }
 
   /// Adds all rows in their order.
-  private func computed(_ slices: ArraySlice<Int>, for end: Int64) -> AggregateAccumulator {
+  private func computed(_ slices: SliceList.SubSequence, for end: Int64) -> AggregateAccumulator {
     let numbers = book.orderedRows(of: slices, for: end)
     return .computed(wanted, book.program) { add in
       for number in numbers { add(book.rows[number], number) }

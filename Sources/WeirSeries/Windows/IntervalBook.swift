@@ -31,6 +31,8 @@ final class IntervalBook: WindowBook {
   var touched: [Int] = []
   /// Slices that the present batch has made far before the end of their partition, and that `lines` does not have yet.
   private var lateSlices: [WindowID: Int] = [:]
+  /// The ticks of the slice that was looked up last, if all slices have one length.
+  private var lastBounds = (start: Int64.max, end: Int64.min)
   /// Slices without rows, which others can have.
   var free: [Int] = []
   /// Whether every row of the source is here, so that one that is removed need not be looked for.
@@ -43,7 +45,7 @@ final class IntervalBook: WindowBook {
   /// One partition.
   struct Line {
     /// In the order of their start.
-    var slices: [Int] = []
+    var slices = SliceList()
     /// Where windows overlap, the starts of those with rows.
     var windowStarts: [Int64] = []
   }
@@ -221,10 +223,10 @@ final class IntervalBook: WindowBook {
 
   /// Gives new partitions their lines.
   func addLines() {
-    for _ in lines.count..<max(lines.count, keys.count) {
-      lines.append(Line())
-      current[current.extend(1).lowerBound].initialize(to: Current())
-    }
+    let count = keys.count - lines.count
+    guard count > 0 else { return }
+    lines += repeatElement(Line(), count: count)
+    for _ in 0..<count { current[current.extend(1).lowerBound].initialize(to: Current()) }
   }
 
   /// Takes out the rows whose last window is closed.
@@ -298,35 +300,43 @@ final class IntervalBook: WindowBook {
   }
 
   /// The slices of a partition that start from one moment on and before another.
-  func slices(from start: Int64, before end: Int64, in partition: Int) -> ArraySlice<Int> {
+  func slices(from start: Int64, before end: Int64, in partition: Int) -> SliceList.SubSequence {
     lines[partition].slices[slicePlace(of: start, in: partition)..<slicePlace(of: end, in: partition)]
   }
 
   /// The slice that a moment lies in, which is made when there is none.
   @inline(never)
   private func slice(at time: Int64, in partition: Int) -> Int {
-    let start = sliceRule.start(before: time)
+    let (start, end) = bounds(ofSliceAt: time)
     let place = slicePlace(of: start, in: partition)
     let index =
       sliceStart(place, in: partition) == start
       ? lines[partition].slices[place]
       : lateSlices[WindowID(partition: partition, start: start)] ?? makeSlice(start, in: partition, at: place)
-    current[partition].pointee = Current(slice: index, start: start, end: sliceRule.end(of: start))
+    current[partition].pointee = Current(slice: index, start: start, end: end)
     return index
+  }
+
+  /// Many partitions begin the same slice one after the other, and finding it takes a division.
+  private func bounds(ofSliceAt time: Int64) -> (start: Int64, end: Int64) {
+    if time >= lastBounds.start, time < lastBounds.end { return lastBounds }
+    let start = sliceRule.start(before: time)
+    let bounds = (start: start, end: sliceRule.end(of: start))
+    if sliceRule.isRegular { lastBounds = bounds }
+    return bounds
   }
 
   private func makeSlice(_ start: Int64, in partition: Int, at place: Int) -> Int {
     if free.isEmpty { states.addSlice() }
-    let index = free.popLast() ?? slices.extend(1).lowerBound
+    let index = free.isEmpty ? slices.extend(1).lowerBound : free.removeLast()
     precondition(index <= Int32.max, "so many slices do not fit into memory")
     slices[index].initialize(to: Slice(start: start, partition: Int32(partition)))
     states.clear(index)
     if lines[partition].slices.count - place > IntervalBook.movedSlicesMax {
       lateSlices[WindowID(partition: partition, start: start)] = index
     } else if place < lines[partition].slices.count {
-      lines[partition].slices.insert(index, at: place)
+      lines[partition].slices.edit { $0.insert(index, at: place) }
     } else {
-      if place == 0 { lines[partition].slices.reserveCapacity(isTumbling ? 3 : 7) }
       lines[partition].slices.append(index)
     }
     guard !isTumbling else { return index }
@@ -403,12 +413,14 @@ extension IntervalBook.Line {
   /// - Parameter new: ascending, each with the index of the present slice that follows it.
   fileprivate mutating func merge(_ new: [(place: Int, slice: Int)]) {
     var end = slices.count
-    slices += new.map(\.slice)
-    slices.withUnsafeMutableBufferPointer { all in
-      guard let base = all.baseAddress else { return }
-      for (index, (place, slice)) in new.enumerated().reversed() {
-        (base + place + index + 1).update(from: base + place, count: end - place)
-        (base[place + index], end) = (slice, place)
+    slices.edit { slices in
+      slices += new.map(\.slice)
+      slices.withUnsafeMutableBufferPointer { all in
+        guard let base = all.baseAddress else { return }
+        for (index, (place, slice)) in new.enumerated().reversed() {
+          (base + place + index + 1).update(from: base + place, count: end - place)
+          (base[place + index], end) = (slice, place)
+        }
       }
     }
   }

@@ -1,3 +1,4 @@
+import CKernels
 import WeirTables
 
 /// The states of all aggregates in the slices of an `IntervalBook`.
@@ -29,11 +30,13 @@ struct SliceStates {
   private let accumulators: ChunkedMemory<AggregateAccumulator>
   private let wordCount: Int
   private let accumulatorCount: Int
+  /// The words of a slice without rows.
+  private let emptyWords: [Word]
   private let pool: TextPool
 
   init(_ program: PartitionProgram) {
     var (wordCount, accumulatorCount) = (0, 0)
-    steps = program.aggregates.map { aggregate in
+    let steps: [Step] = program.aggregates.map { aggregate in
       let (kind, form) = (aggregate.kind, program.inputs[aggregate.input])
       let isExtreme = (kind == .least || kind == .greatest) && form != .text && !form.isDecimal
       let (layout, bytes): (Layout, Int) =
@@ -49,6 +52,15 @@ struct SliceStates {
       wordCount += bytes / MemoryLayout<Word>.stride
       return Step(input: aggregate.input, kind: kind, form: form, layout: layout, offset: offset)
     }
+    var empty = [Word](repeating: 0, count: wordCount)
+    empty.withUnsafeMutableBufferPointer { words in
+      guard let start = words.baseAddress else { return }
+      for step in steps where step.layout != .accumulator {
+        Self.store(AggregateAccumulator(step.kind, of: step.form), at: start + step.offset)
+      }
+    }
+    self.steps = steps
+    emptyWords = empty
     (self.wordCount, self.accumulatorCount) = (wordCount, accumulatorCount)
     words = ChunkedMemory(width: wordCount, isSmall: program.hasManyBooks)
     accumulators = ChunkedMemory(width: accumulatorCount, isSmall: program.hasManyBooks)
@@ -66,7 +78,11 @@ struct SliceStates {
   }
 
   func clear(_ slice: Int) {
-    for step in steps { store(AggregateAccumulator(step.kind, of: step.form), step, slice) }
+    if wordCount > 0 { words[slice].update(from: emptyWords, count: wordCount) }
+    guard accumulatorCount > 0 else { return }
+    for step in steps where step.layout == .accumulator {
+      accumulators[slice][step.offset] = AggregateAccumulator(step.kind, of: step.form)
+    }
   }
 
   subscript(slice: Int, aggregate: Int) -> AggregateAccumulator { load(steps[aggregate], slice) }
@@ -95,7 +111,11 @@ struct SliceStates {
       accumulators[slice][step.offset] = value
       return
     }
-    let state = UnsafeMutableRawPointer(words[slice] + step.offset)
+    Self.store(value, at: words[slice] + step.offset)
+  }
+
+  @inline(__always)
+  private static func store(_ value: AggregateAccumulator, at state: UnsafeMutableRawPointer) {
     switch value {
     case .integers(let sum, let count): state.storeBytes(of: (sum._low, sum._high, count), as: IntegerState.self)
     case .reals(let sum, let count): state.storeBytes(of: (sum, count), as: RealState.self)
@@ -127,45 +147,70 @@ struct SliceStates {
     }
   }
 
+  /// The slices of so many rows stay in the first-level cache while one aggregate after the other visits them.
+  private static let blockRows = 128
+
   /// Adds rows aggregate by aggregate.
   /// - Parameter number: the entry that the first row has or will get.
   func add(_ rows: WordColumns, number: Int, to slices: [Int32]) {
-    for step in steps {
-      let (input, stride) = rows.input(step.input)
-      let (null, countsNull) = (step.form.nullWord, step.kind == .countRows)
-      @inline(__always) func addAll<State: BitwiseCopyable>(_ add: (inout State, Word) -> Void) {
-        let (words, offset) = (words, step.offset)
-        for row in slices.indices where input[row &* stride] != null || countsNull {
-          let address = UnsafeMutableRawPointer(words[Int(slices[row])] + offset)
-          var state = address.load(as: State.self)
-          add(&state, input[row &* stride])
-          address.storeBytes(of: state, as: State.self)
+    for step in steps where step.layout == .accumulator { accumulate(rows, number: number, to: slices, step) }
+    guard wordCount > 0 else { return }
+    withUnsafeTemporaryAllocation(of: UnsafeMutablePointer<Word>.self, capacity: Self.blockRows) { buffer in
+      guard let targets = buffer.baseAddress else { return }
+      for first in stride(from: 0, to: slices.count, by: Self.blockRows) {
+        let count = min(Self.blockRows, slices.count - first)
+        for row in 0..<count {
+          let target = words[Int(slices[first &+ row])]
+          weir_prefetch(target)
+          (targets + row).initialize(to: target)
+        }
+        for step in steps where step.layout != .accumulator {
+          let (input, stride) = rows.input(step.input)
+          add(input + first * stride, stride: stride, count: count, to: targets, step)
         }
       }
-      switch step.layout {
-      case .count: addAll { (count: inout Int64, _) in count &+= 1 }
-      case .extreme where step.form == .unsigned:
-        addAll { [isLeast = step.kind == .least] (best: inout Word, word) in
-          if best == null || step.form.precedes(word, best, pool) == isLeast { best = word }
-        }
-      case .extreme:
-        let (isReal, isLeast) = (step.form == .real, step.kind == .least)
-        addAll { (best: inout Word, word) in
-          let isLess = isReal ? Self.real(word) < Self.real(best) : word < best
-          best = best == null || isLess == isLeast ? word : best
-        }
-      case .integers:
-        addAll { (state: inout IntegerState, word) in
-          let sum = Int128(_low: state.low, _high: state.high) &+ step.form.whole(word, pool)
-          state = (sum._low, sum._high, state.count &+ 1)
-        }
-      case .reals:
-        addAll { (state: inout RealState, word) in
-          state.sum.add(Self.real(word))
-          state.count &+= 1
-        }
-      case .accumulator: accumulate(rows, number: number, to: slices, step)
+    }
+  }
+
+  /// Adds some rows to the states of one aggregate.
+  /// - Parameter targets: for each row the words of its slice.
+  @inline(never)
+  private func add(
+    _ input: UnsafePointer<Word>, stride: Int, count: Int, to targets: UnsafePointer<UnsafeMutablePointer<Word>>,
+    _ step: Step
+  ) {
+    let (form, null, offset, isLeast) = (step.form, step.form.nullWord, step.offset, step.kind == .least)
+    @inline(__always) func addAll<State: BitwiseCopyable>(_ add: (inout State, Word) -> Void) {
+      for row in 0..<count where input[row &* stride] != null {
+        let address = UnsafeMutableRawPointer(targets[row] + offset)
+        var state = address.load(as: State.self)
+        add(&state, input[row &* stride])
+        address.storeBytes(of: state, as: State.self)
       }
+    }
+    switch step.layout {
+    case .count where step.kind == .countRows: for row in 0..<count { targets[row][offset] &+= 1 }
+    case .count: addAll { (count: inout Int64, _) in count &+= 1 }
+    case .extreme where form == .unsigned:
+      addAll { (best: inout Word, word) in
+        if best == null || form.precedes(word, best, pool) == isLeast { best = word }
+      }
+    case .extreme where form == .real:
+      addAll { (best: inout Word, word) in
+        best = best == null || (Self.real(word) < Self.real(best)) == isLeast ? word : best
+      }
+    case .extreme: addAll { (best: inout Word, word) in best = best == null || (word < best) == isLeast ? word : best }
+    case .integers:
+      addAll { (state: inout IntegerState, word) in
+        let sum = Int128(_low: state.low, _high: state.high) &+ form.whole(word, pool)
+        state = (sum._low, sum._high, state.count &+ 1)
+      }
+    case .reals:
+      addAll { (state: inout RealState, word) in
+        state.sum.add(Self.real(word))
+        state.count &+= 1
+      }
+    case .accumulator: preconditionFailure("the state is not among the words")
     }
   }
 

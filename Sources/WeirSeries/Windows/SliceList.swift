@@ -1,0 +1,32 @@
+/// The indices of the slices of one partition.
+///
+/// Most of many partitions have only a few slices between two flushes. Such a list needs no allocation.
+struct SliceList: RandomAccessCollection {
+  private static let inlineCapacity = 3
+
+  /// The elements of a short list. The last lane has their number.
+  private var inline = SIMD4<Int32>.zero
+  /// The elements of a list that has outgrown `inline`, or has been edited.
+  private var array: [Int] = []
+
+  var startIndex: Int { 0 }
+  var endIndex: Int { array.count &+ Int(inline.w) }
+
+  subscript(index: Int) -> Int { index >= 0 && index < inline.w ? Int(inline[index]) : array[index] }
+
+  mutating func append(_ slice: Int) {
+    guard array.isEmpty, inline.w < Self.inlineCapacity else { return edit { $0.append(slice) } }
+    inline[Int(inline.w)] = Int32(slice)
+    inline.w += 1
+  }
+
+  /// Changes the elements as an array.
+  mutating func edit(_ body: (inout [Int]) -> Void) {
+    if inline.w > 0 {
+      array.reserveCapacity(2 * Self.inlineCapacity + 1)
+      for index in 0..<Int(inline.w) { array.append(Int(inline[index])) }
+      inline.w = 0
+    }
+    body(&array)
+  }
+}
