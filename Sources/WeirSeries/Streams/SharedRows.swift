@@ -6,8 +6,9 @@ import WeirTables
 ///
 ///     SharedRows(change.inserted).give(to: streams, threads, now: now)
 ///
-/// Each column is read once, and streams that touch only their own state take the rows in on several threads. They
-/// write their output later, one after the other, so the threads cannot change it or its order.
+/// Each column is read once, and new children get their partitions once. Streams that touch only their own state take
+/// the rows in on several threads. They write their output later, one after the other, so the threads cannot change it
+/// or its order.
 final class SharedRows {
   private typealias Input = (stream: SeriesStream, input: StreamInput)
 
@@ -53,6 +54,8 @@ final class SharedRows {
     guard let source = inputs.first?.stream.source else { return }
     // A super table builds the columns of its tags at their first use. After a failure, each stream reports it.
     let hasTags = source.family.map { (try? $0.childColumns()) != nil } ?? true
+    let finders = hasTags ? shareNewChildren(among: inputs) : []
+    defer { for finder in finders { finder.shared = nil } }
     // `StreamWatch` finds the time limit of the statement through the session.
     let (all, session) = (inputs, SessionContext.ofTask.value)
     (hasTags ? threads : SerialThreads()).perform(count: all.count) { index in
@@ -60,6 +63,23 @@ final class SharedRows {
       if let session { SessionContext.ofTask.withValue(session, take) } else { take() }
     }
     inputs = []
+  }
+
+  /// Finds the partitions of new children once for the streams that have the same keys and see all rows.
+  /// - Returns: the finders that have got them.
+  private func shareNewChildren(among inputs: [Input]) -> [PartitionFinder] {
+    guard let tables else { return [] }
+    var byKeys: [PartitionFinder.PlainKeys: [PartitionFinder]] = [:]
+    for case let core as WindowStreamCore in inputs.map(\.stream.core) where core.query.filter == nil {
+      guard let finder = (core.book as? IntervalBook)?.finder, let keys = finder.plainKeys else { continue }
+      byKeys[keys, default: []].append(finder)
+    }
+    return byKeys.values.flatMap { finders -> [PartitionFinder] in
+      // After a failure, each stream finds the partitions itself, and reports it.
+      guard finders.count > 1, let new = try? finders[0].numberInCopy(tables) else { return [] }
+      for finder in finders { finder.shared = new }
+      return finders
+    }
   }
 }
 

@@ -10,6 +10,8 @@ final class PartitionFinder {
   private var ofChild: [Int32] = []
   private var tagVersion = 0
   private var family: SuperTable? { source?.superTable }
+  /// Set while the streams of a super table take in the same rows: see `SharedRows`.
+  var shared: NewChildren?
 
   init(_ encoder: RowEncoder, _ source: SeriesSource) {
     self.encoder = encoder
@@ -35,20 +37,39 @@ final class PartitionFinder {
       return [Int32](repeating: 0, count: rows.count)
     }
     guard let family else { return try number(rows.columns, count: rows.count, now: now) }
+    if let known = partitions(ofKnown: rows.tables, family) { return known }
+    try find(newChildren(among: rows.tables), family)
+    return rows.tables.map { ofChild[Int($0)] }
+  }
+
+  /// The partitions of some children; nil if one of them has none yet.
+  private func partitions(ofKnown children: [Word], _ family: SuperTable) -> [Int32]? {
     if tagVersion != family.tagVersion { (ofChild, tagVersion) = ([], family.tagVersion) }
     if ofChild.count < family.members.count {
       ofChild += repeatElement(-1, count: family.members.count - ofChild.count)
     }
+    let ofChild = ofChild
+    let found = [Int32](unsafeUninitializedCapacity: children.count) { found, count in
+      var row = 0
+      while row < children.count, case let partition = ofChild[Int(children[row])], partition >= 0 {
+        found.initializeElement(at: row, to: partition)
+        row += 1
+      }
+      count = row
+    }
+    return found.count == children.count ? found : nil
+  }
+
+  /// The children without a partition, in the order of their first rows.
+  private func newChildren(among children: [Word]) -> [Int] {
     var new: [Int] = []
-    for table in rows.tables where ofChild[Int(table)] == -1 {
+    for child in children where ofChild[Int(child)] == -1 {
       // This keeps a child from being listed twice.
-      ofChild[Int(table)] = -2
-      new.append(Int(table))
+      ofChild[Int(child)] = -2
+      new.append(Int(child))
     }
     for child in new { ofChild[child] = -1 }
-    if !new.isEmpty { try find(new, family) }
-    let ofChild = ofChild
-    return rows.tables.map { ofChild[Int($0)] }
+    return new
   }
 
   /// The partition of each row; -1 where it has no number. Unlike `partitions`, it gives none.
@@ -80,7 +101,7 @@ final class PartitionFinder {
 
   /// Computes the keys of some children from their names and tags.
   private func find(_ children: [Int], _ family: SuperTable) throws {
-    let numbers = try number(try columns(of: children, family), count: children.count, now: 0)
+    let numbers = try adoptShared(children) ?? number(try columns(of: children, family), count: children.count, now: 0)
     for (child, number) in zip(children, numbers) { ofChild[child] = number }
   }
 
@@ -116,5 +137,65 @@ final class PartitionFinder {
         body(row, UnsafeBufferPointer(rebasing: words[row * keys.count..<(row + 1) * keys.count]))
       }
     }
+  }
+}
+
+// MARK: Streams with equal keys
+
+extension PartitionFinder {
+  /// Keys that are names and tags of children, without any computation.
+  struct PlainKeys: Hashable {
+    fileprivate let family: ObjectIdentifier
+    fileprivate let columns: [SeriesColumn]
+  }
+
+  /// The partitions that new children get, for all finders with the same `plainKeys` and the same numbers so far.
+  ///
+  /// It never changes, so several threads may read it.
+  struct NewChildren {
+    fileprivate let children: [Int]
+    fileprivate let partitions: [Int32]
+    fileprivate let before: (pool: TextPool, keys: PartitionNumbers.Keys)
+    fileprivate let after: (pool: TextPool, numbers: PartitionNumbers)
+  }
+
+  /// Sharing compares and copies all known keys, which only a large part of new ones is worth.
+  private static let knownPerNewKeyMax = 16
+
+  /// Nil unless all keys are plain.
+  var plainKeys: PlainKeys? {
+    guard let source, let family else { return nil }
+    let columns = encoder.keys.compactMap { key in
+      key.column.map { SeriesColumn(name: source.columns[$0].name, type: key.type) }
+    }
+    return columns.count == encoder.keys.count ? PlainKeys(family: ObjectIdentifier(family), columns: columns) : nil
+  }
+
+  /// Numbers the new ones among some children in a copy of this finder.
+  /// - Returns: nil if they are too few to be shared.
+  func numberInCopy(_ tables: [Word]) throws -> NewChildren? {
+    guard let source, let family, partitions(ofKnown: tables, family) == nil else { return nil }
+    let children = newChildren(among: tables)
+    guard children.count * Self.knownPerNewKeyMax > max(encoder.pool.count, numbers.keys.count) else { return nil }
+    let (before, after) = (TextPool(), TextPool())
+    before.setTexts(of: encoder.pool)
+    after.setTexts(of: encoder.pool)
+    let copy = PartitionFinder(
+      RowEncoder(keys: encoder.keys, inputs: [], timeColumn: 0, secondColumn: nil, pool: after), source)
+    copy.restore(numbers)
+    let partitions = try copy.number(try columns(of: children, family), count: children.count, now: 0)
+    return NewChildren(
+      children: children, partitions: partitions, before: (before, numbers.keys), after: (after, copy.numbers))
+  }
+
+  /// Takes the numbers of `shared`, if this finder would give the same.
+  /// - Returns: the partitions of the children; nil if it would not.
+  private func adoptShared(_ children: [Int]) -> [Int32]? {
+    guard let shared, shared.children == children, shared.before.keys == numbers.keys,
+      shared.before.pool.hasSameNumbers(as: encoder.pool)
+    else { return nil }
+    encoder.pool.setTexts(of: shared.after.pool)
+    numbers = shared.after.numbers
+    return shared.partitions
   }
 }

@@ -3,7 +3,7 @@ import WeirTables
 /// Numbers partitions in the order in which they are first met.
 struct PartitionNumbers {
   /// The keys of all partitions, which have equal lengths.
-  struct Keys {
+  struct Keys: Equatable {
     fileprivate(set) var words: [Word] = []
     fileprivate(set) var count = 0
     fileprivate var width = 0

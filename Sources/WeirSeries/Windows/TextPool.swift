@@ -21,6 +21,18 @@ final class TextPool {
     return Int64(number)
   }
 
+  /// Whether another pool gives the same number to each text, also to new ones.
+  func hasSameNumbers(as other: TextPool) -> Bool {
+    unused == other.unused && texts.elementsEqual(other.texts) { $0.hasSameBytes(as: $1) }
+  }
+
+  /// Replaces all texts with those of another pool. The two share their memory until one of them changes.
+  func setTexts(of other: TextPool) {
+    slots = other.slots
+    texts = other.texts
+    unused = other.unused
+  }
+
   /// Replaces all texts.
   /// - Parameter new: by number. The first two are empty, as are those of unused numbers.
   func setTexts(_ new: [String]) {
@@ -63,6 +75,11 @@ final class TextPool {
     else { return left < right }
     return secondKeyForm.precedes(left.second, right.second, self)
   }
+}
+
+extension StringVector {
+  /// `text(at:)` without the allocation of a cell.
+  func string(at row: Int) -> String { String(decoding: bytes(at: row), as: UTF8.self) }
 }
 
 /// A value in 64 bits: an integer or time, the bits of a double, or the number of a text.
@@ -148,7 +165,8 @@ extension ValueForm {
         // Neighbours are often equal.
         target[row &* stride] =
           texts?.repeatsText(at: row) == true
-          ? target[(row - 1) &* stride] : values.isNull(at: row) ? 0 : pool.number(of: values.text(at: row))
+          ? target[(row - 1) &* stride]
+          : values.isNull(at: row) ? 0 : pool.number(of: texts?.string(at: row) ?? values.text(at: row))
       }
     case .unsigned:
       let source = values.pointer(Int128.self)
