@@ -25,7 +25,7 @@ extension EventPlan {
       moment.hiddenTimes = { [self] in try ticks(of: event.occasion).map { try hiddenTimes(key, $0, now: event.now) } }
       moment.partitionTables = { [self] in try tables(of: key) }
     }
-    if !key.isEmpty, keys.contains(where: { $0.column == SeriesSource.tableName }) {
+    if !key.isEmpty, tableKeyIndex != nil {
       moment.table = { [self] alias in
         try child(key).map { SeriesSource($0, name: alias) } ?? asSource(try noRows())
       }
@@ -108,7 +108,7 @@ extension EventPlan {
 
   /// The name of the child that a partition is.
   func tableName(_ key: [Scalar]) -> String {
-    keys.firstIndex { $0.column == SeriesSource.tableName }.flatMap { key[$0].letters } ?? ""
+    tableKeyIndex.flatMap { key[$0].letters } ?? ""
   }
 
   /// The values of a result in the forms that the target was made for.

@@ -47,6 +47,9 @@ final class EventPlan {
   /// The columns that `partition by` names.
   let partitionColumns: Set<Int>
   let keys: [WindowScope.Key]
+  private let keyForms: [ValueForm]
+  /// The index of `tbname` among the keys.
+  let tableKeyIndex: Int?
   let filter: VectorExpression?
   let options: EventOptions
   let clock: SeriesClock
@@ -84,6 +87,8 @@ final class EventPlan {
     self.namedColumns = namedColumns
     self.partitionColumns = partitionColumns
     self.keys = keys
+    keyForms = keys.map(\.expression.type.form)
+    tableKeyIndex = keys.firstIndex { $0.column == SeriesSource.tableName }
     self.filter = filter
     self.options = options
     self.clock = clock
@@ -106,7 +111,7 @@ final class EventPlan {
   }
 
   /// Whether each partition has one table.
-  var isPartedByTable: Bool { source.table != nil || keys.contains { $0.column == SeriesSource.tableName } }
+  var isPartedByTable: Bool { source.table != nil || tableKeyIndex != nil }
 
   /// The indices of the columns that decide about the windows.
   var windowColumns: Set<Int> { layers.reduce(trigger.windows?.used ?? []) { $0.union($1.windows.used) } }
@@ -189,7 +194,13 @@ final class EventPlan {
 
   /// The key of a partition in one row of `keyColumns`.
   func key(_ columns: [Vector], at row: Int) -> [Scalar] {
-    zip(columns, keys).map { Scalar($0, at: row, $1.expression.type.form) }
+    keyForms.indices.map { index in
+      let column = columns[index]
+      guard let strings = column as? StringVector, !strings.isNull(at: row) else {
+        return Scalar(column, at: row, keyForms[index])
+      }
+      return .text(strings.string(at: row))
+    }
   }
 
   /// The rows of a partition in a range of ticks, as far as they pass `pre_filter`.
@@ -260,8 +271,7 @@ final class EventPlan {
 
   /// The child that a partition is; nil where partitions are none.
   func child(_ key: [Scalar]) -> SeriesTable? {
-    guard let place = keys.firstIndex(where: { $0.column == SeriesSource.tableName }), let name = key[place].letters
-    else { return nil }
+    guard let tableKeyIndex, let name = key[tableKeyIndex].letters else { return nil }
     let table = (source.family?.database ?? source.table?.database)?.table(name)
     return table?.store === source.store ? table : nil
   }

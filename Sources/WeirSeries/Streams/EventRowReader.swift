@@ -54,6 +54,9 @@ struct EventRowReader {
       return Batch(events: take(count), rows: try plan.source.read(RowNumbers()), leftOut: Array(0..<count))
     }
     var (picked, offsets, leftOut): ([Int], [Word], [Int]) = ([], [], [])
+    let expectedCount = min(scanned.count, Self.batchRowsMax)
+    picked.reserveCapacity(expectedCount)
+    offsets.reserveCapacity(expectedCount)
     var count = 0
     while picked.count < Self.batchRowsMax, let extent = extents.popFirst() {
       try Interruption.check(atRow: count)
@@ -160,7 +163,12 @@ struct EventRowReader {
     let ticks = column.pointer(Int64.self)
     for table in extent.tables {
       let (first, last) = ((Word(table), extent.ticks.lowerBound), (Word(table), extent.ticks.upperBound))
-      var row = tables.indices.partitionPoint(where: { (tables[$0], ticks[$0]) < first })
+      func isBefore(_ row: Int) -> Bool { (tables[row], ticks[row]) < first }
+      // The rows mostly follow those that were picked last.
+      var row = picked.last.map { $0 + 1 } ?? 0
+      if row > 0 && !isBefore(row - 1) || row < tables.count && isBefore(row) {
+        row = tables.indices.partitionPoint(where: isBefore)
+      }
       while row < tables.count, (tables[row], ticks[row]) <= last {
         picked.append(row)
         row += 1

@@ -92,13 +92,18 @@ final class EventStreamCore: StreamCore {
 
   // MARK: Groups
 
-  private static func hash(_ key: [Scalar]) -> UInt64 { UInt64(truncatingIfNeeded: key.hashValue) }
+  private static func hash(_ key: [Scalar]) -> UInt64 {
+    key.reduce(0) { hash, value in
+      KeyHash.mix(hash ^ (value.letters?.withBytes(KeyHash.hash) ?? UInt64(truncatingIfNeeded: value.hashValue)))
+    }
+  }
 
   func number(of key: [Scalar]) -> Int? { numbers.number(Self.hash(key), where: { groups[$0].key == key }) }
 
   func group(_ key: [Scalar]) -> Int {
-    if let known = number(of: key) { return known }
-    numbers.insert(groups.count, Self.hash(key))
+    let hash = Self.hash(key)
+    if let known = numbers.number(hash, where: { groups[$0].key == key }) { return known }
+    numbers.insert(groups.count, hash)
     let group = Group(key)
     windows?.addPartition()
     if !plan.layers.isEmpty { group.nested = NestedWindows(plan, key: key) }

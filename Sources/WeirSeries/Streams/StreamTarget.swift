@@ -349,12 +349,13 @@ final class StreamTarget {
     let number = part.key.isEmpty ? 0 : StreamTarget.groupNumber(part.key)
     let name = try name(ofPartition: part.key, numbered: number)
     let table: SeriesTable
-    if let known = family.database.table(name) {
+    let isTaken = family.database.hasTable(name)
+    if isTaken, let known = family.database.table(name) {
       guard known.family === family else { return lose(name) }
       table = known
     } else {
       guard !part.rows.isEmpty || part.createsChild else { return nil }
-      guard family.database.superTable(name) == nil else { return lose(name) }
+      guard !isTaken else { return lose(name) }
       let values = try family.tags.enumerated().map { fitted(try tag($0, of: part.key, as: $1), for: $1) }
       table = family.addChild(name, tags: values, created: now)
       family.database.add(table)
@@ -418,7 +419,11 @@ final class StreamTarget {
 
   private func automaticName(_ number: Int64) -> String {
     var digest = MD5()
-    for text in [self.name, ",groupId=", String(number)] { text.withBytes { digest.update($0) } }
+    self.name.withBytes { digest.update($0) }
+    ",groupId=".withBytes { digest.update($0) }
+    withUnsafeTemporaryAllocation(of: UInt8.self, capacity: NumberText.integerBytesMax) { digits in
+      digest.update(TextBytes(rebasing: digits[..<NumberText.write(number, to: digits)]))
+    }
     let value = digest.finish()
     return String(unsafeUninitializedCapacity: Self.automaticNameLength) { bytes in
       (bytes[0], bytes[1]) = (UInt8(ascii: "t"), UInt8(ascii: "_"))
