@@ -9,8 +9,6 @@ package struct MD5 {
   private var words = SIMD16<UInt32>.zero
   private var byteCount = 0
 
-  private static let shifts: SIMD16<UInt32> = [7, 12, 17, 22, 5, 9, 14, 20, 4, 11, 16, 23, 6, 10, 15, 21]
-
   /// The whole parts of 2^32 times the sine of 1, 2, ...
   private static let sines: [UInt32] = (1...64).map { UInt32(abs(sin(Double($0))) * 4_294_967_296) }
 
@@ -54,23 +52,31 @@ package struct MD5 {
   private mutating func addBlock() {
     var (a, b, c, d) = (state[0], state[1], state[2], state[3])
     let sines = MD5.sines
-    for round in 0..<64 {
-      let (mixed, word) = MD5.mix(round, b, c, d)
-      let sum = a &+ mixed &+ sines[round] &+ words[word]
-      let shift = MD5.shifts[round / 16 * 4 + round % 4]
-      (a, d, c, b) = (d, c, b, b &+ (sum &<< shift | sum &>> (32 &- shift)))
+    withUnsafeBytes(of: words) { words in
+      /// Sixteen steps. With constant shifts and a known function, each takes a few instructions.
+      /// - Parameter order: step `i` reads the word `first + i * stride`.
+      @inline(__always) func round(
+        _ number: Int, order: (first: Int, stride: Int), shifts: (UInt32, UInt32, UInt32, UInt32),
+        _ mix: (UInt32, UInt32, UInt32) -> UInt32
+      ) {
+        @inline(__always) func step(_ index: Int, _ shift: UInt32) {
+          let word = words.load(fromByteOffset: ((order.first &+ index &* order.stride) & 15) &* 4, as: UInt32.self)
+          let sum = a &+ sines[number &* 16 &+ index] &+ word &+ mix(b, c, d)
+          (a, d, c, b) = (d, c, b, b &+ (sum &<< shift | sum &>> (32 &- shift)))
+        }
+        for quarter in 0..<4 {
+          step(quarter &* 4, shifts.0)
+          step(quarter &* 4 &+ 1, shifts.1)
+          step(quarter &* 4 &+ 2, shifts.2)
+          step(quarter &* 4 &+ 3, shifts.3)
+        }
+      }
+      round(0, order: (0, 1), shifts: (7, 12, 17, 22)) { b, c, d in b & c | ~b & d }
+      round(1, order: (1, 5), shifts: (5, 9, 14, 20)) { b, c, d in d & b | ~d & c }
+      round(2, order: (5, 3), shifts: (4, 11, 16, 23)) { b, c, d in b ^ c ^ d }
+      round(3, order: (0, 7), shifts: (6, 10, 15, 21)) { b, c, d in c ^ (b | ~d) }
     }
     state &+= SIMD4(a, b, c, d)
     words = .zero
-  }
-
-  @inline(__always)
-  private static func mix(_ round: Int, _ b: UInt32, _ c: UInt32, _ d: UInt32) -> (UInt32, Int) {
-    switch round / 16 {
-    case 0: (b & c | ~b & d, round)
-    case 1: (d & b | ~d & c, (5 * round + 1) % 16)
-    case 2: (b ^ c ^ d, (3 * round + 5) % 16)
-    default: (c ^ (b | ~d), 7 * round % 16)
-    }
   }
 }
