@@ -157,6 +157,7 @@ SPLIT = [
     "select autocorr(k, 0) as a, autocorr(k, 99) as b, maxDrawdown(x) * 2 as c from t where part = 1",
     "select crossStat(x, k) as `a`b`c`d`e`f, crossStat(decimal64(x, 2), iif(day > 2024.02.01, k, NULL))[1] as g from t",
     "select wslr(x, k, part + 1, yes) as `a`b`c, wslr(k, x, x)[1] as d from t",
+    "select wslr(2e3 * x + part, x, k, yes)[2] as a, wslr(double(k) / 0, x, k, yes)[2] as b from t",
     "select maxPositiveStreak(k) filter (where k > 99) as a, wcovar(x, k, k) filter (where part = 1) as b from t",
 ]
 CORRELATED = [

@@ -47,22 +47,32 @@ extension Fold {
   static func weightedRegression(withError: Bool) -> Fold {
     var origin: (x: Double, y: Double)?
     var count = 0
-    var (weight, x, y, xx, xy, yy) = (0.0, 0.0, 0.0, 0.0, 0.0, 0.0)
+    var (weight, x, y, xx, xy, errors) = (0.0, 0.0, 0.0, 0.0, 0.0, 0.0)
     return Fold { columns in
       let values = try columns.map(StandardCatalog.doubles)
       let (ys, xs, ws) = (values[0], values[1], values[2])
       for row in ys.indices where !ys[row].isNull && !xs[row].isNull && !ws[row].isNull {
+        count += 1
+        guard ws[row] != 0 else { continue }
         let first = origin ?? (xs[row], ys[row])
         let (dx, dy, w) = (xs[row] - first.x, ys[row] - first.y, ws[row])
-        (origin, count, weight) = (first, count + 1, weight + w)
+        if withError, weight != 0 {
+          // Recursive least squares. A difference of sums of squares would lose the errors of a close fit.
+          let (meanX, meanY, share) = (x / weight, y / weight, w * weight / (weight + w))
+          let (scatter, offset) = (xx - x * meanX, dx - meanX)
+          let slope: Double = scatter == 0 ? 0 : (xy - x * meanY) / scatter
+          let (residual, grown) = (dy - meanY - slope * offset, scatter + share * offset * offset)
+          errors += share * residual * residual * (grown == 0 ? 1 : scatter / grown)
+        }
+        (origin, weight) = (first, weight + w)
         (x, y) = (x + w * dx, y + w * dy)
-        (xx, xy, yy) = (xx + w * dx * dx, xy + w * dx * dy, yy + w * dy * dy)
+        (xx, xy) = (xx + w * dx * dx, xy + w * dx * dy)
       }
     } value: {
       let (meanX, meanY) = (x / weight, y / weight)
       let slope = (xy - x * meanY) / (xx - x * meanX)
       let intercept = (origin?.y ?? 0) + meanY - slope * ((origin?.x ?? 0) + meanX)
-      let error = (yy - y * meanY - slope * (xy - x * meanY)) / Double(count - 2)
+      let error: Double = slope.isFinite || count == 0 ? errors / Double(count - 2) : .nan
       let result = AnyVector(capacity: 3)
       for value in [intercept, slope] + (withError ? [error] : []) {
         result.push(.double(value.isFinite ? value : .null))
