@@ -306,6 +306,10 @@ size_t weir_count_present_f64(const double *values, size_t count);
 /// Converts integers to doubles; null stays null.
 void weir_widen_i32_f64(const int32_t *values, size_t count, double *target);
 
+/// Writes `value / unit % turn * factor` for each value, and null for null.
+/// - Returns: false, with arbitrary results, unless all other values lie from 0 to 2^50.
+bool weir_clock_part(const int64_t *values, size_t count, int64_t unit, int64_t turn, int32_t factor, int32_t *parts);
+
 /// The lowest and the highest of integers; of none, the highest and the lowest that there can be.
 void weir_extremes_i32(const int32_t *values, size_t count, int32_t *lowest, int32_t *highest);
 void weir_extremes_i64(const int64_t *values, size_t count, int64_t *lowest, int64_t *highest);

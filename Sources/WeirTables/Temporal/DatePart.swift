@@ -1,3 +1,4 @@
+import CKernels
 import WeirHost
 
 /// A calendar property of a day.
@@ -113,14 +114,31 @@ extension Vector {
     let (nanoseconds, cycle) = part.unit
     // A part finer than the type counts in units of the type.
     let factor = max(own / nanoseconds, 1)
-    let (unit, turn) = (FloorDivisor(max(nanoseconds / own, 1)), FloorDivisor(max(cycle / factor, 1)))
-    let body = { (value: Int64) in Int32(truncatingIfNeeded: turn.remainder(unit.quotient(value)) &* factor) }
+    let (unit, turn) = (max(nanoseconds / own, 1), max(cycle / factor, 1))
+    if storage == .int64, try fillClockPart(target, unit: unit, turn: turn, factor: factor) { return result }
+    let divisors = (unit: FloorDivisor(unit), turn: FloorDivisor(turn))
+    let body = { (value: Int64) in
+      Int32(truncatingIfNeeded: divisors.turn.remainder(divisors.unit.quotient(value)) &* factor)
+    }
     if storage == .int32 {
       TemporalLoop.each(pointer(Int32.self), count, target, body)
     } else {
       TemporalLoop.each(pointer(Int64.self), count, target, body)
     }
     return result
+  }
+
+  /// Computes `value / unit % turn * factor` in vector registers.
+  /// - Returns: false when a value is too large for that.
+  private func fillClockPart(
+    _ target: UnsafeMutablePointer<Int32>, unit: Int64, turn: Int64, factor: Int64
+  ) throws -> Bool {
+    var isExact = true
+    try Interruption.inChunks(count) { start, end in
+      isExact =
+        isExact && weir_clock_part(pointer(Int64.self) + start, end - start, unit, turn, Int32(factor), target + start)
+    }
+    return isExact
   }
 }
 
