@@ -77,7 +77,7 @@ package enum HostFunction {
         throw KernelError(.user, "\(error)")
       }
     }
-    return BuiltinFunction(declaration.takingRowByRow(0...))
+    return BuiltinFunction(declaration.takingRowByRow(0...).takingWholeColumns)
   }
 }
 

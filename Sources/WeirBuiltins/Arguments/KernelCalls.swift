@@ -39,10 +39,15 @@ func mappingTexts(_ call: borrowing Call, toBools body: (TextBytes) throws -> Bo
 }
 
 /// Maps each text to a string, with the parameters of `TextRows.strings`.
+/// - Parameter direct: a quicker kernel for a whole vector; it gives nil where `body` has to do the work.
 func editingTexts(
-  _ call: borrowing Call, keepsType: Bool = false, _ body: (TextBytes, inout [UInt8]) throws -> Void
+  _ call: borrowing Call, keepsType: Bool = false, direct: (StringVector) throws -> Vector? = { _ in nil },
+  _ body: (TextBytes, inout [UInt8]) throws -> Void
 ) throws -> Cell {
-  try mappingTextsInPieces(call) { try TextRows.strings($0, keepsType: keepsType, body) }
+  try mappingTextsInPieces(call) { texts in
+    if let strings = texts as? StringVector, let result = try direct(strings) { return result }
+    return try TextRows.strings(texts, keepsType: keepsType, body)
+  }
 }
 
 /// Runs a kernel that goes row by row on several threads, for many strings or values of a fixed width. Symbols stay

@@ -12,10 +12,7 @@ extension StandardCatalog {
     Builtin("between(X, Y)", rowwiseFrom: 1, tests: .isInRange) { call in try isBetween(call) },
     Builtin("notBetween(X, Y)", rowwiseFrom: 1, tests: .other) { call in try OperatorKernel.not(try isBetween(call)) },
     Builtin("notLike(X, pattern)", rowwiseFrom: 1, tests: .other) { call in
-      guard let like = call.session.catalog.function("like") else {
-        throw KernelError.unsupported("notLike: there is no `like`")
-      }
-      return try OperatorKernel.not(try call.session.call(like, call.arguments, count: 2))
+      try OperatorKernel.not(try matches(call, ignoresCase: false))
     },
     Builtin("eqObj(obj1, obj2, [precision])") { call in
       .bool(

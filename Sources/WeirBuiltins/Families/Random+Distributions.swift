@@ -82,7 +82,7 @@ extension StandardCatalog {
       return try mappingNumbersInPieces(call, family.parameters.count) {
         isSlow && StopFlag.isRaised ? .null : body(distribution, $0)
       }
-    }.takingRowByRow(family.parameters.count)
+    }.takingRowByRow(family.parameters.count).takingWholeColumns
   }
 
   static let cumulativeDistributions: [Builtin] =

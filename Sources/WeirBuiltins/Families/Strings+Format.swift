@@ -11,7 +11,7 @@ extension StandardCatalog {
           ? try temporalTexts(values, try call.datePattern(1), call)
           : try decimalTexts(values, try DecimalPattern(text), call)
       }
-    },
+    }.takingWholeColumns,
     Builtin("decimalFormat(X, format)", axis: .elementwise) { call in
       let pattern = try DecimalPattern(try call.string(1))
       return try mapping(call) { try decimalTexts($0, pattern, call) }

@@ -5,14 +5,8 @@ import WeirTables
 // Finding text in text.
 extension StandardCatalog {
   static let stringSearch: [Builtin] = [
-    Builtin("like(X, pattern)", rowwiseFrom: 1, tests: .other) { call in
-      let pattern = WildcardPattern(try call.string(1), ignoresCase: false)
-      return try mappingTextsInPieces(call) { try TextRows.matches($0, pattern) }
-    },
-    Builtin("ilike(X, pattern)", rowwiseFrom: 1, tests: .other) { call in
-      let pattern = WildcardPattern(try call.string(1), ignoresCase: true)
-      return try mappingTextsInPieces(call) { try TextRows.matches($0, pattern) }
-    },
+    Builtin("like(X, pattern)", rowwiseFrom: 1, tests: .other) { try matches($0, ignoresCase: false) },
+    Builtin("ilike(X, pattern)", rowwiseFrom: 1, tests: .other) { try matches($0, ignoresCase: true) },
     Builtin("strpos(X, str)", aliases: ["strFind"], rowwiseFrom: 1) { call in
       let wanted = Array(try call.string(1).utf8)
       return try mappingTexts(call, toInts: { TextSearch.find(wanted, in: $0) ?? -1 })
@@ -37,6 +31,11 @@ extension StandardCatalog {
       return try mappingTexts(call, toBools: { TextSearch.holds(wanted, $0, at: $0.count - wanted.count) })
     },
   ]
+
+  static func matches(_ call: borrowing Call, ignoresCase: Bool) throws -> Cell {
+    let pattern = WildcardPattern(try call.string(1), ignoresCase: ignoresCase)
+    return try mappingTextsInPieces(call) { try TextRows.matches($0, pattern) }
+  }
 
   static let regularExpressions: [Builtin] = [
     Builtin("regexFind(str, pattern, [offset=0])", rowwiseFrom: 1) { call in

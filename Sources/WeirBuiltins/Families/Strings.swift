@@ -33,7 +33,9 @@ extension StandardCatalog {
         return try StringArguments.parts(call) { text, count, _ in TextEdit.slice(text, 0, count) }
       }
       let count = try StringArguments.count(call, 1)
-      return try editingTexts(call, keepsType: true) { text, result in result += TextEdit.slice(text, 0, count) }
+      return try editingTexts(call, keepsType: true, direct: { try $0.parts(from: 0, length: count) }) { text, result in
+        result += TextEdit.slice(text, 0, count)
+      }
     },
     Builtin("right(X, n)", rowwiseFrom: 1) { call in
       guard call[1].vector == nil else {
@@ -42,7 +44,8 @@ extension StandardCatalog {
         }
       }
       let count = try StringArguments.count(call, 1)
-      return try editingTexts(call, keepsType: true) { text, result in
+      return try editingTexts(call, keepsType: true, direct: { try $0.parts(from: nil, length: count) }) {
+        text, result in
         result += TextEdit.slice(text, max(0, text.count - count), count)
       }
     },
@@ -145,10 +148,10 @@ extension StandardCatalog {
 extension StandardCatalog {
   private static let stringCases: [Builtin] = [
     Builtin("upper(X)", rowwiseFrom: 1) { call in
-      try editingTexts(call, keepsType: true, TextEdit.raise)
+      try editingTexts(call, keepsType: true, direct: { try $0.changingCase(toUpper: true) }, TextEdit.raise)
     },
     Builtin("lower(X)", rowwiseFrom: 1) { call in
-      try editingTexts(call, keepsType: true, TextEdit.lower)
+      try editingTexts(call, keepsType: true, direct: { try $0.changingCase(toUpper: false) }, TextEdit.lower)
     },
     Builtin("initcap(X)", rowwiseFrom: 1) { call in
       try editingTexts(call, keepsType: true, TextEdit.capitalize)
@@ -207,7 +210,9 @@ enum StringArguments {
     guard call[1].vector != nil || call.has(2) && call[2].vector != nil else {
       let offset = try count(call, 1)
       let length = try count(call, 2, default: .max)
-      return try editingTexts(call) { $1 += part($0, offset, length) }
+      return try editingTexts(call, direct: { try $0.parts(from: offset, length: length) }) {
+        $1 += part($0, offset, length)
+      }
     }
     let texts = try call.vectorOrScalar(0)
     let strings = texts as? StringVector

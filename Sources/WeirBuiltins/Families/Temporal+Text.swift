@@ -15,11 +15,11 @@ extension StandardCatalog {
         call.checkMatches(of: texts, in: dates)
         return dates
       }
-    }.joiningScalars,
+    }.joiningScalars.takingWholeColumns,
     Builtin("temporalFormat(X, format)", aliases: ["datetimeFormat"], axis: .elementwise) { call in
       let pattern = try call.datePattern(1)
       return try mapping(call) { try temporalTexts($0, pattern, call) }
-    },
+    }.takingWholeColumns,
   ]
 
   /// - Throws: `.type` when the elements are not temporal.

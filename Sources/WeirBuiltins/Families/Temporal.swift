@@ -108,7 +108,7 @@ extension StandardCatalog {
       let source = try zone(call, 1)
       let target = try zone(call, 2)
       return try mapping(call) { try inPieces($0, call) { try ZoneConversion.convert($0, from: source, to: target) } }
-    },
+    }.takingWholeColumns,
   ]
 
   private static func zone(_ call: borrowing Call, _ index: Int) throws -> TimeZone {

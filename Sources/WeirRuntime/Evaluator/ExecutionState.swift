@@ -34,6 +34,8 @@ struct ExecutionState {
   var samples: UnsafeMutablePointer<SampleStack>?
   /// Whether `<` and its kin give null for a null operand: `nullAsMinValueForComparison=false`.
   var propagatesNulls = false
+  /// The rows in a block of `BlockEvaluator`.
+  var blockRows = RowBlocks.defaultBlockRows
   /// Turns of loops so far.
   private var turnCount: UInt32 = 0
   /// The turns after which a loop is compiled; `.max` for never.
@@ -50,14 +52,23 @@ struct ExecutionState {
   /// address space only.
   private static let secondCapacity = 1 << 20
 
-  init(session: SessionContext, cancellation: Cancellation) {
+  init(session: SessionContext, cancellation: Cancellation, isHelper: Bool = false) {
     self.session = .passUnretained(session)
     // With one more cell, the end of this segment cannot be the beginning of the other.
     base = .allocate(capacity: ExecutionState.firstCapacity + 1)
     top = base
     endAddress = UInt(bitPattern: base + ExecutionState.firstCapacity)
-    (flag, attention) = (cancellation.flag, cancellation.attention)
+    (flag, attention) = (cancellation.flag, isHelper ? cancellation.flag : cancellation.attention)
   }
+
+  /// A state for a thread that calls built-in functions for the session.
+  init(helping session: SessionContext) {
+    self.init(session: session, cancellation: session.cancellation, isHelper: true)
+    propagatesNulls = session.state.pointee.propagatesNulls
+  }
+
+  /// Whether it belongs to a helper thread, which must not change the session, and so gives no warnings.
+  var isHelper: Bool { flag == attention }
 
   /// - Precondition: no frame is left.
   func deallocate() {
@@ -167,6 +178,8 @@ struct ExecutionState {
     _ flag: UnsafeMutablePointer<Atomic<Bool>>, _ attention: UnsafeMutablePointer<Atomic<Bool>>,
     _ session: Unmanaged<SessionContext>
   ) throws {
+    // A helper only stops.
+    guard flag != attention else { return try Interruption.check() }
     // Lowered first: a request that comes now raises it again.
     attention.pointee.store(false, ordering: .sequentiallyConsistent)
     if flag.pointee.load(ordering: .sequentiallyConsistent) {

@@ -34,11 +34,24 @@ package struct Frame {
   @inline(__always) package var columns: UnsafeMutablePointer<Cell>? { header.pointee.columns }
 
   /// The value of an expression of a query over `columns`.
-  func evaluate(_ node: Node, over columns: UnsafeMutablePointer<Cell>) throws -> Cell {
+  /// - Parameter rowCount: of the columns. With it, many rows are computed in blocks, on all threads.
+  func evaluate(_ node: Node, over columns: UnsafeMutablePointer<Cell>, rowCount: Int = 0) throws -> Cell {
     let outer = header.pointee.columns
     header.pointee.columns = columns
     defer { header.pointee.columns = outer }
-    return try node.eval(self)
+    return try node.eval(self, rowCount: rowCount)
+  }
+
+  /// Calls the function `iif`.
+  func choose(
+    by function: Function, _ condition: borrowing Cell, _ then: borrowing Cell, _ otherwise: borrowing Cell
+  ) throws -> Cell {
+    let arguments = ArgumentList(capacity: 3)
+    arguments.push(condition.copy())
+    arguments.push(then.copy())
+    arguments.push(otherwise.copy())
+    defer { withExtendedLifetime(arguments) {} }
+    return try function.invoke(Call(arguments.base, count: 3, state: state, function: function))
   }
 
   /// The variables of the session by their slots. They move when there are more of them.

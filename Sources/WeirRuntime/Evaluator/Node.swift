@@ -39,6 +39,9 @@ package class Node {
   /// session hides it.
   func lease(_ frame: Frame) -> Unmanaged<SharedLease>? { nil }
 
+  /// The node as an operation on its operands, for `BlockEvaluator`; nil for a node that evaluates them itself.
+  func asOperation(_ frame: Frame) throws -> NodeOperation? { nil }
+
   /// A call, whose function may end without a result.
   var isCall: Bool { false }
 

@@ -126,6 +126,9 @@ package final class Builtin: @unchecked Sendable {
   /// The arguments that the function takes row by row, where neither `axis` nor `rowwiseFrom` says so: each value
   /// depends on their elements at its position, and on the other arguments as a whole.
   package private(set) var rowArguments: Range<Int>?
+  /// Whether a row-wise function gets all rows in one call, on the thread of the session, and not in blocks: each call
+  /// has a costly set-up, checks the result as a whole, or is not thread-safe.
+  private(set) var takesWholeColumns = false
   /// Whether the function calls its first argument with the others from the row on where each has had a value.
   package private(set) var startsBehindNulls = false
   /// For `toArray` and its kin, which give the values of a group as one: makes the column out of the values of all
@@ -275,6 +278,12 @@ package final class Builtin: @unchecked Sendable {
 
   /// Sets `rowArguments` to one argument.
   package func takingRowByRow(_ argument: Int) -> Builtin { takingRowByRow(argument...argument) }
+
+  /// Sets `takesWholeColumns`.
+  package var takingWholeColumns: Builtin {
+    takesWholeColumns = true
+    return self
+  }
 
   /// Sets `startsBehindNulls`.
   package var startingBehindNulls: Builtin {

@@ -27,7 +27,7 @@ enum DateComparison {
     _ dates: borrowing Cell, at span: SourceSpan, against numbers: borrowing Cell, at numberSpan: SourceSpan,
     _ frame: Frame
   ) {
-    guard !dates.isChain, !numbers.isChain else { return }
+    guard !dates.isChain, !numbers.isChain, !frame.state.pointee.isHelper else { return }
     let type = dates.elementType
     guard type.isTemporal, !type.isTimeOfDay, !numbers.elementType.isTemporal,
       hasSample(numbers, where: { isImplausible($0, as: type) }),

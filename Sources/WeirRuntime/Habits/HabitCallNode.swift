@@ -44,4 +44,10 @@ final class HabitCallNode: Node {
       return try function.invoke(Call(slab, count: 2, state: frame.state, function: function))
     } catch { throw placed(error) }
   }
+
+  override func asOperation(_ frame: Frame) -> NodeOperation? {
+    .call(function, [first, second]) { [self] in
+      HabitCallNode(function, $0, span: span) ?? CallNode(function, $0, names: nil, span: span)
+    }
+  }
 }

@@ -5,7 +5,7 @@ final class MemberIndexes {
   /// A list is known by its address. The header that is kept here prevents changes in place.
   private var known: [(list: Vector, keys: Vector, index: KeyIndex)] = []
 
-  fileprivate static let listCountMin = 1 << 12
+  static let listCountMin = 1 << 12
   private static let countMax = 4
 
   /// Nil for values and lists that `in` has to convert first.

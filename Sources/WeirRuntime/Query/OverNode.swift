@@ -65,7 +65,7 @@ final class OverNode: Node {
   }
 
   private func column(_ node: Node, _ frame: Frame, _ count: Int) throws -> Vector {
-    let value = try node.eval(frame)
+    let value = try node.eval(frame, rowCount: count)
     guard let vector = value.vector else { return try Vector.repeating(value, count: 1).repeatedRuns([0, count]) }
     guard vector.count == count else {
       throw KernelError.shape("a column of \(vector.count) values in a window of \(count) rows")
@@ -177,7 +177,7 @@ final class OverNode: Node {
   private func aggregated(_ rows: WindowPartitions, _ frame: Frame, _ count: Int) throws -> Vector {
     guard let function else { throw KernelError(.name, "there is no function `\(name)` for windows") }
     let columns = try arguments.map { node -> Vector? in
-      guard let vector = try node.eval(frame).vector, vector.count == count else { return nil }
+      guard let vector = try node.eval(frame, rowCount: count).vector, vector.count == count else { return nil }
       return try rows.arranged(vector)
     }
     if let column = try kernelValues(function, columns, rows, frame, count) { return column }

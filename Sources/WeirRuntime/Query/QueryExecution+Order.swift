@@ -155,7 +155,7 @@ private final class ResultSorter {
       guard let alignedColumns else { continue }
       cells.base[index] = .vector(try alignedColumns(index - result.names.count))
     }
-    let value = try query.frame.evaluate(bound.node, over: cells.base)
+    let value = try query.frame.evaluate(bound.node, over: cells.base, rowCount: result.rowCount)
     if value.vector == nil, bound.columns.isEmpty {
       let text = "`order by` needs a column, and this is \(ValueDescription.short(value)) for all rows"
       throw ScriptError(.syntax, text, at: expression.span)

@@ -140,7 +140,7 @@ package final class QueryExecution {
   func evaluate(_ bound: BoundExpression) throws -> Cell {
     try session.checkCancellation()
     do { try rows.require(bound.columns) } catch { throw ScriptError(error, at: bound.node.span) }
-    return try frame.evaluate(bound.node, over: rows.cells)
+    return try frame.evaluate(bound.node, over: rows.cells, rowCount: rows.rowCount)
   }
 
   func value(of expression: PlannedExpression) throws -> Cell { try evaluate(try expression.bound(self)) }

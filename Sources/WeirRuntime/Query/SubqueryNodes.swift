@@ -125,6 +125,15 @@ final class SubqueryTestNode: Node {
       }
     } catch { throw placed(error) }
   }
+
+  override func asOperation(_ frame: Frame) throws -> NodeOperation? {
+    guard let membership, let function = frame.session.catalog.function(membership ? "in" : "notIn"),
+      try subquery.isUncorrelated(frame)
+    else { return nil }
+    return .call(function, [operand, SubqueryValueNode(subquery, as: .list)]) { [span] in
+      CallNode(function, $0, names: nil, span: span)
+    }
+  }
 }
 
 /// `case when a then b … else c end`: the value of the first branch whose condition holds, element by element. A null
@@ -155,9 +164,19 @@ final class CaseNode: Node {
       do {
         let holds =
           try condition.vector.map { Cell.vector($0.hasNull ? try RowMask.truths($0) : $0) } ?? condition.copy()
-        result = try FunctionCall.apply(choice, frame.session, holds, value, result)
+        result = try frame.choose(by: choice, holds, value, result)
       } catch { throw placed(error) }
     }
     return result
+  }
+
+  override func asOperation(_ frame: Frame) -> NodeOperation? {
+    let first = otherwise == nil ? 0 : 1
+    let operands = (otherwise.map { [$0] } ?? []) + branches.reversed().flatMap { [$0.condition, $0.value] }
+    let values = operands.indices.filter { $0 % 2 != first }
+    return NodeOperation(kind: .choice(among: values), operands: operands) { [self] nodes in
+      let own = stride(from: first, to: nodes.count, by: 2).reversed().map { (nodes[$0], nodes[$0 + 1]) }
+      return CaseNode(own, otherwise: first == 0 ? nil : nodes[0], choice: choice, span: span)
+    }
   }
 }

@@ -144,6 +144,7 @@ package final class SessionContext: TableReader {
     state = .allocate(capacity: 1)
     state.initialize(to: ExecutionState(session: self, cancellation: cancellation))
     state.pointee.propagatesNulls = !site.settings.configuration.isNullLowest
+    state.pointee.blockRows = site.settings.configuration.blockRows
   }
 
   /// Makes a new session a part of the job of `parent`.

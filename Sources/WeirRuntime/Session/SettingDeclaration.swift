@@ -21,6 +21,7 @@ package struct SettingDeclaration: Sendable {
     Self("spillDir", "", "The directory for spill files. By default it is `$TMPDIR`, or else `/var/tmp`."),
     Self("maxSpillSize", "", "The maximum total size of the spill files, in GB."),
     Self("spillThreshold", "", "For testing: forces a step of a query to spill above this size, in GB."),
+    Self("queryBlockRows", "4096", "For testing: the rows in a block. Expressions over more than four use threads."),
     Self(
       "localSite", "localhost:8848:local8848",
       "The `host:port:alias` that names this process in topics. It does not open a port."),

@@ -95,6 +95,8 @@ package struct Configuration: Sendable {
   package private(set) var memoryMax: Double?
   /// `spillThreshold` in bytes.
   private(set) var spillThreshold: Int?
+  /// `queryBlockRows`.
+  private(set) var blockRows = RowBlocks.defaultBlockRows
   package private(set) var outboundHosts = OutboundHosts()
   /// Whether conversions to DECIMAL cut surplus digits: `decimalRoundingMode`; nil when it is not set.
   private var truncatesDecimals: Bool?
@@ -169,6 +171,11 @@ package struct Configuration: Sendable {
         guard Int(value) ?? 0 > 0 else {
           throw KernelError.value(place + "ttlUnit is a positive number of seconds, got `\(value)`")
         }
+      case "queryBlockRows":
+        guard let rows = Int32(value), rows > 0 else {
+          throw KernelError.value(place + "queryBlockRows is a positive number of rows, got `\(value)`")
+        }
+        blockRows = Int(rows)
       case "enableQueryPlanner": plansQueries = try flag()
       case "enableRetention": enablesRetention = try flag()
       case "logLevel":

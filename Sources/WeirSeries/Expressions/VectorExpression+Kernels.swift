@@ -36,11 +36,13 @@ extension VectorExpression {
     let lookup = VectorExpression.scalars([self], .bool) {
       $0[0].isNull ? .null : .integer(known.contains($0[0]) ? 1 : 0)
     }
+    let members = try MemberSet(.vector(keys), for: keys.type)
     return .condition(of: [self]) { batch in
-      // The kernel makes an index of the keys in each call.
-      guard keys.count < batch.count else { return try lookup.flags(batch) }
+      // The general kernel makes an index of the keys in each call.
+      guard members != nil || keys.count < batch.count else { return try lookup.flags(batch) }
       let own = try values(batch)
-      return try InOperator.contains(.vector(own), in: .vector(keys)).elements.masked(by: [own])
+      return try (members?.contains(own) ?? InOperator.contains(.vector(own), in: .vector(keys)).elements)
+        .masked(by: [own])
     }
   }
 

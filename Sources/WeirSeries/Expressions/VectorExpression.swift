@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 /// Rows of a query, column by column, in the form in which values are computed with.
@@ -101,6 +102,20 @@ struct VectorExpression {
   /// The values, of which a known one stands for all rows.
   func compact(_ batch: RowBatch) throws -> Vector {
     try values(known == nil ? batch : RowBatch([], count: min(1, batch.count), now: batch.now))
+  }
+
+  /// The values of a batch, computed block by block where there are several threads.
+  /// - Parameter threads: serial ones unless the expression goes row by row, and shares no state.
+  func values(_ batch: RowBatch, on threads: any Threads) throws -> Vector {
+    guard threads.parallelism > 1, column == nil, !isConstant, batch.count > 0 else { return try values(batch) }
+    func block(_ rows: Range<Int>) throws -> Vector {
+      let columns = batch.columns.map { $0.count == batch.count ? $0.slice(rows.lowerBound, rows.count) : $0 }
+      return try values(RowBatch(columns, count: rows.count, now: batch.now))
+    }
+    // Functions of strings run once for each distinct string of a block, so blocks are large.
+    let blocks = RowBlocks(rowCount: batch.count, blockRows: 4 * RowBlocks.defaultBlockRows, threads)
+    // After an error, all rows at once decide which one is reported.
+    return try (try? block(0..<1)).flatMap { try blocks.column(like: $0) { block } } ?? values(batch)
   }
 
   /// The values of a condition as BOOL.

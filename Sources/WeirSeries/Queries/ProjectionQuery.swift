@@ -34,8 +34,8 @@ struct ProjectionQuery {
       }
       if let found { return try result(found.flatMap { $0 }) }
       let rows = try binding.filteredRows(binding.used)
-      return try result(
-        pieces(rows, keys: binding.keys.map { try $0.expression.values(rows.batch(now: binding.context.now)) }))
+      let (batch, threads) = (rows.batch(now: binding.context.now), binding.threads(forRows: rows.count))
+      return try result(pieces(rows, keys: binding.keys.map { try $0.expression.values(batch, on: threads) }))
     }
     let order = OrderClause(binding.statement, binding.context)
     let first = (binding.statement.isDistinct ? nil : rowsMax).map { count in
@@ -152,7 +152,8 @@ struct ProjectionQuery {
       batch.columns = columns + chosen.values + scripts
       (batch.count, counts) = (chosen.rows.count, chosen.counts)
     }
-    return Piece(values: try expressions.map { try $0.values(batch) }, counts: counts, firsts: firsts)
+    let threads = binding.threads(forRows: batch.count)
+    return Piece(values: try expressions.map { try $0.values(batch, on: threads) }, counts: counts, firsts: firsts)
   }
 
   private func times(_ rows: SeriesSource.Rows) throws -> Vector {

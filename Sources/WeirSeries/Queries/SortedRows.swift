@@ -23,12 +23,13 @@ struct SortedRows {
     var rows = rows
     try query.keepRowsOfWindows(&rows, now: now)
     let (batch, times) = (rows.batch(now: now), try query.times(of: rows))
-    let keys = try known.map { [try $0.numbers(of: rows)] } ?? query.keys.map { try $0.expression.values(batch) }
+    let keys =
+      try known.map { [try $0.numbers(of: rows)] } ?? query.keys.map { try $0.expression.values(batch, on: threads) }
     let order =
       try keepsTablesApart
       ? PartitionOrder(keys: keys + [FixedVector(words: rows.tables)], times: nil, count: rows.count, threads)
       : PartitionOrder(keys: keys, times: states.needOrder ? times : nil, count: rows.count, threads)
-    let own = try query.values(of: rows.columns, times: times, inputCount: rows.count, now: now)
+    let own = try query.values(of: rows.columns, times: times, inputCount: rows.count, now: now, threads: threads)
     values = PartialWindows.Rows(
       times: try order.arranged(times), seconds: try own.seconds.map(order.arranged),
       inputs: try own.inputs.map(order.arranged), isOrdered: keepsTablesApart || states.needOrder)
@@ -52,12 +53,15 @@ struct SortedRows {
 
 extension WindowedQuery {
   /// - Parameter inputCount: the number of rows; 0 where no state reads an input.
-  func values(of columns: [Vector], times: Vector, inputCount: Int, now: Int64) throws -> PartialWindows.Rows {
+  func values(
+    of columns: [Vector], times: Vector, inputCount: Int, now: Int64, threads: any Threads = SerialThreads()
+  ) throws -> PartialWindows.Rows {
     let batch = RowBatch(columns, count: inputCount, now: now)
     return PartialWindows.Rows(
       times: times, seconds: source.hasSecondKey ? columns[1] : nil,
       inputs: inputCount == 0
-        ? try program.inputs.map { try $0.stored.empty() } : try encoder.inputs.map { try $0.values(batch) })
+        ? try program.inputs.map { try $0.stored.empty() }
+        : try encoder.inputs.map { try $0.values(batch, on: threads) })
   }
 
   /// Leaves out the rows that belong to no window: those of a subquery or join that have no time, and for statements

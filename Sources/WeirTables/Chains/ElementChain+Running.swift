@@ -70,6 +70,10 @@ extension ElementChain {
   /// - Precondition: it is no scalar.
   func values(_ rows: ChainRows) throws -> Vector { try block(rows).vector }
 
+  package func block(_ rows: Range<Int>) throws -> Vector {
+    try values(.range(start: rows.lowerBound, count: rows.count))
+  }
+
   private func block(_ rows: ChainRows) throws -> FlatOperand {
     switch step {
     case .values(let operand):

@@ -41,6 +41,9 @@ package struct KeyFilter {
     func bit(of value: Int64) -> UInt64 { min((UInt64(bitPattern: value &- lowest) &* factor) &>> shift, end) }
   }
 
+  /// Whether it admits only keys.
+  var isExact: Bool { addressing.factor == 1 }
+
   /// Nil unless the keys are stored as integers.
   package init?(_ keys: Vector) throws {
     switch keys.storage {

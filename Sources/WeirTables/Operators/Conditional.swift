@@ -137,7 +137,10 @@ package enum Conditional {
       var row = start
       while row < end {
         let flag = flags[row]
-        target[row] = flag == 1 ? sources.0[row &* steps.0] : flag == 0 ? sources.1[row &* steps.1] : null
+        // Both are read first, so that the choice needs no branch.
+        let (first, second) = (sources.0[row &* steps.0], sources.1[row &* steps.1])
+        let picked = flag == 1 ? first : second
+        target[row] = flag & ~1 == 0 ? picked : null
         row &+= 1
       }
     }

@@ -2,6 +2,9 @@ import WeirHost
 
 /// The operator `in`.
 package enum InOperator {
+  /// So many integers are compared with each row, in vector registers.
+  static var comparedKeysMax: Int { 4 }
+
   /// Whether each of `values` occurs in `keys`: BOOL in the form of `values`. False when `keys` is NULL.
   ///
   /// - Parameter keys: a scalar, vector, set or matrix, the keys of a dictionary or of a keyed or indexed table, the
@@ -75,7 +78,7 @@ package enum InOperator {
   }
 
   /// The members of a tuple, one list for each type; nil when a member is no scalar.
-  private static func typedLists(_ tuple: AnyVector) throws -> [Vector]? {
+  static func typedLists(_ tuple: AnyVector) throws -> [Vector]? {
     var lists: [Vector] = []
     for index in 0..<tuple.count {
       let member = tuple.cell(at: index)
@@ -125,6 +128,9 @@ package enum InOperator {
     }
     let (values, keys) = try aligned(values, keys)
     if let mapped = try values.mappingDictionary(SerialThreads(), { try contains($0, in: keys) }) { return mapped }
+    let members = values.count >= max(keys.count, 1024) ? try MemberSet(keys: keys, for: values.type) : nil
+    if let found = try members?.contains(values) { return found }
+    if values.storage == .string { return try TextIndex(keys, SerialThreads()).contains(values) }
     let result = try FixedVector(.bool, count: values.count)
     let target = result.pointer(Int8.self)
     switch values.storage {
@@ -133,7 +139,6 @@ package enum InOperator {
     case .int32: try search(values.pointer(Int32.self), values.count, keys.pointer(Int32.self), keys.count, target)
     case .int64: try search(values.pointer(Int64.self), values.count, keys.pointer(Int64.self), keys.count, target)
     case .symbol: searchSymbols(values, keys, target)
-    case .string: try searchStrings(values, keys, target)
     default: try searchCells(values, keys, target)
     }
     return result
@@ -143,8 +148,7 @@ package enum InOperator {
     _ values: UnsafeMutablePointer<Element>, _ count: Int, _ keys: UnsafeMutablePointer<Element>, _ keyCount: Int,
     _ result: UnsafeMutablePointer<Int8>
   ) throws {
-    if (1...4).contains(keyCount) {
-      // Comparisons run in vector registers, and look-ups do not.
+    if (1...comparedKeysMax).contains(keyCount) {
       let (a, b, c, d) = (keys[0], keys[1 % keyCount], keys[2 % keyCount], keys[3 % keyCount])
       return try Interruption.inChunks(count) { start, end in
         for row in start..<end {
@@ -169,16 +173,6 @@ package enum InOperator {
     let answers = symbols.dictionary.strings.map { members.contains(ByteKey($0)) ? Int8(1) : 0 }
     let codes = symbols.pointer(Int32.self)
     for row in 0..<symbols.count { result[row] = answers[Int(codes[row])] }
-  }
-
-  private static func searchStrings(_ values: Vector, _ keys: Vector, _ result: UnsafeMutablePointer<Int8>) throws {
-    let threads = SerialThreads()
-    let index = try TextIndex(keys, threads)
-    let missing = Int32(index.count)
-    try BufferPool.withScratch(Int32.self, values.count) { ids in
-      try index.find(values, into: ids, threads)
-      for row in 0..<values.count { result[row] = ids[row] == missing ? 0 : 1 }
-    }
   }
 
   private static func searchCells(_ values: Vector, _ keys: Vector, _ result: UnsafeMutablePointer<Int8>) throws {

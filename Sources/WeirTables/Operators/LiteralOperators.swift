@@ -1,5 +1,3 @@
-import CKernels
-
 /// `+` and comparisons where a side is STRING, SYMBOL or BLOB.
 enum LiteralOperators {
   /// `+` joins texts; comparison goes byte by byte. A literal compared with a temporal value, a UUID, an IPADDR or an
@@ -117,19 +115,29 @@ enum LiteralOperators {
         return withExtendedLifetime(first) { result }
       }
       try Interruption.inChunks(count) { start, end in
+        @inline(__always) func texts(_ row: Int) -> (TextBytes, TextBytes) {
+          (
+            arenas.0.bytes(StringReference(bits: references.0[row &* steps.0])),
+            arenas.1.bytes(StringReference(bits: references.1[row &* steps.1]))
+          )
+        }
+        guard isEquality else {
+          for row in start..<end {
+            if steps.0 == 1 { first.prefetch(after: row) }
+            let (one, other) = texts(row)
+            target[row] = answers[ByteOrder.order(one, other).signum() &+ 1]
+          }
+          return
+        }
         var row = start
         while row < end {
-          if isEquality, steps == (1, 0) {
+          // Strings of another length than a constant are unequal without a look at their bytes.
+          if steps == (1, 0) {
             row = skip(references.0, row..<end, toLengthOf: references.1[0], target, filling: unequal)
             if row == end { break }
           }
-          if !isEquality, steps.0 == 1 { first.prefetch(after: row) }
-          let one = StringReference(bits: references.0[row &* steps.0])
-          let other = StringReference(bits: references.1[row &* steps.1])
-          // Strings of different lengths are unequal without a look at their bytes.
-          target[row] =
-            isEquality && one.length != other.length
-            ? unequal : answers[order(arenas.0.bytes(one), arenas.1.bytes(other)).signum() &+ 1]
+          let (one, other) = texts(row)
+          target[row] = unequal ^ (ByteOrder.equalInLoop(one, other) ? 1 : 0)
           row &+= 1
         }
       }
@@ -179,15 +187,9 @@ enum LiteralOperators {
     return result
   }
 
-  /// Negative, zero or positive, as `memcmp` orders; the shorter of two that agree comes first.
-  static func order(_ left: UnsafeBufferPointer<UInt8>, _ right: UnsafeBufferPointer<UInt8>) -> Int {
-    let common = min(left.count, right.count)
-    if common > 0, let first = left.baseAddress, let second = right.baseAddress {
-      let order = memcmp(first, second, common)
-      if order != 0 { return Int(order) }
-    }
-    return left.count - right.count
-  }
+  /// `ByteOrder.order` as a call.
+  @inline(never)
+  static func order(_ left: TextBytes, _ right: TextBytes) -> Int { ByteOrder.order(left, right) }
 }
 
 /// Reads the text of any element, without copying where it is stored as text.

@@ -48,6 +48,17 @@ struct TextIndex {
     table = try GroupNumbering(rows: strings.count, threads: threads).run { ByteGroupTable(strings) }.table
   }
 
+  /// BOOL: whether the index has the string of each row.
+  func contains(_ values: Vector) throws -> Vector {
+    let result = try FixedVector(.bool, count: values.count)
+    let (target, missing) = (result.pointer(Int8.self), Int32(count))
+    try BufferPool.withScratch(Int32.self, values.count) { ids in
+      try find(values, into: ids, SerialThreads())
+      for row in 0..<values.count { target[row] = ids[row] == missing ? 0 : 1 }
+    }
+    return result
+  }
+
   /// Writes the id of each row's string: below `count` for a string of the index, and `count` for all others.
   /// - Precondition: `values` has strings or symbols.
   func find(_ values: Vector, into ids: UnsafeMutablePointer<Int32>, _ threads: any Threads) throws {

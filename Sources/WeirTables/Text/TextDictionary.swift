@@ -54,7 +54,7 @@ package final class TextDictionary: @unchecked Sendable {
   package var texts: StringVector { StringVector(.string, references: references.sharingHeader(), arena: arena()) }
 
   /// The strings of the dictionary, with null for the codes that do not occur.
-  fileprivate func texts(among codes: FixedVector) throws -> StringVector {
+  func texts(among codes: FixedVector) throws -> StringVector {
     let own = try FixedVector(.long, count: count)
     let (source, target, used) = (references.pointer(UInt64.self), own.pointer(UInt64.self), codes.pointer(Int32.self))
     target.update(repeating: 0, count: count)
@@ -122,11 +122,8 @@ extension Vector {
   /// - Parameter kernel: gives an element for each string.
   /// - Returns: nil where that saves nothing, or the kernel refuses a string: then the rows decide the error.
   package final func mappingDictionary(_ threads: any Threads, _ kernel: (Vector) throws -> Vector) throws -> Vector? {
-    guard let dictionary = textDictionary, type == .string, dictionary.count * 4 <= count * 3,
-      let strings = self as? StringVector, let codes = try dictionary.codes(of: strings, threads)
-    else { return nil }
-    let texts = try dictionary.texts(among: codes)
-    do { return try kernel(texts).gather(codes: codes) } catch let error as KernelError
+    guard storage == .string, let encoded = try encoded(searches: false, threads) else { return nil }
+    do { return try kernel(encoded.values).gather(codes: encoded.codes) } catch let error as KernelError
       where error.kind != .interrupted && error.kind != .memory
     {
       return nil

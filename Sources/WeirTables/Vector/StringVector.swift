@@ -164,7 +164,7 @@ package final class StringVector: Vector, @unchecked Sendable {
   }
 
   /// Adds some strings to another arena, and writes their references there.
-  private func copy(
+  func copy(
     _ rows: Range<Int>, into other: StringArena, references target: UnsafeMutablePointer<UInt64>
   ) throws {
     let (source, own) = (pointer(UInt64.self) + rows.lowerBound, arena)

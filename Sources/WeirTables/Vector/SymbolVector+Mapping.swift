@@ -24,8 +24,9 @@ extension SymbolVector {
 extension Vector {
   /// The elements at positions that an INT vector gives.
   /// - Precondition: all are in `0..<count`.
-  func gather(codes: FixedVector) throws -> Vector {
+  package func gather(codes: FixedVector) throws -> Vector {
     let positions = codes.pointer(Int32.self)
+    defer { withExtendedLifetime(codes) {} }
     func gathered<Element: BitwiseCopyable>(_ element: Element.Type, as type: ElementType) throws -> FixedVector {
       let result = try FixedVector(type, count: codes.count, scale: scale)
       let source = raw.assumingMemoryBound(to: Element.self)

@@ -97,6 +97,13 @@ class BinaryNode: Node {
     DateComparison.check(operation, left, self.left.node, right, self.right.node, frame)
     do { return try ChainEvaluation.apply(operation, left, right, frame, forChain) } catch { throw placed(error) }
   }
+
+  override func asOperation(_ frame: Frame) -> NodeOperation? {
+    // The class of this node may expect its operands in variables.
+    NodeOperation(kind: .binary(operation), operands: [left.node, right.node]) { [self] in
+      KernelOperatorNode(operation, left: $0[0], right: $0[1], span: span)
+    }
+  }
 }
 
 /// A comparison: of two scalars never null.

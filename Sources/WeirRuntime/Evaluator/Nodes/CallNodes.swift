@@ -189,6 +189,12 @@ final class CallNode: Node {
     frame.state.pointee.callSpan = span
     return try function.invoke(Call(slab, count: count, state: frame.state, function: function, argumentNames: names))
   }
+
+  override func asOperation(_ frame: Frame) -> NodeOperation? {
+    .call(function, parts.arguments) { [self] in
+      CallNode(function, $0, names: names, ownsArguments: fuses, span: span)
+    }
+  }
 }
 
 /// A call of a script's function that is known when the script is lowered: the arguments are evaluated straight into
@@ -266,6 +272,10 @@ final class ScriptCallNode: Node {
       taken += 1
     }
     return try function.run(inner)
+  }
+
+  override func asOperation(_ frame: Frame) -> NodeOperation? {
+    isPlain ? .call(function, argumentNodes) { [self] in ScriptCallNode(function, $0, span: span) } : nil
   }
 }
 

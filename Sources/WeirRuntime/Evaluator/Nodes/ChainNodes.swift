@@ -106,4 +106,10 @@ final class UnaryCallNode: Node {
     if fuses { return try ChainEvaluation.call(function, slab, count: 1, frame, feedsChain) }
     return try function.invoke(Call(slab, count: 1, state: frame.state, function: function))
   }
+
+  override func asOperation(_ frame: Frame) -> NodeOperation? {
+    .call(function, [argument.node]) { [self] in
+      UnaryCallNode(function, $0[0], span: span) ?? CallNode(function, $0, names: nil, span: span)
+    }
+  }
 }

@@ -381,8 +381,14 @@ final class ConditionalNode: Node {
     }
     let thenValue = try then.eval(frame)
     let otherwiseValue = try otherwise.eval(frame)
-    do { return try FunctionCall.apply(elementwise, frame.session, value, thenValue, otherwiseValue) } catch {
-      throw placed(error)
+    do { return try frame.choose(by: elementwise, value, thenValue, otherwiseValue) } catch { throw placed(error) }
+  }
+
+  override func asOperation(_ frame: Frame) -> NodeOperation? {
+    NodeOperation(kind: .choice(among: [1, 2]), operands: [condition, then, otherwise]) { value in
+      value.isScalar
+    } make: { [self] in
+      ConditionalNode($0[0], then: $0[1], otherwise: $0[2], elementwise: elementwise, span: span)
     }
   }
 }

@@ -32,6 +32,12 @@ final class ComparisonChainNode: Node {
     }
     return result ?? .void
   }
+
+  override func asOperation(_ frame: Frame) -> NodeOperation? {
+    NodeOperation(kind: .elementwise, operands: [first] + links.map(\.operand)) { [self] in
+      ComparisonChainNode(first: $0[0], links: zip(links, $0.dropFirst()).map { ($0.operation, $1) }, span: span)
+    }
+  }
 }
 
 /// `&&`, `||` and `or`: a scalar left side that decides alone leaves the right side out. In a query the right side then
@@ -90,6 +96,14 @@ final class LogicalNode: Node {
     if (leftValue.rawInteger == 1) != isAnd { return !isAnd }
     return try right.evalCondition(frame)
   }
+
+  override func asOperation(_ frame: Frame) -> NodeOperation? {
+    NodeOperation(kind: .binary(operation), operands: [left, right]) { [isAnd] value in
+      value.tag == Cell.boolTag && value.rawInteger == (isAnd ? 0 : 1)
+    } make: { [self] in
+      LogicalNode(operation, left: $0[0], right: $0[1], span: span)
+    }
+  }
 }
 
 /// Any other operator of `OperatorKernel` between two operands.
@@ -115,6 +129,12 @@ final class KernelOperatorNode: Node {
       throw placed(error)
     }
   }
+
+  override func asOperation(_ frame: Frame) -> NodeOperation? {
+    NodeOperation(kind: .binary(operation), operands: [left, right]) { [self] in
+      KernelOperatorNode(operation, left: $0[0], right: $0[1], span: span)
+    }
+  }
 }
 
 final class NegateNode: Node {
@@ -132,6 +152,10 @@ final class NegateNode: Node {
     let value = loaded.cell()
     do { return try OperatorKernel.negate(value) } catch { throw placed(error) }
   }
+
+  override func asOperation(_ frame: Frame) -> NodeOperation? {
+    NodeOperation(kind: .elementwise, operands: [operand.node]) { [span] in NegateNode($0[0], span: span) }
+  }
 }
 
 final class NotNode: Node {
@@ -146,6 +170,10 @@ final class NotNode: Node {
     let value = try operand.eval(frame)
     if value.raw.isTrueOrFalse { return .bool(value.bits == 0) }
     do { return try OperatorKernel.not(value) } catch { throw placed(error) }
+  }
+
+  override func asOperation(_ frame: Frame) -> NodeOperation? {
+    NodeOperation(kind: .elementwise, operands: [operand]) { [span] in NotNode($0[0], span: span) }
   }
 }
 

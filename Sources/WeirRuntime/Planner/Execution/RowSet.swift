@@ -107,7 +107,7 @@ package final class RowSet {
       for _ in 0..<term.cellCount { cells.push(.missing) }
       defer { withExtendedLifetime(cells) {} }
       for input in inputs { cells.base[input.cell] = .vector(try vector(input.value, frame)) }
-      return try frame.evaluate(term.bound.node, over: cells.base)
+      return try frame.evaluate(term.bound.node, over: cells.base, rowCount: rowCount)
     case .anyOf(let branches):
       var any = Cell.bool(false)
       for branch in branches {

@@ -64,6 +64,13 @@ package final class Subquery {
     if case .correlated(let columns) = try resolution(frame) { columns } else { [] }
   }
 
+  /// Whether all rows of the query around get the same answer. It may run the subquery, whose result the run keeps.
+  func isUncorrelated(_ frame: Frame) throws -> Bool {
+    guard outer != nil else { return true }
+    if case .constant = try resolution(frame) { return true }
+    return false
+  }
+
   /// Whether each row of the query around gets its own answer, or all get the same. Otherwise the subquery has several
   /// rows, which an operator compares with those of the query by position.
   func isOfOneRow(_ frame: Frame) throws -> Bool {
