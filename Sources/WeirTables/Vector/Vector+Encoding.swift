@@ -5,7 +5,7 @@ import WeirHost
 ///     if let encoded = try names.encoded(searches: true, threads) {
 ///       let result = try kernel(encoded.values).gather(codes: encoded.codes)
 ///     }
-package struct EncodedColumn {
+package struct DictionaryEncoding {
   /// Of the type of the column. Some may occur in no row.
   package let values: Vector
   /// INT: for each row the index of its value.
@@ -16,24 +16,24 @@ extension Vector {
   /// The column in dictionary encoding; nil unless it has clearly fewer values than rows.
   /// - Parameter searches: whether a column without a dictionary is searched for repetitions. That costs about as much
   ///   as a cheap function.
-  package final func encoded(searches: Bool, _ threads: any Threads) throws -> EncodedColumn? {
+  package final func encoded(searches: Bool, _ threads: any Threads) throws -> DictionaryEncoding? {
     if let symbols = self as? SymbolVector {
       let valueCount = symbols.dictionary.count
       guard valueCount * 2 <= count else { return nil }
       let all = try FixedVector.ofIntegers(.int, count: valueCount) { Int64($0) }
-      return EncodedColumn(values: SymbolVector(codes: all, dictionary: symbols.dictionary), codes: symbols.codes)
+      return DictionaryEncoding(values: SymbolVector(codes: all, dictionary: symbols.dictionary), codes: symbols.codes)
     }
     if let dictionary = textDictionary {
       guard type == .string, dictionary.count * 4 <= count * 3, let strings = self as? StringVector,
         let codes = try dictionary.codes(of: strings, threads)
       else { return nil }
-      return EncodedColumn(values: try dictionary.texts(among: codes), codes: codes)
+      return DictionaryEncoding(values: try dictionary.texts(among: codes), codes: codes)
     }
     guard searches else { return nil }
     if storage == .int32, !type.isDecimal { return try encodedByRange(threads) }
     guard type == .string, storage == .string, try repeatsStrings() else { return nil }
     let encoded = try TextCodes(self, threads)
-    return EncodedColumn(values: encoded.texts, codes: encoded.codes)
+    return DictionaryEncoding(values: encoded.texts, codes: encoded.codes)
   }
 
   /// Whether nearly all rows of a sample have a string that another of its rows has too. The share of the others
@@ -47,7 +47,7 @@ extension Vector {
   }
 
   /// The values are null, and all from the least to the greatest.
-  private func encodedByRange(_ threads: any Threads) throws -> EncodedColumn? {
+  private func encodedByRange(_ threads: any Threads) throws -> DictionaryEncoding? {
     let source = pointer(Int32.self)
     // Null wraps around to the greatest integer.
     var belowLeast = Int32.max
@@ -69,7 +69,7 @@ extension Vector {
     try RowPieces.forEachChunk(rows: count, threads) { _, rows in
       Vector.subtract(base, source + rows.lowerBound, rows.count, into: target + rows.lowerBound)
     }
-    return withExtendedLifetime(self) { EncodedColumn(values: values, codes: codes) }
+    return withExtendedLifetime(self) { DictionaryEncoding(values: values, codes: codes) }
   }
 
   private static func subtract(
