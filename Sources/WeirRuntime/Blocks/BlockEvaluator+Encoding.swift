@@ -75,9 +75,10 @@ extension BlockEvaluator {
     return try decoding(codes, try values.cast(to: .string))
   }
 
-  /// Encoded strings over a `TextDictionary`, so that grouping and sorting find their codes again.
+  /// Encoded strings over a `TextDictionary`, so that grouping and sorting find their codes again. Nil for many
+  /// values: making the dictionary would cost more than the rows do.
   func withTextDictionary(_ term: RowTerm) throws -> RowTerm? {
-    guard term.type == .string, let (codes, values) = term.encoding else { return nil }
+    guard term.type == .string, let (codes, values) = term.encoding, values.count <= rowCount / 8 else { return nil }
     return try decoding(codes, try values.inTextDictionary(threads))
   }
 
