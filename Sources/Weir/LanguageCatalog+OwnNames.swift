@@ -3,7 +3,6 @@ extension LanguageCatalog {
   package static let ownNames = Set(
     """
     addRaftMember advanceSimTime checkSimInvariants checkpointStreamingRaft clogNode closeHaSession crashDataNode
-    getClusterLiveDataNodes
     createSimCluster cutLink dropMessages dropSimCluster getRaftLog getRaftStatus getSimHash getSimNodes getSimTime
     getSimTrace haAppend healNetwork holdMessages openHaSession partitionNetwork pauseDataNode plotSimTrace
     promoteRaftLearner raftReadBarrier rebuildDataNode releaseMessages removeRaftMember restoreLink resumeDataNode
@@ -11,8 +10,7 @@ extension LanguageCatalog {
     runScriptOnNode runSimUntil setDiskFault setLinkFault setNodeClock startNemesis stepSim stopNemesis submitOnNode
     transferStreamingLeader unclogNode useSimCluster
 
-    backupHome generateTextFromTable getRequiredAPIVersion isNodeInitialized
-    getDataNodeConfig getStreamTableTimestamp uploadModule
+    backupHome
 
     flushStreaming lateRows seriesTable setStreamingMode streamNotices verifyStream
 
@@ -27,12 +25,6 @@ extension LanguageCatalog {
     errorTrace saveChart scriptDirectory
     """.split(whereSeparator: \.isWhitespace).map(String.init))
 
-  /// The names among `ownNames` that DolphinDB's clients and tools send, so its server has them.
-  static let clientNames: Set<String> = [
-    "generateTextFromTable", "getClusterLiveDataNodes", "getDataNodeConfig", "getRequiredAPIVersion",
-    "getStreamTableTimestamp", "isNodeInitialized", "uploadModule",
-  ]
-
   /// The functions that DolphinDB's clients, models or tutorials name, and its reference does not list.
   static let undocumentedNames = Set(
     """
@@ -43,5 +35,8 @@ extension LanguageCatalog {
 
     category datetimeAdd dropDB exit explain help inv invalidateLevelIndexCache isInstanceOf makeObjCall
     makeUnifiedObjCall median objCall setAttr shift stopPublishTable unifiedObjCall
+
+    generateTextFromTable getClusterLiveDataNodes getDataNodeConfig getDFSTables getRequiredAPIVersion
+    getStreamTableTimestamp isDecimal isNodeInitialized uploadModule
     """.split(whereSeparator: \.isWhitespace).map(String.init))
 }

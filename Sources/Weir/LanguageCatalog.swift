@@ -32,7 +32,7 @@ package enum LanguageCatalog {
   package static let functions = FunctionCatalog(
     declarations, unbuilt: StandardCatalog.unbuilt, foreignNames: { StandardCatalog.foreignNames },
     isUnlisted: { ownNames.contains($0) || undocumentedNames.contains($0) },
-    isWeirOnly: { ownNames.contains($0) && !clientNames.contains($0) },
+    isWeirOnly: { ownNames.contains($0) },
     hooks: extensions.flatMap(\.hooks),
     helpText: { $0.help?.plainText(aliases: $0.aliases) ?? $0.signature })
 }

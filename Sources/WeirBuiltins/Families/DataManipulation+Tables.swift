@@ -131,7 +131,7 @@ enum Layout {
     if let tuple = call[0].tuple {
       // What a list of queries did not fill is passed over.
       let places = (0..<tuple.count).filter { !tuple.isNull(at: $0) }
-      let tables = places.compactMap { tuple.cell(at: $0).table }
+      let tables = try places.compactMap { try tuple.cell(at: $0).table ?? rows(ofPartitions: tuple.cell(at: $0)) }
       guard tables.count == places.count, let first = tables.first else { throw call.expected(0, "tables") }
       if call.has(1), let target = call[1].table {
         checkOrder(of: tables, into: target, call)
@@ -143,9 +143,17 @@ enum Layout {
         Table(
           try united(first.snapshot, tables.dropFirst().map { $0.snapshot }, byName: try call.bool(2, default: false))))
     }
-    let (first, second, byName) = (try call.table(0), try call.table(1), try call.bool(2, default: false))
+    let first = try rows(ofPartitions: call[0]) ?? call.table(0)
+    let second = try rows(ofPartitions: call[1]) ?? call.table(1)
+    let byName = try call.bool(2, default: false)
     if !byName { checkOrder(of: [second], into: first, call) }
     return .table(Table(try united(first.snapshot, [second.snapshot], byName: byName)))
+  }
+
+  /// The rows of a partitioned table in memory; nil for other values.
+  private static func rows(ofPartitions value: borrowing Cell) throws -> Table? {
+    guard value.partitionedTable != nil else { return nil }
+    return Table(try QuerySource.snapshot(value, at: .none))
   }
 
   private static func checkOrder(of tables: [Table], into target: Table, _ call: borrowing Call) {

@@ -5,7 +5,7 @@ import WeirTables
 /// An argument that names partitions: by paths such as `/20180801/Key0`, or by values that lie in them.
 package struct PartitionArgument {
   /// The values for each level, nil for all partitions of a level; nil if paths were given.
-  let conditions: [Vector?]?
+  package let conditions: [Vector?]?
   /// The paths, without the slash at their beginning.
   package let paths: [String]
 

@@ -193,15 +193,11 @@ enum DatabaseCreation {
     return Cell(object: table, kind: .resource)
   }
 
-  /// All but the last of several sort columns are an index, which exact times would make as large as the table.
+  /// The last of several sort columns orders the rows within a key of the others.
   static func check(_ sortColumns: [String], of table: TableSnapshot, _ call: borrowing Call) throws {
     for (position, name) in sortColumns.enumerated() {
       let isIndex = position < sortColumns.count - 1
       let type = table.columns[try Table.require(name, in: table)].type
-      if isIndex, [.time, .timestamp, .nanotime, .nanotimestamp].contains(type) {
-        throw KernelError.type(
-          "\(call.name): the sort column `\(name)` of type \(type.name) can only be the last one")
-      }
       if !isIndex, position > 0, !type.isTemporal, type.category != .integral {
         throw KernelError.type(
           "\(call.name): the last sort column `\(name)` must be temporal or an integer, not \(type.name)")

@@ -10,11 +10,16 @@ extension StandardCatalog {
     Builtin(
       "saveTable(dbHandle, table, [tableName], [append=false], [compression=false])", wantsArgumentNames: true
     ) { call in
-      let database = try DatabasePaths.database(call, 0)
       let rows = try call.table(1).snapshot
       guard let name = call.has(2) && !call[2].isVoid ? try call.string(2) : call.argumentName(1) else {
         throw KernelError.arguments("saveTable: `tableName` is needed for a table without a name")
       }
+      if let folder = call[0].stringValue, !folder.isEmpty, !folder.hasPrefix("dfs://"),
+        try !call.session.databases.exists(folder)
+      {
+        _ = try call.session.databases.make(folder, levels: [])
+      }
+      let database = try DatabasePaths.database(call, 0)
       try call.session.databases.save(rows, as: name, in: database, appends: try call.bool(3, default: false))
       return .missing
     },

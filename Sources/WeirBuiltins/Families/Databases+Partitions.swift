@@ -20,7 +20,7 @@ extension StandardCatalog {
     Builtin("getClusterDFSDatabases([includeSysDb])", aliases: ["getDFSDatabases"]) { call in
       .vector(try StringVector(try call.session.databases.directories()))
     },
-    Builtin("getClusterDFSTables([includeSysTable])") { call in
+    Builtin("getClusterDFSTables([includeSysTable])", aliases: ["getDFSTables"]) { call in
       let databases = call.session.databases
       return .vector(try StringVector(try databases.directories().flatMap { tablePaths(try databases.database($0)) }))
     },

@@ -165,7 +165,7 @@ extension StandardCatalog {
     question("isAlNum") {
       TextTest.all($0) { TextTest.isLetter($0) || TextTest.isDigit($0) }
     },
-    question("isDigit", aliases: ["isNumeric"]) {
+    question("isDigit", aliases: ["isNumeric", "isDecimal"]) {
       TextTest.all($0, TextTest.isDigit)
     },
     question("isSpace") {

@@ -90,7 +90,7 @@ extension AxisRule {
         }
         return .vector(others[index])
       } body: {
-        try apply(builtin, $0)
+        try applyToColumn(builtin, $0)
       }
       if let vector = result.vector {
         columns.append(vector)
@@ -99,6 +99,16 @@ extension AxisRule {
       }
     }
     return .table(try Table(names: snapshot.names, columns: columns))
+  }
+
+  /// An aggregate of numbers gives null for a column of a table that holds something else.
+  private func applyToColumn(_ builtin: Builtin, _ call: borrowing Call) throws -> Cell {
+    guard case .aggregate = self, let column = call[0].vector, !column.isNumericLike, !column.storage.isNested else {
+      return try apply(builtin, call)
+    }
+    do { return try apply(builtin, call) } catch let error as KernelError where error.kind == .type {
+      return .null(.double)
+    }
   }
 
   private func applyToDictionary(

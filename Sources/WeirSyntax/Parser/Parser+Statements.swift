@@ -204,6 +204,11 @@ extension Parser {
   private mutating func parseAssignedValue(_ targets: Int) throws(SyntaxError) -> Expression {
     let value = try parseExpression()
     if isAt(.assign), !endsLine(current) { throw SyntaxError(Self.equalsMessage, at: span(current)) }
+    if isAt(.as), !endsLine(current) {
+      // The alias names nothing: the variable has its own name.
+      advance()
+      let _: Identifier = try parseAlias()
+    }
     guard targets > 1, isAt(.comma), !endsLine(current) else { return value }
     var values: [Expression?] = [value]
     while take(.comma) { values.append(try parseExpression()) }
