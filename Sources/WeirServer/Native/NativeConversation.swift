@@ -211,7 +211,7 @@ final class NativeConversation {
 }
 
 /// Keeps the value of the last statement, and sends the output of `print` and the notices to the client.
-private final class NativeOutput: ClientOutput {
+final class NativeOutput: ClientOutput {
   let takesHandles = true
   private let notify: @Sendable (String) -> Void
   private var writer: WireWriter?

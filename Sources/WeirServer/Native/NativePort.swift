@@ -11,6 +11,9 @@ final class NativePort: Sendable {
   let server: WorkspaceServer
   let answers: AnswerLedger
   let jobs: ConsoleJobs
+  /// The tokens and sessions of the REST API.
+  let tokens: LoginTokens
+  let sessions: ScriptSessions
   /// The salts of SCRAM are derived from it.
   let secret: [UInt8]
   private let key = Mutex<LoginKey?>(nil)
@@ -22,6 +25,8 @@ final class NativePort: Sendable {
     self.controller = controller
     answers = controller?.answers ?? AnswerLedger(clock: server.site.host.clock)
     jobs = ConsoleJobs.of(server.site)
+    tokens = controller?.tokens ?? LoginTokens()
+    sessions = ScriptSessions(clock: server.site.host.clock)
     secret = controller?.secret ?? ScramExchange.randomBytes(server.site.host.entropy)
   }
 
@@ -78,8 +83,9 @@ private final class TransportDetector: ChannelInboundHandler, RemovableChannelHa
       if isRaw {
         try channel.pipeline.syncOperations.addHandler(NativeTransport(channel, slot, port, isWebSocket: false))
       } else {
-        try HTTPConnection.install(
-          on: channel, port.server.resources, slot, NativeUpgrade(channel: channel, slot: slot, port: port))
+        let scripts = ScriptResponder(port, ServerClient(channel, slot))
+        let responder = NativeUpgrade(channel: channel, slot: slot, port: port, scripts: scripts)
+        try HTTPConnection.install(on: channel, port.server.resources, slot, responder)
       }
       context.fireChannelRead(NIOAny(bytes))
       channel.pipeline.syncOperations.removeHandler(context: context, promise: nil)
@@ -98,14 +104,18 @@ private final class TransportDetector: ChannelInboundHandler, RemovableChannelHa
   func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
 }
 
-/// Answers HTTP on the port: it takes WebSockets and nothing else.
+/// Answers HTTP on the port: it takes WebSockets and the REST API.
 private struct NativeUpgrade: HTTPResponder {
   let channel: any Channel
   let slot: ConnectionSlot
   let port: NativePort
+  let scripts: ScriptResponder
+
+  func respond(to request: HTTPRequest) -> HTTPResponse { scripts.respond(to: request) }
+  func connectionDidClose() { scripts.connectionDidClose() }
 
   func screen(_ request: HTTPRequest) -> HTTPScreening {
-    guard request.asksForWebSocket else { return .answer(HTTPResponse(status: 404)) }
+    guard request.asksForWebSocket else { return scripts.screen(request) ?? .answer(HTTPResponse(status: 404)) }
     let offered = request.head.headers[canonicalForm: "sec-websocket-protocol"]
     if let parser = offered.first(where: { ["python", "q", "kdb"].contains($0) }) {
       return .answer(response(for: ServerRefusal(400, NativeConversation.refusal(ofParser: String(parser)))))

@@ -16,7 +16,7 @@ struct RestCredentials: Hashable {
 final class RestPort: Sendable {
   let server: WorkspaceServer
   let jobs: ConsoleJobs
-  private let tokens = Mutex<[String: RestCredentials]>([:])
+  private let tokens = LoginTokens()
   private let parsers = Mutex<[IdleParser]>([])
 
   private static let idleParsersMax = 4
@@ -36,13 +36,7 @@ final class RestPort: Sendable {
 
   /// The token of an account. It holds until the process ends or the password changes.
   func token(for credentials: RestCredentials) -> String {
-    if credentials == Self.defaultAccount { return Self.defaultToken }
-    return tokens.withLock { tokens in
-      if let known = tokens.first(where: { $0.value == credentials }) { return known.key }
-      let token = (0..<4).map { _ in String(UInt64.random(in: 1 << 63...UInt64.max), radix: 16) }.joined()
-      tokens[token] = credentials
-      return token
-    }
+    credentials == Self.defaultAccount ? Self.defaultToken : tokens.token(for: credentials)
   }
 
   /// Reads the header `Authorization`; nil when it is malformed.
@@ -52,7 +46,7 @@ final class RestPort: Sendable {
     var text = String(words[1].drop { $0 == " " })
     switch words[0].lowercased() {
     case "taosd" where text == Self.defaultToken: return Self.defaultAccount
-    case "taosd": return tokens.withLock { $0[text] } ?? .nobody
+    case "taosd": return tokens.credentials(for: text)
     case "basic":
       guard let bytes = try? text.withUTF8(Base64.decoded), let colon = bytes.firstIndex(of: UInt8(ascii: ":")) else {
         return nil
