@@ -1,15 +1,17 @@
 import WeirRuntime
 
 /// The functions that administer a server: users, settings, backups, catalogs, schedules and function views.
+/// The extension also has the limits of DolphinDB's server, for the setting `portable`.
 package enum AdminCatalog {
   package static var `extension`: LanguageExtension {
-    Extension(topics: [
+    let topics = [
       FunctionTopic("Databases and data sources", databaseBackups, catalogs),
       FunctionTopic("Jobs", runningJobs, scheduledJobs),
       FunctionTopic("Servers and clients", nodes, server, serverSettings),
       FunctionTopic("Users and rights", users),
       FunctionTopic("Sessions, modules and classes", functionViews),
-    ])
+    ]
+    return Extension(topics: topics, hooks: [.serverRules(DolphinDBRules())])
   }
 
   private static let runningJobs: [Builtin] = [

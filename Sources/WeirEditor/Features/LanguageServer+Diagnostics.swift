@@ -91,13 +91,18 @@ extension SourceText {
 
 extension ScriptAnalysis {
   /// A warning for each function, argument and form of SQL that DolphinDB does not have, and for each limit of
-  /// TDengine.
+  /// DolphinDB and TDengine.
   package var portabilityWarnings: [AnalysisFinding] {
     ownFunctionWarnings
       + ownForms.sorted { ($0.key.start, $0.key.end) < ($1.key.start, $1.key.end) }.map { span, form in
         AnalysisFinding(severity: .warning, error: ScriptError(.unsupported, "only Weir has \(form)", at: span))
       }
-      + seriesRefusals.sorted { $0.span.start < $1.span.start }.map { AnalysisFinding(severity: .warning, error: $0) }
+      + refusalWarnings
+  }
+
+  private var refusalWarnings: [AnalysisFinding] {
+    let refusals = (serverRefusals + seriesRefusals).sorted { $0.span.start < $1.span.start }
+    return refusals.map { AnalysisFinding(severity: .warning, error: $0) }
   }
 
   private var ownFunctionWarnings: [AnalysisFinding] {

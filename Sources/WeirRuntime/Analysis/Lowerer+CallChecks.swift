@@ -7,6 +7,7 @@ extension Lowerer {
     if let form = expression.ownForm(isScript: late?.isScriptQuery != false) {
       recorder.ownForms[expression.span] = form
     }
+    if late?.isScriptQuery != false { checkLimits(of: .expression(expression)) }
     switch expression.kind {
     case .over(let call, _): recorder.analyticCalls.insert(call.span)
     case .call(let callee, let arguments):

@@ -123,6 +123,9 @@ extension Lowerer {
     late.columns += aliasedColumns(of: query, recorder) + (outer?.columns ?? [])
     late.isScriptQuery = late.isScriptQuery && outer?.isScriptQuery != false
     for (span, form) in query.ownForms(isScript: late.isScriptQuery) { recorder.ownForms[span] = form }
+    // The tables of time-series queries are never calls.
+    let hasCall = query.source?.tableExpressions.contains { WrittenCall($0) != nil } ?? false
+    if late.isScriptQuery || hasCall { checkLimits(of: .query(query)) }
     // The walk does not reach the clauses of time-series tables, and the tables have had theirs.
     let more = query.partition.map(\.expression) + (query.window?.expressions ?? []) + (query.source?.conditions ?? [])
     rest.source = nil

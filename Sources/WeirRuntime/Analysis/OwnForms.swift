@@ -11,6 +11,7 @@ extension Lowerer {
   /// Reports an expression itself; its parts are lowered after it.
   func refuseOwnForms(in expression: Expression, _ scope: Scope) {
     if let form = expression.ownForm(isScript: true) { refuse((expression.span, form)) }
+    checkLimits(of: .expression(expression))
     switch expression.kind {
     case .name: refuseOwnFunction(expression, [], scope)
     case .call(let callee, let arguments), .partial(let callee, let arguments):
@@ -29,6 +30,7 @@ extension Lowerer {
 
   func refuseOwnForms(of query: SelectStatement) {
     for form in query.ownForms(isScript: true) { refuse(form) }
+    checkLimits(of: .query(query))
   }
 
   private func refuseOwnFunction(_ callee: Expression, _ arguments: [Argument], _ scope: Scope) {

@@ -78,6 +78,14 @@ package final class ScriptAnalysis {
   /// The arguments and forms of SQL in the text that DolphinDB does not have, in no order.
   package var ownForms: [SourceSpan: String] { recorder.ownForms.filter { $0.key.file == source.file } }
 
+  /// The limits of DolphinDB that the text exceeds, in no order.
+  package var serverRefusals: [ScriptError] {
+    var seen: Set<SourceSpan> = []
+    return recorder.checkedTexts.compactMap(lowerer.serverRefusal).filter {
+      $0.span.file == source.file && seen.insert($0.span).inserted
+    }
+  }
+
   /// The limits of TDengine that statements of the text exceed, in no order.
   package var seriesRefusals: [ScriptError] {
     let session = lowerer.session

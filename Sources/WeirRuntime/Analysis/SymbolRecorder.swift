@@ -36,6 +36,8 @@ final class SymbolRecorder {
   var analyticCalls: Set<SourceSpan> = []
   /// The arguments and forms of SQL that only Weir has, each as a message names it.
   var ownForms: [SourceSpan: String] = [:]
+  /// The parts of the text that DolphinDB may refuse. Some occur several times.
+  var checkedTexts: [CheckedText] = []
   /// The statements and queries on time-series databases.
   var seriesStatements: [SourceSpan: Statement] = [:]
   /// How many more errors get a suggestion, which takes a search through all names.

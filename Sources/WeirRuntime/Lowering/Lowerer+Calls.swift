@@ -217,8 +217,9 @@ extension Lowerer {
     }
     if scope.columns != nil, let call = HabitCallNode(function, bound, span: span) { return call }
     let names = argumentNames(function, arguments)
-    if let names, let call = ColumnNamingCallNode(function, bound, names: names, span: span) { return call }
-    return CallNode(function, bound, names: names, ownsArguments: true, span: span)
+    let callee = checking(function)
+    if let names, let call = ColumnNamingCallNode(callee, bound, names: names, span: span) { return call }
+    return CallNode(callee, bound, names: names, ownsArguments: true, span: span)
   }
 
   /// `a` of `table(a=x)`; nil for functions that make no columns of their arguments, and for a misspelt parameter.

@@ -46,6 +46,7 @@ extension Lowerer {
 
   /// Defines a function within another: a closure with a name.
   func defineInnerFunction(_ definition: FunctionDefinition, _ name: String, _ scope: Scope) -> Action {
+    if let name = definition.name { checkLimits(of: .innerFunction(name)) }
     let place = place(name, scope, at: definition.name?.span ?? definition.span)
     let node = lowerClosure(definition, scope, at: definition.span)
     return AssignAction(place, node, span: definition.span)
@@ -78,6 +79,7 @@ extension Lowerer {
 
   func lowerBody(_ definition: FunctionDefinition, into code: FunctionCode, _ scope: Scope) {
     checkParameters(definition)
+    checkLimits(of: .function(definition))
     for parameter in definition.parameters { scope.addParameter(parameter.name.text, isMutable: parameter.isMutable) }
     if let recorder { observeParameters(of: definition, scope, recorder) }
     let resolved = resolved(definition, scope)

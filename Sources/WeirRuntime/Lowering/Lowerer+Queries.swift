@@ -294,6 +294,9 @@ extension Lowerer {
     // Tables are no columns of the query around.
     (scope.columns, rowAround) = (nil, outer)
     defer { (scope.columns, scope.commonTables, rowAround) = (columns, tables, around) }
+    let checked = checkedStatement
+    if isPortable { checkedStatement = Statement(.expression(Expression(.select(statement))), span: span) }
+    defer { checkedStatement = checked }
     var commonTables: [CommonTableNode] = []
     for table in statement.commonTables {
       let query = lowerSelect(table.query, scope, outer: nil, at: table.query.span)

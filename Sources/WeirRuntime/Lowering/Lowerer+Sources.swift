@@ -62,11 +62,11 @@ extension Lowerer {
         return table
       }
       if variable(name.text, scope, at: expression.span) == nil {
-        return LateNameNode(name: name.text, span: expression.span)
+        return checking(LateNameNode(name: name.text, span: expression.span), expression, scope)
       }
     }
-    if let table = lowerSchemaTable(expression, scope) ?? lowerMissingDatabase(expression, scope) { return table }
-    return lower(expression, scope)
+    let table = lowerSchemaTable(expression, scope) ?? lowerMissingDatabase(expression, scope)
+    return checking(table ?? lower(expression, scope), expression, scope)
   }
 
   /// The table that a statement changes, which must be no constant.

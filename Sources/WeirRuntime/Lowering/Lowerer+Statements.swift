@@ -34,6 +34,9 @@ extension Lowerer {
   private func lowerChecked(_ statement: Statement, _ scope: Scope) -> Action {
     let span = statement.span
     if let action = lowerTimeSeries(statement, scope) { return action }
+    let around = checkedStatement
+    if isPortable { checkedStatement = statement }
+    defer { checkedStatement = around }
     switch statement.kind {
     case .expression(let expression): return ExpressionAction(lower(expression, scope))
     case .assignment(let assignment): return lowerAssignment(assignment, scope, at: span)
@@ -167,7 +170,7 @@ extension Lowerer {
   private func lowerFor(
     _ names: [Identifier], _ source: Expression, _ body: [Statement], _ scope: Scope, at span: SourceSpan
   ) -> Action {
-    let sourceNode = lower(source, scope)
+    let sourceNode = checking(lower(source, scope), source, scope)
     let places = names.map { statementVariable($0, scope) }
     let bodyAction = loopBody(body, scope, at: span)
     return ForAction(variables: places, source: sourceNode, body: bodyAction, isTopLevel: scope.isTopLevel, span: span)

@@ -50,6 +50,8 @@ package final class Lowerer {
   var recorder: SymbolRecorder?
   /// Whether functions and SQL that DolphinDB does not have are errors.
   let isPortable: Bool
+  /// The innermost statement or query that is being lowered; nil unless `isPortable`.
+  var checkedStatement: Statement?
   /// See `probing`.
   private(set) var isProbing = false
 

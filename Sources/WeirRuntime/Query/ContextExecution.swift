@@ -164,6 +164,11 @@ package final class ContextExecution {
     guard groups.groupCount > 0 else { return try query.columnOfNoGroups(expression) }
     var column = ColumnBuilder(capacity: groups.rowCount)
     try groups.forEachGroup(try expression.bound(query)) { group, value in
+      if value.vector?.count == 1, groups.range(group).count > 1, query.session.isPortable,
+        expression.properties(query).scriptUse == .functions
+      {
+        throw ScriptError.serverRefusal("S02027", "a function returns a scalar, or a value for each row of its group")
+      }
       try column.add(value, count: groups.range(group).count)
     }
     return try column.finish()

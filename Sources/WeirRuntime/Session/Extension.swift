@@ -30,6 +30,8 @@ package enum ExtensionHook: Sendable {
   /// Returns the limits of TDengine that a statement exceeds. With `readsTables`, the task holds the lock of the
   /// time-series tables; otherwise only the text is checked.
   case refusals(@Sendable (Statement, SessionContext, _ readsTables: Bool) -> [ScriptError])
+  /// The limits of DolphinDB.
+  case serverRules(any ServerRules)
 }
 
 /// Families of functions under one heading of the reference.

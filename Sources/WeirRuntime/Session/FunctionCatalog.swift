@@ -15,6 +15,7 @@ package final class FunctionCatalog: Sendable {
   package let timeSeries: (@Sendable (SessionContext) -> any TimeSeriesStatements)?
   package let wideFeed: (@Sendable (String, SessionContext) throws -> Table?)?
   package let refusals: (@Sendable (Statement, SessionContext, _ readsTables: Bool) -> [ScriptError])?
+  let serverRules: (any ServerRules)?
   let files: (@Sendable (String, SessionContext) throws -> Cell)?
   /// Returns the text of `help` for a declaration; nil where the catalog has no texts.
   package let helpText: (@Sendable (Builtin) -> String)?
@@ -23,7 +24,7 @@ package final class FunctionCatalog: Sendable {
   /// Whether DolphinDB's manual lacks a built-in; asked only when a script defines a function of its name.
   private let isUnlisted: @Sendable (String) -> Bool
   /// Whether DolphinDB's server lacks a built-in; asked only under the setting `portable`.
-  let isWeirOnly: @Sendable (String) -> Bool
+  package let isWeirOnly: @Sendable (String) -> Bool
   /// Where the declaration of a name or alias stands.
   private let positions: BuiltinIndex
   /// The functions made so far, by the position of their declaration.
@@ -45,6 +46,7 @@ package final class FunctionCatalog: Sendable {
     timeSeries = hooks.compactMap { if case .timeSeries(let site) = $0 { site } else { nil } }.first
     wideFeed = hooks.compactMap { if case .wideFeed(let find) = $0 { find } else { nil } }.first
     refusals = hooks.compactMap { if case .refusals(let check) = $0 { check } else { nil } }.first
+    serverRules = hooks.compactMap { if case .serverRules(let rules) = $0 { rules } else { nil } }.first
     self.helpText = helpText
     self.isUnlisted = isUnlisted
     self.isWeirOnly = isWeirOnly

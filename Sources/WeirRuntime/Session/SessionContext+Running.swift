@@ -151,6 +151,7 @@ extension Lowerer {
   /// The statements of a unit in order; one that begins with `module` defines that module.
   func lowerUnit(_ statements: [Statement], _ scope: Scope = Scope(enclosing: nil, isTopLevel: true)) -> [Action] {
     announce(statements)
+    checkLimits(of: .unit(statements))
     var rest = statements[...]
     if case .module(let path)? = statements.first?.kind {
       beginModule(path, statements)
