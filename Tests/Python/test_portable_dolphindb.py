@@ -168,7 +168,7 @@ RULES = {
     "S04001": [
         'grant(`ann, TABLE_READ, "dfs://main/none")',
         'grant(`ann, DB_READ, "dfs://none")',
-        'grant(`ann, TABLE_READ, "dfs://main/t"); grant(`ann, DB_READ, "dfs://main"); grant(`ann, TABLE_READ, "*")',
+        'grant(`ann, TABLE_READ, "dfs://main/t"); grant(`ann, TABLE_SENSITIVE_VIEW, "dfs://main/t:q")',
     ],
     "S04002": ['grant(`ann, VIEW_EXEC, "none")', 'addFunctionView(plus); grant(`ann, VIEW_EXEC, "plus")'],
     "S04003": ['grant(`ann, DB_OWNER, "dfs://a")', 'grant(`ann, DB_OWNER, "dfs://a*")'],

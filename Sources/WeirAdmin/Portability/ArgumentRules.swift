@@ -193,9 +193,10 @@ enum ArgumentRules {
     }
   }
 
+  /// A table may be followed by a column, as in `dfs://db/t:salary`.
   private static func exists(_ object: String, isTable: Bool, _ session: SessionContext) throws -> Bool {
     guard isTable, let slash = object.lastIndex(of: "/") else { return try session.databases.exists(object) }
-    let (directory, name) = (String(object[..<slash]), String(object[slash...].dropFirst()))
+    let (directory, name) = (String(object[..<slash]), String(object[slash...].dropFirst().prefix { $0 != ":" }))
     guard directory.hasPrefix("dfs://"), try session.databases.exists(directory) else { return false }
     return try session.databases.database(directory).tableNames.contains(name)
   }
