@@ -34,7 +34,7 @@ extension SessionContext {
     switch function {
     case let function as ScriptFunction:
       let definition = function.definition
-      let mark = definition.source.legacy == .unmarkedFunctions ? StoredCode.format4Mark : ""
+      let mark = definition.source.legacy == .current ? "" : StoredCode.mark(definition.source.legacy)
       return (mark + definition.source.text(definition.span), function.code.module.flatMap { modules.module($0) })
     case let function as ClassObject: return (text(of: function.definition.span), nil)
     default: return nil
@@ -55,7 +55,7 @@ extension SessionContext {
         $0.viewOwner = nil
       }
     }
-    let legacy: LegacyRules = text.hasPrefix(StoredCode.format4Mark) ? .unmarkedFunctions : .current
+    let legacy = StoredCode.rules { text.hasPrefix($0) } ?? .current
     let source = addSource(text, name: source, legacy: legacy)
     for statement in parseUnit(source, options: parserOptions(knowing: names)).unit.statements {
       switch statement.kind {

@@ -84,11 +84,15 @@ extension Lowerer {
     if let recorder { observeParameters(of: definition, scope, recorder) }
     let resolved = resolved(definition, scope)
     code.defaults = defaults(resolved, scope)
+    let legacy = definition.source.legacy
+    scope.returnsTuples =
+      !legacy.joinsResultsOfJIT && definition.annotations.contains { $0.name.text.lowercased() == "jit" }
     switch resolved.body {
     case .expression(let expression): code.body = ReturnAction(lower(expression, scope), span: expression.span)
     case .block(let statements): code.body = block(statements, scope, at: definition.span)
     case .none: break
     }
+    if legacy != .current { code.body = code.body.map { LegacyBodyAction($0, rules: legacy) } }
     code.body = session.confined(code.body, of: definition)
     code.body = code.body.map { session.limited($0, of: definition, isOfModule: code.module != nil) }
     // The nodes of a recursive function hold the function itself, and an editor lowers it after every key.

@@ -184,7 +184,9 @@ extension Lowerer {
     switch nodes.count {
     case 0: return ReturnAction(ConstantNode(.nothing, span: span), span: span)
     case 1: return ReturnAction(nodes[0], span: span)
-    default: return ReturnAction(VectorNode(nodes, span: span), span: span)
+    default:
+      let list: Node = scope.returnsTuples ? TupleNode(nodes, span: span) : VectorNode(nodes, span: span)
+      return ReturnAction(list, span: span)
     }
   }
 

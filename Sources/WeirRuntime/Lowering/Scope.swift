@@ -23,6 +23,8 @@ package final class Scope {
   var constants: Set<String> = []
   /// Loops around what is being lowered.
   var loops = 0
+  /// Whether several returned scalars stay a tuple, as they do in a function with `@jit`.
+  var returnsTuples = false
   /// For the scope of a method: its class.
   var classContext: ClassContext?
   /// Functions that were defined inside this one.

@@ -113,12 +113,12 @@ extension FunctionView {
     let kind = isModule ? "module" + (chosen.map { ":" + $0.sorted().joined(separator: ",") } ?? "") : "function"
     let mark = String(decoding: FunctionView.mark.bytes, as: UTF8.self)
     return "\(mark) \(name) \(kind) \(created) \(owner)\n\(isRemote ? RemoteCode.mark : "")\(text)\n"
-      + (legacy == .unmarkedFunctions ? "" : StoredCode.mark)
+      + (legacy == .unmarkedFunctions ? "" : StoredCode.mark(legacy))
   }
 
   fileprivate init?(fileText: String) {
-    let hasMark = fileText.hasSuffix(StoredCode.mark)
-    let parts = fileText.dropLast(hasMark ? StoredCode.mark.count : 0).split(separator: "\n", maxSplits: 1)
+    let rules = StoredCode.rules { fileText.hasSuffix($0) }
+    let parts = fileText.dropLast(rules.map { StoredCode.mark($0).count } ?? 0).split(separator: "\n", maxSplits: 1)
     guard parts.count == 2 else { return nil }
     let words = parts[0].dropFirst(FunctionView.mark.bytes.count).split(separator: " ", maxSplits: 3)
     guard words.count == 4, let created = Int64(words[2]) else { return nil }
@@ -129,7 +129,7 @@ extension FunctionView {
       chosen: kind.count > 1 ? Set(kind[1].split(separator: ",").map(String.init)) : nil, owner: String(words[3]),
       created: created,
       text: String(decoding: parts[1].utf8.dropFirst(isRemote ? RemoteCode.mark.utf8.count : 0), as: UTF8.self),
-      isRemote: isRemote, legacy: hasMark ? .current : .unmarkedFunctions)
+      isRemote: isRemote, legacy: rules ?? .unmarkedFunctions)
   }
 }
 

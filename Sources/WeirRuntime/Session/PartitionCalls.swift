@@ -27,7 +27,7 @@ enum PartitionCalls {
     let session = SessionFactory.isolatedHelper(of: running, output: running.output)
     session.measureStack()
     // Rows lie where the function put them, so it has to keep its meaning.
-    session.legacy = function.definitions.last == StoredCode.mark ? .current : .unmarkedFunctions
+    session.legacy = StoredCode.rules { $0 == function.definitions.last } ?? .unmarkedFunctions
     for text in function.definitions {
       session.receive(definitions: text, of: Set(function.definedNames), calledAs: function.call)
     }
@@ -64,7 +64,7 @@ extension SessionContext {
       let definitions = definitions(namedIn: text)
       let function = PartitionFunction(
         call: text, column: column, definedNames: definitions.map(\.name),
-        definitions: definitions.map(\.text) + [StoredCode.mark])
+        definitions: definitions.map(\.text) + [StoredCode.mark(.partitionFunctions)])
       _ = try PartitionCalls.lowered(function, beside: self)
       columns.append(column)
       functions.append(function)

@@ -1,20 +1,49 @@
 import WeirSyntax
 
-/// The version mark of function views and partition functions. Code without it keeps the reading of format 4.
+/// The version marks of function views and partition functions. Code without one keeps the reading of format 4.
 enum StoredCode {
-  /// A line of its own among the definitions.
-  static let mark = "// read by the rules of format 5\n"
-  /// The first line of a function of format 4 that is stored again, with a newer stream or partition function.
-  static let format4Mark = "// read by the rules of format 4\n"
+  /// The last line of a view or of the definitions of a partition function. It is also the first line of an older
+  /// function that is stored again, with a newer stream or partition function.
+  static func mark(_ rules: LegacyRules) -> String { "// read by the rules of format \(rules.format)\n" }
+
+  /// The rules whose mark passes a test; nil when none does.
+  static func rules(whoseMark isFound: (String) -> Bool) -> LegacyRules? {
+    (LegacyRules.unmarkedFunctions.format...LegacyRules.currentFormat).lazy.map(LegacyRules.init(format:))
+      .first { isFound(mark($0)) }
+  }
 }
 
 extension SessionContext {
   /// Runs a time-series statement by the rules of the code that it stands in.
   func followingRules<Value: ~Copyable>(at span: SourceSpan, _ body: () throws -> Value) rethrows -> Value {
+    try following(legacy.combined(with: sources[span]?.legacy ?? .current), body)
+  }
+
+  /// Runs `body` with `rules` as those of the session.
+  package func following<Value: ~Copyable>(_ rules: LegacyRules, _ body: () throws -> Value) rethrows -> Value {
     let outer = legacy
-    guard let own = sources[span]?.legacy, outer.combined(with: own) != outer else { return try body() }
-    legacy = own
+    guard rules != outer else { return try body() }
+    legacy = rules
     defer { legacy = outer }
     return try body()
+  }
+}
+
+/// The body of a function that an earlier release has stored. Built-in functions keep their former meanings in it.
+final class LegacyBodyAction: Action, GuardingAction {
+  let body: Action
+  private let rules: LegacyRules
+
+  init(_ body: Action, rules: LegacyRules) {
+    self.body = body
+    self.rules = rules
+    super.init(span: body.span)
+  }
+
+  override func run(_ frame: Frame) throws -> Completion { try run(body, frame) }
+
+  func run(_ body: Action, _ frame: Frame) throws -> Completion {
+    let session = frame.session
+    return try session.following(session.legacy.combined(with: rules)) { try body.run(frame) }
   }
 }

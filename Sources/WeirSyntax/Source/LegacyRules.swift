@@ -7,14 +7,19 @@
 /// Only this file compares the number. Each option names one former meaning, and is false for new code. A release that
 /// changes a meaning raises `currentFormat` and adds an option.
 package struct LegacyRules: Sendable, Equatable {
-  private let format: UInt8
+  /// The number to store with code that has these rules.
+  package let format: UInt8
 
   /// The format with which code is stored now.
-  package static let currentFormat: UInt8 = 5
+  package static let currentFormat: UInt8 = 6
   /// The rules of new code.
   package static let current = LegacyRules(format: currentFormat)
   /// The rules of functions that were stored before functions had a format mark.
   package static let unmarkedFunctions = LegacyRules(format: 4)
+  /// The rules of engines whose snapshots have no format mark.
+  package static let unmarkedSnapshots = LegacyRules(format: 5)
+  /// The rules of new partition functions. Backups compare them with their marks, so these stay as they are.
+  package static let partitionFunctions = LegacyRules(format: 5)
 
   package init(format: UInt8) { self.format = format }
 
@@ -28,6 +33,7 @@ package struct LegacyRules: Sendable, Equatable {
 
   private var isUpTo2: Bool { format <= 2 }
   private var isUpTo4: Bool { format <= 4 }
+  private var isUpTo5: Bool { format <= 5 }
 }
 
 // MARK: Syntax
@@ -58,6 +64,22 @@ extension LegacyRules {
   package var bindsNotBeforeTests: Bool { isUpTo4 }
   /// `count (*)` among the items is a prefix call, which takes everything to its right.
   package var readsSpacedCallAsPrefix: Bool { isUpTo4 }
+}
+
+// MARK: Functions of scripts
+
+extension LegacyRules {
+  /// A function that changes its argument gets a copy of a vector in a tuple.
+  package var copiesTupleMembers: Bool { isUpTo5 }
+  /// Window sums of DECIMAL64 are DECIMAL64, engines compute them in doubles, and `TopN` sums and streaks of decimals
+  /// are DOUBLE.
+  package var narrowsDecimalSums: Bool { isUpTo5 }
+  /// `string`, `symbol` and `blob` of a tuple of scalars give a vector.
+  package var joinsTextsOfTuples: Bool { isUpTo5 }
+  /// Several scalars that a function with `@jit` returns are a vector.
+  package var joinsResultsOfJIT: Bool { isUpTo5 }
+  /// A bar that ends after midnight has a time of day beyond 24 hours.
+  package var overflowsBarsOfDay: Bool { isUpTo5 }
 }
 
 // MARK: Time-series statements and expressions
