@@ -38,7 +38,9 @@ final class MethodInvocation {
       if mutable[taken] { try arguments[taken].take(frame, into: locals + taken + 2) }
       taken += 1
     }
-    return try method.run(inner)
+    let result = try method.run(inner)
+    for index in 0..<taken where mutable[index] { try arguments[index].commit(locals + index + 2) }
+    return result
   }
 }
 

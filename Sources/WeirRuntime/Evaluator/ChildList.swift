@@ -45,6 +45,11 @@ extension Unmanaged<Node> {
     try _withUnsafeGuaranteedRef { cell.initialize(to: try $0.take(frame)) }
   }
 
+  /// See `Node.commit`.
+  func commit(_ cell: UnsafeMutablePointer<Cell>) throws {
+    try _withUnsafeGuaranteedRef { try $0.commit(cell.pointee) }
+  }
+
   /// Moves `cell` back into the variable that it was taken from, leaving it empty.
   func restore(_ frame: Frame, from cell: UnsafeMutablePointer<Cell>) {
     _withUnsafeGuaranteedRef { $0.restore(frame, exchange(cell, .missing)) }

@@ -34,6 +34,8 @@ package class Node {
   /// place; `restore` puts it back. For a node that names no variable, the plain value.
   func take(_ frame: Frame) throws -> Cell { try eval(frame) }
   func restore(_ frame: Frame, _ value: consuming Cell) {}
+  /// Called before `restore` when the function has succeeded. A node that names a member stores the new value.
+  func commit(_ value: borrowing Cell) throws {}
 
   /// Where the session keeps the shared object that this node names; nil when it names none, or a variable of the
   /// session hides it.
@@ -72,7 +74,7 @@ enum Completion {
   case returned
 }
 
-/// The body of a function inside a change of rights. The probes replace the body, and keep the change.
+/// The body of a function inside a change of rights or rules. The probes replace the body, and keep the change.
 protocol GuardingAction: Action {
   var body: Action { get }
   func run(_ body: Action, _ frame: Frame) throws -> Completion

@@ -57,8 +57,14 @@ extension Lowerer {
   func argumentNodes(_ arguments: [Argument], _ scope: Scope) -> [ArgumentNode] {
     arguments.enumerated().map { index, argument in
       let node = argument.value.map { index > 0 ? lowerOption($0, scope) : lower($0, scope) }
+      if let element = node as? ElementNode { element.isReadOnly = isReadOnly(element.target.node, scope) }
       return ArgumentNode(keyword: argument.keyword?.text, node: node)
     }
+  }
+
+  private func isReadOnly(_ variable: Node, _ scope: Scope) -> Bool {
+    guard let local = variable as? LocalNode else { return (variable as? GlobalNode)?.isConstant == true }
+    return local.isConstant || scope.readOnly.contains(local.name)
   }
 
   /// The arguments of a partial application, where `DFLT` is no hole but fixes the default.

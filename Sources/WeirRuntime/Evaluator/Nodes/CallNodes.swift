@@ -165,7 +165,9 @@ final class CallNode: Node {
     }
     try arguments[0].take(frame, into: slab)
     defer { arguments[0].restore(frame, from: slab) }
-    return try call(slab, &ready, frame)
+    let result = try call(slab, &ready, frame)
+    try arguments[0].commit(slab)
+    return result
   }
 
   /// Variables that the function may change are moved out, after everything else is evaluated, and back when it ends,
@@ -187,7 +189,10 @@ final class CallNode: Node {
     }
     try frame.session.checkArgumentCount(function, slab, count)
     frame.state.pointee.callSpan = span
-    return try function.invoke(Call(slab, count: count, state: frame.state, function: function, argumentNames: names))
+    let result = try function.invoke(
+      Call(slab, count: count, state: frame.state, function: function, argumentNames: names))
+    for index in 0..<count where mutable[index] { try arguments[index].commit(slab + index) }
+    return result
   }
 
   override func asOperation(_ frame: Frame) -> NodeOperation? {
@@ -271,7 +276,9 @@ final class ScriptCallNode: Node {
       if mutable[taken] { try arguments[taken].take(frame, into: locals + taken + 1) }
       taken += 1
     }
-    return try function.run(inner)
+    let result = try function.run(inner)
+    for index in 0..<taken where mutable[index] { try arguments[index].commit(locals + index + 1) }
+    return result
   }
 
   override func asOperation(_ frame: Frame) -> NodeOperation? {

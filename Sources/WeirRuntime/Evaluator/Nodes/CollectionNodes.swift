@@ -119,7 +119,7 @@ final class DictionaryNode: Node {
 }
 
 /// `x[i]`.
-final class ElementNode: Node {
+final class ElementNode: PartNode {
   let target: Operand
   let index: Operand
   private var feedsAggregate = false
@@ -133,6 +133,8 @@ final class ElementNode: Node {
   /// For `MissingKey`.
   private let hasConstantIndex: Bool
   private var isOperand = false
+  /// Whether the target is a parameter without `mutable`, a captured variable or a constant.
+  var isReadOnly = false
 
   init(_ target: Node, _ index: Node, span: SourceSpan) {
     self.target = Operand(target)
@@ -158,12 +160,25 @@ final class ElementNode: Node {
     index.node.feedChain()
   }
 
-  /// What a tuple holds may be the value of a variable, too: a function that changes its argument gets a copy.
   override func take(_ frame: Frame) throws -> Cell {
-    let element = try eval(frame)
-    guard element.vector != nil, target.node is LocalNode || target.node is GlobalNode,
-      try target.node.eval(frame).tuple != nil
-    else { return element }
+    let container = try target.load(frame, before: index).cell()
+    let position = try index.node.eval(frame)
+    let element = try readCell(container, position, frame)
+    let isInTuple = container.tuple?.isColumnar == false && position.isScalar
+    guard isInTuple, element.vector != nil, target.node is LocalNode || target.node is GlobalNode else {
+      if target.node is ColumnNode { noteTakenCopy() } else { noteTaken(element, from: container, at: position) }
+      return element
+    }
+    if frame.session.legacy.copiesTupleMembers {
+      noteTakenCopy()
+    } else if isReadOnly {
+      throw ScriptError(
+        .immutable, "a member of a read-only tuple cannot be changed", at: span,
+        hint: "declare the parameter `mutable`, or change a copy")
+    } else {
+      noteTaken(element, from: container, at: position)
+    }
+    // Copies of the tuple have the same vector.
     return element.copiedForAssignment()
   }
 
@@ -271,7 +286,7 @@ final class ElementNode: Node {
 }
 
 /// `x[i, j]`; an index left out is `Cell.missing`.
-final class IndexNode: Node {
+final class IndexNode: PartNode {
   let target: Node
   let indices: [Node?]
 
@@ -285,6 +300,25 @@ final class IndexNode: Node {
   static func make(_ target: Node, _ indices: [Node?], span: SourceSpan) -> Node {
     if indices.count == 1, let index = indices[0] { return ElementNode(target, index, span: span) }
     return IndexNode(target, indices, span: span)
+  }
+
+  /// `x[i, j]` of a tuple or dictionary is the member `j` of `x[i]`.
+  override func take(_ frame: Frame) throws -> Cell {
+    let value = try target.eval(frame)
+    let slab = ArgumentSlab(count: indices.count)
+    for (place, index) in indices.enumerated() { slab[place] = try index?.eval(frame) ?? .missing }
+    do {
+      let part = try FunctionCall.subscripted(value, slab.cells, count: slab.count, session: frame.session)
+      guard slab.count > 1, value.tuple?.isColumnar == false || value.dictionary != nil,
+        (0..<slab.count).allSatisfy({ slab[$0].isScalar })
+      else {
+        noteTakenCopy()
+        return part
+      }
+      let last = slab.count - 1
+      noteTaken(part, from: try Indexing.read(value, indexes: slab.cells, count: last), at: slab[last])
+      return part
+    } catch { throw placed(error) }
   }
 
   override func eval(_ frame: Frame) throws -> Cell {
@@ -322,7 +356,7 @@ extension RawCell {
 }
 
 /// `x.name`: a column or key.
-final class MemberNode: Node {
+final class MemberNode: PartNode {
   let target: Node
   let name: String
   /// For `MissingKey`.
@@ -334,8 +368,18 @@ final class MemberNode: Node {
     super.init(span: span)
   }
 
-  override func eval(_ frame: Frame) throws -> Cell {
-    let value = try target.eval(frame)
+  override func eval(_ frame: Frame) throws -> Cell { try member(of: try target.eval(frame), frame) }
+
+  override func take(_ frame: Frame) throws -> Cell {
+    let container = try target.eval(frame)
+    let member = try member(of: container, frame)
+    let key = try Cell.string(name).castScalar(to: container.dictionary?.keyType ?? .string)
+    noteTaken(member, from: container, at: key)
+    return member
+  }
+
+  @inline(__always)
+  private func member(of value: borrowing Cell, _ frame: Frame) throws -> Cell {
     do {
       if let instance = value.instance { return try instance.member(name) }
       if let member = try Indexing.member(value, name) {
