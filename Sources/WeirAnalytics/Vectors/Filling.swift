@@ -62,6 +62,7 @@ package enum Filling {
     guard values.type.isNumeric || values.type.isDecimal else {
       throw KernelError.type("numbers are expected, got a vector of \(values.type.name)")
     }
+    if DecimalSums.accepts(values) { return try linearDecimals(values) }
     let numbers = try values.doubles()
     let input = numbers.pointer(Double.self)
     let result = try FixedVector(.double, count: numbers.count)
@@ -71,6 +72,21 @@ package enum Filling {
       output[row] = input[before] + (input[after] - input[before]) / Double(after - before) * Double(row - before)
     }
     return values.type == .double ? result : try result.cast(to: values.type, scale: values.scale)
+  }
+
+  /// Interpolates the unscaled integers, and rounds to the nearest.
+  private static func linearDecimals(_ values: Vector) throws -> Vector {
+    let result = try FixedVector(.decimal128, count: values.count, scale: values.scale)
+    let units = result.pointer(Int128.self)
+    for row in 0..<values.count { units[row] = DecimalElements.unscaled(values, row) ?? .null }
+    try GapFiller(count: values.count) { values.isNull(at: $0) }.forEachEnclosed { row, before, after in
+      let (length, left, right) = (Int128(after - before), Int128(after - row), Int128(row - before))
+      // The ends are divided first, so that no product overflows.
+      let rest = units[before] % length * left + units[after] % length * right
+      let rounded = (2 * rest + rest.signum() * length) / (2 * length)
+      units[row] = units[before] / length * left + units[after] / length * right + rounded
+    }
+    return try result.cast(to: values.type, scale: values.scale)
   }
 
   /// Replaces nulls by a scalar, converted to the type of the values.

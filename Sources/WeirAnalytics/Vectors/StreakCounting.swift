@@ -3,8 +3,16 @@ import WeirTables
 /// Sums and counts over consecutive rows.
 package enum StreakCounting {
   /// The sum of consecutive positive numbers up to each row; 0 where the row's number is not positive. A null leaves
-  /// the sum unchanged; before the first value the result is null. LONG or DOUBLE.
+  /// the sum unchanged; before the first value the result is null. LONG, DOUBLE or a decimal.
   package static let positiveSum = WindowFunction(
+    whole: { DecimalSums.accepts($0) ? try DecimalSums.positiveStreaks($0) : try positiveSumInDoubles($0, $1) },
+    running: { columns, extent in
+      guard DecimalSums.accepts(columns[0]) else { return try positiveSumInDoubles.running(columns, extent) }
+      return try DecimalSums.runningPositiveStreaks(columns)
+    })
+
+  /// The same with DOUBLE for decimals.
+  package static let positiveSumInDoubles = WindowFunction(
     whole: { values, _ in
       let sums = try RunningColumn.values(values, PositiveSum())
       return values.type.isIntegerLike ? try sums.cast(to: .long) : sums

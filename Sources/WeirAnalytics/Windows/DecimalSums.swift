@@ -1,9 +1,7 @@
 import WeirTables
 
-/// Sums of decimals over windows, with all their digits: DECIMAL64 for DECIMAL32, else the type of the values.
+/// Sums of decimals over windows, with all their digits: DECIMAL64 for DECIMAL32, else DECIMAL128.
 /// A sum that this type cannot hold throws `.overflow`.
-///
-/// The types must not change: a snapshot of `prev(cumsum(x))` holds sums without their type.
 enum DecimalSums {
   static func accepts(_ values: Vector) -> Bool { values.type.isDecimal && values.storage.isFixedWidth }
 
@@ -14,17 +12,28 @@ enum DecimalSums {
     return try withExtendedLifetime(units) { try scaled(sums, like: values) }
   }
 
-  /// - Parameter inDoubles: the same function in doubles, for the states that it has saved.
-  static func running(
-    _ columns: [Vector], _ extent: RunningExtent, inDoubles: RunningFunction
-  ) throws
-    -> RunningFunction
-  {
+  static func running(_ columns: [Vector], _ extent: RunningExtent) throws -> RunningFunction {
     let values = columns[columns.count - 1]
-    let exact = try RunningFunction.windows(Total(), over: Units.self, extent, like: columns, type: .decimal128) {
+    return try .windows(Total(), over: Units.self, extent, like: columns, type: .decimal128) {
       try scaled($0, like: values)
     }
-    return replacing(inDoubles, by: exact)
+  }
+
+  /// The sum of the consecutive positive values up to each row.
+  static func positiveStreaks(_ values: Vector) throws -> Vector {
+    let sums = try units(of: values)
+    let units = sums.pointer(Int128.self)
+    var streak = Streak()
+    try Interruption.inChunks(values.count) { start, end in
+      for row in start..<end { units[row] = streak.step(units[row]) }
+    }
+    return try scaled(sums, like: values)
+  }
+
+  static func runningPositiveStreaks(_ columns: [Vector]) throws -> RunningFunction {
+    try .states(
+      of: Streak(), common: (), like: columns, type: .decimal128, convert: { try Units.converted($0) },
+      rows: { Units($0) }, finish: { try scaled($0, like: columns[0]) })
   }
 
   /// The unscaled integers of a vector of decimals, as `Int128`.
@@ -38,39 +47,15 @@ enum DecimalSums {
   /// Gives unscaled sums of `values` their scale and type. `Int128.max` stands for an overflow.
   private static func scaled(_ units: FixedVector, like values: Vector) throws -> Vector {
     let (count, source) = (units.count, units.pointer(Int128.self))
-    let greatest = values.type == .decimal128 ? Int128.max.magnitude - 1 : UInt128(Int64.max)
+    let greatest = values.type == .decimal32 ? UInt128(Int64.max) : Int128.max.magnitude - 1
     guard (0..<count).allSatisfy({ source[$0].isNull || source[$0].magnitude <= greatest }) else {
       throw KernelError(.overflow, "Decimal math overflow")
     }
-    if values.type == .decimal128 { return units.reinterpreted(as: .decimal128, scale: values.scale) }
+    if values.type != .decimal32 { return units.reinterpreted(as: .decimal128, scale: values.scale) }
     let result = try FixedVector(.decimal64, count: count, scale: values.scale)
     let target = result.pointer(Int64.self)
     for row in 0..<count { target[row] = source[row].isNull ? .null : Int64(source[row]) }
     return withExtendedLifetime(units) { result }
-  }
-
-  /// Converts sums that were computed in doubles to the type of exact sums.
-  static func inSumType(_ sums: Vector, of values: Vector) throws -> Vector {
-    guard values.type.isDecimal else { return sums }
-    return try sums.cast(to: values.type == .decimal32 ? .decimal64 : values.type, scale: values.scale)
-  }
-
-  /// Runs `exact`, unless a snapshot of release 0.4.0 or earlier restores states in doubles: `inDoubles` then goes on.
-  /// Such a snapshot has one column, so that of `exact` gets a second one.
-  private static func replacing(_ inDoubles: RunningFunction, by exact: RunningFunction) -> RunningFunction {
-    var current = exact
-    return RunningFunction(
-      step: { try current.step($0, $1) }, check: { try current.check($0, $1) }, remove: { current.remove($0) },
-      encode: {
-        var columns = try current.encode()
-        if current === exact { columns.append(try FixedVector(.char, count: 0)) }
-        return columns
-      },
-      decode: { columns in
-        let owner = columns.count == 2 ? exact : inDoubles
-        try owner.decode(owner === exact ? [columns[0]] : columns)
-        current = owner
-      })
   }
 
   private struct Units: ColumnRows {
@@ -107,6 +92,17 @@ enum DecimalSums {
     /// The greatest integer stands for an overflow.
     func value(_ summary: Sum, _ origin: Int128, _ start: Int) -> Int128 {
       summary.carries == 0 && !summary.low.isNull ? summary.low : .max
+    }
+  }
+
+  private struct Streak: WholeState, BitwiseCopyable {
+    private var sum = Int128.null
+
+    mutating func step(_ value: Int128) -> Int128 {
+      guard !value.isNull else { return sum }
+      let (next, overflows) = max(sum, 0).addingReportingOverflow(value)
+      sum = value <= 0 ? 0 : overflows ? .max : next
+      return sum
     }
   }
 }

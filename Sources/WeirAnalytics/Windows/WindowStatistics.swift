@@ -14,14 +14,30 @@ package enum WindowStatistics {
     },
     running: { columns, extent in
       let values = columns[columns.count - 1]
-      guard values.type.isIntegerLike else {
-        let inDoubles = try RunningFunction.windows(
-          SumResult(), over: WindowDoubles.self, extent, like: columns, type: .double
-        ) { try DecimalSums.inSumType($0, of: values) }
-        return DecimalSums.accepts(values) ? try DecimalSums.running(columns, extent, inDoubles: inDoubles) : inDoubles
-      }
+      if DecimalSums.accepts(values) { return try DecimalSums.running(columns, extent) }
+      guard values.type.isIntegerLike else { return try runningSumOfDoubles(columns, extent, finish: nil) }
       return try .windows(IntegerSumResult(), over: WindowIntegers.self, extent, like: columns, type: .long)
     })
+
+  /// `sum` for stored code and snapshots in which DECIMAL64 is not widened, and the states of decimals are doubles.
+  package static let narrowSum = WindowFunction(
+    whole: { try narrowed(try sum($0, $1), like: $0) },
+    running: { columns, extent in
+      let values = columns[columns.count - 1]
+      guard values.type.isDecimal else { return try sum.running(columns, extent) }
+      return try runningSumOfDoubles(columns, extent) { try narrowed($0, like: values) }
+    })
+
+  private static func runningSumOfDoubles(
+    _ columns: [Vector], _ extent: RunningExtent, finish: ((FixedVector) throws -> Vector)?
+  ) throws -> RunningFunction {
+    try .windows(SumResult(), over: WindowDoubles.self, extent, like: columns, type: .double, finish: finish)
+  }
+
+  private static func narrowed(_ sums: Vector, like values: Vector) throws -> Vector {
+    guard values.type.isDecimal else { return sums }
+    return try sums.cast(to: values.type == .decimal32 ? .decimal64 : values.type, scale: values.scale)
+  }
 
   package static let average = ofDoubles(MeanResult())
   package static let sum2 = ofDoubles(SquareSumResult())

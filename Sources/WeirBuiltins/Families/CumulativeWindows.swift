@@ -8,7 +8,7 @@ extension StandardCatalog {
     cumulativeStatistics + cumulativePlaces + cumulativePairs + dynamicGroups + iteratedFunctions.map(\.calling)
 
   static let cumulativeStatistics: [Builtin] = [
-    .cumulative("cumsum", WindowStatistics.sum),
+    .cumulative("cumsum(X)", options: { WindowArguments.sum($0) }),
     .cumulative("cumsum2", WindowStatistics.sum2),
     .cumulative("cumsum3", WindowStatistics.sum3),
     .cumulative("cumsum4", WindowStatistics.sum4),
@@ -20,7 +20,9 @@ extension StandardCatalog {
     .cumulative("cumstd", WindowStatistics.deviation),
     .cumulative("cumstdp", WindowStatistics.populationDeviation),
     .cumulative("cummed", WindowOrder.median),
-    .cumulative("cumPositiveStreak", StreakCounting.positiveSum),
+    .cumulative("cumPositiveStreak(X)") { call in
+      call.session.legacy.narrowsDecimalSums ? StreakCounting.positiveSumInDoubles : StreakCounting.positiveSum
+    },
     Builtin("maxPositiveStreak(X)", axis: .aggregate) { call in
       let column = try call.vectorOrScalar(0)
       guard column.rowType.category == .integral || column.rowType.category == .logical else {

@@ -123,6 +123,7 @@ enum Layout {
   /// A value that is greater than the one element of a vector.
   private static func above(_ highest: Vector) throws -> Cell {
     if highest.type.isLiteral { return .string(highest.text(at: 0) + "~") }
+    if highest.type.isDecimal { return try OperatorKernel.apply(.add, highest.cell(at: 0), .int(1)) }
     let number = try highest.doubles().cell(at: 0).rawDouble + 1
     return try Cell.double(number).castScalar(to: highest.type.isTemporal ? .long : highest.type, scale: highest.scale)
   }

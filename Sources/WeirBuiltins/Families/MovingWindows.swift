@@ -7,7 +7,7 @@ extension StandardCatalog {
   static let movingWindows: [Builtin] = movingStatistics + movingPlaces + movingPairs + movingOrder + movingIndices
 
   static let movingStatistics: [Builtin] = [
-    .moving("msum", WindowStatistics.sum),
+    .moving("msum(X, window, [minPeriods])", minPeriods: 2, options: { WindowArguments.sum($0) }),
     .moving("msum2", WindowStatistics.sum2),
     Builtin(
       "mavg(X, window, [minPeriods])", isConcurrent: true,

@@ -7,7 +7,7 @@ extension StandardCatalog {
   static let timeWindows: [Builtin] = timedStatistics + timedPlaces + timedPairs + timedOrder + chartAverages
 
   static let timedStatistics: [Builtin] = [
-    .timed("tmsum", WindowStatistics.sum),
+    .timed("tmsum(T, X, window)", options: { WindowArguments.sum($0) }),
     .timed("tmsum2", WindowStatistics.sum2),
     .timed("tmavg", WindowStatistics.average),
     .timed("tmprod", WindowStatistics.product),

@@ -4,6 +4,11 @@ import WeirTables
 
 /// Reads the window of a moving function.
 enum WindowArguments {
+  /// The sum over windows, by the rules of the calling code.
+  static func sum(_ call: borrowing Call) -> WindowFunction {
+    call.session.legacy.narrowsDecimalSums ? WindowStatistics.narrowSum : WindowStatistics.sum
+  }
+
   /// The extent of a moving window over the rows of argument `data`: a number of rows, or over row labels a length of
   /// time.
   static func moving(_ call: borrowing Call, data: Int, window: Int, minPeriods: Int) throws -> WindowExtent {

@@ -13,6 +13,7 @@ final class ProgramSession {
   init(author: SessionContext) throws {
     self.author = author
     session = SessionFactory.engineHelper(of: author, output: ProgramOutput(author.output))
+    session.legacy = author.legacy
     try session.receive(Definitions(of: author))
   }
 

@@ -1,5 +1,6 @@
 import WeirHost
 import WeirStorage
+import WeirSyntax
 import WeirTables
 
 /// Saves the states of an engine every so many rows, and gives them back to an engine that is made anew.
@@ -8,6 +9,9 @@ final class EngineSnapshots {
   let directory: String
   /// Rows between two snapshots.
   let interval: Int
+  /// The rules by which the engine computes. States do not record their types, so an engine that resumes keeps the
+  /// rules of its snapshot.
+  let rules: LegacyRules
   private let file: StateFile
   private let host: Host
   private var rowsSinceLast = 0
@@ -18,8 +22,12 @@ final class EngineSnapshots {
   /// When the last snapshot was made, in local milliseconds; null before the first.
   private(set) var savedTime: Int64 = .null
 
-  /// - Throws: `.io` when there is no such directory.
-  init(of engine: String, in directory: String, every interval: Int, on host: Host) throws {
+  /// The last entry of a stored signature is this text and the format of the rules.
+  private static let rulesMark = "rules of format "
+
+  /// - Parameter rules: for an engine without a snapshot.
+  /// - Throws: `.io` when there is no such directory, and for a snapshot that is damaged or of a newer format.
+  init(of engine: String, in directory: String, every interval: Int, rules: LegacyRules, on host: Host) throws {
     self.engine = engine
     self.directory = directory
     self.interval = interval
@@ -28,6 +36,17 @@ final class EngineSnapshots {
     guard try onDisk({ try host.disk.status(of: directory)?.kind == .directory }) else {
       throw KernelError(.io, "The snapshot directory '\(directory)' does not exist.")
     }
+    self.rules = try file.read().map { try EngineSnapshots.header(of: $0).rules } ?? rules
+  }
+
+  private static func header(of columns: [Vector]) throws -> (signature: [String], rules: LegacyRules) {
+    guard columns.count >= 2, columns[0].type == .long, columns[0].count >= 2, let texts = try columns[1].literals()
+    else { throw RunningFunction.damaged }
+    guard let mark = texts.last, mark.hasPrefix(rulesMark) else { return (texts, .unmarkedSnapshots) }
+    guard let format = UInt8(mark.dropFirst(rulesMark.count)), format <= LegacyRules.currentFormat else {
+      throw KernelError(.io, "the snapshot was written by a newer Weir")
+    }
+    return (Array(texts.dropLast()), LegacyRules(format: format))
   }
 
   /// Counts rows that were computed and written to the output, and saves the states when it is time.
@@ -45,7 +64,8 @@ final class EngineSnapshots {
     for (index, number) in ([lastMessage, now] + rowCounts.map { Int64($0) }).enumerated() {
       numbers.pointer(Int64.self)[index] = number
     }
-    try file.write([numbers, try StringVector(signature)] + (try states.encode()))
+    let header = try StringVector(signature + ["\(EngineSnapshots.rulesMark)\(rules.format)"])
+    try file.write([numbers, header] + (try states.encode()))
     (savedMessage, savedTime, rowsSinceLast) = (lastMessage, now, 0)
   }
 
@@ -54,8 +74,7 @@ final class EngineSnapshots {
   /// - Throws: `.io` for a damaged file, `.value` for the snapshot of another engine.
   func restore(_ states: any SavedStates, signature: [String]) throws -> [Int]? {
     guard let columns = try file.read() else { return nil }
-    guard columns.count >= 2, columns[0].type == .long, columns[0].count >= 2 else { throw RunningFunction.damaged }
-    guard try columns[1].literals() == signature else {
+    guard try EngineSnapshots.header(of: columns).signature == signature else {
       throw KernelError.value(
         "The snapshot of '\(engine)' has the states of other metrics, columns or keys. Remove it, or choose another name."
       )

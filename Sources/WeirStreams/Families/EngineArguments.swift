@@ -31,7 +31,10 @@ extension Call {
     }
     definition.snapshots = try snapshots(of: name)
     definition.signature = signature(kind, inputs, metrics: definition.metrics)
-    let engine = try StreamEngine(definition, try TrialRun.silently { try core(self) }, in: session)
+    let made = try session.following(definition.snapshots?.rules ?? session.legacy) {
+      try TrialRun.silently { try core(self) }
+    }
+    let engine = try StreamEngine(definition, made, in: session)
     if !handsOn { try checkOutputOrder(of: engine.core, metrics: texts, timing: isTimed ? timing : .none, at: span) }
     try board.add(engine)
     try (session.output as? any EngineObserver)?.didCreate(outline(of: engine, core), in: session)
@@ -55,7 +58,8 @@ extension Call {
     }
     let interval = try int(index(of: parameters[1]))
     guard interval > 0 else { throw invalid(index(of: parameters[1]), "must be greater than 0") }
-    return try EngineSnapshots(of: name, in: try string(index(of: parameters[0])), every: interval, on: session.host)
+    return try EngineSnapshots(
+      of: name, in: try string(index(of: parameters[0])), every: interval, rules: session.legacy, on: session.host)
   }
 
   /// The kind of an engine, its columns, and all arguments that say what it computes.

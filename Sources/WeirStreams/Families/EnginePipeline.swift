@@ -185,7 +185,8 @@ struct EnginePipeline {
   // MARK: Engines
 
   /// Makes the engines from the last to the first, because each writes to the one behind it.
-  func make(_ call: borrowing Call) throws -> Cell {
+  /// - Parameter snapshots: of the first engine, which saves the states of all.
+  func make(_ call: borrowing Call, snapshots: EngineSnapshots?) throws -> Cell {
     let board = EngineBoard.of(call.session)
     for index in parts.indices { try call.session.requireFree(engineName: "\(name)\(index)") }
     var output = try call.output(.none)
@@ -197,7 +198,7 @@ struct EnginePipeline {
         name: "\(name)\(index)", kind: part.kind, inputs: [part.input], output: output, origin: origin)
       (definition.metrics, definition.pipeline) = (part.metrics, name)
       if index == 0 {
-        definition.snapshots = try call.snapshots(of: definition.name)
+        definition.snapshots = snapshots
         definition.signature = parts.flatMap { call.signature($0.kind, [$0.input], metrics: $0.metrics) }
         definition.statesBehind = parts.dropFirst().map(\.core)
       }

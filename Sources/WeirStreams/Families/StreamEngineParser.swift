@@ -10,6 +10,11 @@ extension StreamCatalog {
         + "[triggeringInterval=1000], [lastBatchOnly=false], [contextByColumn], [updateTime], [useWindowStartTime=false], [roundTime=true], "
         + "[forceTriggerTime], [sessionBegin], [sessionEnd], [mergeSessionEnd=false], [closed='left'], [fill='none'], [garbageSize], "
         + "[forceTriggerSessionEndTime], [keyPurgeFreqInSec=-1])"
-    ) { call in try TrialRun.silently { try EnginePipeline(call) }.make(call) }
+    ) { call in
+      let snapshots = try call.snapshots(of: try call.engineName() + "0")
+      return try call.session.following(snapshots?.rules ?? call.session.legacy) {
+        try TrialRun.silently { try EnginePipeline(call) }.make(call, snapshots: snapshots)
+      }
+    }
   ]
 }

@@ -152,7 +152,7 @@ package struct TopNKernel: Sendable {
   private let aggregate: TopNAggregate
   private let isSum: Bool
 
-  /// - Parameter isSum: sums of integers are exact, and have type LONG.
+  /// - Parameter isSum: sums of integers and decimals are exact, and have the type of `sum`.
   package init(
     isCumulative: Bool, ascending: Bool, size: TopNSize, ties: TopNTies, _ aggregate: TopNAggregate, isSum: Bool
   ) {
@@ -182,6 +182,9 @@ package struct TopNKernel: Sendable {
     if isSum, columns[0].storage.isFixedWidth, columns[0].type.isIntegerLike {
       return try integerSums(columns[0], sorting: sorting, from: first, starts: starts)
     }
+    if isSum, columns[0].storage.isFixedWidth, columns[0].type.isDecimal {
+      return try decimalSums(columns[0], sorting: sorting, from: first, starts: starts)
+    }
     let doubles = try columns.map { try Numbers.doubles($0) }
     let pointers = doubles.map { $0.pointer(Double.self) }
     var window = try window(sorting)
@@ -209,6 +212,25 @@ package struct TopNKernel: Sendable {
       target[row] = sum ?? .null
     }
     return withExtendedLifetime(longs) { sums }
+  }
+
+  /// - Throws: `.overflow` for a sum that its type cannot hold.
+  private func decimalSums(_ values: Vector, sorting: Vector, from first: Int, starts: (Int) -> Int) throws -> Vector {
+    let sums = try FixedVector(.decimal128, count: sorting.count, scale: values.scale)
+    let target = sums.pointer(Int128.self)
+    var window = try window(sorting)
+    for row in 0..<sorting.count {
+      let taken = window.advance(to: row, from: starts(row))
+      var sum: Int128?
+      for index in taken where row >= first {
+        guard let value = DecimalElements.unscaled(values, index) else { continue }
+        let (next, overflows) = (sum ?? 0).addingReportingOverflow(value)
+        guard !overflows else { throw KernelError(.overflow, "Decimal math overflow") }
+        sum = next
+      }
+      target[row] = sum ?? .null
+    }
+    return values.type == .decimal32 ? try sums.cast(to: .decimal64, scale: values.scale) : sums
   }
 
   private func window(_ sorting: Vector) throws -> TopNWindow {
