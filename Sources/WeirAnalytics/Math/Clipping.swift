@@ -24,18 +24,17 @@ package enum Clipping {
   }
 
   private static func clipTable(_ table: Table, _ low: borrowing Cell, _ high: borrowing Cell) throws -> Cell {
-    let snapshot = table.snapshot
+    let values = ValueColumns(table)
     let (lows, highs) = (low.table?.snapshot.columns, high.table?.snapshot.columns)
-    for bound in [lows, highs] where bound.map({ $0.count != snapshot.columns.count }) == true {
+    for bound in [lows, highs] where bound.map({ $0.count != values.snapshot.columns.count }) == true {
       throw KernelError.shape("clip: the limits must have as many columns as `X`")
     }
-    var columns: [Vector] = []
-    for (index, column) in snapshot.columns.enumerated() {
+    let result = try values.map { index, column in
       let clipped = try clip(
         .vector(column), lows.map { .vector($0[index]) } ?? low.copy(), highs.map { .vector($0[index]) } ?? high.copy())
-      columns.append(clipped.vector ?? column)
+      return clipped.vector ?? column
     }
-    return .table(try Table(names: snapshot.names, columns: columns))
+    return .table(result)
   }
 
   /// The smaller and the greater of two pass over a null; here it stays, whether it was in the value or in a vector of

@@ -124,8 +124,6 @@ private enum TextMapping {
   }
 
   private static func applyToTable(_ table: Table, _ kernel: (Vector) throws -> Vector) throws -> Cell {
-    let snapshot = table.snapshot
-    let columns = try snapshot.columns.map { $0.type.isLiteral || $0.type == .char ? try kernel($0) : $0 }
-    return .table(try Table(names: snapshot.names, columns: columns))
+    .table(try ValueColumns(table).map { $1.type.isLiteral || $1.type == .char ? try kernel($1) : $1 })
   }
 }

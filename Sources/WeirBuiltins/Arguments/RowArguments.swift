@@ -45,7 +45,9 @@ enum RowArguments {
 
   private static func columns(_ cell: borrowing Cell, _ call: borrowing Call, _ index: Int) throws -> [Vector] {
     if let matrix = cell.matrix { return (0..<matrix.columns).map { matrix.column($0) } }
-    if let table = cell.table?.snapshot { return usedColumns(of: table).map { table.columns[$0] } }
+    if let table = cell.table.map({ ValueColumns($0) }) {
+      return usedColumns(of: table).map { table.snapshot.columns[$0] }
+    }
     if let tuple = cell.tuple { return try elements(tuple) }
     if let pair = cell.pair { return [pair.elements] }
     if let vector = cell.vector { return [vector] }
@@ -53,11 +55,12 @@ enum RowArguments {
     return [try Vector.repeating(cell, count: 1)]
   }
 
-  /// The indices of the columns that make up a row: those without strings, or all if there is no such column.
-  private static func usedColumns(of table: TableSnapshot) -> [Int] {
-    let columns = table.columns
-    let numeric = columns.indices.filter { !columns[$0].type.isLiteral && columns[$0].storage != .any }
-    return numeric.isEmpty ? Array(table.columns.indices) : numeric
+  /// The indices of the columns that make up a row: the value columns without strings, or all of them if there is no
+  /// such column.
+  private static func usedColumns(of table: ValueColumns) -> [Int] {
+    let columns = table.snapshot.columns
+    let numeric = table.indices.filter { !columns[$0].type.isLiteral && columns[$0].storage != .any }
+    return numeric.isEmpty ? table.indices : numeric
   }
 
   /// A function of a row's values to as many values, in the form of the first argument.
@@ -100,9 +103,10 @@ enum RowArguments {
     let fitting = all.count == count * width ? all : try all.gather(Array(0..<count * width))
     let values = try fitting.transposed(rows: width, columns: count, threads)
     let columns = (0..<width).map { values.slice($0 * count, count) }
-    if let table = template.table?.snapshot {
-      let used = usedColumns(of: table).map { table.names[$0] }
-      return .table(try Table(names: Array((width <= used.count ? used : table.names).prefix(width)), columns: columns))
+    if let table = template.table.map({ ValueColumns($0) }) {
+      let used = usedColumns(of: table)
+      if width <= used.count { return .table(try table.table(of: columns, at: Array(used.prefix(width)))) }
+      return .table(try Table(names: Array(table.snapshot.names.prefix(width)), columns: columns))
     }
     if template.tuple != nil { return .vector(AnyVector(vectors: columns)) }
     if template.vector != nil, let only = columns.first { return .vector(only) }

@@ -89,13 +89,12 @@ enum SeriesForms {
   }
 
   private static func eachColumn(of table: Table, numericOnly: Bool, _ body: (Vector) throws -> Cell) throws -> Cell {
-    let snapshot = table.snapshot
-    let columns = try snapshot.columns.map { column -> Vector in
+    let results = try ValueColumns(table).map { _, column in
       if numericOnly, !column.isNumericLike { return column }
       let result = try body(column)
       return try result.vector ?? Vector.repeating(result, count: 1)
     }
-    return .table(try Table(names: snapshot.names, columns: columns))
+    return .table(results)
   }
 
   private static func eachValue(_ dictionary: DictionaryObject, _ body: (Vector) throws -> Cell) throws -> Cell {
@@ -133,7 +132,7 @@ enum SeriesForms {
       }
     }
     if let table = call[first].table ?? call[second].table {
-      return try tables(call, first, second, like: table.snapshot, body)
+      return try tables(call, first, second, like: ValueColumns(table), body)
     }
     if call[first].dictionary != nil || call[second].dictionary != nil {
       return try dictionaries(call, first, second, body)
@@ -151,17 +150,18 @@ enum SeriesForms {
 
   /// Columns that are not numeric stay unchanged.
   private static func tables(
-    _ call: borrowing Call, _ first: Int, _ second: Int, like shape: TableSnapshot,
+    _ call: borrowing Call, _ first: Int, _ second: Int, like values: ValueColumns,
     _ body: (Vector, Vector) throws -> Cell
   ) throws -> Cell {
-    let columns = try shape.columns.enumerated().map { index, column -> Vector in
+    let shape = values.snapshot
+    let results = try values.map { index, column in
       guard column.isNumericLike else { return column }
       let result = try body(
         try counterpart(call, first, index, of: shape.columns.count, shape.rowCount),
         try counterpart(call, second, index, of: shape.columns.count, shape.rowCount))
       return try result.vector ?? Vector.repeating(result, count: 1)
     }
-    return .table(try Table(names: shape.names, columns: columns))
+    return .table(results)
   }
 
   /// Two tuples of vectors of one length go row by row, as a single one does; others element by element.

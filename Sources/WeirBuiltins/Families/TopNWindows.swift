@@ -143,10 +143,11 @@ struct TopNCall: Sendable {
 
   private func kernel(_ call: borrowing Call, _ defaultTies: TopNTies, _ aggregate: TopNAggregate) throws -> TopNKernel
   {
-    TopNKernel(
+    let staysDouble = call.session.legacy.narrowsDecimalSums && call[first].elementType.isDecimal
+    return TopNKernel(
       isCumulative: window == nil, ascending: try call.bool(options, default: true), size: try size(call),
       ties: try call.choice(options + 1, default: defaultTies),
-      aggregate, isSum: call.name.hasSuffix("sumTopN") && columns == 1)
+      aggregate, isSum: call.name.hasSuffix("sumTopN") && columns == 1 && !staysDouble)
   }
 
   private func run(_ call: borrowing Call, _ kernel: TopNKernel) throws -> Cell {
@@ -204,8 +205,7 @@ private struct TopNColumns: ~Copyable {
         return try ResultAssembly.matrix(ofColumns: columns, like: matrix)
       }
       if let table = call[index].table {
-        let snapshot = table.snapshot
-        return .table(try Table(names: snapshot.names, columns: try results(snapshot.columns.count, body)))
+        return .table(try ValueColumns(table).map { column, _ in try result(column, body) })
       }
     }
     if let tuple = call[data.lowerBound].tuple,
@@ -217,12 +217,14 @@ private struct TopNColumns: ~Copyable {
   }
 
   private func results(_ count: Int, _ body: ([Vector], Vector) throws -> Vector) throws -> [Vector] {
-    try (0..<count).map { column in
-      let first = try part(data.lowerBound, column)
-      // A column that is not numeric stays unchanged.
-      guard Numbers.canRead(first) else { return first }
-      return try body(try data.map { try part($0, column) }, try part(sorting, column))
-    }
+    try (0..<count).map { try result($0, body) }
+  }
+
+  private func result(_ column: Int, _ body: ([Vector], Vector) throws -> Vector) throws -> Vector {
+    let first = try part(data.lowerBound, column)
+    // A column that is not numeric stays unchanged.
+    guard Numbers.canRead(first) else { return first }
+    return try body(try data.map { try part($0, column) }, try part(sorting, column))
   }
 
   private func part(_ index: Int, _ column: Int) throws -> Vector {

@@ -79,26 +79,21 @@ extension AxisRule {
   }
 
   private func applyToTable(_ table: Table, _ builtin: Builtin, _ call: borrowing Call) throws -> Cell {
-    let snapshot = table.snapshot
-    var columns: [Vector] = []
-    for (index, column) in snapshot.columns.enumerated() {
+    let values = ValueColumns(table, passesKeys: self != .aggregate)
+    let results = try values.map { index, column in
       let result = try call.replacing { place, argument in
         if place == 0 { return .vector(column) }
         guard isElementwise, let others = argument.table?.snapshot.columns else { return nil }
-        guard others.count == snapshot.columns.count else {
+        guard others.count == values.snapshot.columns.count else {
           throw KernelError.shape("\(call.name): the tables differ in shape")
         }
         return .vector(others[index])
       } body: {
         try applyToColumn(builtin, $0)
       }
-      if let vector = result.vector {
-        columns.append(vector)
-      } else {
-        columns.append(try Vector.repeating(result, count: 1))
-      }
+      return try result.vector ?? Vector.repeating(result, count: 1)
     }
-    return .table(try Table(names: snapshot.names, columns: columns))
+    return .table(results)
   }
 
   /// An aggregate of numbers gives null for a column of a table that holds something else.

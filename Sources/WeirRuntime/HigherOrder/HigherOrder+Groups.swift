@@ -233,12 +233,12 @@ extension HigherOrder {
       }
       return try ResultAssembly.matrix(ofColumns: AnyVector(vectors: results), like: matrix)
     }
-    if let table = arguments.table?.snapshot {
-      let results = try table.columns.map { column in
+    if let table = arguments.table {
+      let results = try ValueColumns(table).map { _, column in
         TableColumns.isSelected(column.type, columns)
           ? try scattered(function, ArgumentRows([column]), groups, rows: rows, name, session) : column
       }
-      return .table(try Table(names: table.names, columns: results))
+      return .table(results)
     }
     return .vector(
       try scattered(

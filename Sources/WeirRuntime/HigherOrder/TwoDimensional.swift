@@ -5,7 +5,7 @@ import WeirTables
 struct TwoDimensional {
   private enum Kind {
     case matrix(MatrixObject)
-    case table(TableSnapshot)
+    case table(ValueColumns)
     case tuple(AnyVector)
     case rowStructured(Vector)
   }
@@ -23,7 +23,7 @@ struct TwoDimensional {
   init(_ value: borrowing Cell, _ function: String) throws {
     switch value.heapKind {
     case .matrix: kind = .matrix(value.unsafeObject(as: MatrixObject.self))
-    case .table: kind = .table(value.unsafeObject(as: Table.self).snapshot)
+    case .table: kind = .table(ValueColumns(value.unsafeObject(as: Table.self)))
     case .vector:
       let vector = value.unsafeObject(as: Vector.self)
       if let tuple = vector as? AnyVector, !tuple.isColumnar {
@@ -129,7 +129,7 @@ extension TwoDimensional {
     switch kind {
     case .table(let table):
       let columns = try (0..<results.count).map { try Vector.repeating(results.cell(at: $0), count: 1) }
-      return .table(try Table(names: table.names, columns: columns))
+      return .table(try Table(names: table.indices.map { table.snapshot.names[$0] }, columns: columns))
     case .tuple:
       let tuple = AnyVector(capacity: results.count)
       for index in 0..<results.count { tuple.push(results.cell(at: index)) }
@@ -143,8 +143,8 @@ extension TwoDimensional {
     switch kind {
     case .matrix(let matrix): return try ResultAssembly.matrix(ofColumns: tuple, like: matrix)
     case .table(let table):
-      guard columns.count == table.names.count else { return .vector(tuple) }
-      return .table(try Table(names: table.names, columns: columns))
+      guard columns.count == table.indices.count else { return .vector(tuple) }
+      return .table(try table.table(of: columns, at: table.indices))
     default: return .vector(tuple)
     }
   }

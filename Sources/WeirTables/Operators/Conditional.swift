@@ -75,12 +75,13 @@ package enum Conditional {
   private static func selectInTable(
     _ condition: Table, _ chosen: borrowing Cell, _ otherwise: borrowing Cell
   ) throws -> Cell {
-    let snapshot = condition.snapshot
+    let values = ValueColumns(condition)
+    let snapshot = values.snapshot
     let (first, second) = (
       try columns(chosen, count: snapshot.columns.count), try columns(otherwise, count: snapshot.columns.count)
     )
-    let results = try snapshot.columns.indices.map { index -> Vector in
-      let column = Cell.vector(snapshot.columns[index])
+    let results = try values.map { index, own in
+      let column = Cell.vector(own)
       guard
         let result = try select(
           column, first.map { .vector($0[index]) } ?? chosen.copy(),
@@ -91,7 +92,7 @@ package enum Conditional {
       }
       return result
     }
-    return .table(try Table(names: snapshot.names, columns: results))
+    return .table(results)
   }
 
   /// The columns of an alternative that is a table; nil for any other, which goes beside every column.

@@ -26,9 +26,7 @@ extension OperatorKernel {
       return .dictionary(
         try DictionaryObject(keys: try dictionary.keys, values: values, isOrdered: dictionary.isOrdered))
     case .table:
-      let snapshot = value.unsafeObject(as: Table.self).snapshot
-      return .table(
-        try Table(names: snapshot.names, columns: try snapshot.columns.map { try mapVector($0, name, body) }))
+      return .table(try ValueColumns(value.unsafeObject(as: Table.self)).map { try mapVector($1, name, body) })
     case .set, .function, .code, .instance, .resource:
       throw KernelError.operation("`\(name)` is not defined for a \(value.form)")
     case nil, .string, .wide: return try body(try Vector.repeating(value, count: 1)).cell(at: 0)

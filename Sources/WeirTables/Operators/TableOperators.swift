@@ -1,23 +1,29 @@
 /// Operations where a side is a table: column by column.
 enum TableOperators {
   static func apply(_ operation: BinaryOperation, _ left: borrowing Cell, _ right: borrowing Cell) throws -> Cell {
-    guard let shape = (left.table ?? right.table)?.snapshot else {
-      throw KernelError.type("`\(operation.spelling)` needs a table")
-    }
+    guard let table = left.table ?? right.table else { throw KernelError.type("`\(operation.spelling)` needs a table") }
+    let values = ValueColumns(table)
+    let shape = values.snapshot
     let other = right.table?.snapshot
     if let other, left.table != nil, other.columns.count != shape.columns.count || other.rowCount != shape.rowCount {
       throw KernelError.shape(
         "`\(operation.spelling)` needs tables of one shape, got \(shape.rowCount) x \(shape.columns.count) and \(other.rowCount) x \(other.columns.count)"
       )
     }
-    var columns: [Vector] = []
-    for index in 0..<shape.columns.count {
-      let first = try column(left, index)
-      let result = try OperatorKernel.apply(operation, first, try column(right, index))
+    let result = try values.map { index, _ in
+      var first = try column(left, index)
+      var second = try column(right, index)
+      // The sum of two times is no time.
+      if case .add = operation, first.elementType.isTemporal, first.elementType == second.elementType {
+        let type: ElementType = first.elementType.storage == .int64 ? .long : .int
+        first = try first.cast(to: type)
+        second = try second.cast(to: type)
+      }
+      let result = try OperatorKernel.apply(operation, first, second)
       guard let vector = result.vector else { throw KernelError.shape("`\(operation.spelling)` gave no column") }
-      columns.append(vector)
+      return vector
     }
-    return .table(try Table(names: shape.names, columns: columns))
+    return .table(result)
   }
 
   /// A tuple beside a table has one element per column.
