@@ -2,7 +2,7 @@ import WeirSyntax
 import WeirTables
 
 /// `pivot by r1, r2, c`: one row per combination of the first keys, one column per value of the last. Of several values
-/// for one place the last stays.
+/// for one place the last stays, unless an item is `asis(x)`: then each further value goes into a further row.
 final class PivotExecution {
   private let query: QueryExecution
   private let clause: GroupingClause
@@ -59,8 +59,11 @@ final class PivotExecution {
 
   private func makePlaces() throws {
     let keys = query.keys(of: clause)
-    let columns = try merged?.keys ?? keys.map { try query.keyColumn($0.value) }
+    var columns = try merged?.keys ?? keys.map { try query.keyColumn($0.value) }
     let threads = query.session.host.threads
+    if merged == nil, try keepsDuplicates() {
+      columns.insert(try occurrences(in: try RowGrouping.make(keys: columns, threads: threads)), at: keys.count - 1)
+    }
     // Rows are grouped once by all keys; what the keys have in common is found among the groups, which are few.
     let cells = try RowGrouping.make(keys: columns, threads: threads)
     let groupKeys = try columns.map { try $0.gather(cells.firstRows) }
@@ -70,7 +73,7 @@ final class PivotExecution {
     let rowOrder = try SortKernel.order(keys: keyValues.map { SortKey($0) })
     let labels = try groupKeys[groupKeys.count - 1].gather(across.firstRows)
     let columnOrder = try SortKernel.order(keys: [SortKey(labels)])
-    for (key, values) in zip(keys, keyValues) { rowKeys.append((key.name, try values.gather(rowOrder))) }
+    for (key, values) in zip(keys.dropLast(), keyValues) { rowKeys.append((key.name, try values.gather(rowOrder))) }
     columnLabels = try labels.gather(columnOrder)
     let (rowPlaces, columnPlaces) = (inverted(rowOrder), inverted(columnOrder))
     let (rowIds, columnIds) = (rows.ids.pointer(Int32.self), across.ids.pointer(Int32.self))
@@ -78,6 +81,24 @@ final class PivotExecution {
       columnPlaces[Int(columnIds[$0])] * rowOrder.count + rowPlaces[Int(rowIds[$0])]
     }
     grouping = QueryGroups(query, cells)
+  }
+
+  private func keepsDuplicates() throws -> Bool {
+    let items = try query.items().map(\.value.expression)
+    let others = items.filter { PlainCall($0)?.name != "asis" }
+    return others.count < items.count && others.allSatisfy { ExpressionProperties($0, query.binder).isRowwise }
+  }
+
+  /// For each row the number of earlier rows of its cell. It is one more key of the rows, which is not shown.
+  private func occurrences(in cells: RowGrouping) throws -> Vector {
+    let numbers = try FixedVector(.int, count: cells.rowCount)
+    let (ids, target) = (cells.ids.pointer(Int32.self), numbers.pointer(Int32.self))
+    var counts = [Int32](repeating: 0, count: cells.groupCount)
+    for row in 0..<cells.rowCount {
+      target[row] = counts[Int(ids[row])]
+      counts[Int(ids[row])] += 1
+    }
+    return numbers
   }
 
   private func inverted(_ order: [Int]) -> [Int] {

@@ -42,6 +42,7 @@ package final class QueryNode: Node {
     self.commonTables = commonTables
     self.others = others
     plans = QueryPlans(statement, scope, names: words.names, outer: outer)
+    plans.namesResults = true
     needsPlanner = source.map { QueryNode.needsPlanner(statement, $0, words) } ?? false
     if case .table(let table, let name)? = source, !needsPlanner, commonTables.isEmpty, others.isEmpty,
       KeyLookup.canPlan(statement)
@@ -120,7 +121,8 @@ package final class QueryNode: Node {
         try table.fill(frame, seeing: scope.commonTables)
         scope.commonTables[table.name] = table
       }
-      let (result, plan) = try result(frame, from: table)
+      var (result, plan) = try result(frame, from: table)
+      if statement.isDistinct { result.isScalar = false }
       try frame.session.checkCancellation()
       let names = plan.uniqueNames(result.names)
       if let rows = result.spilled { return Cell(object: SpilledResult(names: names, rows), kind: .resource) }

@@ -199,6 +199,8 @@ package final class QueryPlans {
   private var known: [QueryPlan] = []
   /// Checks each new plan of an `update` or `delete`; nil for a query.
   var changeGuard: ChangeGuard?
+  /// Whether the items are results that the statement may name: those of `select` and `exec`.
+  var namesResults = false
 
   /// A function that is called with tables of several shapes in turn keeps a plan for each.
   private static let countMax = 4
@@ -214,7 +216,9 @@ package final class QueryPlans {
   func changed(_ change: (inout SelectStatement) -> Void) -> QueryPlans {
     var other = statement
     change(&other)
-    return QueryPlans(other, scope, names: names, outer: outer)
+    let plans = QueryPlans(other, scope, names: names, outer: outer)
+    plans.namesResults = namesResults
+    return plans
   }
 
   /// - Parameter isPartitioned: the source is read by partition.
@@ -226,6 +230,11 @@ package final class QueryPlans {
       known.remove(at: place)
     }
     let meanings = NameMeanings(names, scope, session)
+    var statement = statement
+    if namesResults {
+      let binder = QueryBinder(session: session, scope: scope, columns: source.queryColumns)
+      statement = try ResultNames(binder, outer: outer).resolve(statement)
+    }
     let plan = try QueryPlan(statement, for: source, scope, isPartitioned: isPartitioned, meanings: meanings)
     try changeGuard?.checkNames(plan.columns, scope, session)
     plan.columns.outer = outer
