@@ -15,7 +15,9 @@ final class StatePurging {
   /// - Throws: `ScriptError` for a condition over other columns.
   init(_ filter: CodeObject, over results: TableSnapshot, in session: SessionContext) throws {
     let builder = try RowProgramBuilder(results, author: session)
-    guard try builder.add(filter).count == 1 else { throw KernelError.value("a filter must be one condition") }
+    let samples = try builder.add(filter)
+    guard samples.count == 1 else { throw KernelError.value("a filter must be one condition") }
+    try RowConditions.requireTruthValues(samples, of: filter)
     condition = builder.program()
     latest = try results.columns.map { try $0.emptyLike(capacity: 16) }
     unknown = results.columns.indices.filter { results.columns[$0].type == .void }
@@ -52,6 +54,13 @@ final class StatePurging {
 }
 
 enum RowConditions {
+  /// - Parameter samples: of the values of `code`; VOID where only real rows can tell the type.
+  /// - Throws: `.type` for values of another type than BOOL.
+  static func requireTruthValues(_ samples: [Vector], of code: CodeObject) throws {
+    guard let other = samples.first(where: { $0.type != .bool && $0.type != .void }) else { return }
+    throw KernelError.type("`\(code.plainText)` must be a condition, got \(other.type.name)")
+  }
+
   /// The rows for which a condition holds; nil for all.
   /// - Throws: `.type` for what is no condition.
   static func rows(_ condition: Vector) throws -> [Int]? {

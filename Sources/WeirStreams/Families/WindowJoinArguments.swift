@@ -21,6 +21,11 @@ extension Call {
   }
 
   func windowJoinCore(_ tables: JoinTables, _ options: WindowJoinCore.Options) throws -> WindowJoinCore {
+    var options = options
+    if isGiven("outputTable") {
+      let columns = try shape("outputTable").columns
+      options.listColumns = Set(columns.indices.filter { columns[$0].storage == .array })
+    }
     let core = try WindowJoinCore(try metacode("metrics"), of: tables, options, in: session)
     guard options.fill.isEmpty || options.fill.count >= core.resultColumns.count else {
       throw invalid(index(of: "nullFill"), "must have a value for each column of the output table")

@@ -34,6 +34,8 @@ final class WindowJoinCore: SavedCore {
     var purgeInterval: Int?
     /// Rows wait no longer when no right rows come.
     var hasTimeout = false
+    /// The columns of the output table that are array vectors. They take the values of all rows of a window at once.
+    var listColumns: Set<Int> = []
   }
 
   /// Left rows that wait no longer, with the windows of their right rows.
@@ -81,13 +83,19 @@ final class WindowJoinCore: SavedCore {
     let time = options.usesSystemTime ? try Vector.empty(.timestamp) : tables.timeColumn()
     timeouts = WindowJoinCore.patience(options, time.type).map { JoinTimeouts(nanoseconds: $0) }
     let isBetweenLeftRows = if case .sincePrevious = options.window { true } else { false }
+    leadingColumnCount = 1 + tables.keyColumns.count
+    let isExpanded = WindowJoinCore.isExpanded(program, after: leadingColumnCount, options)
     resultColumns =
       [time] + tables.keyColumns
-      + zip(program.samples, program.isForEachRow).map { sample, isForEachRow in
-        isForEachRow && !isBetweenLeftRows ? (sample as? ArrayVector)?.values ?? sample : sample
+      + zip(program.samples, isExpanded).map { sample, isExpanded in
+        isExpanded && !isBetweenLeftRows ? (sample as? ArrayVector)?.values ?? sample : sample
       }
-    leadingColumnCount = 1 + tables.keyColumns.count
     metricCount = program.samples.count
+  }
+
+  /// For each metric whether its value for each row of a window goes into a result row of its own.
+  private static func isExpanded(_ program: WindowJoinProgram, after leading: Int, _ options: Options) -> [Bool] {
+    program.isForEachRow.enumerated().map { $1 && !options.listColumns.contains(leading + $0) }
   }
 
   /// How long left rows wait by the clock, in nanoseconds; nil for ever.
@@ -303,9 +311,10 @@ final class WindowJoinCore: SavedCore {
   /// Gives each row of a window a row of its own where a metric has a value for each; one row where the window is
   /// empty.
   private func expanded(_ columns: [Vector]) throws -> [Vector] {
-    guard windowEnd != nil, program.isForEachRow.contains(true) else { return columns }
-    let lists = zip(columns.dropFirst(leadingColumnCount), program.isForEachRow).compactMap { column, isForEachRow in
-      isForEachRow ? column as? ArrayVector : nil
+    let isExpanded = WindowJoinCore.isExpanded(program, after: leadingColumnCount, options)
+    guard windowEnd != nil, isExpanded.contains(true) else { return columns }
+    let lists = zip(columns.dropFirst(leadingColumnCount), isExpanded).compactMap { column, isExpanded in
+      isExpanded ? column as? ArrayVector : nil
     }
     var (rows, places): ([Int], [Int]) = ([], [])
     for row in 0..<columns[0].count {
@@ -314,7 +323,7 @@ final class WindowJoinCore: SavedCore {
       places += count == 0 ? [-1] : Array(0..<count)
     }
     return try columns.enumerated().map { index, column in
-      guard index >= leadingColumnCount, program.isForEachRow[index - leadingColumnCount],
+      guard index >= leadingColumnCount, isExpanded[index - leadingColumnCount],
         let list = column as? ArrayVector
       else { return try column.gather(rows) }
       return try list.values.gather(

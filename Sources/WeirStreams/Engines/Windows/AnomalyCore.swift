@@ -52,7 +52,7 @@ final class AnomalyCore: SavedCore {
   ) throws -> RowProgram? {
     guard !conditions.isEmpty else { return nil }
     let builder = try RowProgramBuilder(shape, author: author)
-    for condition in conditions { _ = try builder.add(condition) }
+    for condition in conditions { try RowConditions.requireTruthValues(try builder.add(condition), of: condition) }
     return builder.program()
   }
 
