@@ -3,7 +3,7 @@ import WeirTables
 /// Flattens nested values.
 package enum Flattening {
   /// Converts a matrix to a vector, and concatenates a tuple. In a tuple that contains tuples only these are flattened,
-  /// by one level.
+  /// by one level. The elements of an innermost tuple that have no common type take its place.
   package static func flattened(_ value: borrowing Cell) throws -> Cell {
     if let matrix = value.matrix { return .vector(matrix.values.sharingHeader()) }
     if let lists = value.vector as? ArrayVector { return .vector(lists.values.sharingHeader()) }
@@ -15,7 +15,14 @@ package enum Flattening {
     for index in 0..<tuple.count {
       try Interruption.check(atRow: index)
       let element = tuple.cell(at: index)
-      result.push(nested[index] ? try flattened(element) : element.copy())
+      let flat = nested[index] ? try flattened(element) : element.copy()
+      guard let inner = element.tuple, let mixed = flat.tuple,
+        !(0..<inner.count).contains(where: { inner.cell(at: $0).tuple != nil })
+      else {
+        result.push(flat)
+        continue
+      }
+      for place in 0..<mixed.count { result.push(mixed.cell(at: place)) }
     }
     return .vector(result)
   }

@@ -135,6 +135,7 @@ extension StandardCatalog {
     if let dictionary = call[0].dictionary { return .table(try dictionary.asTable()) }
     if let rows = call[0].vector as? ArrayVector { return .vector(AnyVector(vectors: try rows.asColumns())) }
     guard let tuple = call[0].tuple else { throw call.expected(0, "a tuple, matrix, table or dictionary") }
+    if tuple.count > 0, let table = try ResultAssembly.table(ofRows: tuple) { return table }
     let result = AnyVector(capacity: tuple.count)
     for column in try rowsAsColumns(tuple) { result.push(.vector(column)) }
     result.isColumnar = tuple.isColumnar

@@ -12,8 +12,26 @@ extension StandardCatalog {
   private static func caster(_ name: String, _ type: ElementType) -> Builtin {
     Builtin("\(name)([X])", scalar: { Cell.plainNumber($0, as: type) }, rowwiseFrom: 1) { call in
       guard call.has(0) else { return .null(type) }
+      return try converted(call, to: type)
+    }
+  }
+
+  /// A tuple stays a tuple where its elements become strings.
+  private static func converted(_ call: borrowing Call, to type: ElementType) throws -> Cell {
+    switch call[0].heapKind {
+    case .function, .code, .instance, .resource: if type == .string { return .string(ConsoleDisplay.text(call[0])) }
+    default: break
+    }
+    guard type.isLiteral, let tuple = call[0].tuple, !call.session.legacy.joinsTextsOfTuples else {
       return try castInPieces(call, to: type)
     }
+    let texts = AnyVector(capacity: tuple.count)
+    for index in 0..<tuple.count {
+      try Interruption.check(atRow: index)
+      texts.push(try call.withFirst(tuple.cell(at: index)) { try converted($0, to: type) })
+    }
+    texts.isColumnar = tuple.isColumnar
+    return .vector(texts)
   }
 
   private static let conversionToNumbers: [Builtin] = [
@@ -70,10 +88,7 @@ extension StandardCatalog {
   private static let conversionToTexts: [Builtin] = [
     Builtin("string([X])", scalar: { ScalarForms.text($0) }, rowwiseFrom: 1) { call in
       guard call.has(0) else { return .string("") }
-      switch call[0].heapKind {
-      case .function, .code, .instance, .resource: return .string(ConsoleDisplay.text(call[0]))
-      default: return try castInPieces(call, to: .string)
-      }
+      return try converted(call, to: .string)
     },
     caster("symbol", .symbol),
     caster("blob", .blob),

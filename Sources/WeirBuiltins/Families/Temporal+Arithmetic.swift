@@ -35,14 +35,19 @@ extension StandardCatalog {
     Builtin("bar(X, interval, [closed='left'])", axis: .elementwise) { call in
       let closed = try call.string(2, default: "left")
       guard closed == "left" || closed == "right" else { throw call.invalid(2, "must be 'left' or 'right'") }
+      let (closesRight, threads) = (closed == "right", call.session.host.threads)
+      let bars: Cell
       if let intervals = call[1].vector {
-        return try TemporalArguments.bars(call, intervals, closesRight: closed == "right")
+        bars = try TemporalArguments.bars(call, intervals, closesRight: closesRight)
+      } else {
+        bars = try mapping(call) {
+          try BarKernel.bars(
+            $0, interval: TemporalArguments.interval(call, 1, $0.type), closesRight: closesRight, threads: threads)
+        }
       }
-      let threads = call.session.host.threads
-      return try mapping(call) {
-        try BarKernel.bars(
-          $0, interval: TemporalArguments.interval(call, 1, $0.type), closesRight: closed == "right", threads: threads)
-      }
+      guard closesRight, bars.elementType.isTimeOfDay, !call.session.legacy.overflowsBarsOfDay else { return bars }
+      // The addition takes a time after midnight back into the day.
+      return try OperatorKernel.apply(.add, bars, .int(0))
     },
     Builtin("dailyAlignedBar(X, timeOffset, n, [timeEnd], [mergeSessionEnd=false])") { call in
       try mapping(call) { values in

@@ -2,15 +2,24 @@ import WeirRuntime
 import WeirSyntax
 import WeirTables
 
-/// The clauses of a query as a dictionary: `objectComponent`.
+/// The clauses of a query, or the parts of a binary expression, as a dictionary: `objectComponent`.
 enum QueryComponents {
   static func dictionary(_ call: borrowing Call) throws -> Cell {
-    guard case .select(let query)? = call[0].code?.expression?.kind else {
-      throw call.expected(0, "metacode of a query")
-    }
+    let expected = "metacode of a query or of a binary operator"
+    guard let kind = call[0].code?.expression?.kind else { throw call.expected(0, expected) }
     var assembly = CodeAssembly(call.session)
-    // The pieces know the variables that the query knows.
+    // The pieces know the variables that the whole knows.
     _ = try assembly.items(call[0])
+    let result = try DictionaryObject(keyType: .string, valueType: .any, isOrdered: true)
+    if case .binary(let operation, let left, let right) = kind,
+      let function = call.session.catalog.function(operation.functionName)
+    {
+      try result.set(.string("left"), try assembly.finish(left))
+      try result.set(.string("operator"), .function(function))
+      try result.set(.string("right"), try assembly.finish(right))
+      return .dictionary(result)
+    }
+    guard case .select(let query) = kind else { throw call.expected(0, expected) }
     func items(_ items: [SelectItem]) throws -> Cell {
       let tuple = AnyVector(capacity: items.count)
       for item in items {
@@ -20,7 +29,6 @@ enum QueryComponents {
     }
     func code(_ expression: Expression?) throws -> Cell { try expression.map { try assembly.finish($0) } ?? .void }
     func codes(_ expressions: [Expression]) throws -> Cell { try items(expressions.map { SelectItem(expression: $0) }) }
-    let result = try DictionaryObject(keyType: .string, valueType: .any, isOrdered: true)
     let grouping = query.grouping.first
     try result.set(.string("exec"), .int(query.isExec ? 1 : 0))
     try result.set(.string("select"), try items(query.items))

@@ -94,7 +94,7 @@ extension ResultAssembly {
 
   /// Combines dictionaries as rows: the first one's keys name the columns, missing values are null. Nil when its keys
   /// are not strings.
-  static func table(ofRows rows: AnyVector) throws -> Cell? {
+  package static func table(ofRows rows: AnyVector) throws -> Cell? {
     guard let first = rows.cell(at: 0).dictionary, first.keyType.isLiteral, first.count > 0 else { return nil }
     let keys = try first.keys
     var columns: [Vector] = []

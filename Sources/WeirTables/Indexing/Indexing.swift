@@ -142,13 +142,19 @@ package enum Indexing {
     return ArrayVector(offsets: lists.offsets, values: try vector.selected(positions))
   }
 
-  /// Of a text its character at an integer, or its part between those of a pair. Otherwise a scalar is a vector of one
-  /// element.
+  /// Of a text its character at an integer, or its part between those of a pair. Another scalar has its value at each
+  /// position.
   private static func readScalar(_ value: borrowing Cell, _ index: borrowing Cell) throws -> Cell {
     if let text = value.stringValue {
       if let pair = index.pair { return .string(part(of: text, from: pair)) }
       if index.isScalar, index.elementType.category == .integral {
         return .string(character(of: text, at: index.rawInteger))
+      }
+    }
+    if index.elementType.category == .integral {
+      if index.isScalar { return value.copy() }
+      if let positions = index.vector, positions.storage.isFixedWidth {
+        return .vector(try Vector.repeating(value, count: positions.count))
       }
     }
     return try readVector(try Vector.repeating(value, count: 1), index)
