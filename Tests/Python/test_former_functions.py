@@ -1,0 +1,43 @@
+"""Function views and engine snapshots of release 0.4.0 keep the results that functions had then."""
+
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from conftest import BINARY
+
+SAMPLE = Path(__file__).parents[1] / "StoredFormats/functions"
+
+
+@pytest.fixture
+def run(tmp_path):
+    subprocess.run(["tar", "-C", tmp_path, "-xzf", SAMPLE / "home.tar.gz"], check=True)
+
+    def run(script: str) -> list[str]:
+        done = subprocess.run([BINARY, "--home", tmp_path, "-c", script], capture_output=True, text=True, timeout=60)
+        assert done.returncode == 0, done.stderr
+        return done.stdout.splitlines()
+
+    return run
+
+
+def test_engines_resume_with_their_former_types(run):
+    def resume(row: int) -> list[str]:
+        script = f"""for (engine in engines) appendMsg(engine, rows[{row}:{row + 1}], {row})
+            for (t in (single, piped)) print(t.values()[1:].flatten())"""
+        return run((SAMPLE / "engines.dos").read_text() + script)
+
+    assert resume(2) == ["[3.75,5,3.75,1.5]"] * 2
+    # The snapshots that this release has written keep the former types too.
+    assert resume(3) == ["[2.75,5,0,3.75]"] * 2
+
+
+def test_a_view_keeps_its_results_and_its_caller_does_not(run):
+    former = "FAST DECIMAL64 VECTOR;FAST DOUBLE VECTOR;STRING VECTOR;2;24:02m"
+    script = """def added(): typestr(string([]))
+        addFunctionView(added)
+        print(formerResults()); print(peach(x -> formerResults(), 1 2)[1])
+        print(getJobReturn(submitJob("former", "", formerResults), true)); typestr(cumsum(decimal64(1 2, 2)))"""
+    assert run(script) == [former] * 3 + ["FAST DECIMAL128 VECTOR"]
+    assert run("added()") == ["ANY VECTOR"]
