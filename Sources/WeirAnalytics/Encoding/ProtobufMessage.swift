@@ -1,15 +1,15 @@
-import WeirTables
+import WeirHost
 
 /// The fields of a message of Protocol Buffers, read without a schema.
-struct ProtobufReader {
-  struct Field {
-    let number: Int
+package struct ProtobufReader {
+  package struct Field {
+    package let number: Int
     /// A varint, or the bits of a fixed value.
-    var bits: UInt64 = 0
+    package var bits: UInt64 = 0
     /// The content of a string or message.
-    var bytes: ArraySlice<UInt8> = []
+    package var bytes: ArraySlice<UInt8> = []
 
-    var text: String { String(decoding: bytes, as: UTF8.self) }
+    package var text: String { String(decoding: bytes, as: UTF8.self) }
   }
 
   private var rest: ArraySlice<UInt8>
@@ -17,7 +17,7 @@ struct ProtobufReader {
   private static let invalid = KernelError.value("the body is no message of Protocol Buffers")
 
   /// - Throws: `.value` for bytes that are no message; the errors of `body`.
-  static func forEachField(in bytes: ArraySlice<UInt8>, _ body: (Field) throws -> Void) throws {
+  package static func forEachField(in bytes: ArraySlice<UInt8>, _ body: (Field) throws -> Void) throws {
     var reader = ProtobufReader(rest: bytes)
     while !reader.rest.isEmpty { try body(try reader.field()) }
   }
@@ -52,27 +52,29 @@ struct ProtobufReader {
 }
 
 /// Encodes a message of Protocol Buffers. The numbers of its fields are below 16.
-struct ProtobufWriter {
-  private(set) var bytes: [UInt8] = []
+package struct ProtobufWriter {
+  package private(set) var bytes: [UInt8] = []
 
-  mutating func add(_ number: UInt8, bytes content: some Collection<UInt8>) {
+  package init() {}
+
+  package mutating func add(_ number: UInt8, bytes content: some Collection<UInt8>) {
     bytes.append(number << 3 | 2)
     append(varint: UInt64(content.count))
     bytes += content
   }
 
-  mutating func add(_ number: UInt8, message: (inout ProtobufWriter) throws -> Void) rethrows {
+  package mutating func add(_ number: UInt8, message: (inout ProtobufWriter) throws -> Void) rethrows {
     var inner = ProtobufWriter()
     try message(&inner)
     add(number, bytes: inner.bytes)
   }
 
-  mutating func add(_ number: UInt8, integer: Int64) {
+  package mutating func add(_ number: UInt8, integer: Int64) {
     bytes.append(number << 3)
     append(varint: UInt64(bitPattern: integer))
   }
 
-  mutating func add(_ number: UInt8, double: Double) {
+  package mutating func add(_ number: UInt8, double: Double) {
     bytes.append(number << 3 | 1)
     withUnsafeBytes(of: double.bitPattern.littleEndian) { bytes += $0 }
   }
