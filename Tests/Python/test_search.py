@@ -243,6 +243,23 @@ def test_the_sample_of_owned_topics_opens_whole(tmp_path):
     assert "4711" in in_script(beside(tmp_path, "one"), CREATE, SELECT)
 
 
+def test_validate_and_gs_say_what_is_simulated(cluster):
+    cluster.configure("s1;s2", javaHome="/no/java", offlineTable="true")
+    cluster.start()
+    for words in (["validate"], ["gs", "havenask"]):
+        command = [BINARY, "--home", "home", "hape", *words, "-c", "conf"]
+        done = subprocess.run(command, cwd=cluster.directory, capture_output=True, text=True, timeout=60, check=True)
+        assert "ZooKeeper and HDFS are simulated" in done.stderr and "note:" not in done.stdout
+        assert "not checked: whether the listed machines exist, [havenask] javaHome\n" in done.stderr
+
+
+def test_the_built_in_configuration_builds_a_full_table_without_a_warning(tmp_path):
+    create = f"create table -t in1 -p 2 -s {SCHEMA} -f /ha3_install/example/data/test.data"
+    text = "".join(f'hape("{line}", "/ha3_install/hape_conf/remote");' for line in ("start havenask", create))
+    done = subprocess.run([BINARY, "--home", tmp_path, "-c", text], capture_output=True, text=True, timeout=60)
+    assert (done.returncode, done.stderr) == (0, "")
+
+
 def test_the_installed_topic_root_follows_the_store(tmp_path):
     cluster, remote = Cluster(tmp_path), "/ha3_install/hape_conf/remote"
     in_script(cluster, CREATE, INSERT, conf=remote)

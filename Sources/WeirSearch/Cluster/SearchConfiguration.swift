@@ -66,6 +66,14 @@ package struct SearchConfiguration: Sendable {
   var qrsPort: Int? { values["havenask.qrsHttpPort"].flatMap { Int($0) } }
   var isOfflineTable: Bool { values["havenask.offlineTable"]?.lowercased() == "true" }
 
+  /// The settings of the file that describe real machines. They are accepted without any check.
+  package var uncheckedSettings: [String] {
+    let checked = Set(Self.lists + ["swift.swiftDataStoreRoot"])
+    return values.keys.filter { key in
+      !checked.contains(key) && Self.machineKeys.contains(String(key.split(separator: ".").last ?? ""))
+    }.sorted().map(Self.shown)
+  }
+
   func machines(_ list: String) -> [String] {
     let names = (values[list] ?? "").split(separator: ";").map(\.withoutOuterSpace).filter { !$0.isEmpty }
     return names.isEmpty ? [Self.thisComputer] : names

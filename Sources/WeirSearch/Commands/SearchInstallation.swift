@@ -85,7 +85,7 @@ package enum SearchInstallation {
     searcherReplicaCount=1
     # A script opens the port only when this line is in effect.
     # qrsHttpPort=45800
-    offlineTable=false
+    offlineTable=true
 
     [bs]
     serviceName=bs-\(name)

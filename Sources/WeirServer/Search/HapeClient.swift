@@ -51,13 +51,31 @@ package struct HapeClient {
     else {
       let server = try onlyRunningCluster()
       report.errors.append("using the running cluster of \(server.folder)")
-      return try send(words, folder: server.folder, to: server)
+      try send(words, folder: server.folder, to: server)
+      return noteSimulation(command, folder: server.folder)
     }
     let folder = try paths.identity(of: try paths.resolved(written))
     if command.name != "validate", let server = try server(for: folder, starts: command.starts) {
-      return try send(words, folder: folder, to: server)
+      try send(words, folder: folder, to: server)
+    } else {
+      try SearchCluster.performStopped(command, folder: folder, paths, on: host, &report)
     }
-    try SearchCluster.performStopped(command, folder: folder, paths, on: host, &report)
+    noteSimulation(command, folder: folder)
+  }
+
+  /// The answers of `validate` and `gs` read like those about real machines, so they come with a note.
+  private mutating func noteSimulation(_ command: HapeCommand, folder: String) {
+    guard report.status == 0, command.name == "validate" || command.name.hasPrefix("gs ") else { return }
+    report.errors.append(
+      "note: the machines, their containers, ZooKeeper and HDFS are simulated in one process on this computer")
+    var unchecked = ["whether the listed machines exist"]
+    do {
+      unchecked += try SearchConfiguration(folder: folder, paths, isChecked: false).uncheckedSettings
+    } catch {
+      // A cluster goes on running when its files have changed.
+      unchecked.append("the settings in '\(folder)', which cannot be read now")
+    }
+    report.errors.append("note: not checked: " + unchecked.joined(separator: ", "))
   }
 
   private func onlyRunningCluster() throws -> HapeRegistration {
