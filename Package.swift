@@ -97,7 +97,7 @@ let package = Package(
       name: "WeirServer",
       dependencies: [
         "Weir", "WeirWire", "WeirSearch", "WeirSeries", "WeirRuntime", "WeirTables", "WeirHost", "CTLS", "CPBKDF2",
-        "WeirAnalytics", "WeirCluster", "WeirLog", "WeirStorage", "WeirStreams",
+        "WeirAnalytics", "WeirCluster", "WeirLog", "WeirStorage", "WeirStreams", "WeirWide",
       ]
         + ["NIOCore", "NIOPosix", "NIOHTTP1"].map { .product(name: $0, package: "swift-nio") }),
     .target(

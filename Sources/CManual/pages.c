@@ -135,6 +135,9 @@ static const WeirManualPage pages[] = {
   {"datax", (const unsigned char[]){
 #embed "../../docs/datax.md" suffix(, 0)
   }},
+  {"tablestore", (const unsigned char[]){
+#embed "../../docs/tablestore.md" suffix(, 0)
+  }},
   {"dolphindb", (const unsigned char[]){
 #embed "../../docs/dolphindb.md" suffix(, 0)
   }},

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 BINARY = Path(os.environ.get("WEIR_BINARY", Path(__file__).parents[2] / ".build/release/weir")).absolute()
-READY = re.compile(r"ready wire=127\.0\.0\.1:(\d+) rest=127\.0\.0\.1:(\d+)")
+READY = re.compile(r"ready wire=127\.0\.0\.1:(\d+)(?: tablestore=127\.0\.0\.1:(\d+))? rest=127\.0\.0\.1:(\d+)")
 
 os.environ.update(no_proxy="*", NO_PROXY="*")
 
@@ -23,7 +23,7 @@ class Server:
 
     def __init__(self, directory):
         self.binary, self.directory, self.log = BINARY, directory, directory / "server.log"
-        self.port = self.rest_port = 0
+        self.port = self.rest_port = self.tablestore_port = 0
         self.process = self.password = None
 
     def start(self, *options, password=None, zone="UTC"):
@@ -48,7 +48,7 @@ class Server:
         has_line = select.select([self.process.stdout], [], [], 30)[0]
         ready = READY.fullmatch(self.process.stdout.readline().strip()) if has_line else None
         assert ready, f"the server wrote no ready line: {self.log.read_text()}"
-        self.port, self.rest_port = int(ready[1]), int(ready[2])
+        self.port, self.tablestore_port, self.rest_port = (int(port or 0) for port in ready.groups())
         return self
 
     def stop(self, how=signal.SIGTERM):

@@ -19,7 +19,7 @@ import WeirCommand
     (["/usr/inclu"], "/usr/include"), (["a.dos", "/etc/nsswitc"], "/etc/nsswitch.conf"), (["si"], "sim"),
     (["--home", "/tmp", "sim", "--no"], "--nodes"), (["serve", "--rest"], "--rest-port"),
     (["test", "a.dos", "--ju"], "--junit"), (["serve", "/etc/nsswitc"], "/etc/nsswitch.conf"),
-    (["datax", "--"], "--params --strict"), (["lsp", "--"], "--module-dir --portable --indent"),
+    (["datax", "--"], "--params --strict --remote"), (["lsp", "--"], "--module-dir --portable --indent"),
   ]) func bashOffersWhatFits(words: [String], offered: String) throws {
     guard access("/bin/bash", X_OK) == 0 else { return }
     let line = (["weir"] + words).joined(separator: " ")

@@ -2,7 +2,7 @@ import Testing
 import WeirHost
 import WeirLog
 
-/// The stored form of wide tables. `Homes/<version>` has a home that `Homes/write.dos` wrote in that version.
+/// The stored form of wide tables. `Homes/<version>` has a home that a script in `Homes` wrote in that version.
 @Suite struct WideFormatTests {
   private static let time = WideLife.start + 3_600_000
 
@@ -30,7 +30,15 @@ import WeirLog
     #expect(lines == ["z\t2\tb\te\t7\ttrue\tU", "z\t2\tb\tf\t7\tbytes\tU", "z\t2\tb\tg\tnull\tnull\tDA", "true"])
   }
 
-  @Test(arguments: [("/table", "weirwid2"), (".log", "weirwlg2"), (".rows", "weirwrw2")])
+  /// `Homes/write2.py` made the table through the endpoint, and lowered its versions from 3 to 2.
+  @Test func theOptionsOfTheSecondFormatHold() throws {
+    let life = WideLife(try Self.home(2), at: Self.time)
+    #expect(try life.run("for (value in exec columnValue from loadWideTable(`inst, `t)) print(value)") == ["3", "2"])
+    let failure = life.failure(of: "updateRow(loadWideTable(`inst, `t), (`a, 1), {c: 4})")
+    #expect(failure.contains("allows no updates"), "\(failure)")
+  }
+
+  @Test(arguments: [("/table", "weirwid3"), (".log", "weirwlg2"), (".rows", "weirwrw2")])
   func aNewerMarkIsRefused(suffix: String, mark: String) throws {
     let disk = try Self.home(1)
     let path = try #require(try disk.files(under: "/home/wide/inst/t").first { $0.hasSuffix(suffix) })

@@ -48,3 +48,6 @@ void weir_rsa_free_key(weir_rsa_key *key);
 int weir_rsa_public_pem(weir_rsa_key *key, void *buffer, int capacity);
 // Decrypts a block with the padding of PKCS #1 v1.5. Block and buffer have `count` bytes. Gives the length, or -1.
 int weir_rsa_decrypt(weir_rsa_key *key, const void *block, void *buffer, int count);
+
+// Whether a file of keys exists, and gives no permission to its group or to other users.
+bool weir_is_private_file(const char *path);

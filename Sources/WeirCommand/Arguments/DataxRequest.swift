@@ -4,12 +4,15 @@ struct DataxRequest: Sendable {
   /// The values for `${name}` in the job file.
   private(set) var parameters: [String: String] = [:]
   let isStrict: Bool
+  /// Whether the job reads through its `endpoint`.
+  let isRemote: Bool
 
   /// Errors never show a value, which may be an `accessKey`.
   init(_ arguments: SubcommandArguments) throws(UsageError) {
     guard arguments.operands.count == 1 else { throw UsageError(description: "'datax' takes one job file") }
     path = arguments.operands[0]
     isStrict = arguments["--strict"] != nil
+    isRemote = arguments["--remote"] != nil
     for option in arguments.options where option.name == "--params" { try addParameters(option.value) }
   }
 

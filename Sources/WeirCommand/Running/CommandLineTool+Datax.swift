@@ -1,5 +1,6 @@
 import WeirHost
 import WeirRuntime
+import WeirServer
 import WeirWide
 
 extension CommandLineTool {
@@ -25,8 +26,9 @@ extension CommandLineTool {
     var status = ExitCode.success
     do {
       let home = session.site.databases.home
-      if let sent = try ServedJob.forServer(
-        of: home, path: request.path, request.parameters, isStrict: request.isStrict)
+      if !request.isRemote,
+        let sent = try ServedJob.forServer(
+          of: home, path: request.path, request.parameters, isStrict: request.isStrict)
       {
         return finish(engine, after: try runJob(sent, engine, print))
       }
@@ -34,7 +36,10 @@ extension CommandLineTool {
         Result {
           try session.asTask {
             let file = try JobFile(path: request.path, request.parameters, on: host.disk)
-            return try DataxJob(file, in: session, console: console, isStrict: request.isStrict).run()
+            return try DataxJob(
+              file, in: session, console: console, isStrict: request.isStrict,
+              transport: request.isRemote ? TablestoreConnector(on: host.disk) : nil
+            ).run()
           }
         }
       }.get()

@@ -20,8 +20,10 @@ extension Subcommand {
     SubcommandOption("--bind ADDRESS", "listen on this address (127.0.0.1); others need --password-file"),
     SubcommandOption("--port N|off", "the port of DolphinDB's protocol (8848); 0 takes a free one"),
     SubcommandOption("--rest-port N|off", "the port of TDengine's REST, WebSocket and line protocol (6041)"),
+    SubcommandOption("--tablestore-keys FILE", "serve Tablestore's clients; FILE has lines ACCESS_ID SECRET"),
+    SubcommandOption("--tablestore-port N", "the port of that endpoint (8085)"),
     SubcommandOption("--password-file FILE", "require a login; the first line is the password of admin and root"),
-    SubcommandOption("--tls-cert FILE", "take only TLS on both ports; FILE has the certificate and its chain, as PEM"),
+    SubcommandOption("--tls-cert FILE", "take only TLS on all ports; FILE has the certificate and its chain, as PEM"),
     SubcommandOption("--tls-key FILE", "the private key of that certificate, as PEM without a passphrase"),
     SubcommandOption("--search DIR", "start the search cluster of DIR/global.conf, with its port (45800)"),
     SubcommandOption("--log-requests", "write a line of JSON for each request to standard error"),
@@ -30,7 +32,7 @@ extension Subcommand {
     SubcommandOption("--allow-origin ORIGIN", "accept requests from web pages of ORIGIN; may be repeated"),
     SubcommandOption("--time-limit SECONDS", "stop a request after this time (no limit)"),
     SubcommandOption("--max-request-bytes N", "the size of a request, also after decompression (1 GiB)"),
-    SubcommandOption("--max-connections N", "the connections of both ports together (512)"),
+    SubcommandOption("--max-connections N", "the connections of all ports together (512)"),
     SubcommandOption(
       "--cluster FILE", "run the Raft groups of FILE, with a port for each node (8901, …); --home keeps them"),
     .home,
@@ -55,6 +57,9 @@ private struct ServeRequest {
     }
     guard (options.certificateFile == nil) == (options.keyFile == nil) else {
       throw UsageError(description: "'--tls-cert' and '--tls-key' need each other")
+    }
+    guard options.tablestoreKeyFile != nil || arguments["--tablestore-port"] == nil else {
+      throw UsageError(description: "'--tablestore-port' needs '--tablestore-keys'")
     }
     guard settings.simulationSeed == nil, settings.simulationStart == nil else {
       throw UsageError(description: "'\(arguments.command)' runs in real time, without --simulate")
@@ -105,6 +110,10 @@ extension CommandLineTool {
       }
     }
     let (native, rest) = (try listen(on: options.port, "--port"), try listen(on: options.restPort, "--rest-port"))
+    let tablestore = try options.tablestoreKeyFile.flatMap { path in
+      let gate = try TablestorePort.gate(keyFile: path, on: host.disk)
+      return try listen(on: options.tablestorePort, "--tablestore-port").map { TablestorePort($0, gate) }
+    }
     let plan = try clusterPlan()
     let nodePorts = try plan.map { try NodePorts($0, options, main: native, resources) }
     if let native { site.remote.addresses = [native.endpoint, "localhost:\(native.port)", "127.0.0.1:\(native.port)"] }
@@ -130,7 +139,9 @@ extension CommandLineTool {
     }) {
       var status = openSearch(at: engine.session.site, starting: options.searchFolder)
       if status == .success, let unit { status = runFirst(unit, on: engine) }
-      if status == .success, !isEnding.isRaised { status = open(server, native: native, rest: rest) }
+      if status == .success, !isEnding.isRaised {
+        status = open(server, native: native, rest: rest, tablestore: tablestore)
+      }
       if status == .success { takeRequestsInHome(server, until: isEnding) }
       if isEnding.isRaised { status = .success }
       return close(server, engine, status)
@@ -171,8 +182,13 @@ extension CommandLineTool {
     return outcome.exitCode
   }
 
-  private func open(_ server: WorkspaceServer, native: ListeningPort?, rest: ListeningPort?) -> ExitCode {
-    do { try server.serve(native: native, rest: rest) } catch {
+  private func open(
+    _ server: WorkspaceServer, native: ListeningPort?, rest: ListeningPort?, tablestore: TablestorePort?
+  ) -> ExitCode {
+    do {
+      try server.serve(native: native, rest: rest)
+      try tablestore?.serve(server)
+    } catch {
       streams.report("weir: \(error)")
       return .inputOutput
     }
@@ -181,7 +197,8 @@ extension CommandLineTool {
       streams.report("weir: \(damage.text)" + (damage.hint.map { "; " + $0 } ?? ""))
     }
     let nodes = server.nodePorts?.endpoints.map { " \($0.node)=\($0.endpoint)" }.joined() ?? ""
-    streams.output.writeLine("ready wire=\(native?.endpoint ?? "off")\(nodes) rest=\(rest?.endpoint ?? "off")")
+    let others = nodes + (tablestore.map { " tablestore=\($0.endpoint)" } ?? "")
+    streams.output.writeLine("ready wire=\(native?.endpoint ?? "off")\(others) rest=\(rest?.endpoint ?? "off")")
     streams.output.flush()
     return .success
   }

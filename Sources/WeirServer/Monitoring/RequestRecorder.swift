@@ -5,7 +5,7 @@ import WeirRuntime
 /// One request, when it has its answer.
 struct RequestRecord {
   enum Transport: String, CaseIterable {
-    case dolphindb, rest, websocket
+    case dolphindb, rest, websocket, tablestore
   }
 
   let transport: Transport

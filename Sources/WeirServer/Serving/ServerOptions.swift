@@ -10,6 +10,9 @@ package struct ServerOptions: Sendable {
   /// Nil for a closed port.
   package var port: Int? = 8848
   package var restPort: Int? = 6041
+  /// The access keys of the Tablestore endpoint; nil for no endpoint.
+  package var tablestoreKeyFile: String?
+  package var tablestorePort: Int? = 8085
   package var passwordFile: String?
   package var certificateFile: String?
   package var keyFile: String?
@@ -41,6 +44,8 @@ package struct ServerOptions: Sendable {
       guard (try? SocketAddress(ipAddress: address, port: 0)) != nil else { throw invalid("a numeric IP address") }
     case "--port": port = try portNumber()
     case "--rest-port": restPort = try portNumber()
+    case "--tablestore-keys": tablestoreKeyFile = value
+    case "--tablestore-port": tablestorePort = try portNumber()
     case "--password-file": (passwordFile, limits.requiresLogin) = (value, true)
     case "--log-requests": logsRequests = true
     case "--require-grants": requiresGrants = true
@@ -116,7 +121,7 @@ package struct ServerOptions: Sendable {
       try rules.allow(.visibleFiles, below: working, on: disk)
     }
     for directory in modules { try rules.allow(.modules, below: directory, on: disk) }
-    let secrets = [passwordFile, keyFile, certificateFile]
+    let secrets = [passwordFile, keyFile, certificateFile, tablestoreKeyFile]
     for case let path? in secrets + [site.directory, site.persistenceDirectory, site.offsetDirectory] {
       try rules.protect(path, on: disk)
     }

@@ -56,6 +56,6 @@ extension JobNode {
 
   private func located(_ error: any Error, as kind: DataxError.Kind) -> any Error {
     if error is DataxError || (error as? KernelError)?.kind == .interrupted { return error }
-    return self.error(kind, ScriptError(error, at: .none).text)
+    return self.error(kind, (error as? TablestoreError)?.description ?? ScriptError(error, at: .none).text)
   }
 }

@@ -23,14 +23,7 @@ package struct DataxOutcome {
 
   mutating func count(_ line: ChangeLine) {
     lineCount += 1
-    for value in line {
-      switch value {
-      case .null: break
-      case .bool: byteCount += 1
-      case .integer, .double: byteCount += 8
-      case .text(let bytes), .binary(let bytes): byteCount += bytes.count
-      }
-    }
+    for value in line { byteCount += value.size }
   }
 
   /// The seven lines with which DataX ends a job. Scripts parse them, so labels and widths are those of DataX.

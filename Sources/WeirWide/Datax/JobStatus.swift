@@ -10,10 +10,10 @@ struct JobStatus {
   /// Nil until the table is made.
   private var table: WideTable?
 
-  private static let keyNames = ["StreamId", "StatusType", "StatusValue"]
+  static let keyNames = ["StreamId", "StatusType", "StatusValue"]
   private static let statusType = "DataxJobDesc"
   private static let checkpointVersion: UInt32 = 1
-  private static let keptMilliseconds: Int64 = 30 * 86_400_000
+  static let keptMilliseconds: Int64 = 30 * 86_400_000
 
   /// - Throws: `StatusTableMismatch` for a table with another key.
   init(_ options: ReaderOptions, in session: SessionContext) throws {
@@ -21,31 +21,35 @@ struct JobStatus {
     table = try node.reporting(as: .readFailed) {
       try WideSite.of(session).find(options.statusTable.text, in: options.instance)
     }
-    try checkKey()
+    try Self.checkKey(table?.schema, node)
   }
 
   private var node: JobNode { options.statusTable.node }
 
-  private func checkKey() throws {
-    guard let schema = table?.schema,
-      schema.keyNames != Self.keyNames || schema.keyTypes.contains(where: { $0 != .string })
-    else { return }
+  /// - Parameter schema: nil for a missing table.
+  static func checkKey(_ schema: WideSchema?, _ node: JobNode) throws {
+    guard let schema, schema.keyNames != keyNames || schema.keyTypes.contains(where: { $0 != .string }) else { return }
     let key = zip(schema.keyNames, schema.keyTypes).map { "\($0) \($1.name)" }.joined(separator: ", ")
     throw node.error(
       .statusTableMismatch,
       "`\(schema.name)` has the key (\(key)), a status table has StreamId, StatusType and StatusValue, all STRING")
   }
 
-  /// Makes the table if it is missing.
-  mutating func make() throws {
-    let schema = WideSchema(
-      instance: options.instance, name: options.statusTable.text, keyNames: Self.keyNames,
-      keyTypes: [.string, .string, .string], versionsMax: 1)
-    table = try node.reporting(as: .writeFailed) { try WideSite.of(session).make(schema, logHours: 0).table }
-    try checkKey()
+  static func schema(_ options: ReaderOptions) -> WideSchema {
+    WideSchema(
+      instance: options.instance, name: options.statusTable.text, keyNames: keyNames,
+      keyTypes: [.string, .string, .string])
   }
 
-  private static func key(_ streamID: String, _ time: Int64) -> [String] {
+  /// Makes the table if it is missing.
+  mutating func make() throws {
+    table = try node.reporting(as: .writeFailed) {
+      try WideSite.of(session).make(Self.schema(options), WideOptions(), logHours: 0).table
+    }
+    try Self.checkKey(table?.schema, node)
+  }
+
+  static func key(_ streamID: String, _ time: Int64) -> [String] {
     let digits = String(time)
     return [streamID, statusType, String(repeating: " ", count: max(0, 16 - digits.count)) + digits]
   }
@@ -60,19 +64,18 @@ struct JobStatus {
 
   // MARK: Checkpoints
 
-  /// The positions that the job which ended at this job's start has stored; nil when there was no such job.
+  /// The positions that the local job which ended at this job's start has stored; nil when there was no such job.
   func positions(of streamID: String) throws -> [ChangePosition]? {
     let text = try node.reporting(as: .readFailed) {
       try rows(Self.key(streamID, options.start.time) + ["Checkpoint"]).first?.column(5).cell(at: 0).text
     }
-    return try text.map(positions(in:))
+    guard let text, !text.hasPrefix(RemoteStatus.checkpointMark) else { return nil }
+    return try positions(in: text)
   }
 
-  /// A checkpoint is the format's version, then `time` or `time:offset:checksum` for each partition, with `;` between.
+  /// A checkpoint is the format's version, then the position in each partition, with `;` between.
   private static func checkpoint(_ positions: [ChangePosition]) -> String {
-    positions.reduce(String(checkpointVersion)) { text, position in
-      text + ";\(position.time)" + (position.start.map { ":\($0.byteOffset):\($0.checksum)" } ?? "")
-    }
+    ([String(checkpointVersion)] + positions.map(\.text)).joined(separator: ";")
   }
 
   private func positions(in checkpoint: String) throws -> [ChangePosition] {
@@ -83,13 +86,8 @@ struct JobStatus {
     guard let version = parts.first.flatMap({ UInt32($0) }), parts.count > 1 else { throw mismatch("is damaged") }
     guard version <= Self.checkpointVersion else { throw mismatch("was written by a newer Weir") }
     return try parts.dropFirst().map { part in
-      let fields = part.split(separator: ":", omittingEmptySubsequences: false)
-      guard let time = Int64(fields[0]), time >= 0 else { throw mismatch("is damaged") }
-      guard fields.count > 1 else { return ChangePosition(time: time) }
-      guard fields.count == 3, let offset = UInt32(fields[1]), let checksum = UInt32(fields[2]) else {
-        throw mismatch("is damaged")
-      }
-      return ChangePosition(time: time, start: LogPosition(byteOffset: offset, checksum: checksum))
+      guard let position = ChangePosition(part) else { throw mismatch("is damaged") }
+      return position
     }
   }
 
@@ -104,15 +102,22 @@ struct JobStatus {
         try table.write(&record, at: WideSite.of(session))
       }
       var record = record(.put, Self.key(streamID, options.end.time))
-      let add = { (name: String, value: ColumnValue) in name.withOriginalBytes { record.addCell($0, value) } }
-      options.dataTable.text.withOriginalBytes { add("TableName", .text($0)) }
-      add("StartTime", .integer(max(options.start.time, .min + 1)))
-      add("EndTime", .integer(options.end.time))
-      add("SendRecordCount", .integer(Int64(sentCount)))
-      Self.checkpoint(positions).withOriginalBytes { add("Checkpoint", .text($0)) }
+      Self.forEachCell(options, sentCount: sentCount, checkpoint: Self.checkpoint(positions)) { record.addCell($0, $1) }
       try table.write(&record, at: WideSite.of(session))
       try table.sync()
     }
+  }
+
+  /// Calls `body` with the name and the value of each column of a job's row.
+  static func forEachCell(
+    _ options: ReaderOptions, sentCount: Int, checkpoint: String, _ body: (TextBytes, ColumnValue) -> Void
+  ) {
+    func add(_ name: String, _ value: ColumnValue) { name.withOriginalBytes { body($0, value) } }
+    options.dataTable.text.withOriginalBytes { add("TableName", .text($0)) }
+    add("StartTime", .integer(max(options.start.time, .min + 1)))
+    add("EndTime", .integer(options.end.time))
+    add("SendRecordCount", .integer(Int64(sentCount)))
+    checkpoint.withOriginalBytes { add("Checkpoint", .text($0)) }
   }
 
   private func record(_ kind: WriteRecord.Kind, _ key: [String]) -> WriteBuilder {

@@ -8,6 +8,7 @@ struct ReaderOptions {
   /// Milliseconds since 1970 UTC, and the parameter that gave them.
   typealias Limit = (time: Int64, node: JobNode)
 
+  let parameters: JobNode
   let instance: String
   let dataTable: Named
   let statusTable: Named
@@ -33,6 +34,7 @@ struct ReaderOptions {
   /// The checks run in the documented order of their errors.
   init(_ file: JobFile, clock: any Clock) throws {
     let all = file.reader.parameters
+    parameters = all
     let instanceNode = file.isDataWorks ? all["datasource"].or(all["instanceName"]) : all["instanceName"]
     let tableNode = file.isDataWorks ? all["dataTable"].or(all["table"]) : all["dataTable"]
     let needed =

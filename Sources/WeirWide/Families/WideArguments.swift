@@ -4,10 +4,6 @@ import WeirTables
 
 /// Reads the arguments of the functions on wide tables.
 enum WideArguments {
-  private static let keyColumnsMax = 4
-  /// Each partition that is being written holds a file open and reserves 4 MiB.
-  private static let splitPointsMax = 255
-
   static func table(_ call: borrowing Call) throws -> WideTable {
     guard call[0].heapKind == .resource, let table = call[0].object as? WideTable else {
       throw call.expected(0, "a wide table", hint: "`loadWideTable(instance, tableName)` gives one")
@@ -41,16 +37,12 @@ enum WideArguments {
   // MARK: Definitions
 
   /// The definition in the arguments of `createWideTable`.
-  static func schema(_ call: borrowing Call) throws -> WideSchema {
+  static func definition(_ call: borrowing Call) throws -> (WideSchema, WideOptions) {
     let (instance, tableName, names) = (try name(call, 0), try name(call, 1), try call.strings(2))
-    guard (1...keyColumnsMax).contains(names.count) else {
-      throw call.invalid(2, "must name 1 to \(keyColumnsMax) columns, got \(names.count)")
+    guard (1...WideSchema.keyColumnsMax).contains(names.count) else {
+      throw call.invalid(2, "must name 1 to \(WideSchema.keyColumnsMax) columns, got \(names.count)")
     }
-    var taken: Set<String> = ["", "columnname", "version", "columnvalue", "optype", "sequenceinfo"]
-    for name in names where !taken.insert(name.lowercased()).inserted {
-      throw call.invalid(
-        2, "must differ from each other and from \"\", columnName, version, columnValue, opType and sequenceInfo")
-    }
+    if let fault = WideSchema.fault(ofKeyNames: names) { throw call.invalid(2, fault) }
     let given = try call.vectorOrScalar(3)
     guard given.count == names.count else {
       throw call.invalid(3, "must have one type for each of the \(names.count) key columns, got \(given.count)")
@@ -62,16 +54,17 @@ enum WideArguments {
       }
       return type == .blob ? .blob : type.isLiteral ? .string : .long
     }
-    return WideSchema(
+    let options = WideOptions(versionsMax: isGiven(call, 4) ? try integer(call, 4, in: 1...Int(Int32.max)) : 1)
+    let schema = WideSchema(
       instance: instance, name: tableName, keyNames: names, keyTypes: types,
-      versionsMax: isGiven(call, 4) ? try integer(call, 4, in: 1...Int(Int32.max)) : 1,
       splitPoints: isGiven(call, 6) ? try splitPoints(call, types[0], names[0]) : [])
+    return (schema, options)
   }
 
   private static func splitPoints(_ call: borrowing Call, _ type: ElementType, _ name: String) throws -> [[UInt8]] {
     let values = try call.vectorOrScalar(6)
-    guard values.count <= splitPointsMax else {
-      throw call.invalid(6, "must have at most \(splitPointsMax) values, got \(values.count)")
+    guard values.count <= WideSchema.splitPointsMax else {
+      throw call.invalid(6, "must have at most \(WideSchema.splitPointsMax) values, got \(values.count)")
     }
     var points: [[UInt8]] = []
     for index in 0..<values.count {
@@ -88,14 +81,26 @@ enum WideArguments {
   /// Runs `putRow`, `updateRow` or `deleteRow`.
   static func write(_ kind: WriteRecord.Kind, _ call: borrowing Call) throws -> Cell {
     let table = try table(call)
+    var record = try encoded(kind, table.schema, call)
+    try onDisk {
+      try table.write(&record, at: WideSite.of(call.session)) { record, shard, _ in
+        // A later write has taken the lock first. Its versions would hide these, although its condition missed them.
+        if try shard.files().lastTime / 1000 > record.now / 1000 { record = try encoded(kind, table.schema, call) }
+      }
+    }
+    return .missing
+  }
+
+  private static func encoded(
+    _ kind: WriteRecord.Kind, _ schema: WideSchema, _ call: borrowing Call
+  ) throws -> WriteBuilder {
     var record = WriteBuilder(kind, call.session.host.clock)
-    try addKey(call, table.schema, to: &record)
-    if kind != .delete { try addCells(call, kind, table.schema, to: &record) }
+    try addKey(call, schema, to: &record)
+    if kind != .delete { try addCells(call, kind, schema, to: &record) }
     guard record.bytes.count <= WriteBuilder.bytesMax else {
       throw KernelError.range("\(call.name): one write has at most \(WriteBuilder.bytesMax >> 20) MiB")
     }
-    try onDisk { try table.write(&record, at: WideSite.of(call.session)) }
-    return .missing
+    return record
   }
 
   private static func addKey(_ call: borrowing Call, _ schema: WideSchema, to record: inout WriteBuilder) throws {

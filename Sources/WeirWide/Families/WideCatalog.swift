@@ -16,9 +16,9 @@ package enum WideCatalog {
     Builtin(
       "createWideTable(instance, tableName, keyNames, keyTypes, [maxVersions=1], [logHours=0], [splitPoints])"
     ) { call in
-      let schema = try WideArguments.schema(call)
+      let (schema, options) = try WideArguments.definition(call)
       let hours = WideArguments.isGiven(call, 5) ? try WideArguments.hours(call, 5) : 0
-      let (table, isNew) = try WideSite.of(call.session).make(schema, logHours: hours)
+      let (table, isNew) = try WideSite.of(call.session).make(schema, options, logHours: hours)
       guard isNew else {
         throw KernelError(
           .name, "\(call.name): the wide table `\(table.publishedName)` exists already",

@@ -7,6 +7,21 @@ struct ChangePosition: Sendable {
   var time: Int64 = 0
   /// The start of that record in its file. It only saves a search, and is checked before use.
   var start: LogPosition?
+
+  /// `time`, or `time:offset:checksum`.
+  var text: String { "\(time)" + (start.map { ":\($0.byteOffset):\($0.checksum)" } ?? "") }
+}
+
+extension ChangePosition {
+  /// Reads `text`; nil for anything else.
+  init?(_ text: Substring) {
+    let fields = text.split(separator: ":", omittingEmptySubsequences: false)
+    guard let time = Int64(fields[0]), time >= 0 else { return nil }
+    self.init(time: time)
+    guard fields.count > 1 else { return }
+    guard fields.count == 3, let offset = UInt32(fields[1]), let checksum = UInt32(fields[2]) else { return nil }
+    start = LogPosition(byteOffset: offset, checksum: checksum)
+  }
 }
 
 /// Reads the records of a partition in their order, with one file mapped at a time.

@@ -18,9 +18,15 @@ final class ChangeLines {
 
   /// Epoch, time, row number, partition, and the number of the line in its record.
   private static let sequenceTemplate = "0000000000_00000000000000000000_0000000000_shard_00000000:0000000000"
+  private static var epochDigits: Range<Int> { 0..<10 }
   private static var timeDigits: Range<Int> { 11..<31 }
+  private static var rowDigits: Range<Int> { 32..<42 }
   private static var shardDigits: Range<Int> { 49..<57 }
-  private static var lineDigits: Range<Int> { 58..<68 }
+  /// A longer name of a shard is cut.
+  private static let shardBytesMax = 255
+  /// The end of the partition's name in `sequence`.
+  private var shardEnd = shardDigits.upperBound
+  private var lineDigits: Range<Int> { shardEnd + 1..<shardEnd + 11 }
 
   /// - Parameter rowColumns: the columns of row mode, which gives one line for each write; nil for one for each cell.
   init(_ schema: WideSchema, hasSequence: Bool, rowColumns: [String]? = nil) {
@@ -33,7 +39,7 @@ final class ChangeLines {
     (line, key) = (.allocate(capacity: types.count), .allocate(capacity: keyCount))
     line.initialize(repeating: .null)
     key.initialize(repeating: .null)
-    sequence = .allocate(capacity: Self.sequenceTemplate.utf8.count)
+    sequence = .allocate(capacity: Self.sequenceTemplate.utf8.count + Self.shardBytesMax)
     _ = sequence.initialize(from: Self.sequenceTemplate.utf8)
   }
 
@@ -46,15 +52,25 @@ final class ChangeLines {
   /// Declares that a transformer makes a string of a value.
   func noteText(at column: Int) { types[column] = .string }
 
+  /// Sets the `sequenceInfo` of the next record, which comes from an endpoint.
+  func label(_ place: StreamSequence, shard: String) {
+    guard hasSequence else { return }
+    write(Int64(place.epoch), to: Self.epochDigits)
+    write(Int64(place.rowIndex), to: Self.rowDigits)
+    shardEnd = sequence[(Self.rowDigits.upperBound + 1)...].initialize(
+      fromContentsOf: shard.utf8.prefix(Self.shardBytesMax))
+    sequence[shardEnd] = UInt8(ascii: ":")
+  }
+
   /// Calls `emit` with each line of a record.
-  /// - Parameter shard: the index of the record's partition, from 0.
-  func lines(of record: WriteRecord, shard: Int, _ emit: (ChangeLine) throws -> Void) throws {
+  /// - Parameter shard: the index of the record's partition, from 0; nil after `label`.
+  func lines(of record: WriteRecord, shard: Int?, _ emit: (ChangeLine) throws -> Void) throws {
     var fields = record.fields
     for index in 0..<keyCount { key[index] = try fields.value() }
     if hasSequence {
       write(record.time, to: Self.timeDigits)
-      write(Int64(shard + 1), to: Self.shardDigits)
-      let end = rowColumns == nil ? Self.lineDigits.upperBound : Self.shardDigits.upperBound
+      if let shard { write(Int64(shard + 1), to: Self.shardDigits) }
+      let end = rowColumns == nil ? lineDigits.upperBound : shardEnd
       line[line.count - 1] = .text(TextBytes(rebasing: sequence[..<end]))
     }
     guard let rowColumns else { return try cellLines(record.kind, &fields, emit) }
@@ -80,7 +96,7 @@ final class ChangeLines {
       line[keyCount + 1] = version
       line[keyCount + 2] = value
       line[keyCount + 3] = ColumnValue(operation)
-      if hasSequence { write(number, to: Self.lineDigits) }
+      if hasSequence { write(number, to: lineDigits) }
       number += 1
       try emit(ChangeLine(line))
     }

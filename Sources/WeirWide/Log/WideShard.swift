@@ -41,6 +41,9 @@ final class WideShard {
   /// Releases the file and the rows of a dropped table.
   func discard() { (log, cells, applied) = (nil, SortedCells(), nil) }
 
+  /// Makes the next access compute the rows again, because the table keeps another number of versions.
+  func forgetRows() { (cells, applied) = (SortedCells(), nil) }
+
   // MARK: Writing
 
   /// Appends a record, and sets its time: `earliest`, but later than that of the last record.
@@ -127,14 +130,14 @@ final class WideShard {
 
   /// The rows after the last write.
   /// - Throws: `.io`, `.interrupted`
-  func rows(_ schema: WideSchema) throws -> SortedCells {
+  func rows(_ schema: WideSchema, _ options: WideOptions) throws -> SortedCells {
     let files = try files()
-    if applied?.time ?? -1 < files.logTimes.first ?? 0 { try loadSnapshot() }
+    if applied?.time ?? -1 < files.logTimes.first ?? 0 { try loadSnapshot(schema, options) }
     let cursor = ChangeCursor(files, after: applied ?? ChangePosition())
     var count = 0
     while let record = try cursor.next() {
       applied = nil
-      try cells.apply(record, schema)
+      try cells.apply(record, schema, versionsMax: options.versionsMax)
       applied = cursor.position
       count += 1
       try Interruption.check(atRow: count)
@@ -143,8 +146,8 @@ final class WideShard {
   }
 
   /// A snapshot has one record for each chunk of entries, and an empty record at its end.
-  private func loadSnapshot() throws {
-    (cells, applied) = (SortedCells(), nil)
+  private func loadSnapshot(_ schema: WideSchema, _ options: WideOptions) throws {
+    forgetRows()
     if known.snapshotTime > 0 {
       let file = try known.open(.rows, known.snapshotTime)
       while true {
@@ -155,6 +158,7 @@ final class WideShard {
         try Interruption.check()
       }
     }
+    if options.hasLoweredVersions { try cells.prune(schema, versionsMax: options.versionsMax) }
     applied = ChangePosition(time: known.snapshotTime)
   }
 
@@ -166,13 +170,15 @@ final class WideShard {
   }
 
   /// Writes the rows to a new snapshot, and removes older snapshots.
-  func writeSnapshot(_ schema: WideSchema) throws {
+  /// - Parameter removalTime: cells that have expired by then are left out; microseconds since 1970 UTC.
+  func writeSnapshot(_ schema: WideSchema, _ options: WideOptions, removalTime: Int64) throws {
     guard try files().lastTime > known.snapshotTime else { return }
     if try isFull(fileBytes: 0) { try startFile() }
-    let rows = try rows(schema)
+    _ = try rows(schema, options)
+    if let oldest = options.oldestVersion(at: removalTime) { try cells.prune(schema, oldestVersion: oldest) }
     var record: [UInt8] = []
     let file = try known.create(.rows, known.lastTime) { file in
-      for chunk in rows.chunks + [[]] {
+      for chunk in cells.chunks + [[]] {
         record.removeAll(keepingCapacity: true)
         for entry in chunk { entry.withUnsafeBufferPointer { record.add(run: $0) } }
         try record.withUnsafeBytes { try file.append($0) }

@@ -46,15 +46,17 @@ struct WriteBuilder {
   let kind: WriteRecord.Kind
   var bytes: [UInt8] = []
   /// The clock's time, in microseconds since 1970 UTC.
-  let now: Int64
+  var now: Int64
 
   /// The most bytes of one write.
   static let bytesMax = 64 << 20
 
-  init(_ kind: WriteRecord.Kind, _ clock: any Clock) {
+  init(_ kind: WriteRecord.Kind, _ clock: any Clock) { self.init(kind, now: clock.wallMicroseconds()) }
+
+  init(_ kind: WriteRecord.Kind, now: Int64, capacity: Int = 128) {
     self.kind = kind
-    now = clock.wallMicroseconds()
-    bytes.reserveCapacity(128)
+    self.now = now
+    bytes.reserveCapacity(capacity)
     bytes.add(integer: 0)
     bytes.append(kind.rawValue)
   }

@@ -44,6 +44,25 @@ extension CellEntry {
     }
   }
 
+  /// As `withField` for a key column, but the value of a BLOB column is binary.
+  func withKey(_ column: Int, keyTypes: [ElementType], _ body: (ColumnValue) throws -> Void) throws {
+    try withField(column, keyTypes: keyTypes) { value in
+      if case .text(let bytes) = value, keyTypes[column] == .blob { try body(.binary(bytes)) } else { try body(value) }
+    }
+  }
+
+  /// The lengths of the prefixes that the entries of its row and of its column share, and the version, if it has one.
+  func layout(_ keyTypes: [ElementType]) throws -> (keyLength: Int, columnLength: Int, version: Int64?) {
+    try withUnsafeBufferPointer { bytes in
+      var reader = FieldReader(bytes)
+      for type in keyTypes { _ = type == .long ? try reader.take(8) : try reader.orderedRun() }
+      let keyLength = reader.offset
+      _ = try reader.orderedRun()
+      let columnLength = reader.offset
+      return (keyLength, columnLength, reader.isAtEnd ? nil : ~(try reader.orderedInteger()))
+    }
+  }
+
   private static func unescaping(_ escaped: TextBytes, _ body: (TextBytes) throws -> Void) rethrows {
     guard escaped.contains(0) else { return try body(escaped) }
     try escaped.indices.filter { $0 == 0 || escaped[$0 - 1] != 0 }.map { escaped[$0] }.withUnsafeBufferPointer(body)

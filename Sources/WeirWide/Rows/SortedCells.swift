@@ -1,4 +1,5 @@
 import CKernels
+import WeirHost
 import WeirTables
 
 /// The rows of one partition in memory: its entries in ascending order, in chunks, like the leaves of a B-tree.
@@ -43,7 +44,39 @@ struct SortedCells: Sendable {
     }
   }
 
+  /// A place between two entries: before all that have a prefix, or after them.
+  struct Cut {
+    let prefix: [UInt8]
+    let isAfter: Bool
+
+    func precedes(_ entry: CellEntry) -> Bool { SortedCells.compare(entry, prefix) > (isAfter ? 0 : -1) }
+  }
+
+  /// The first entry after a cut; with `isBackward`, the last one before it.
+  func entry(beside cut: Cut, isBackward: Bool) -> CellEntry? {
+    let index = bound(cut.prefix, isAfter: cut.isAfter)
+    guard isBackward else { return index.chunk < chunks.count ? chunks[index.chunk][index.offset] : nil }
+    return index.offset > 0 ? chunks[index.chunk][index.offset - 1] : chunks[..<index.chunk].last?.last
+  }
+
   // MARK: Changes
+
+  /// Removes the versions that are too old or too many. After an error nothing is removed.
+  mutating func prune(_ schema: WideSchema, versionsMax: Int = .max, oldestVersion: Int64 = .min) throws {
+    var kept = SortedCells()
+    var column: ArraySlice<UInt8> = []
+    var count = 0
+    for chunk in chunks {
+      for entry in chunk {
+        let layout = try entry.layout(schema.keyTypes)
+        count = column == entry[..<layout.columnLength] ? count + 1 : 1
+        column = entry[..<layout.columnLength]
+        if count <= versionsMax, layout.version ?? .max >= oldestVersion { kept.append(entry) }
+      }
+      try Interruption.check()
+    }
+    self = kept
+  }
 
   /// Appends an entry of a snapshot.
   /// - Precondition: it sorts after all others.
@@ -82,7 +115,7 @@ struct SortedCells: Sendable {
   }
 
   /// Applies one write.
-  mutating func apply(_ record: WriteRecord, _ schema: WideSchema) throws {
+  mutating func apply(_ record: WriteRecord, _ schema: WideSchema, versionsMax: Int) throws {
     var fields = record.fields
     var key: [UInt8] = []
     key.reserveCapacity(fields.bytes.count + 16)
@@ -102,7 +135,7 @@ struct SortedCells: Sendable {
     var endsWithValue = false
     while !fields.isAtEnd {
       let change = try CellChange(&fields)
-      apply(change, to: &key, versionsMax: schema.versionsMax)
+      apply(change, to: &key, versionsMax: versionsMax)
       key.removeLast(key.count - keyLength)
       endsWithValue = change.operation == .update
       isRowKept = isRowKept || endsWithValue

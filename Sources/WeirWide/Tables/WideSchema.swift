@@ -9,11 +9,23 @@ struct WideSchema: Sendable, Equatable {
   let keyNames: [String]
   /// STRING, LONG or BLOB.
   let keyTypes: [ElementType]
-  let versionsMax: Int
   /// The first value of each partition but the first, encoded as in a `CellEntry`, ascending.
   var splitPoints: [[UInt8]] = []
   /// Tells the table from an earlier one with the same name.
   var identity: UInt64 = 0
+  /// The index of the key column whose values Tablestore's clients may leave to the table. It is not the first.
+  var automaticKey: Int?
+
+  static let keyColumnsMax = 4
+  /// Each partition that is being written holds a file open and reserves 4 MiB.
+  static let splitPointsMax = 255
+
+  /// The rule that the names of a key break; nil when they are valid.
+  static func fault(ofKeyNames names: [String]) -> String? {
+    var taken: Set<String> = ["", "columnname", "version", "columnvalue", "optype", "sequenceinfo"]
+    guard !names.allSatisfy({ taken.insert($0.lowercased()).inserted }) else { return nil }
+    return "must differ from each other and from \"\", columnName, version, columnValue, opType and sequenceInfo"
+  }
 
   /// The columns of `select *`.
   var columnNames: [String] { keyNames + ["columnName", "version", "columnValue"] }
@@ -32,8 +44,11 @@ struct WideSchema: Sendable, Equatable {
       var fields = try WriteRecord(bytes).fields
       key.add(ordered: try fields.value())
     }
-    return splitPoints.partitionPoint(where: { !key.lexicographicallyPrecedes($0) })
+    return shard(ofKey: key)
   }
+
+  /// - Parameter key: one or more key values, encoded as in a `CellEntry`.
+  func shard(ofKey key: [UInt8]) -> Int { splitPoints.partitionPoint(where: { !key.lexicographicallyPrecedes($0) }) }
 }
 
 /// Says which records of the log belong to the change log. Times are microseconds since 1970 UTC.
@@ -51,11 +66,15 @@ struct ChangelogSettings: Sendable {
 
   /// The time of the oldest record that has not expired.
   func cutoff(at now: Int64) -> Int64 { hours == 0 ? .max : max(keptFrom, now - Int64(hours) * 3_600_000_000) }
+
+  /// Tells the log from one that was switched on at another time.
+  func streamID(of schema: WideSchema) -> String { "\(schema.name)_\(startTime)" }
 }
 
 /// The file `table` in the directory of a wide table. The table exists while this file does.
 struct WideManifest {
   let schema: WideSchema
+  var options: WideOptions
   var changelog: ChangelogSettings
 
   private static let name = "table"
@@ -73,7 +92,7 @@ struct WideManifest {
     encoder.add(UInt8(schema.keyNames.count))
     for name in schema.keyNames { encoder.add(name) }
     for type in schema.keyTypes { encoder.add(type.rawValue) }
-    encoder.add(UInt32(schema.versionsMax))
+    encoder.add(UInt32(options.versionsMax))
     encoder.add(UInt32(schema.splitPoints.count))
     for point in schema.splitPoints {
       encoder.add(UInt64(point.count))
@@ -83,7 +102,14 @@ struct WideManifest {
     encoder.add(UInt8(changelog.hours))
     encoder.add(changelog.startTime)
     encoder.add(changelog.keptFrom)
-    try disk.commit(ManifestFile.framed(encoder.bytes, kind: "weirwid1"), to: Self.path(in: directory))
+    // A table that the first format can describe keeps it, so that earlier releases can open the table.
+    let isFirstFormat = schema.automaticKey == nil && options == WideOptions(versionsMax: options.versionsMax)
+    if !isFirstFormat {
+      encoder.add(UInt8(schema.automaticKey ?? 0))
+      options.encode(to: &encoder)
+    }
+    let bytes = ManifestFile.framed(encoder.bytes, kind: isFirstFormat ? "weirwid1" : "weirwid2")
+    try disk.commit(bytes, to: Self.path(in: directory))
   }
 
   /// Nil when there is no table in the directory.
@@ -94,21 +120,27 @@ struct WideManifest {
       if try files.hasLostManifest(isData: { $0.hasPrefix("shard_") }) { throw files.lostManifestError }
       return nil
     }
-    return try ManifestFile.read(path(in: directory), kind: "weirwid1", on: disk) { decoder in
+    return try ManifestFile.read(path(in: directory), kind: "weirwid2", orEarlier: "weirwid1", on: disk) {
+      decoder, isFirstFormat in
       let (instance, name, keys) = (try decoder.text(), try decoder.text(), 0..<(try decoder.number(UInt8.self)))
       let names = try keys.map { _ in try decoder.text() }
       let types = try keys.map { _ -> ElementType in
         guard let type = ElementType(rawValue: try decoder.number()) else { throw decoder.next.damaged("no key type") }
         return type
       }
-      let versionsMax = Int(try decoder.number(UInt32.self))
+      var options = WideOptions(versionsMax: Int(try decoder.number(UInt32.self)))
       let points = try (0..<(try decoder.number(UInt32.self))).map { _ in Array(try decoder.run(try decoder.count())) }
-      let schema = WideSchema(
-        instance: instance, name: name, keyNames: names, keyTypes: types, versionsMax: versionsMax,
-        splitPoints: points, identity: try decoder.number())
+      var schema = WideSchema(
+        instance: instance, name: name, keyNames: names, keyTypes: types, splitPoints: points,
+        identity: try decoder.number())
       let changelog = ChangelogSettings(
         hours: Int(try decoder.number(UInt8.self)), startTime: try decoder.number(), keptFrom: try decoder.number())
-      return WideManifest(schema: schema, changelog: changelog)
+      if !isFirstFormat {
+        let column = Int(try decoder.number(UInt8.self))
+        schema.automaticKey = column > 0 ? column : nil
+        try options.decode(from: &decoder)
+      }
+      return WideManifest(schema: schema, options: options, changelog: changelog)
     }
   }
 }

@@ -57,12 +57,13 @@ package final class WideSite: SiteService {
   }
 
   /// Makes a table unless it exists.
-  func make(_ schema: WideSchema, logHours: Int) throws -> (table: WideTable, isNew: Bool) {
+  func make(_ schema: WideSchema, _ options: WideOptions, logHours: Int) throws -> (table: WideTable, isNew: Bool) {
     var schema = schema
     let now = host.clock.wallMicroseconds()
     schema.identity = host.entropy.nextSeed(for: "wide table") ^ UInt64(bitPattern: now)
     let start = logHours > 0 ? now : 0
-    let manifest = WideManifest(schema: schema, changelog: .init(hours: logHours, startTime: start, keptFrom: start))
+    let manifest = WideManifest(
+      schema: schema, options: options, changelog: .init(hours: logHours, startTime: start, keptFrom: start))
     let made = try onDisk { try store.make(manifest, fileBytes: logFileBytes) }
     made.table.noteUse(by: self)
     return made

@@ -14,7 +14,8 @@ extension WideTable: HeapObject, SegmentedTable {
   }
 
   func partitions() throws -> any PartitionView {
-    WideView(shape: try columnShape(), keyTypes: schema.keyTypes, shards: try onDisk { try rows() })
+    let (shards, oldestVersion) = try onDisk { try rows() }
+    return WideView(shape: try columnShape(), keyTypes: schema.keyTypes, shards: shards, oldestVersion: oldestVersion)
   }
 
   private static var unchangeable: KernelError {
@@ -38,6 +39,8 @@ private struct WideView: PartitionView {
   let shape: TableSnapshot
   let keyTypes: [ElementType]
   let shards: [SortedCells]
+  /// Older cells have expired; nil without a time to live.
+  let oldestVersion: Int64?
   /// Prefixes of entries, ascending. The empty prefix includes all entries.
   var ranges: [(low: [UInt8], high: [UInt8])] = [([], [])]
 
@@ -54,7 +57,10 @@ private struct WideView: PartitionView {
   func open(_ partition: Int) -> any PartitionRows { WideRows(entries(of: partition), shape, keyTypes) }
 
   private func entries(of partition: Int) -> [ArraySlice<CellEntry>] {
-    ranges.flatMap { shards[partition].entries(from: $0.low, through: $0.high) }
+    let stored = ranges.flatMap { shards[partition].entries(from: $0.low, through: $0.high) }
+    guard let oldestVersion else { return stored }
+    // A damaged entry is kept, so that the query reports it.
+    return stored.map { $0.filter { (try? $0.layout(keyTypes).version) ?? .max >= oldestVersion }[...] }
   }
 
   /// Uses the listed values of leading key columns (and of `columnName` after them), then a range of the next column.

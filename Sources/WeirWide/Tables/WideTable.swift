@@ -13,6 +13,7 @@ final class WideTable: @unchecked Sendable {
   private let fileBytes: Int
   private let lock = RecursiveLock()
   private let shards: [WideShard]
+  private var options: WideOptions
   private var changelog: ChangelogSettings
   private var isDropped = false
   /// Whether the user has had the notice about a clock that is behind the log.
@@ -33,6 +34,7 @@ final class WideTable: @unchecked Sendable {
   /// - Parameter fileBytes: the size at which a log file ends.
   init(_ manifest: WideManifest, in directory: String, of home: DatabaseHome, fileBytes: Int) {
     (schema, changelog) = (manifest.schema, manifest.changelog)
+    options = manifest.options
     (self.directory, self.home, self.fileBytes) = (directory, home, fileBytes)
     shards = (0...manifest.schema.splitPoints.count).map {
       WideShard(FilePath.join(directory, WideSchema.shardName($0)), on: home.disk)
@@ -49,6 +51,7 @@ final class WideTable: @unchecked Sendable {
           throw dropped
         }
         changelog = manifest.changelog
+        adopt(manifest.options)
         for shard in shards { shard.invalidate() }
         return try body()
       }
@@ -65,10 +68,61 @@ final class WideTable: @unchecked Sendable {
 
   private var dropped: KernelError { KernelError(.name, "the wide table `\(publishedName)` was dropped") }
 
-  /// The rows of each partition at one moment.
-  func rows() throws -> [SortedCells] {
+  /// The site for work that comes without a session.
+  private func lastSite() throws -> WideSite {
+    guard let site = lock.withLock({ sites.compactMap(\.site).last }) else { throw dropped }
+    return site
+  }
+
+  /// The rows of each partition at one moment, and the oldest version that has not expired then.
+  func rows() throws -> (shards: [SortedCells], oldestVersion: Int64?) {
     try AccessGate.require(.read, to: schema.secured)
-    return try reading { try shards.map { try $0.rows(schema) } }
+    return try reading {
+      let rows = try shards.map { try $0.rows(schema, options) }
+      guard options.timeToLiveSeconds >= 0 else { return (rows, nil) }
+      return (rows, options.oldestVersion(at: try lastSite().host.clock.wallMicroseconds()))
+    }
+  }
+
+  /// - Parameters:
+  ///   - key: the values of all key columns, encoded as in a `CellEntry`.
+  ///   - now: microseconds since 1970 UTC.
+  func row(_ key: [UInt8], now: Int64) throws -> StoredRow? {
+    try AccessGate.require(.read, to: schema.secured)
+    return try reading {
+      let rows = try shards[schema.shard(ofKey: key)].rows(schema, options)
+      return try StoredRow(key, in: rows, schema.keyTypes, oldestVersion: options.oldestVersion(at: now))
+    }
+  }
+
+  // MARK: Options
+
+  var manifest: WideManifest {
+    get throws { try reading { WideManifest(schema: schema, options: options, changelog: changelog) } }
+  }
+
+  func changeOptions(at site: WideSite, _ change: (inout WideOptions) throws -> Void) throws {
+    try AccessGate.require(.alter, to: schema.secured)
+    try changing {
+      var next = options
+      try change(&next)
+      guard next != options else { return }
+      // The log is replayed with the present number of versions, so earlier writes must be in a snapshot.
+      if next.versionsMax != options.versionsMax { for shard in shards { try writeSnapshot(of: shard, at: site) } }
+      if next.versionsMax < options.versionsMax { next.hasLoweredVersions = true }
+      try WideManifest(schema: schema, options: next, changelog: changelog).write(in: directory, on: home.disk)
+      adopt(next)
+      do { try close() } catch { throw KernelError.unknownOutcome(of: error) }
+    }
+  }
+
+  private func adopt(_ next: WideOptions) {
+    if next.versionsMax != options.versionsMax { for shard in shards { shard.forgetRows() } }
+    options = next
+  }
+
+  private func writeSnapshot(of shard: WideShard, at site: WideSite) throws {
+    try shard.writeSnapshot(schema, options, removalTime: Self.removalTime(site))
   }
 
   // MARK: Writing
@@ -80,12 +134,14 @@ final class WideTable: @unchecked Sendable {
   /// Writes one record for each of `count` rows. All are encoded first, so that a bad row changes nothing.
   /// - Parameter record: gives the write of a row; nil for none.
   func write(rows count: Int, _ record: (Int, any Clock) throws -> WriteBuilder?) throws {
-    guard let site = lock.withLock({ sites.compactMap(\.site).last }) else { throw dropped }
+    let site = try lastSite()
     var records = try (0..<count).mapRows { try record($0, site.host.clock) }.compactMap { $0 }
     for kind in Set(records.map(\.kind)) { try AccessGate.require(kind.access, to: schema.secured) }
     guard records.allSatisfy({ $0.bytes.count <= WriteBuilder.bytesMax }) else {
       throw KernelError.range("one write has at most \(WriteBuilder.bytesMax >> 20) MiB")
     }
+    let options = lock.withLock { self.options }
+    for record in records { try options.check(record, schema) }
     try StopFlag.watching(nil) {
       for index in records.indices {
         do { try onDisk { try write(&records[index], at: site) } } catch  where index > 0 {
@@ -95,17 +151,22 @@ final class WideTable: @unchecked Sendable {
     }
   }
 
+  typealias Completion = (inout WriteBuilder, WideShard, WideOptions) throws -> Void
+
   /// Appends a write to the log of its partition. It outlives the process at once, and the machine after `sync`.
-  /// - Throws: `.io`, `.immutable`, `.interrupted`; then nothing was written.
-  func write(_ record: inout WriteBuilder, at site: WideSite) throws {
+  /// - Parameter complete: runs under the table's lock. It may read the partition, and finish or refuse a record that
+  ///   has only its first key value yet.
+  /// - Throws: `.io`, `.immutable`, `.interrupted`, `.value` for a write that the options forbid; then nothing was
+  ///   written.
+  func write(_ record: inout WriteBuilder, at site: WideSite, complete: Completion = { _, _, _ in }) throws {
     try AccessGate.require(record.kind.access, to: schema.secured)
     guard let feed = lock.withLock({ feed }) else {
-      _ = try log(&record, at: site)
+      _ = try log(&record, at: site, complete)
       return
     }
     try feed.table.append(producing: {
       let columns = try LineColumns(feed.lines)
-      guard let shard = try log(&record, at: site) else { return columns.columns }
+      guard let shard = try log(&record, at: site, complete) else { return columns.columns }
       // The write has happened, so its subscribers must get it.
       try StopFlag.watching(nil) {
         try record.bytes.withUnsafeBytes { try feed.lines.lines(of: try WriteRecord($0), shard: shard, columns.add) }
@@ -115,11 +176,13 @@ final class WideTable: @unchecked Sendable {
   }
 
   /// - Returns: the index of the record's partition; nil when the change log is off.
-  private func log(_ record: inout WriteBuilder, at site: WideSite) throws -> Int? {
+  private func log(_ record: inout WriteBuilder, at site: WideSite, _ complete: Completion) throws -> Int? {
     let index = try schema.shard(of: record.bytes)
     let (needsSync, isLogged) = try changing {
       let shard = shards[index]
       if try shard.isFull(fileBytes: fileBytes) { try startFile(of: shard, at: site) }
+      try complete(&record, shard, options)
+      try options.check(record, schema)
       try shard.append(&record.bytes, earliest: max(record.now, changelog.startTime))
       WrittenRows.wide.add(1)
       defer { unsynced.insert(index) }
@@ -154,7 +217,7 @@ final class WideTable: @unchecked Sendable {
   private func startFile(of shard: WideShard, at site: WideSite) throws {
     try shard.startFile()
     try tidying(at: site) {
-      if try shard.needsSnapshot(fileBytes: fileBytes) { try shard.writeSnapshot(schema) }
+      if try shard.needsSnapshot(fileBytes: fileBytes) { try writeSnapshot(of: shard, at: site) }
       try dropExpiredFiles(of: [shard], site)
     }
   }
@@ -230,9 +293,6 @@ final class WideTable: @unchecked Sendable {
 
   // MARK: Change log
 
-  /// The hours for which the change log keeps records; 0 when it is off.
-  var changelogHours: Int { get throws { try reading { changelog.hours } } }
-
   func setChangelogHours(_ hours: Int, in session: SessionContext) throws {
     try AccessGate.require(.alter, to: schema.secured)
     try changing {
@@ -245,10 +305,10 @@ final class WideTable: @unchecked Sendable {
       next.hours = hours
       next.keptFrom =
         changelog.hours == 0 ? next.startTime : changelog.cutoff(at: Self.removalTime(WideSite.of(session)))
-      try WideManifest(schema: schema, changelog: next).write(in: directory, on: home.disk)
+      try WideManifest(schema: schema, options: options, changelog: next).write(in: directory, on: home.disk)
       changelog = next
       try tidying(at: WideSite.of(session)) {
-        if hours == 0 { for shard in shards { try shard.writeSnapshot(schema) } }
+        if hours == 0 { for shard in shards { try writeSnapshot(of: shard, at: WideSite.of(session)) } }
         try dropExpiredFiles(of: shards, WideSite.of(session))
       }
       do { try close() } catch { throw KernelError.unknownOutcome(of: error) }
