@@ -28,10 +28,10 @@ extension StandardCatalog {
     place("iminLast", isLargest: false, isLast: true),
     Builtin("atImax(location, value)", isAggregate: true) { call in
       try PairAxis.apply(call) { try element(of: $1, at: $0, isLargest: true) }
-    }.merging(by: .element("atImax", at: "max")),
+    }.merging(by: .element("atImax", at: "max")).grouping { try elements($0, at: .maximum, $1) },
     Builtin("atImin(location, value)", isAggregate: true) { call in
       try PairAxis.apply(call) { try element(of: $1, at: $0, isLargest: false) }
-    }.merging(by: .element("atImin", at: "min")),
+    }.merging(by: .element("atImin", at: "min")).grouping { try elements($0, at: .minimum, $1) },
   ]
 
   static let statisticsPlaces: [Builtin] = [
@@ -82,6 +82,31 @@ extension StandardCatalog {
       return .null(values.type, scale: values.scale)
     }
     return values.cell(at: row)
+  }
+
+  /// For each group the element of the second argument in the first row where the first one has its extreme.
+  private static func elements(_ call: borrowing Call, at extreme: Aggregate, _ groups: RowGrouping) throws -> Vector? {
+    guard let location = call[0].vector, let values = call[1].vector, location.count == groups.rowCount,
+      values.count == groups.rowCount, [.int32, .int64, .double].contains(location.storage),
+      let best = try extreme.byGroup([location], groups), best.storage == location.storage
+    else { return nil }
+    var rows = [Int](repeating: -1, count: groups.groupCount)
+    let ids = groups.ids.pointer(Int32.self)
+    @inline(__always) func find<Element: BitwiseCopyable & Equatable>(_ type: Element.Type) throws {
+      let (own, wanted) = (location.pointer(type), best.pointer(type))
+      try Interruption.inChunks(location.count) { start, end in
+        for row in start..<end where own[row] == wanted[Int(ids[row])] && rows[Int(ids[row])] < 0 {
+          rows[Int(ids[row])] = row
+        }
+      }
+    }
+    switch location.storage {
+    case .int32: try find(Int32.self)
+    case .int64: try find(Int64.self)
+    default: try find(Double.self)
+    }
+    for group in try best.nullRows() { rows[group] = -1 }
+    return try values.gather(rows, groups.threads)
   }
 
   /// One argument: column by column. Two: element by element.

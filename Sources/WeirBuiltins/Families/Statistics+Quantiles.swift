@@ -15,12 +15,8 @@ extension StandardCatalog {
         return try WindowOrder.median(columns[0], .from(starts))
       }
     ) { call in try call.aggregate(.median) },
-    Builtin("percentile(X, percent, [interpolation='linear'])", axis: .aggregate) { call in
-      try call.aggregate(.quantile(try fraction(call, 1, of: 100), try call.choice(2, default: .linear)))
-    },
-    Builtin("quantile(X, q, [interpolation='linear'])", axis: .aggregate) { call in
-      try call.aggregate(.quantile(try fraction(call, 1, of: 1), try call.choice(2, default: .linear)))
-    },
+    quantile("percentile(X, percent, [interpolation='linear'])", of: 100),
+    quantile("quantile(X, q, [interpolation='linear'])", of: 1),
     Builtin("quantileSeries(X, q, [interpolation='linear'])") { call in try quantileSeries(call) },
     Builtin("percentileRank(X, score, [method='excel'])", axis: .aggregate) { call in
       let values = try Numbers.present(try call.aggregateColumn(0))
@@ -32,6 +28,20 @@ extension StandardCatalog {
       try Summary.table(call)
     }.with(.volatile).givingWay,
   ]
+
+  /// - Parameter whole: the second argument that stands for the greatest value.
+  @inline(never)
+  private static func quantile(_ signature: String, of whole: Double) -> Builtin {
+    @Sendable func aggregate(_ call: borrowing Call) throws -> Aggregate {
+      .quantile(try fraction(call, 1, of: whole), try call.choice(2, default: .linear))
+    }
+    return Builtin(signature, axis: .aggregate) { try $0.aggregate(try aggregate($0)) }.grouping { call, grouping in
+      guard let column = call[0].vector, column.count == grouping.rowCount, column.type.isNumeric, call[1].isScalar,
+        call[2].vector == nil
+      else { return nil }
+      return try aggregate(call).byGroup([column], grouping)
+    }
+  }
 
   private static func fraction(_ call: borrowing Call, _ index: Int, of whole: Double) throws -> Double {
     let value = try call.double(index)

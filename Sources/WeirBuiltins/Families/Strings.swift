@@ -88,7 +88,7 @@ extension StandardCatalog {
 
 extension StandardCatalog {
   private static let stringEdits: [Builtin] = [
-    Builtin("concat([X], [Y])") { call in
+    Builtin("concat([X], [Y])", isConcurrent: true) { call in
       let tail = call.has(1) ? call[1].text : ""
       guard call.has(0) else { return .string(tail) }
       guard let texts = call[0].vector else { return .string(call[0].text + tail) }

@@ -154,6 +154,9 @@ package final class Builtin: @unchecked Sendable {
   package private(set) var formula: MergeFormula?
   /// How an aggregate that cannot be merged takes its rows in parts.
   private(set) var fold: Fold.Form?
+  /// A grouped kernel that also gets the arguments which are no columns, such as `q` of `quantile`. The columns of the
+  /// call have the rows of all groups. It gives nil for arguments that it does not take.
+  private(set) var groupedCall: (@Sendable (borrowing Call, RowGrouping) throws -> Vector?)?
 
   package init(
     _ signature: String, aliases: [String] = [], axis: AxisRule = .whole, isAggregate: Bool? = nil,
@@ -219,6 +222,12 @@ package final class Builtin: @unchecked Sendable {
   /// Sets `fold`.
   package func folding(columns: Int = 1, _ make: @escaping @Sendable (borrowing Call) throws -> Fold) -> Builtin {
     fold = Fold.Form(columnCount: columns, make: make)
+    return self
+  }
+
+  /// Sets `groupedCall`.
+  package func grouping(by kernel: @escaping @Sendable (borrowing Call, RowGrouping) throws -> Vector?) -> Builtin {
+    groupedCall = kernel
     return self
   }
 
@@ -342,6 +351,13 @@ package final class Builtin: @unchecked Sendable {
   /// Whether `isAnchored` holds for some values of so many arguments.
   func mayBeAnchored(argumentCount: Int) -> Bool {
     hasFixedOrigin?({ $0 < argumentCount ? .unknown : .omitted }) == false
+  }
+
+  /// Whether calls may run concurrently when no argument is a function. An immutable aggregate or function along a
+  /// column must use no state of its session.
+  var isConcurrentOnColumns: Bool {
+    if case .vector = axis { return stability == .immutable }
+    return isConcurrent || (isAggregate || running != nil) && stability == .immutable
   }
 
   /// Whether the function looks at earlier rows of a single column, and so at those of each column of a matrix.

@@ -22,6 +22,9 @@ final class HabitCallNode: Node {
 
   override var isCall: Bool { true }
 
+  /// The function and the arguments; nil when the second one is a column, which may need a notice.
+  var parts: (function: Function, arguments: [Node])? { second is ColumnNode ? nil : (function, [first, second]) }
+
   override func eval(_ frame: Frame) throws -> Cell {
     let left = try first.eval(frame)
     let right = try second.eval(frame)

@@ -129,9 +129,10 @@ package struct PartedQuery {
     case _ where hasWholeKeys: return eachPart(result)
     case .combine(let merging): return try merged(merging, first, result, whole)
     case .exchange(let keys):
-      return try dealt(by: keys, first, isNumbered: result.needsOrder, finish: result.finish) { query, numbers in
-        try add(query, numbers: numbers, to: result) { try query.run() }
+      let exchange = try dealt(by: keys, first, isNumbered: result.needsOrder, finish: result.finish) { query, rows in
+        try add(query, numbers: rows, to: result) { try query.run() }
       }
+      return try plan.limit.map { try limited(by: $0, first, before: exchange) } ?? exchange
     case .gather(let obstacle):
       let all = try dealt(by: [], first, isNumbered: false, finish: {}) { query, _ in try whole(try query.run()) }
       return Step { part in
@@ -174,16 +175,48 @@ package struct PartedQuery {
       }, finish: result.finish)
   }
 
+  private func columnsRead(by query: QueryExecution) throws -> ColumnChoice {
+    var statement = query.statement
+    statement.source = nil
+    let reads = ColumnReads(statement, items: try query.items())
+    return ColumnChoice(query.source) { reads?.mayName($0, $1) ?? true }
+  }
+
+  /// Keeps the top rows of each group of each part, and merges them in memory. The next step gets them at the end, or
+  /// when they do not fit.
+  private func limited(by limit: GroupLimit, _ first: QueryExecution, before next: Step) throws -> Step {
+    let (plan, frame) = (first.plan, first.frame)
+    let (choice, held) = (try columnsRead(by: first), SpilledRows(budget.shared(by: 2)))
+    let taken = { QueryExecution(plan, choice.rows(try held.takeHeld()), frame) }
+    let hold = { (query: QueryExecution) throws in
+      try limit.keepRows(of: query)
+      try held.add(try choice.columns(of: query.rows))
+    }
+    var (seenCount, mergedCount, isUseful) = (0, 0, true)
+    return Step { part in
+      guard isUseful else { return try next.add(part) }
+      seenCount += part.source.rowCount
+      try hold(part)
+      guard !held.fits || held.heldCount > 2 * mergedCount + budget.partRowsMin else { return }
+      try hold(try taken())
+      mergedCount = held.heldCount
+      guard !held.budget.holds(rows: 2 * held.heldCount, bytes: 2 * held.heldBytes) else { return }
+      isUseful = held.heldCount < seenCount / 4 * 3
+      (seenCount, mergedCount) = (0, 0)
+      try next.add(try taken())
+    } finish: {
+      if held.heldCount > 0 { try next.add(try taken()) }
+      try next.finish()
+    }
+  }
+
   /// Deals the columns that the query reads into buckets, and calls `run` with the query over each bucket.
   private func dealt(
     by keys: [PlannedExpression], _ first: QueryExecution, isNumbered: Bool, finish: @escaping () throws -> Void,
     _ run: @escaping (QueryExecution, _ numbers: Vector?) throws -> Void
   ) throws -> Step {
     let (plan, frame) = (first.plan, first.frame)
-    var statement = first.statement
-    statement.source = nil
-    let reads = ColumnReads(statement, items: try first.items())
-    let choice = ColumnChoice(first.source) { reads?.mayName($0, $1) ?? true }
+    let choice = try columnsRead(by: first)
     var computed: [PlannedExpression] = []
     let places = keys.map { key in
       if let place = first.binder.column(key.expression).flatMap(choice.kept.firstIndex) { return place }

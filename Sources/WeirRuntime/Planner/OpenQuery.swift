@@ -7,7 +7,7 @@ final class OpenQuery {
   let source: OpenSource
   let frame: Frame
   /// The query over the columns of its source, without rows.
-  let shape: QueryExecution
+  private(set) var shape: QueryExecution
 
   init(_ node: QueryNode, _ source: QuerySource, _ frame: Frame) throws {
     self.node = node
@@ -15,6 +15,15 @@ final class OpenQuery {
     self.source = try OpenSource.open(source, frame)
     let layout = self.source.layout
     shape = QueryExecution(try node.plans.plan(for: layout, frame.session), layout, frame)
+  }
+
+  /// Lets the query leave out the rows of greater ranks.
+  func limitRanks(to limit: RankLimit?) {
+    shape = QueryExecution(shape.plan.limited(to: limit), source.layout, frame)
+  }
+
+  private func plan(for rows: SourceRows, isPartitioned: Bool = false) throws -> QueryPlan {
+    try node.plans.plan(for: rows, frame.session, isPartitioned: isPartitioned).limited(to: shape.plan.rankLimit)
   }
 
   /// - Parameters:
@@ -46,7 +55,7 @@ final class OpenQuery {
   func canGoInParts() throws -> Bool {
     guard node.plans.outer?.isActive != true else { return false }
     if case .segments = source.kind, !node.needsPlanner {
-      let plan = try node.plans.plan(for: source.layout, frame.session, isPartitioned: true)
+      let plan = try plan(for: source.layout, isPartitioned: true)
       return try splitPlan(QueryExecution(plan, source.layout, frame)).obstacle == nil
     }
     guard try splitPlan(shape).obstacle == nil else { return false }
@@ -107,7 +116,7 @@ final class OpenQuery {
   private func segments(
     of view: any PartitionView, _ implied: [Predicate], _ items: [Int]?
   ) throws -> (QueryPlan, SegmentSource) {
-    let plan = try node.plans.plan(for: source.layout, frame.session, isPartitioned: true)
+    let plan = try plan(for: source.layout, isPartitioned: true)
     let query = QueryExecution(plan, source.layout, frame)
     var tests: [PartitionPruning.Test] = []
     if !implied.isEmpty, try plan.conditions.allSatisfy({ try $0.isElementwise(query) }) {
@@ -123,7 +132,7 @@ final class OpenQuery {
 
   /// The clauses that remain for rows that the first conditions have left.
   func execution(over rows: SourceRows, conditionsFrom first: Int, _ items: [Int]? = nil) throws -> QueryExecution {
-    let whole = QueryExecution(try node.plans.plan(for: rows, frame.session), rows, frame)
+    let whole = QueryExecution(try plan(for: rows), rows, frame)
     if first == 0, items == nil { return whole }
     return QueryExecution(try whole.plan(conditionsFrom: first, items: items), rows, frame)
   }

@@ -22,9 +22,13 @@ struct AggregateCall {
     let (function, filter) = expression.withoutFilter
     condition = filter.map { PlannedExpression($0) }
     if let plain = PlainCall(function), plain.name == "count", plain.arguments.count == 1, filter == nil,
-      let values = plain.arguments[0].distinctOperand, binder.column(values) != nil,
-      let count = binder.lowerer.function(named: plain.name) as? BuiltinFunction
+      let values = plain.arguments[0].distinctOperand,
+      let count = binder.lowerer.function(named: plain.name) as? BuiltinFunction,
+      // An argument that cannot be bound is reported when the query computes it.
+      let check = try? RowCheck(values, binder), check.properties.isRowwise, check.properties.readsColumns,
+      check.isOfAllGroups, !check.properties.hasOpenType
     {
+      checks = [check]
       kernel = (count, [PlannedExpression(values)])
       countsDistinct = true
       return
@@ -61,17 +65,6 @@ struct AggregateCall {
     do { return try windowed(try arguments.map { try groups.inGroupOrder($0) }, ranges) } catch {
       throw ScriptError(error, at: call.span)
     }
-  }
-}
-
-extension AggregateCall {
-  /// Whether the function runs on one group after the other.
-  var isByGroup: Bool { !isRowCount && kernel == nil }
-
-  /// How the values of groups are computed, when these expressions are evaluated on one group after the other.
-  static func way(_ byGroup: [PlannedExpression]) -> String {
-    guard !byGroup.isEmpty else { return "all groups at once" }
-    return "group by group: " + byGroup.map { TreePrinter.metacode.text($0.expression) }.joined(separator: ", ")
   }
 }
 

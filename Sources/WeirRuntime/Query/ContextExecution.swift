@@ -78,7 +78,10 @@ package final class ContextExecution {
     let sortKeys = try zip(clause.sort, plan.sort).map { item, key in
       SortKey(try query.keyColumn(key), descending: item.isDescending, nullsFirst: item.nulls.map { $0 == .first })
     }
-    if let (count, fromEnd) = try neededRows(), grouping.groupCount * count < grouping.rowCount || !sortKeys.isEmpty,
+    let threads = query.session.host.threads
+    let limit = try GroupLimit(query)
+    if let (count, fromEnd) = limit.map({ ($0.count, $0.fromEnd) }), count <= GroupLimit.insertedRowsMax,
+      sortKeys.isEmpty ? grouping.groupCount * count < grouping.rowCount : sortKeys.count == 1,
       let first = try grouping.firstRows(count, keys: sortKeys, fromEnd: fromEnd)
     {
       var rows: [Int] = []
@@ -90,28 +93,22 @@ package final class ContextExecution {
       }
       return QueryGroups(query, grouping, rows: rows, offsets: offsets)
     }
-    if try grouping.isOrdered(by: sortKeys) { return QueryGroups(query, grouping, order: order) }
+    let kept = try limit?.rows(grouping, sortKeys, sorts: false, threads)
+    if kept == nil, try grouping.isOrdered(by: sortKeys) { return QueryGroups(query, grouping, order: order) }
+    let chosen = try kept.map(grouping.keeping) ?? grouping
+    let chosenKeys = try sortKeys.map { key in
+      try kept.map { SortKey(try key.vector.gather($0), descending: key.descending, nullsFirst: key.nullsFirst) } ?? key
+    }
     var places = [Int32](repeating: 0, count: order.count)
     for (place, group) in order.enumerated() { places[group] = Int32(place) }
-    let ids = grouping.ids.pointer(Int32.self)
-    let ranked = try FixedVector(.int, count: grouping.rowCount)
-    for row in 0..<grouping.rowCount { ranked.pointer(Int32.self)[row] = places[Int(ids[row])] }
-    let counts = grouping.counts()
+    let ids = chosen.ids.pointer(Int32.self)
+    let ranked = try FixedVector(.int, count: chosen.rowCount)
+    for row in 0..<chosen.rowCount { ranked.pointer(Int32.self)[row] = places[Int(ids[row])] }
+    let counts = chosen.counts()
     var offsets = [0]
     for group in order { offsets.append(offsets[offsets.count - 1] + counts[group]) }
-    return QueryGroups(
-      query, grouping,
-      rows: try SortKernel.order(keys: [SortKey(ranked)] + sortKeys, threads: query.session.host.threads),
-      offsets: offsets)
-  }
-
-  /// How many rows of each group the query can show, from its start or its end, when no value depends on the others;
-  /// else nil.
-  private func neededRows() throws -> (count: Int, fromEnd: Bool)? {
-    guard plan.showsRowsAlone, let shown = try LimitedRows(query), shown.count <= LimitedRows.perGroupMax else {
-      return nil
-    }
-    return (shown.count, shown.fromEnd)
+    let sorted = try SortKernel.order(keys: [SortKey(ranked)] + chosenKeys, threads: threads)
+    return QueryGroups(query, grouping, rows: SourceRows.compose(kept, sorted) ?? sorted, offsets: offsets)
   }
 
   // MARK: Columns
@@ -156,14 +153,17 @@ package final class ContextExecution {
       let isSorted = !clause.sort.isEmpty && !call.isRowCount
       let values = isSorted ? try call.values(ofSorted: groups) : try groups.kernelValues(call)?.gather(order)
       if let values { return try values.repeatedRuns(groups.offsets) }
-      return try GroupedCall.values(call.call.expression, groups) ?? groupByGroup(call.call, groups)
+      return try groupByGroup(call.call, groups)
     }
   }
 
   private func groupByGroup(_ expression: PlannedExpression, _ groups: QueryGroups) throws -> Vector {
     guard groups.groupCount > 0 else { return try query.columnOfNoGroups(expression) }
+    let known = try GroupEvaluation(groups).values(of: expression, widens: false)
+    if case .scalars(let values)? = known { return try values.repeatedRuns(groups.offsets) }
+    if case .rows(let values)? = known, values.hasScalarType { return values }
     var column = ColumnBuilder(capacity: groups.rowCount)
-    try groups.forEachGroup(try expression.bound(query)) { group, value in
+    try groups.forEachGroup(expression, known) { group, value in
       if value.vector?.count == 1, groups.range(group).count > 1, query.session.isPortable,
         expression.properties(query).scriptUse == .functions
       {
@@ -176,7 +176,8 @@ package final class ContextExecution {
 
   private func spread(_ item: ContextPlan.Item, _ groups: QueryGroups) throws -> [Vector] {
     var columns = item.names.map { _ in ColumnBuilder(capacity: groups.rowCount) }
-    try groups.forEachGroup(try item.value.bound(query)) { group, value in
+    let known = try GroupEvaluation(groups).values(of: item.value, widens: false)
+    try groups.forEachGroup(item.value, known) { group, value in
       let members = try ItemValue.members(value, count: columns.count, item.value.span)
       guard members.count == columns.count else {
         throw KernelError.shape("\(columns.count) names for \(members.count) columns")

@@ -27,8 +27,6 @@ struct ContextPlan {
   let parts: [Part]
   /// The columns that the items read, but for keys, whose values repeat.
   let usedColumns: Set<Int>
-  /// No value depends on the other rows of its group.
-  let showsRowsAlone: Bool
 
   init(_ query: QueryExecution, _ clause: GroupingClause) throws {
     let binder = query.binder
@@ -53,13 +51,6 @@ struct ContextPlan {
       if let index = binder.columns.index(of: name.text) { used.remove(index) }
     }
     usedColumns = used
-    showsRowsAlone = written.allSatisfy { $0.names.count <= 1 && binder.isElementwise($0.value.expression) }
-  }
-
-  /// How the values are computed.
-  var way: String {
-    let calls = parts.compactMap { part in if case .call(let call) = part, call.isByGroup { call.call } else { nil } }
-    return AggregateCall.way(items.filter { $0.split == nil && $0.column == nil }.map(\.value) + calls)
   }
 
   /// Nil for an expression that is taken apart further.

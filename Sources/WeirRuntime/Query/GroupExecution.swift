@@ -180,13 +180,14 @@ final class GroupExecution {
       return try groups.kernelValues(call) ?? groupByGroup(call.call)
     case .ofKeys(let expression, _) where set != nil: return try valuesOfSet(expression)
     case .ofKeys(let expression, let isRowwise):
-      return try isRowwise ? valuesOfKeys(expression) : groupByGroup(expression, isOfKeys: true)
+      return try isRowwise && merged == nil ? valuesOfKeys(expression) : groupByGroup(expression, isOfKeys: true)
     }
   }
 
   /// - Parameter isOfKeys: all rows of a group have the same keys, and may give the same value for each.
   private func groupByGroup(_ expression: PlannedExpression, isOfKeys: Bool = false) throws -> Vector {
     if let merged {
+      if case .scalars(let column)? = try GroupEvaluation(merged, query).values(of: expression) { return column }
       let values = AnyVector(capacity: merged.groupCount)
       try merged.forEachValue(of: expression.expression, query) { values.push(try Self.single($0)) }
       return try ResultAssembly.collapsed(values)
@@ -198,11 +199,14 @@ final class GroupExecution {
       return try lists(expression, make)
     }
     guard groups.groupCount > 0 else { return try query.columnOfNoGroups(expression) }
+    if isOfKeys, let column = try valuesOfFirstRows(expression) { return column }
+    let known = try GroupEvaluation(groups).values(of: expression)
+    if case .scalars(let column)? = known { return column }
     let values = AnyVector(capacity: groups.groupCount)
     let bound = try expression.bound(query)
     // Only a run tells which words of a subquery are columns of this query, so it may read nothing but keys.
     let mayRepeat = isOfKeys || (set == nil && !bound.subqueries.isEmpty)
-    try groups.forEachGroup(bound) { group, value in
+    try groups.forEachGroup(expression, known) { group, value in
       if let vector = value.vector, vector.storage != .array,
         try mayRepeat && isRepetition(vector, groups.range(group).count)
       {
@@ -235,6 +239,17 @@ final class GroupExecution {
       return try groupByGroup(expression, isOfKeys: true)
     }
     return try vector.gather(groups.grouping.firstRows)
+  }
+
+  /// The values of a look-up by the keys, such as `sectors[sym]`; nil for an expression that is not row-wise.
+  private func valuesOfFirstRows(_ expression: PlannedExpression) throws -> Vector? {
+    _ = try expression.bound(query)
+    let check = try expression.check(query)
+    guard !check.properties.hasOpenType, !check.properties.hasSubquery, check.passes(query.frame) else { return nil }
+    let first = QueryExecution(query.plan, query.source, query.frame)
+    first.rows = query.rows.arranged(groups.grouping.firstRows)
+    guard let column = try first.value(of: expression).vector, column.count == groupCount else { return nil }
+    return try ValuesByGroup(elementsOf: column)?.vector
   }
 
   /// The values of an expression over the keys of each group, which are null where the set lacks them: the columns do
@@ -285,9 +300,11 @@ final class GroupExecution {
 
   /// The values of each group as one.
   private func lists(_ expression: PlannedExpression, _ make: (Vector, [Int]) -> Vector) throws -> Vector {
+    let known = try GroupEvaluation(groups).values(of: expression, widens: false)
+    if case .rows(let column)? = known, column.hasScalarType { return make(column, groups.offsets) }
     var values: Vector?
     var offsets = [0]
-    try groups.forEachGroup(try expression.bound(query)) { _, value in
+    try groups.forEachGroup(expression, known) { _, value in
       let members = try value.vector ?? value.matrix?.values ?? Vector.repeating(value, count: 1)
       let all = try values ?? members.emptyLike(capacity: members.count)
       try all.append(contentsOf: members)
@@ -300,7 +317,7 @@ final class GroupExecution {
   /// The members of a value of several, each as a column of one value per group.
   private func spread(_ item: GroupPlan.Item) throws -> [Vector] {
     let columns = item.names.map { _ in AnyVector(capacity: groups.groupCount) }
-    try groups.forEachGroup(try item.value.bound(query)) { _, value in
+    try groups.forEachGroup(item.value, try GroupEvaluation(groups).values(of: item.value, widens: false)) { _, value in
       let members = try ItemValue.members(value, count: columns.count, item.value.span)
       guard members.count == columns.count else {
         throw KernelError.shape("\(columns.count) names for \(members.count) columns")

@@ -109,14 +109,6 @@ struct GroupPlan {
     return try !variables.isEmpty && binder.bind(expression).columns.isEmpty
   }
 
-  /// How the values are computed.
-  var way: String {
-    let calls = parts.compactMap { part in
-      if case .aggregate(let call) = part, call.isByGroup { call.call } else { nil }
-    }
-    return AggregateCall.way(items.filter { $0.split == nil }.map(\.value) + calls)
-  }
-
   /// The column of a call that is computed from the column's sums.
   private static func summedColumn(_ expression: Expression, _ binder: QueryBinder) throws -> Int? {
     guard let call = PlainCall(expression), call.arguments.count == 1,

@@ -1,12 +1,9 @@
 import WeirSyntax
 import WeirTables
 
-/// The rows that `top` or `limit` lets a query show, of all rows or of each group of `context by`, where no value
-/// depends on the other rows. The rest can be left out early, also partition by partition.
+/// The rows that `top` or `limit` lets a query show, where no value depends on the other rows. The rest can be left out
+/// early, also partition by partition. `GroupLimit` does the same for groups.
 struct LimitedRows {
-  /// Rows per group up to which they are chosen one by one instead of sorting all.
-  static let perGroupMax = 16
-
   let count: Int
   /// Whether they are the last rows, as for a negative `limit`.
   let fromEnd: Bool
@@ -17,19 +14,21 @@ struct LimitedRows {
     guard statement.having == nil, statement.top != nil || statement.limit != nil,
       try query.items().allSatisfy({ try $0.column != nil || $0.names.count <= 1 && $0.value.isElementwise(query) })
     else { return nil }
-    // A negative limit takes the last rows: the range of a long group tells.
-    let range = try query.rowRange(1 << 40)
-    fromEnd = range.upperBound == 1 << 40
-    count = fromEnd ? range.count : range.upperBound
+    (count, fromEnd) = try LimitedRows.shown(by: query)
     guard count > 0 else { return nil }
+  }
+
+  /// The number of rows from the start or the end among which are those that `top` and `limit` leave.
+  static func shown(by query: QueryExecution) throws -> (count: Int, fromEnd: Bool) {
+    // A negative limit takes the last rows: the range of very many rows tells.
+    let range = try query.rowRange(1 << 40)
+    return range.upperBound == 1 << 40 ? (range.count, true) : (range.upperBound, false)
   }
 }
 
 /// Leaves out the rows of some partitions that the query would not show if it had only these.
 struct CandidateRows {
   private let shown: LimitedRows
-  /// The keys of `context by`; empty for a query without groups.
-  private let groups: [PlannedExpression]
   private let order: [(value: PlannedExpression, item: OrderItem)]
   private var bound: SortBound?
 
@@ -37,19 +36,13 @@ struct CandidateRows {
   /// - Returns: nil for a query that needs all its rows.
   init?(_ query: QueryExecution) throws {
     let statement = query.statement
-    guard statement.grouping.count <= 1, !statement.isDistinct, let shown = try LimitedRows(query) else { return nil }
+    guard statement.grouping.isEmpty, !statement.isDistinct, let shown = try LimitedRows(query), !shown.fromEnd,
+      shown.count <= 1 << 12, let keys = try CandidateRows.order(of: query)
+    else { return nil }
     self.shown = shown
-    if let clause = statement.grouping.first {
-      guard clause.kind == .context, shown.count <= LimitedRows.perGroupMax else { return nil }
-      groups = query.keys(of: clause).map(\.value)
-      order = clause.sort.map { (PlannedExpression($0.expression), $0) }
-    } else {
-      guard !shown.fromEnd, shown.count <= 1 << 12, let keys = try CandidateRows.order(of: query) else { return nil }
-      groups = []
-      order = keys
-    }
+    order = keys
     // A name that is no column may be that of an item.
-    for key in groups + order.map(\.value) {
+    for key in order.map(\.value) {
       var collector = NameCollector()
       collector.visit(key.expression)
       let isKnown = { (name: String) in
@@ -89,7 +82,7 @@ struct CandidateRows {
     _ pieces: [SegmentRows.Piece], _ shape: QueryExecution,
     filtered: ([SegmentRows.Piece]) throws -> QueryExecution
   ) throws -> [SegmentRows.Piece] {
-    guard groups.isEmpty, let (key, item) = order.first, item.nulls == nil,
+    guard let (key, item) = order.first, item.nulls == nil,
       let column = (try key.bound(shape).node as? ColumnNode)?.index,
       let blocks = try BlockRanges(pieces, column: column)
     else { return pieces }
@@ -117,26 +110,18 @@ struct CandidateRows {
     }
     if let bound, let rows = try column(order[0].value).flatMap(bound.candidates) { query.rows.keep(rows) }
     guard query.rows.rowCount > shown.count else { return }
-    let keys = try groups.compactMap(column)
     let sortKeys = try order.compactMap { value, item in
       try column(value).map { SortKey($0, descending: item.isDescending, nullsFirst: item.nulls.map { $0 == .first }) }
     }
     // The whole query reports a key that is no column.
-    guard keys.count == groups.count, sortKeys.count == order.count else { return }
+    guard sortKeys.count == order.count else { return }
     let threads = query.session.host.threads
-    guard !keys.isEmpty else {
-      let best = try SortKernel.firstRows(shown.count, keys: sortKeys, threads: threads)
-      // The kernel finds the best of one column of numbers as fast by itself.
-      if let last = best.last, order.count > 1 || sortKeys[0].vector.type.isLiteral {
-        bound = try SortBound(
-          sortKeys[0].vector, at: last, isDescending: sortKeys[0].descending, keepsTies: order.count > 1)
-      }
-      return query.rows.keep(best.sorted())
+    let best = try SortKernel.firstRows(shown.count, keys: sortKeys, threads: threads)
+    // The kernel finds the best of one column of numbers as fast by itself.
+    if let last = best.last, order.count > 1 || sortKeys[0].vector.type.isLiteral {
+      bound = try SortBound(
+        sortKeys[0].vector, at: last, isDescending: sortKeys[0].descending, keepsTies: order.count > 1)
     }
-    let grouping = try RowGrouping.make(keys: keys, threads: threads)
-    guard grouping.groupCount * shown.count < grouping.rowCount,
-      let rows = try grouping.firstRows(shown.count, keys: sortKeys, fromEnd: shown.fromEnd)
-    else { return }
-    query.rows.keep(rows.filter { $0 >= 0 }.sorted())
+    query.rows.keep(best.sorted())
   }
 }

@@ -139,8 +139,15 @@ final class PivotExecution {
       let whole = try query.value(of: item)
       if let vector = whole.vector, vector.count == query.rows.rowCount { return try vector.gather(lastRows(groups)) }
     }
+    let known = try GroupEvaluation(groups).values(of: item)
+    if case .scalars(let column)? = known { return column }
+    if case .rows(let column)? = known,
+      let last = try ValuesByGroup(elementsOf: column.gather(groups.offsets.dropFirst().map { $0 - 1 }))
+    {
+      return last.vector
+    }
     let values = AnyVector(capacity: groups.groupCount)
-    try groups.forEachGroup(try item.bound(query)) { _, value in
+    try groups.forEachGroup(item, known) { _, value in
       if let vector = value.vector {
         values.push(vector.count > 0 ? vector.cell(at: vector.count - 1) : .void)
       } else {

@@ -43,6 +43,7 @@ package final class PlannedExpression {
   private var signature: String?
   private var properties: ExpressionProperties?
   private var check: RowCheck?
+  private var grouped: GroupedExpression?
 
   init(_ expression: Expression) { self.expression = expression }
 
@@ -82,6 +83,12 @@ package final class PlannedExpression {
     if let check { return check }
     let made = try RowCheck(expression, query.binder, bound: bound)
     check = made
+    return made
+  }
+
+  func grouped(_ query: QueryExecution) throws -> GroupedExpression {
+    let made = try grouped ?? GroupedExpression(self, query)
+    grouped = made
     return made
   }
 

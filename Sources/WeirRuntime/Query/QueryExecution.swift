@@ -15,6 +15,8 @@ package final class QueryExecution {
   var obstacle: String?
   /// Nil unless the rows are one part of the source.
   package var partOrder: PartOrder?
+  /// The values of groups that were not computed for all groups at once; empty without a profile.
+  var groupNotes: [String] = []
   /// The items by the column of the result where each begins; empty unless the query sorts.
   private var placed: [(item: PlannedItem, column: Int)] = []
 
@@ -41,6 +43,13 @@ package final class QueryExecution {
       if let roll = try rollCall() {
         throw ScriptError(.syntax, "`roll` belongs to a query with `context by`", at: roll.call.span)
       }
+      if let limit = try GroupLimit(self) {
+        try session.step(limit.text) {
+          let kept = try limit.keepRows(of: self, sorts: false)
+          partOrder?.rows = kept
+          session.profile?.add(rows: rows.rowCount)
+        }
+      }
       return try runPlain()
     }
     guard let profile = session.profile else { return try run(clause) }
@@ -48,7 +57,11 @@ package final class QueryExecution {
     return try profile.run("\(clause.kind.words) \(keys)") {
       let result = try run(clause)
       profile.add(rows: result.rowCount)
-      if let way = plan.groups?.way ?? plan.context?.way { profile.note(way) }
+      if !groupNotes.isEmpty {
+        profile.note(groupNotes.joined(separator: "; "))
+      } else if plan.groups != nil || plan.context != nil {
+        profile.note("all groups at once")
+      }
       return result
     }
   }
@@ -71,6 +84,7 @@ package final class QueryExecution {
   /// The rest of a query whose rows are in groups already.
   package func run(merged: MergedGroups) throws -> QueryResult {
     guard let group = plan.grouping else { return try merged.result(of: self) }
+    defer { if !groupNotes.isEmpty { session.profile?.note(groupNotes.joined(separator: "; ")) } }
     if group.kind == .pivot { return try PivotExecution(self, group, merged: merged).run() }
     return try GroupExecution(self, group, merged: merged).run()
   }

@@ -17,6 +17,7 @@ final class QueryGroups {
   private(set) lazy var rows: [Int] = chosen?.rows ?? grouping.rows(from: layout.starts)
   private(set) lazy var arranged = query.rows.arranged(rows)
   private var columns: [Int: Vector] = [:]
+  private var arrangedGrouping: RowGrouping?
 
   /// - Parameter order: the groups in the order in which they come; nil for that of their numbers.
   init(_ query: QueryExecution, _ grouping: RowGrouping, order: [Int]? = nil) {
@@ -54,6 +55,25 @@ final class QueryGroups {
   var rowCount: Int { chosen?.rows.count ?? grouping.rowCount }
   func range(_ group: Int) -> Range<Int> { offsets[group]..<offsets[group + 1] }
 
+  /// Whether each group has the rows that `grouping` gives it, in the order of the source.
+  var hasRowsOfSource: Bool { chosen == nil }
+
+  /// The groups of the arranged rows, numbered in the order in which they come.
+  func groupingOfArranged() throws -> RowGrouping {
+    if let arrangedGrouping { return arrangedGrouping }
+    let (numbers, offsets) = (try FixedVector(.int, count: groupCount), offsets)
+    for group in 0..<groupCount { numbers.pointer(Int32.self)[group] = Int32(group) }
+    guard let ids = try numbers.repeatedRuns(offsets) as? FixedVector else { preconditionFailure("ids are integers") }
+    let firstRows = (0..<groupCount).map { offsets[$0] < offsets[$0 + 1] ? offsets[$0] : -1 }
+    let made = RowGrouping(ids: ids, groupCount: groupCount, firstRows: firstRows, threads: grouping.threads)
+    arrangedGrouping = made
+    return made
+  }
+
+  /// Values by the numbers of the groups, in the order in which the groups come.
+  /// - Precondition: `hasRowsOfSource`.
+  func inOrderOfGroups(_ values: Vector) throws -> Vector { try order.map { try values.gather($0) } ?? values }
+
   // MARK: Columns
 
   /// A column in group order.
@@ -62,6 +82,18 @@ final class QueryGroups {
     let vector = try chosen == nil ? inGroupOrder(try query.rows.column(index)) : arranged.column(index)
     columns[index] = vector
     return vector
+  }
+
+  /// The values of a row-wise expression in group order; nil when it gives no column.
+  func column(of expression: PlannedExpression) throws -> Vector? {
+    let bound = try expression.bound(query)
+    if let own = bound.node as? ColumnNode { return try column(own.index).sharingHeader() }
+    guard chosen != nil else {
+      return try query.evaluate(bound).vector.flatMap { $0.count == rowCount ? try inGroupOrder($0) : nil }
+    }
+    let few = QueryExecution(query.plan, query.source, query.frame)
+    few.rows = arranged
+    return try few.evaluate(bound).vector.flatMap { $0.count == rowCount ? $0 : nil }
   }
 
   /// A vector with a value for each row, in group order.
@@ -101,7 +133,30 @@ final class QueryGroups {
     return result
   }
 
-  /// Evaluates an expression on the rows of each group.
+  /// The number of rows of each group, in the order in which they come.
+  func sizes() throws -> Vector {
+    guard let offsets = chosen?.offsets else { return try inOrderOfGroups(rowCounts()) }
+    let result = try FixedVector(.int, count: groupCount)
+    for group in 0..<groupCount { result.pointer(Int32.self)[group] = Int32(offsets[group + 1] - offsets[group]) }
+    return result
+  }
+
+  /// Hands on the value of an expression for each group.
+  /// - Parameter values: those that `GroupEvaluation` has found; without them the expression is interpreted.
+  func forEachGroup(
+    _ expression: PlannedExpression, _ values: ValuesByGroup?, _ body: (Int, borrowing Cell) throws -> Void
+  ) throws {
+    guard let values else { return try forEachGroup(try expression.bound(query), body) }
+    let offsets = offsets
+    for group in 0..<groupCount {
+      try query.session.checkCancellation()
+      do { try body(group, values.cell(of: group, rows: offsets[group]..<offsets[group + 1])) } catch {
+        throw ScriptError(error, at: expression.span)
+      }
+    }
+  }
+
+  /// Interprets an expression on the rows of each group.
   func forEachGroup(_ bound: BoundExpression, _ body: (Int, borrowing Cell) throws -> Void) throws {
     let slices: RowSlices
     do {

@@ -36,6 +36,10 @@ package final class QueryPlan {
   var sorting: SortPlan?
   var properties: ExpressionProperties?
   var independence: RowIndependence?
+  var groupOrder: GroupOrder??
+  /// Nil when the reader needs the rows of all ranks.
+  private(set) var rankLimit: RankLimit?
+  private var limited: QueryPlan?
   /// The conjuncts of the conditions, for the planner.
   package private(set) lazy var terms = ConditionTerms(statement.conditions, scope, columns)
   /// The terms of a decorrelated subquery, where the columns of the query around follow the own ones.
@@ -105,6 +109,17 @@ package final class QueryPlan {
       whole.types, whole.hidden, whole.key, whole.isPartitioned, whole.meanings
     )
     items = whole.items
+    rankLimit = whole.rankLimit
+  }
+
+  /// The plan for a reader that needs no rows of a greater rank.
+  func limited(to limit: RankLimit?) -> QueryPlan {
+    guard limit != rankLimit else { return self }
+    if let limited, limited.rankLimit == limit { return limited }
+    let made = QueryPlan(self) { _ in }
+    made.rankLimit = limit
+    limited = made
+    return made
   }
 
   private static func grouping(_ statement: SelectStatement) throws -> GroupingClause? {

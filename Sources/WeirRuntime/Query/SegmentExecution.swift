@@ -94,13 +94,13 @@ struct SegmentExecution {
     if case .combine(let merging) = split.step {
       let units = merging.hasConstants ? pieces.indices.map { [$0] } : units(Array(pieces.indices), of: pieces)
       // One unit has nothing to be merged with.
-      guard try units.count > 1 || skipsBlocks() else { return try concatenated() }
+      guard try units.count > 1 || skipsBlocks() else { return try concatenated(nil) }
       if let result = try aggregates(merging, units) { return result }
       try split.dropCombine()
       profile?.note(split.text)
     }
     // The rows of a key are together in a unit if the partitions agree with the keys, and else among all rows.
-    return try (plan.grouping == nil ? nil : unitsOfGroups(split)).map(groups) ?? concatenated()
+    return try (plan.grouping == nil ? nil : unitsOfGroups(split)).map(groups) ?? concatenated(split.limit)
   }
 
   private var hasBlocks: Bool { SegmentRows(segments.view.shape, pieces).hasBlocks }
@@ -135,8 +135,8 @@ struct SegmentExecution {
   }
 
   /// The conditions by unit, and the other clauses over all rows that they leave.
-  private func concatenated() throws -> QueryResult {
-    let query = try execution(plan.ofFilteredRows, selected())
+  private func concatenated(_ limit: GroupLimit?) throws -> QueryResult {
+    let query = try execution(plan.ofFilteredRows, selected(limit))
     if pieces.count > 1, query.source.rowCount > Self.unitRowsMin {
       try frame.session.attempt?.require(bytes: query.source.rowCount * (try leastWidth()))
     }
@@ -314,7 +314,7 @@ struct SegmentExecution {
   // MARK: Rows
 
   /// The selected rows of each partition, without most of those that `top` or `limit` leaves out.
-  private func selected() throws -> [SegmentRows.Piece] {
+  private func selected(_ groupLimit: GroupLimit?) throws -> [SegmentRows.Piece] {
     let isLarge = isLarge
     if isLarge, statement.grouping.isEmpty, statement.order.isEmpty, !statement.isDistinct,
       let shown = try LimitedRows(shape), !shown.fromEnd
@@ -322,13 +322,20 @@ struct SegmentExecution {
       return try leading(shown.count)
     }
     var candidates = isLarge ? try CandidateRows(shape) : nil
-    guard !statement.conditions.isEmpty || candidates != nil else { return pieces }
+    var limit = isLarge ? groupLimit : nil
+    var fruitlessRows = 0
+    guard !statement.conditions.isEmpty || candidates != nil || limit != nil else { return pieces }
     let narrowed = try candidates?.narrow(pieces, shape, filtered: filtered) ?? pieces
     var left: [SegmentRows.Piece] = []
     for unit in units(Array(narrowed.indices), of: narrowed) {
       let members = unit.map { narrowed[$0] }
       let query = try filtered(members)
       try candidates?.choose(in: query)
+      if let own = limit {
+        fruitlessRows = try own.keepRows(of: query) == nil ? fruitlessRows + query.rows.rowCount : 0
+        // The groups are so small in each unit that only all rows together have some to leave out.
+        if fruitlessRows > Self.unitRowsMin { limit = nil }
+      }
       left += SegmentRows.split(query.rows.parts[0], members)
     }
     return left

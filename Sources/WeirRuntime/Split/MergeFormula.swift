@@ -79,8 +79,10 @@ final class BoundFormula {
   }
 
   private func values(_ expression: PlannedExpression, _ groups: QueryGroups) throws -> Vector {
+    let known = try GroupEvaluation(groups).values(of: expression)
+    if case .scalars(let column)? = known { return column }
     let values = AnyVector(capacity: groups.groupCount)
-    try groups.forEachGroup(try expression.bound(groups.query)) { _, value in values.push(value.copy()) }
+    try groups.forEachGroup(expression, known) { _, value in values.push(value.copy()) }
     return try ResultAssembly.collapsed(values)
   }
 

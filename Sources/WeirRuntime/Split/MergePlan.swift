@@ -38,6 +38,8 @@ package final class MergePlan {
   private(set) var wholes: [WholeAggregate.Plan] = []
   /// Whether the rows do not fit into memory. The plan then also merges where that is slower than gathering them.
   let isOfParts: Bool
+  /// Whether an item is more than an elementwise expression, so that `count(1)` sees all rows at once.
+  private var hasCalls = false
   /// The arguments of the aggregates, and their conditions.
   private(set) var argumentChecks: [RowCheck] = []
   /// The keys, and the other expressions that are computed row by row.
@@ -127,6 +129,7 @@ package final class MergePlan {
     for item in statement.order where item.expression.integerLiteral == nil && !isResultColumn(item.expression) {
       if try clause == nil || !admit(item.expression, query) { return false }
     }
+    guard isOfParts || !hasCalls || !hasConstants else { return false }
     return clause != nil || !aggregations.isEmpty || !wholes.isEmpty
   }
 
@@ -147,13 +150,17 @@ package final class MergePlan {
       scalars += split.scalars
       return true
     }
-    guard isOfParts else { return false }
+    guard isOfParts || !keys.isEmpty else { return false }
     // Any other expression is evaluated for each group, and may read the rows only through aggregates.
     let rest = try MergedGroups.replacingCalls(in: expression) { call in
       try self.admitAggregate(call, query) ? Expression(.constant(.null), span: call.span) : nil
     }
     let properties = ExpressionProperties(rest, query.binder)
     guard !properties.readsColumns else { return false }
+    // Rows that fit are gathered for anything but built-in functions of aggregates, all of which are evaluated.
+    let isPlain = !properties.hasOpenType && !properties.hasSubquery && !expression.skipsOperands
+    guard isOfParts || isPlain else { return false }
+    hasCalls = true
     subqueries += try query.binder.bind(rest).subqueries
     return true
   }
@@ -272,6 +279,20 @@ package final class MergePlan {
     var hasRows = [Bool](repeating: false, count: grouping.groupCount)
     for row in isFilled.indices where isFilled[row] { hasRows[Int(ids[row])] = true }
     return isFilled.indices.filter { isFilled[$0] || !hasRows[Int(ids[$0])] && grouping.firstRows[Int(ids[$0])] == $0 }
+  }
+}
+
+extension Expression {
+  /// Whether it has an operator that may leave an operand unevaluated.
+  fileprivate var skipsOperands: Bool {
+    var isFound = false
+    let finder = TreeRewriter { part in
+      if case .conditional = part.kind { isFound = true }
+      return nil
+    }
+    // The rewriter throws only what its closure throws.
+    _ = try? finder.rewrite(self)
+    return isFound
   }
 }
 

@@ -35,6 +35,8 @@ package struct SplitPlan {
   private(set) var filter: Step?
   /// The step of the items, the grouping and `having`.
   package private(set) var step = Step.map
+  /// The partial step before an exchange, which leaves the top rows of each group; nil when all rows are needed.
+  private(set) var limit: GroupLimit?
   private let query: QueryExecution
   private let runner: Runner
   private let rowCount: Int?
@@ -53,6 +55,10 @@ package struct SplitPlan {
     }
     if !query.plan.conditions.isEmpty { filter = .map }
     step = try mergePlan().map { .combine($0) } ?? stepWithoutMerging()
+    guard runner == .partitions || runner == .spilling else { return }
+    limit = try query.frame.tolerating { try GroupLimit(query) } ?? nil
+    // The top rows of all are few enough to be brought together.
+    if limit?.hasKeys == false { step = .exchange([]) }
   }
 
   /// The plan for the first part, whose types were unknown before.
@@ -86,7 +92,7 @@ package struct SplitPlan {
     return switch step {
     case .map: "map"
     case .combine(let merging): first + "combine" + by(merging.keys)
-    case .exchange(let keys): first + "exchange" + by(keys)
+    case .exchange(let keys): first + (limit.map { $0.text + ", " } ?? "") + "exchange" + by(keys)
     case .gather(let obstacle): first + "gather: " + obstacle.text
     }
   }

@@ -40,10 +40,10 @@ extension ScienceCatalog {
       }),
     Builtin("valueAtRisk(returns, method, [confidenceLevel=0.95])", isAggregate: true) { call in
       .double(abs(try ReturnRisk(call).valueAtRisk))
-    },
+    }.with(.volatile),
     Builtin("condValueAtRisk(returns, method, [confidenceLevel=0.95])", isAggregate: true) { call in
       .double(abs(try ReturnRisk(call).conditional))
-    },
+    }.with(.volatile),
     Builtin("ns(maturity, yield, [method='nm'], [maxIter], [bounds], [initialGuess], [seed])") { call in
       try fitYields(call, start: [0.01, 0.01, 0.01, 1])
     },

@@ -10,6 +10,8 @@ package final class DerivedTable {
   private var columns: [ResultColumns.Column]
   /// Whether the subquery was given up in memory.
   private var isLarge = false
+  /// Nil unless the subquery has ranks, which a condition may limit.
+  private var ranking: GroupOrder?
   /// The tables of `with` that the subquery sees.
   private let commonTables: [String: CommonTableNode]
 
@@ -33,7 +35,7 @@ package final class DerivedTable {
       return (query, try frame.tolerating { try ResultColumns.of(query.shape) } ?? nil)
     }
     let table = DerivedTable(query, columns?.columns ?? [], tables)
-    if columns == nil, let rows = try table.resultIfItFits() {
+    if columns == nil, try !table.waitsForRankLimit(), let rows = try table.resultIfItFits() {
       let snapshot = try TableSnapshot(names: try common?.names(for: rows.names) ?? rows.names, columns: rows.columns)
       return OpenSource(SourceRows(snapshot, name: name), name: name, span: node.span)
     }
@@ -47,6 +49,22 @@ package final class DerivedTable {
 
   var tableRowsMax: Int { query.source.tableRowsMax }
   var readsLargeRows: Bool { isLarge || query.source.hasLargeSubquery }
+
+  /// Whether the subquery has ranks. It then knows the names of its columns.
+  private func waitsForRankLimit() throws -> Bool {
+    try query.node.running(seeing: commonTables) {
+      guard query.shape.plan.grouping == nil, let order = try GroupOrder.of(query.shape) else { return false }
+      ranking = order
+      columns = try query.shape.items().map {
+        ResultColumns.Column(name: $0.names[0], value: nil, item: nil, isRequired: true)
+      }
+      return true
+    }
+  }
+
+  private func limitRanks(by implied: [Predicate]) throws {
+    if let ranking { query.limitRanks(to: try ranking.limit(implied: implied, query.frame)) }
+  }
 
   /// Nil for a subquery that has to hand on parts. It then knows the names of its columns.
   private func resultIfItFits() throws -> TableSnapshot? {
@@ -90,6 +108,7 @@ package final class DerivedTable {
     _ take: (SourceRows) throws -> Void
   ) throws {
     let (node, frame) = (query.node, query.frame)
+    try limitRanks(by: implied)
     let operations = node.statement.setOperations
     let isDistinct = operations.last?.isAll == false
     guard operations.allSatisfy({ $0.kind == .union && ($0.isAll || isDistinct) }),
@@ -156,6 +175,7 @@ package final class DerivedTable {
 
   private func result(implied: [Predicate], items: [Int]?) throws -> TableSnapshot {
     let (node, frame) = (query.node, query.frame)
+    try limitRanks(by: implied)
     return try frame.session.step("select") {
       try node.running(seeing: commonTables) {
         let onSource = implied.compactMap { $0.implied { columns[$0].value } }
