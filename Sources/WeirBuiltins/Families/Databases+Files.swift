@@ -14,13 +14,15 @@ extension StandardCatalog {
       guard let name = call.has(2) && !call[2].isVoid ? try call.string(2) : call.argumentName(1) else {
         throw KernelError.arguments("saveTable: `tableName` is needed for a table without a name")
       }
+      let appends = try call.bool(3, default: false)
       if let folder = call[0].stringValue, !folder.isEmpty, !folder.hasPrefix("dfs://"),
         try !call.session.databases.exists(folder)
       {
+        try DatabaseCatalog.requireTableName(name)
         _ = try call.session.databases.make(folder, levels: [])
       }
       let database = try DatabasePaths.database(call, 0)
-      try call.session.databases.save(rows, as: name, in: database, appends: try call.bool(3, default: false))
+      try call.session.databases.save(rows, as: name, in: database, appends: appends)
       return .missing
     },
     Builtin("savePartition(dbHandle, table, tableName, [compression=true])") { call in
