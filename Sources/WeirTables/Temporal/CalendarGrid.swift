@@ -60,14 +60,12 @@ extension CalendarGrid {
     }
   }
 
-  /// The same for functions such as `businessMonthEnd`: a weekend at the border of a month or quarter belongs to it.
+  /// The same for functions such as `businessMonthBegin`: a weekend at the start of a month or quarter belongs to it.
   /// Years begin with their first business day, as `businessYearBegin` documents.
   package func indexOfPeriod(around day: Int) -> Int {
     switch self {
     case .periodBegin(let months, let start, true) where months < 12:
       CalendarGrid.periodBegin(months: months, startingMonth: start, isBusiness: false).index(of: day)
-    case .periodEnd(let months, let end, true):
-      CalendarGrid.periodEnd(months: months, endingMonth: end, isBusiness: false).index(of: day)
     default: index(of: day)
     }
   }
@@ -153,8 +151,7 @@ extension CalendarGrid {
   package func day(of day: Int, origin: Int, step: Int) -> Int {
     let index = indexOfPeriod(around: day)
     guard step > 1 else { return self.day(index) }
-    // Ends are counted from the first that is not before `origin`: a month may go on behind its last business day.
-    let start = isEnd ? self.index(of: origin) : indexOfPeriod(around: origin)
+    let start = indexOfPeriod(around: origin)
     let distance = isEnd ? -floorDivide(start - index, step) : floorDivide(index - start, step)
     return self.day(start + distance * step)
   }
