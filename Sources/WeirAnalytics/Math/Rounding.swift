@@ -24,6 +24,7 @@ package enum Rounding {
   package static func toIntegers(_ value: borrowing Cell, _ rule: Rule) throws -> Cell {
     try OperatorKernel.mapElements(value, rule.rawValue) { vector in
       if vector.type.isIntegerLike { return vector }
+      if vector.type.isDecimal, vector.storage.isFixedWidth { return try integers(ofDecimals: vector, rule) }
       let source = try ElementMath.doubles(vector, rule.rawValue)
       let result = try FixedVector(.long, count: source.count)
       let values = source.pointer(Double.self)
@@ -36,6 +37,29 @@ package enum Rounding {
       }
       return result
     }
+  }
+
+  private static func integers(ofDecimals vector: Vector, _ rule: Rule) throws -> Vector {
+    let unit: Int128 = DecimalScale.power(vector.scale)
+    let result = try FixedVector(.long, count: vector.count)
+    let target = result.pointer(Int64.self)
+    for row in 0..<vector.count {
+      try Interruption.check(atRow: row)
+      guard let value = DecimalElements.unscaled(vector, row) else {
+        target[row] = Int64.null
+        continue
+      }
+      let (whole, rest) = value.quotientAndRemainder(dividingBy: unit)
+      let leavesZero: Bool
+      switch rule {
+      case .floor: leavesZero = rest < 0
+      case .ceil: leavesZero = rest > 0
+      case .round: leavesZero = rest.magnitude * 2 >= unit.magnitude
+      }
+      let rounded: Int128 = leavesZero ? whole + value.signum() : whole
+      target[row] = Int64(exactly: rounded) ?? Int64.null
+    }
+    return result
   }
 
   /// Rounds to `digits` digits after the point. The result is DOUBLE; a FLOAT stays FLOAT, a DECIMAL keeps its type and

@@ -21,7 +21,7 @@ extension Cell {
     switch type.category {
     case .floating: return Cell.rounded(rawDouble)
     case .logical, .integral, .temporal: return rawInteger
-    case .decimal: return Cell.rounded(decimalAsDouble())
+    case .decimal: return decimalAsInt64()
     default: throw KernelError.type("an integer is expected, got a \(type.name)")
     }
   }
@@ -31,6 +31,16 @@ extension Cell {
     let rounded = value.rounded(.toNearestOrAwayFromZero)
     guard rounded > -9.223372036854775e18, rounded < 9.223372036854775e18 else { return .null }
     return Int64(rounded)
+  }
+
+  /// Rounds half away from zero, and answers null for what no LONG can hold.
+  @inline(never)
+  private func decimalAsInt64() -> Int64 {
+    let value: Int128 = unscaledDecimal
+    let unit: Int128 = DecimalScale.power(scale)
+    let (whole, rest) = value.quotientAndRemainder(dividingBy: unit)
+    let nearest: Int128 = rest.magnitude * 2 >= unit.magnitude ? whole + value.signum() : whole
+    return Int64(exactly: nearest) ?? Int64.null
   }
 
   private func decimalAsDouble() -> Double {
