@@ -91,8 +91,9 @@ extension StandardCatalog {
         names += snapshot.names
         columns += snapshot.columns.map { $0.sharingHeader() }
       } else if let matrix = call[index].matrix {
+        let variable = call.session.legacy.numbersMatrixColumns ? nil : call.argumentName(index)
         for column in 0..<matrix.columns {
-          names.append(matrix.columnLabels?.text(at: column) ?? "C\(names.count)")
+          names.append(matrix.columnLabels?.text(at: column) ?? variable.map { "\($0)\(column)" } ?? "C\(names.count)")
           columns.append(matrix.column(column))
         }
       } else if let parts = expandedTuple(call[index], rows: rows) {

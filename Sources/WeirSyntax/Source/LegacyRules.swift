@@ -78,6 +78,8 @@ extension LegacyRules {
   package var joinsTextsOfTuples: Bool { isUpTo5 }
   /// Several scalars that a function with `@jit` returns are a vector.
   package var joinsResultsOfJIT: Bool { isUpTo5 }
+  /// `table` calls the columns of a matrix `C0`, `C1`, and not after its variable.
+  package var numbersMatrixColumns: Bool { isUpTo5 }
   /// A bar that ends after midnight has a time of day beyond 24 hours.
   package var overflowsBarsOfDay: Bool { isUpTo5 }
 }
