@@ -84,7 +84,7 @@ extension StandardCatalog {
     let rows = try rowCount(call, first)
     var names: [String] = []
     var columns: [Vector] = []
-    var indexed: [Int] = []
+    var spareNames: [Int: String] = [:]
     for index in first..<call.count {
       guard call.has(index) else { throw KernelError.arguments("\(call.name): argument \(index + 1) is missing") }
       if let snapshot = call[index].table?.snapshot {
@@ -93,6 +93,7 @@ extension StandardCatalog {
       } else if let matrix = call[index].matrix {
         let variable = call.session.legacy.numbersMatrixColumns ? nil : call.argumentName(index)
         for column in 0..<matrix.columns {
+          if matrix.columnLabels == nil { spareNames[names.count] = "C\(names.count)" }
           names.append(matrix.columnLabels?.text(at: column) ?? variable.map { "\($0)\(column)" } ?? "C\(names.count)")
           columns.append(matrix.column(column))
         }
@@ -102,14 +103,14 @@ extension StandardCatalog {
           columns.append(part.sharingHeader())
         }
       } else {
-        if call.hasIndexedName(index), call[index].vector?.label == nil { indexed.append(names.count) }
+        if call.hasIndexedName(index), call[index].vector?.label == nil { spareNames[names.count] = "col\(names.count)" }
         names.append(columnName(call, index) ?? "col\(names.count)")
         columns.append(try column(call, index, rows: rows))
       }
     }
-    // `table(t[name], u[name])`: where names clash, such columns are named by their positions.
-    if !indexed.isEmpty, Set(names.map { $0.lowercased() }).count < names.count {
-      for position in indexed { names[position] = "col\(position)" }
+    // `table(t[name], u[name])` and `table(m, m)`: where names clash, such columns are named by their positions.
+    if !spareNames.isEmpty, Set(names.map { $0.lowercased() }).count < names.count {
+      for (position, name) in spareNames { names[position] = name }
     }
     return try Table(names: names, columns: columns)
   }
