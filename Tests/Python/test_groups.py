@@ -99,6 +99,9 @@ def test_an_item_has_the_values_of_the_interpreter(tmp_path):
 def test_batches_of_groups_are_joined(tmp_path):
     cases = [(FORMS[0], item) for item in ["concat(m, '')", "sum(deltas(k))", "iif(first(id) < 30000, 1, 2.5) / 2"]]
     cases += [("select {} as c from t context by side", "prev(m)")]
+    # Each group chooses the function, which only the thread of the session may call.
+    chosen = "segmentby(case when first(side) > 0 then cumsum else cummax end, k, id / 500)"
+    cases += [("select {} as c from t context by id / 5000", chosen)]
     queries = [form.format(item) for form, item in cases]
     expected = answers(tmp_path, [form.format(f"same({item})") for form, item in cases], rows=40_000)
     assert differing(queries, answers(tmp_path, queries, rows=40_000), expected) == []

@@ -29,7 +29,8 @@ final class GroupCalls: @unchecked Sendable {
     frame = query.frame
     constants = ArgumentList(capacity: arguments.count)
     indices = operation.operands.map { _ in 0 }
-    isConcurrent = function.declaration.isConcurrentOnColumns
+    // A function that differs from group to group is an operand, and is called through the session.
+    isConcurrent = function.declaration.isConcurrentOnColumns && !function.declaration.callsArguments
     for (index, argument) in arguments.enumerated() {
       if let operand = argument as? ColumnNode {
         indices[operand.index] = index
