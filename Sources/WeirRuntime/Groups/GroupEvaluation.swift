@@ -169,8 +169,9 @@ final class GroupEvaluation {
     for (index, operand) in operands.enumerated() {
       cells[index] = .vector(try hasRows && operand.isScalars ? operand.vector.repeatedRuns(offsets) : operand.vector)
     }
-    guard let column = try query.frame.evaluate(operation.node, over: cells.cells).vector, column.hasScalarType,
-      column.count == (hasRows ? offsets[groupCount] : groupCount),
+    let count = hasRows ? offsets[groupCount] : groupCount
+    guard let column = try query.frame.evaluate(operation.node, over: cells.cells, rowCount: count).vector,
+      column.hasScalarType, column.count == count,
       let all = hasRows ? .rows(column) : try ValuesByGroup(elementsOf: column)
     else { return nil }
     let samples = try Self.samples(of: operands.filter(\.isScalars).map(\.vector))
