@@ -45,7 +45,7 @@ struct MetricsPage {
       counter: "request_seconds", "The time that requests took.",
       totals.map { (["protocol": $0], "\(Double($1.nanoseconds) / 1e9)") })
     add(gauge: "requests_running", "The rows of getRunningQueries.", ConsoleJobs.of(server.site).runningCount)
-    add(gauge: "connections", "Open connections of both ports.", server.resources.connectionCount)
+    add(gauge: "connections", "Open connections of all ports.", server.resources.connectionCount)
     add(counter: "tls_errors", "Connections that failed in TLS.", [([:], "\(server.tlsFailureCount)")])
   }
 
