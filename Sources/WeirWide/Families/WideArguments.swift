@@ -84,8 +84,7 @@ enum WideArguments {
     var record = try encoded(kind, table.schema, call)
     try onDisk {
       try table.write(&record, at: WideSite.of(call.session)) { record, shard, _ in
-        // A later write has taken the lock first. Its versions would hide these, although its condition missed them.
-        if try shard.files().lastTime / 1000 > record.now / 1000 { record = try encoded(kind, table.schema, call) }
+        if try shard.hasOvertaken(record) { record = try encoded(kind, table.schema, call) }
       }
     }
     return .missing

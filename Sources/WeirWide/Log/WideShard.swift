@@ -46,6 +46,10 @@ final class WideShard {
 
   // MARK: Writing
 
+  /// Whether a later write has taken the lock first. Its versions would hide those of the record, although its
+  /// condition has missed them, so the record must be encoded again.
+  func hasOvertaken(_ record: WriteBuilder) throws -> Bool { try files().lastTime / 1000 > record.now / 1000 }
+
   /// Appends a record, and sets its time: `earliest`, but later than that of the last record.
   /// - Throws: `.io`; then nothing was appended.
   func append(_ record: inout [UInt8], earliest: Int64) throws {

@@ -132,10 +132,10 @@ final class WideTable: @unchecked Sendable {
   }
 
   /// Writes one record for each of `count` rows. All are encoded first, so that a bad row changes nothing.
-  /// - Parameter record: gives the write of a row; nil for none.
-  func write(rows count: Int, _ record: (Int, any Clock) throws -> WriteBuilder?) throws {
+  /// - Parameter record: gives the write of a row. It may be called again, under the table's lock.
+  func write(rows count: Int, _ record: (Int, any Clock) throws -> WriteBuilder) throws {
     let site = try lastSite()
-    var records = try (0..<count).mapRows { try record($0, site.host.clock) }.compactMap { $0 }
+    var records = try (0..<count).mapRows { try record($0, site.host.clock) }
     for kind in Set(records.map(\.kind)) { try AccessGate.require(kind.access, to: schema.secured) }
     guard records.allSatisfy({ $0.bytes.count <= WriteBuilder.bytesMax }) else {
       throw KernelError.range("one write has at most \(WriteBuilder.bytesMax >> 20) MiB")
@@ -144,9 +144,13 @@ final class WideTable: @unchecked Sendable {
     for record in records { try options.check(record, schema) }
     try StopFlag.watching(nil) {
       for index in records.indices {
-        do { try onDisk { try write(&records[index], at: site) } } catch  where index > 0 {
-          throw KernelError.unknownOutcome(of: error)
-        }
+        do {
+          try onDisk {
+            try write(&records[index], at: site) { encoded, shard, _ in
+              if try shard.hasOvertaken(encoded) { encoded = try record(index, site.host.clock) }
+            }
+          }
+        } catch  where index > 0 { throw KernelError.unknownOutcome(of: error) }
       }
     }
   }
