@@ -172,6 +172,17 @@ def test_scripts_follow_the_options_and_they_survive_a_kill(server, client):
     assert cells(client, max_version=9) == [("new", 7)]
 
 
+def test_a_row_without_columns_expires(server, client):
+    create(client, time_to_live=3600)
+    client.put_row("t", ots.Row(KEY, []))
+    assert cells(client) == []
+    assert script(server, "exec count(*) from t where isNull(version)") == "1"
+    client.update_table("t", ots.TableOptions(1, 1))
+    time.sleep(1.1)
+    assert cells(client) is None
+    assert script(server, "exec count(*) from t") == "0"
+
+
 def test_the_sample_of_the_second_format(server):
     shutil.copytree(ROOT / "Tests/WeirWideTests/Homes/2", server.directory / "home")
     table = start(server).describe_table("t")

@@ -41,7 +41,7 @@ final class WideShard {
   /// Releases the file and the rows of a dropped table.
   func discard() { (log, cells, applied) = (nil, SortedCells(), nil) }
 
-  /// Makes the next access compute the rows again, because the table keeps another number of versions.
+  /// Makes the next access compute the rows again, because the options for versions have changed.
   func forgetRows() { (cells, applied) = (SortedCells(), nil) }
 
   // MARK: Writing
@@ -141,7 +141,7 @@ final class WideShard {
     var count = 0
     while let record = try cursor.next() {
       applied = nil
-      try cells.apply(record, schema, versionsMax: options.versionsMax)
+      try cells.apply(record, schema, options)
       applied = cursor.position
       count += 1
       try Interruption.check(atRow: count)

@@ -5,6 +5,7 @@ import WeirTables
 ///
 /// All but the value are encoded so that the order of the bytes is the order of `select`, and so that the entries of a
 /// row or a column share a prefix. A row without columns has one entry, which ends with an empty column name.
+/// Under a time to live, the version of its write follows that name.
 typealias CellEntry = [UInt8]
 
 extension CellEntry {
@@ -40,6 +41,7 @@ extension CellEntry {
       }
       guard !reader.isAtEnd else { return try body(.null) }
       let version = ~(try reader.orderedInteger())
+      guard !reader.isAtEnd else { return try body(.null) }
       try body(column == keyTypes.count + 1 ? .integer(version) : try reader.value())
     }
   }

@@ -115,7 +115,7 @@ struct SortedCells: Sendable {
   }
 
   /// Applies one write.
-  mutating func apply(_ record: WriteRecord, _ schema: WideSchema, versionsMax: Int) throws {
+  mutating func apply(_ record: WriteRecord, _ schema: WideSchema, _ options: WideOptions) throws {
     var fields = record.fields
     var key: [UInt8] = []
     key.reserveCapacity(fields.bytes.count + 16)
@@ -135,7 +135,7 @@ struct SortedCells: Sendable {
     var endsWithValue = false
     while !fields.isAtEnd {
       let change = try CellChange(&fields)
-      apply(change, to: &key, versionsMax: versionsMax)
+      apply(change, to: &key, versionsMax: options.versionsMax)
       key.removeLast(key.count - keyLength)
       endsWithValue = change.operation == .update
       isRowKept = isRowKept || endsWithValue
@@ -144,6 +144,7 @@ struct SortedCells: Sendable {
     let index = bound(key)
     guard !has(key, at: index) else { return }
     key.add(ordered: emptyName)
+    if options.expires { key.add(ordered: .integer(~(record.time / 1000))) }
     insert(key, at: index)
   }
 

@@ -29,7 +29,7 @@ struct StoredRow {
       guard let version else { continue }
       var name: [UInt8] = []
       try entry.withField(keyTypes.count, keyTypes: keyTypes) { if case .text(let bytes) = $0 { name += bytes } }
-      cells.append(Version(name: name, time: version, entry: entry))
+      if !name.isEmpty { cells.append(Version(name: name, time: version, entry: entry)) }
     }
     guard let last else { return nil }
     self.keyTypes = keyTypes

@@ -29,18 +29,20 @@ struct WideOptions: Sendable, Equatable {
   /// This deviation stands for no limit.
   static let deviationSecondsMax = Int64.max / 1_000_000
 
+  var expires: Bool { timeToLiveSeconds >= 0 }
+
   /// The oldest version that has not expired; nil without a time to live.
   /// - Parameter now: microseconds since 1970 UTC.
-  func oldestVersion(at now: Int64) -> Int64? { timeToLiveSeconds < 0 ? nil : now / 1000 - timeToLiveSeconds * 1000 }
+  func oldestVersion(at now: Int64) -> Int64? { expires ? now / 1000 - timeToLiveSeconds * 1000 : nil }
 
   /// - Throws: `.value` for a write that the options forbid.
   func check(_ record: WriteBuilder, _ schema: WideSchema) throws {
     guard allowsUpdates || record.kind != .update else {
       throw KernelError.value("the wide table `\(schema.name)` allows no updates: its option allow_update is false")
     }
-    guard timeToLiveSeconds >= 0 || deviationSeconds < Self.deviationSecondsMax else { return }
+    guard expires || deviationSeconds < Self.deviationSecondsMax else { return }
     let now = record.now / 1_000_000
-    let past = timeToLiveSeconds < 0 ? deviationSeconds : min(timeToLiveSeconds, deviationSeconds)
+    let past = expires ? min(timeToLiveSeconds, deviationSeconds) : deviationSeconds
     let valid = (now - past) * 1000..<(now + max(deviationSeconds, 1)) * 1000
     try record.bytes.withUnsafeBytes { bytes in
       var fields = try WriteRecord(bytes).fields

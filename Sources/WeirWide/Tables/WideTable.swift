@@ -79,7 +79,7 @@ final class WideTable: @unchecked Sendable {
     try AccessGate.require(.read, to: schema.secured)
     return try reading {
       let rows = try shards.map { try $0.rows(schema, options) }
-      guard options.timeToLiveSeconds >= 0 else { return (rows, nil) }
+      guard options.expires else { return (rows, nil) }
       return (rows, options.oldestVersion(at: try lastSite().host.clock.wallMicroseconds()))
     }
   }
@@ -117,7 +117,9 @@ final class WideTable: @unchecked Sendable {
   }
 
   private func adopt(_ next: WideOptions) {
-    if next.versionsMax != options.versionsMax { for shard in shards { shard.forgetRows() } }
+    if next.versionsMax != options.versionsMax || next.expires != options.expires {
+      for shard in shards { shard.forgetRows() }
+    }
     options = next
   }
 
