@@ -47,7 +47,7 @@ package enum HTTPClient {
       [("Host", authority), ("Content-Length", String(body.count)), ("Connection", "close")] + own)
     let head = HTTPRequestHead(version: .http1_1, method: method, uri: path, headers: headers)
     // A name may have several addresses; only the one that answers gets the handlers.
-    ClientBootstrap(group: loop).connect(host: host, port: port).flatMapThrowing { channel in
+    let begin: @Sendable (any Channel) throws -> Void = { channel in
       if let tls { try channel.pipeline.syncOperations.addHandler(TLSHandler(client: tls, host: host)) }
       try channel.pipeline.syncOperations.addHTTPClientHandlers()
       try channel.pipeline.syncOperations.addHandler(ResponseCollector(answer))
@@ -58,7 +58,11 @@ package enum HTTPClient {
       if let timeout {
         channel.eventLoop.scheduleTask(in: timeout) { answer.fail(KernelError(.io, "it took too long")) }
       }
-    }.cascadeFailure(to: answer)
+    }
+    // On the loop, the callback is in place before the connection is, so an early refusal is not missed.
+    loop.next().execute {
+      ClientBootstrap(group: loop).connect(host: host, port: port).flatMapThrowing(begin).cascadeFailure(to: answer)
+    }
     if isInterruptible { try waitInterruptibly(for: answer) }
     do { return try answer.futureResult.wait() } catch {
       let cause = (error as? NIOConnectionError)?.connectionErrors.first?.error ?? error
