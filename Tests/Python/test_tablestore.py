@@ -450,6 +450,22 @@ def test_remote_jobs_export_what_local_jobs_do_through_a_restart(server, client)
         assert error in outcome(job(*where, first, end, "--remote", **parameters), 1)[1]
 
 
+def test_a_remote_job_checks_the_certificate(server, client, monkeypatch):
+    create(client)
+    switch_stream(Wire(server.tablestore_port), 24)
+    client.delete_row("t", KEY, None)
+    server.stop()
+    words = "req -x509 -newkey ed25519 -nodes -keyout key.pem -out cert.pem -subj /CN=a -addext"
+    command = ["openssl", *words.split(), "subjectAltName=IP:127.0.0.1"]
+    subprocess.run(command, cwd=server.directory, check=True, capture_output=True)
+    start(server, "--tls-cert", server.directory / "cert.pem", "--tls-key", server.directory / "key.pem")
+    arguments = server.directory, server.tablestore_port, 0, now(), "--remote"
+    parameters = {"endpoint": f"https://127.0.0.1:{server.tablestore_port}", "maxRetries": 0}
+    assert "certificate of the server is refused" in outcome(job(*arguments, **parameters), 1)[1]
+    monkeypatch.setenv("SSL_CERT_FILE", str(server.directory / "cert.pem"))
+    assert outcome(job(*arguments, **parameters))[0] == ["1,null,null,null,DR"]
+
+
 def test_a_stored_iterator_expires_with_its_records(server):
     def write(hours_ago, text):
         clock = str(now() - int(hours_ago * 3_600_000))
