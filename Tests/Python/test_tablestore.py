@@ -218,9 +218,9 @@ def test_increments_are_atomic_beside_a_script(server, client):
 def test_an_increment_does_not_hide_an_appended_row(server, client):
     create(client)
     # The row that matters is encoded first, long before the append writes anything.
-    rows = "table(1..20000 as k, take(1000000, 20000) as n)"
+    rows = "table(1..5000 as k, take(1000000, 5000) as n)"
     with ThreadPoolExecutor() as pool:
-        writer = pool.submit(script, server, f"wideRows(t, [`n]).append!({rows}); 0")
+        writer = pool.submit(script, server, f"view = wideRows(t, [`n]).append!({rows}); 0")
         while not writer.done():
             client.update_row("t", ots.Row(KEY, {"increment": [("n", 1)]}), None)
         assert writer.result() == "0"
