@@ -270,11 +270,13 @@ def test_requests_that_are_not_authentic_change_nothing(server):
         assert wire.post("PutRow", body, headers | {"x-ots-signature": forged})[0] == 403
     assert wire.post("PutRow", body, {"x-ots-date": "today"}) == (400, "OTSParameterInvalid")
     assert wire.post("PutRow", body.replace(plain, plain[:-1] + bytes([plain[-1] ^ 1])))[0] == 400
-    for length, status in [(len(body) + 1, b"400"), (9 << 20, b"413")]:
-        with socket.create_connection(("127.0.0.1", server.tablestore_port), timeout=5) as connection:
+    truncated = len(body) + 1
+    for length, ends, status in [(truncated, True, b"400"), (truncated, False, b"400"), (9 << 20, True, b"413")]:
+        with socket.create_connection(("127.0.0.1", server.tablestore_port), timeout=30) as connection:
             lines = "".join(f"{name}: {value}\r\n" for name, value in {**headers, "Content-Length": length}.items())
             connection.sendall(f"POST /PutRow HTTP/1.1\r\n{lines}\r\n".encode() + body)
-            connection.shutdown(socket.SHUT_WR)
+            if ends:
+                connection.shutdown(socket.SHUT_WR)
             assert connection.recv(12)[9:] == status
     assert cells(client) is None
     client.put_row("t", row)

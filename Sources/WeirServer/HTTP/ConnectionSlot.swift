@@ -7,6 +7,7 @@ package final class ConnectionSlot: Sendable {
   /// The uptime in nanoseconds by which the connection has to make progress; `.max` for none.
   private let deadline: Atomic<UInt64>
   private let headerDeadline: UInt64
+  private let progressSeconds: Atomic<Int>
   private let loginDeadline = NIODeadline.now() + ServerLimits.login
   private let awaitsLogin: Atomic<Bool>
   private let onTimeout = Mutex<(@Sendable (String) -> Void)?>(nil)
@@ -18,6 +19,7 @@ package final class ConnectionSlot: Sendable {
     self.resources = resources
     headerDeadline = (NIODeadline.now() + .seconds(Int64(resources.limits.headerSeconds))).uptimeNanoseconds
     deadline = Atomic(headerDeadline)
+    progressSeconds = Atomic(resources.limits.progressSeconds)
     awaitsLogin = Atomic(resources.limits.requiresLogin)
     let timer = channel.eventLoop.scheduleRepeatedTask(initialDelay: Self.tick, delay: Self.tick) { [self] timer in
       guard let reason = overdue else { return }
@@ -39,7 +41,7 @@ package final class ConnectionSlot: Sendable {
     let deadline = deadline.load(ordering: .relaxed)
     guard now.uptimeNanoseconds >= deadline else { return nil }
     if deadline == headerDeadline { return "no request within \(resources.limits.headerSeconds) seconds" }
-    return "no progress for \(resources.limits.progressSeconds) seconds"
+    return "no progress for \(progressSeconds.load(ordering: .relaxed)) seconds"
   }
 
   /// Sets the function that reports a missed deadline. It runs on the event loop; the channel closes a second later.
@@ -47,8 +49,13 @@ package final class ConnectionSlot: Sendable {
 
   /// Gives the connection `progressSeconds` for its next progress.
   package func noteProgress() {
-    let time = NIODeadline.now() + .seconds(Int64(resources.limits.progressSeconds))
+    let time = NIODeadline.now() + .seconds(Int64(progressSeconds.load(ordering: .relaxed)))
     deadline.store(time.uptimeNanoseconds, ordering: .relaxed)
+  }
+
+  /// Lowers `progressSeconds`, for a protocol whose messages are small.
+  func limitProgress(toSeconds seconds: Int) {
+    progressSeconds.store(min(seconds, resources.limits.progressSeconds), ordering: .relaxed)
   }
 
   /// Removes the deadline, while the connection is idle or its request runs.

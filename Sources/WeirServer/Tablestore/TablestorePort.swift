@@ -72,6 +72,7 @@ private final class TablestoreResponder: HTTPResponder {
     self.port = port
     self.server = server
     self.client = client
+    client?.slot.limitProgress(toSeconds: 5)
   }
 
   func screen(_ request: HTTPRequest) -> HTTPScreening {
