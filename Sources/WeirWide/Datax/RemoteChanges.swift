@@ -195,9 +195,11 @@ final class RemoteChanges: ChangeSource {
         export.lines.label(sequence, shard: id)
         try bytes.withUnsafeBytes { try export.add(try WriteRecord($0), shard: nil) }
       }
+      // A shard with children has an end, and is read up to it. Any other pauses at an empty page, unless the endpoint
+      // says whether there may be more.
+      let goesOn = hasChildren(id) && page.next != iterator || (page.mayHaveMore ?? !page.records.isEmpty)
       iterator = page.next
-      // An empty page is the present end of a shard, unless the endpoint says that there may be more.
-      if page.records.isEmpty ? page.mayHaveMore != true : page.mayHaveMore == false && !hasChildren(id) { break }
+      if !goesOn { break }
     }
     iterators[id] = iterator
   }
