@@ -75,7 +75,7 @@ import WeirRuntime
     "strReplace(repeat(\"x\", 40000), \"x\", repeat(\"y\", 40000))",
     "toJson(take([repeat(\"x\", 120000), 1], 2 * n))",
     "toStdJson(take([repeat(\"x\", 120000), 1], 2 * n))",
-    "string(take([repeat(\"x\", 120000), 1], 2 * n))",
+    "cast(take([repeat(\"x\", 120000), 1], 2 * n), STRING)",
     "rollingPanel(rows, 6000)",
     "adfuller(rows.v, 5900)",
     "pca(sqlDS(<select * from table(flat)>))",
