@@ -24,7 +24,7 @@ package enum Clipping {
   }
 
   private static func clipTable(_ table: Table, _ low: borrowing Cell, _ high: borrowing Cell) throws -> Cell {
-    let values = ValueColumns(table)
+    let values = NonKeyColumns(table)
     let (lows, highs) = (low.table?.snapshot.columns, high.table?.snapshot.columns)
     for bound in [lows, highs] where bound.map({ $0.count != values.snapshot.columns.count }) == true {
       throw KernelError.shape("clip: the limits must have as many columns as `X`")

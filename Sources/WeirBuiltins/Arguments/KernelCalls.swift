@@ -124,6 +124,6 @@ private enum TextMapping {
   }
 
   private static func applyToTable(_ table: Table, _ kernel: (Vector) throws -> Vector) throws -> Cell {
-    .table(try ValueColumns(table).map { $1.type.isLiteral || $1.type == .char ? try kernel($1) : $1 })
+    .table(try NonKeyColumns(table).map { $1.type.isLiteral || $1.type == .char ? try kernel($1) : $1 })
   }
 }

@@ -45,7 +45,7 @@ enum RowArguments {
 
   private static func columns(_ cell: borrowing Cell, _ call: borrowing Call, _ index: Int) throws -> [Vector] {
     if let matrix = cell.matrix { return (0..<matrix.columns).map { matrix.column($0) } }
-    if let table = cell.table.map({ ValueColumns($0) }) {
+    if let table = cell.table.map({ NonKeyColumns($0) }) {
       return usedColumns(of: table).map { table.snapshot.columns[$0] }
     }
     if let tuple = cell.tuple { return try elements(tuple) }
@@ -57,7 +57,7 @@ enum RowArguments {
 
   /// The indices of the columns that make up a row: the value columns without strings, or all of them if there is no
   /// such column.
-  private static func usedColumns(of table: ValueColumns) -> [Int] {
+  private static func usedColumns(of table: NonKeyColumns) -> [Int] {
     let columns = table.snapshot.columns
     let numeric = table.indices.filter { !columns[$0].type.isLiteral && columns[$0].storage != .any }
     return numeric.isEmpty ? table.indices : numeric
@@ -103,7 +103,7 @@ enum RowArguments {
     let fitting = all.count == count * width ? all : try all.gather(Array(0..<count * width))
     let values = try fitting.transposed(rows: width, columns: count, threads)
     let columns = (0..<width).map { values.slice($0 * count, count) }
-    if let table = template.table.map({ ValueColumns($0) }) {
+    if let table = template.table.map({ NonKeyColumns($0) }) {
       let used = usedColumns(of: table)
       if width <= used.count { return .table(try table.table(of: columns, at: Array(used.prefix(width)))) }
       return .table(try Table(names: Array(table.snapshot.names.prefix(width)), columns: columns))

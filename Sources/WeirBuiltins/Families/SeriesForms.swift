@@ -89,7 +89,7 @@ enum SeriesForms {
   }
 
   private static func eachColumn(of table: Table, numericOnly: Bool, _ body: (Vector) throws -> Cell) throws -> Cell {
-    let results = try ValueColumns(table).map { _, column in
+    let results = try NonKeyColumns(table).map { _, column in
       if numericOnly, !column.isNumericLike { return column }
       let result = try body(column)
       return try result.vector ?? Vector.repeating(result, count: 1)
@@ -132,7 +132,7 @@ enum SeriesForms {
       }
     }
     if let table = call[first].table ?? call[second].table {
-      return try tables(call, first, second, like: ValueColumns(table), body)
+      return try tables(call, first, second, like: NonKeyColumns(table), body)
     }
     if call[first].dictionary != nil || call[second].dictionary != nil {
       return try dictionaries(call, first, second, body)
@@ -150,7 +150,7 @@ enum SeriesForms {
 
   /// Columns that are not numeric stay unchanged.
   private static func tables(
-    _ call: borrowing Call, _ first: Int, _ second: Int, like values: ValueColumns,
+    _ call: borrowing Call, _ first: Int, _ second: Int, like values: NonKeyColumns,
     _ body: (Vector, Vector) throws -> Cell
   ) throws -> Cell {
     let shape = values.snapshot

@@ -205,7 +205,7 @@ private struct TopNColumns: ~Copyable {
         return try ResultAssembly.matrix(ofColumns: columns, like: matrix)
       }
       if let table = call[index].table {
-        return .table(try ValueColumns(table).map { column, _ in try result(column, body) })
+        return .table(try NonKeyColumns(table).map { column, _ in try result(column, body) })
       }
     }
     if let tuple = call[data.lowerBound].tuple,

@@ -79,7 +79,7 @@ extension AxisRule {
   }
 
   private func applyToTable(_ table: Table, _ builtin: Builtin, _ call: borrowing Call) throws -> Cell {
-    let values = ValueColumns(table, passesKeys: self != .aggregate)
+    let values = NonKeyColumns(table, passesKeys: self != .aggregate)
     let results = try values.map { index, column in
       let result = try call.replacing { place, argument in
         if place == 0 { return .vector(column) }

@@ -234,7 +234,7 @@ extension HigherOrder {
       return try ResultAssembly.matrix(ofColumns: AnyVector(vectors: results), like: matrix)
     }
     if let table = arguments.table {
-      let results = try ValueColumns(table).map { _, column in
+      let results = try NonKeyColumns(table).map { _, column in
         TableColumns.isSelected(column.type, columns)
           ? try scattered(function, ArgumentRows([column]), groups, rows: rows, name, session) : column
       }

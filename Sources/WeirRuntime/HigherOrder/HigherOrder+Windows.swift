@@ -154,7 +154,7 @@ extension HigherOrder {
       return .dictionary(
         try DictionaryObject(keys: try dictionary.keys, values: values, isOrdered: dictionary.isOrdered))
     }
-    if let table = arguments.table { return .table(try ValueColumns(table).map { try body(ArgumentRows([$1])) }) }
+    if let table = arguments.table { return .table(try NonKeyColumns(table).map { try body(ArgumentRows([$1])) }) }
     guard let matrix = firstMatrix(arguments) else { return .vector(try body(try ArgumentRows(arguments, name))) }
     var columns: [Vector] = []
     for column in 0..<matrix.columns {

@@ -5,7 +5,7 @@ import WeirTables
 struct TwoDimensional {
   private enum Kind {
     case matrix(MatrixObject)
-    case table(ValueColumns)
+    case table(NonKeyColumns)
     case tuple(AnyVector)
     case rowStructured(Vector)
   }
@@ -23,7 +23,7 @@ struct TwoDimensional {
   init(_ value: borrowing Cell, _ function: String) throws {
     switch value.heapKind {
     case .matrix: kind = .matrix(value.unsafeObject(as: MatrixObject.self))
-    case .table: kind = .table(ValueColumns(value.unsafeObject(as: Table.self)))
+    case .table: kind = .table(NonKeyColumns(value.unsafeObject(as: Table.self)))
     case .vector:
       let vector = value.unsafeObject(as: Vector.self)
       if let tuple = vector as? AnyVector, !tuple.isColumnar {

@@ -24,7 +24,7 @@ extension Cell {
       return .dictionary(
         try DictionaryObject(keys: try dictionary.keys, values: values, isOrdered: dictionary.isOrdered))
     case .table:
-      return .table(try ValueColumns(unsafeObject(as: Table.self)).map { try $1.castMembers(to: type, scale: scale) })
+      return .table(try NonKeyColumns(unsafeObject(as: Table.self)).map { try $1.castMembers(to: type, scale: scale) })
     default: throw KernelError.type("a \(elementType.name) cannot be converted to \(type.name)")
     }
   }

@@ -75,7 +75,7 @@ package enum Conditional {
   private static func selectInTable(
     _ condition: Table, _ chosen: borrowing Cell, _ otherwise: borrowing Cell
   ) throws -> Cell {
-    let values = ValueColumns(condition)
+    let values = NonKeyColumns(condition)
     let snapshot = values.snapshot
     let (first, second) = (
       try columns(chosen, count: snapshot.columns.count), try columns(otherwise, count: snapshot.columns.count)

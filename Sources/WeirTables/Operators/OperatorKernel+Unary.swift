@@ -26,7 +26,7 @@ extension OperatorKernel {
       return .dictionary(
         try DictionaryObject(keys: try dictionary.keys, values: values, isOrdered: dictionary.isOrdered))
     case .table:
-      return .table(try ValueColumns(value.unsafeObject(as: Table.self)).map { try mapVector($1, name, body) })
+      return .table(try NonKeyColumns(value.unsafeObject(as: Table.self)).map { try mapVector($1, name, body) })
     case .set, .function, .code, .instance, .resource:
       throw KernelError.operation("`\(name)` is not defined for a \(value.form)")
     case nil, .string, .wide: return try body(try Vector.repeating(value, count: 1)).cell(at: 0)

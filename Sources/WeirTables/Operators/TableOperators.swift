@@ -2,7 +2,7 @@
 enum TableOperators {
   static func apply(_ operation: BinaryOperation, _ left: borrowing Cell, _ right: borrowing Cell) throws -> Cell {
     guard let table = left.table ?? right.table else { throw KernelError.type("`\(operation.spelling)` needs a table") }
-    let values = ValueColumns(table)
+    let values = NonKeyColumns(table)
     let shape = values.snapshot
     let other = right.table?.snapshot
     if let other, left.table != nil, other.columns.count != shape.columns.count || other.rowCount != shape.rowCount {

@@ -1,8 +1,8 @@
 /// The columns of a table that functions compute with: all but the key columns of a keyed or indexed table. The key
 /// columns go into the result unchanged, and stay its key.
 ///
-///     let doubled = try ValueColumns(table).map { _, column in try twice(column) }
-package struct ValueColumns {
+///     let doubled = try NonKeyColumns(table).map { _, column in try twice(column) }
+package struct NonKeyColumns {
   package let snapshot: TableSnapshot
   /// Ascending indices among all columns.
   package let indices: [Int]
