@@ -196,6 +196,7 @@ def test_functions(s):
     assert s.run("fee(2, least=7)") == 7
     assert s.run("def (f, rows) -> exec x from rows where f(g)", lambda g: g == 2, s["t"]).to_list() == [6]
     assert s.run("exec demean(x) from t context by g").to_list() == [-1, 1, 0]
+    assert s.run("(select demean(x)[0] as m from t group by g).m").to_list() == [-1, 0]
     assert s.run("ask(`k)") == 42
     assert s.run("getJobReturn(submitJob(`j, `j, fee, 8), true)") == 4
     assert s.run("peach(fee, 2 4 6 8)").to_list() == [1, 2, 3, 4]

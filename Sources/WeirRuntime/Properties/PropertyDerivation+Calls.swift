@@ -111,6 +111,10 @@ extension PropertyDerivation {
   func noteUse(of function: Function, _ expression: Expression) {
     if let declaration = (function as? BuiltinFunction)?.declaration {
       if declaration.callsArguments { found.callsArguments = true }
+      // A function of the host program is not in the catalog. It may look at all the rows that it gets.
+      if declaration.takesWholeColumns, binder.lowerer.session.catalog.function(function.name) !== function {
+        noteScript(function)
+      }
       return note(function.changesArguments ? .volatile : declaration.stability, expression)
     }
     noteScript(function)
