@@ -47,7 +47,9 @@ extension Fold {
   static func weightedRegression(withError: Bool) -> Fold {
     var origin: (x: Double, y: Double)?
     var count = 0
-    var (weight, x, y, xx, xy, errors) = (0.0, 0.0, 0.0, 0.0, 0.0, 0.0)
+    var (weight, x, y, xx, xy, yy, errors) = (0.0, 0.0, 0.0, 0.0, 0.0, 0.0, 0.0)
+    // The recursion divides by the sum of the weights so far, which negative ones can make zero.
+    var arePositive = true
     return Fold { columns in
       let values = try columns.map(StandardCatalog.doubles)
       let (ys, xs, ws) = (values[0], values[1], values[2])
@@ -56,7 +58,8 @@ extension Fold {
         guard ws[row] != 0 else { continue }
         let first = origin ?? (xs[row], ys[row])
         let (dx, dy, w) = (xs[row] - first.x, ys[row] - first.y, ws[row])
-        if withError, weight != 0 {
+        if w < 0 { arePositive = false }
+        if withError, arePositive, weight != 0 {
           // Recursive least squares. A difference of sums of squares would lose the errors of a close fit.
           let (meanX, meanY, share) = (x / weight, y / weight, w * weight / (weight + w))
           let (scatter, offset) = (xx - x * meanX, dx - meanX)
@@ -66,13 +69,14 @@ extension Fold {
         }
         (origin, weight) = (first, weight + w)
         (x, y) = (x + w * dx, y + w * dy)
-        (xx, xy) = (xx + w * dx * dx, xy + w * dx * dy)
+        (xx, xy, yy) = (xx + w * dx * dx, xy + w * dx * dy, yy + w * dy * dy)
       }
     } value: {
       let (meanX, meanY) = (x / weight, y / weight)
       let slope = (xy - x * meanY) / (xx - x * meanX)
       let intercept = (origin?.y ?? 0) + meanY - slope * ((origin?.x ?? 0) + meanX)
-      let error: Double = slope.isFinite || count == 0 ? errors / Double(count - 2) : .nan
+      let squares: Double = arePositive ? errors : yy - y * meanY - slope * (xy - x * meanY)
+      let error: Double = slope.isFinite || count == 0 ? squares / Double(count - 2) : .nan
       let result = AnyVector(capacity: 3)
       for value in [intercept, slope] + (withError ? [error] : []) {
         result.push(.double(value.isFinite ? value : .null))
