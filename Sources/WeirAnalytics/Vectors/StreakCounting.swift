@@ -11,7 +11,7 @@ package enum StreakCounting {
       return try DecimalSums.runningPositiveStreaks(columns)
     })
 
-  /// The same with DOUBLE for decimals.
+  /// The sum of each positive streak, as DOUBLE for decimals.
   package static let positiveSumInDoubles = WindowFunction(
     whole: { values, _ in
       let sums = try RunningColumn.values(values, PositiveSum())

@@ -103,7 +103,9 @@ extension StandardCatalog {
           columns.append(part.sharingHeader())
         }
       } else {
-        if call.hasIndexedName(index), call[index].vector?.label == nil { spareNames[names.count] = "col\(names.count)" }
+        if call.hasIndexedName(index), call[index].vector?.label == nil {
+          spareNames[names.count] = "col\(names.count)"
+        }
         names.append(columnName(call, index) ?? "col\(names.count)")
         columns.append(try column(call, index, rows: rows))
       }

@@ -142,8 +142,8 @@ package enum Indexing {
     return ArrayVector(offsets: lists.offsets, values: try vector.selected(positions))
   }
 
-  /// Of a text its character at an integer, or its part between those of a pair. Another scalar has its value at each
-  /// position.
+  /// The character of a text at an integer, or its part between the integers of a pair. Another scalar has its value at
+  /// each position.
   private static func readScalar(_ value: borrowing Cell, _ index: borrowing Cell) throws -> Cell {
     if let text = value.stringValue {
       if let pair = index.pair { return .string(part(of: text, from: pair)) }

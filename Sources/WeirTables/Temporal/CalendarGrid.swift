@@ -60,8 +60,8 @@ extension CalendarGrid {
     }
   }
 
-  /// The same for functions such as `businessMonthBegin`: a weekend at the start of a month or quarter belongs to it.
-  /// Years begin with their first business day, as `businessYearBegin` documents.
+  /// The index of a day's period for functions such as `businessMonthBegin`: a weekend at the start of a month or
+  /// quarter belongs to it. Years begin with their first business day, as `businessYearBegin` documents.
   package func indexOfPeriod(around day: Int) -> Int {
     switch self {
     case .periodBegin(let months, let start, true) where months < 12:

@@ -6,7 +6,7 @@ import WeirHost
 ///       let result = try kernel(encoded.values).gather(codes: encoded.codes)
 ///     }
 package struct DictionaryEncoding {
-  /// Of the type of the column. Some may occur in no row.
+  /// The values, in the type of the column. Some may occur in no row.
   package let values: Vector
   /// INT: for each row the index of its value.
   package let codes: FixedVector
@@ -78,7 +78,7 @@ extension Vector {
     for row in 0..<count { target[row] = max(source[row], base) &- base }
   }
 
-  /// The same elements; strings in a `TextDictionary`. Rows that are gathered from them are then grouped and sorted by
+  /// The vector with its strings in a `TextDictionary`. Rows that are gathered from it are then grouped and sorted by
   /// their codes.
   package final func inTextDictionary(_ threads: any Threads) throws -> Vector {
     guard type == .string, let strings = self as? StringVector,

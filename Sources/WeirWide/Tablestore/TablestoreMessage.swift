@@ -31,7 +31,7 @@ struct TablestoreMessage {
     self.fields = fields
   }
 
-  /// Of a field that is not repeated, the last occurrence counts.
+  /// The index of the last occurrence of a field, which is the one that counts unless the field is repeated.
   private func index(of number: Int) -> Int? { fields.lastIndex { $0.number == number } }
 
   private func all(_ number: Int) -> [ProtobufReader.Field] { fields.filter { $0.number == number } }
