@@ -1,4 +1,4 @@
-"""Function views and engine snapshots of release 0.4.0 keep the results that functions had then."""
+"""Function views and engine snapshots keep the results that functions had when they were stored."""
 
 import subprocess
 from pathlib import Path
@@ -11,8 +11,8 @@ SAMPLE = Path(__file__).parents[1] / "StoredFormats/functions"
 
 
 @pytest.fixture
-def run(tmp_path):
-    subprocess.run(["tar", "-C", tmp_path, "-xzf", SAMPLE / "home.tar.gz"], check=True)
+def run(tmp_path, request):
+    subprocess.run(["tar", "-C", tmp_path, "-xzf", SAMPLE / getattr(request, "param", "home.tar.gz")], check=True)
 
     def run(script: str) -> list[str]:
         done = subprocess.run([BINARY, "--home", tmp_path, "-c", script], capture_output=True, text=True, timeout=60)
@@ -22,14 +22,15 @@ def run(tmp_path):
     return run
 
 
-def test_engines_resume_with_their_former_types(run):
+@pytest.mark.parametrize("run", ["home.tar.gz", "home6.tar.gz"], indirect=True)
+def test_engines_resume_with_the_types_of_their_snapshots(run):
     def resume(row: int) -> list[str]:
         script = f"""for (engine in engines) appendMsg(engine, rows[{row}:{row + 1}], {row})
             for (t in (single, piped)) print(t.values()[1:].flatten())"""
         return run((SAMPLE / "engines.dos").read_text() + script)
 
     assert resume(2) == ["[3.75,5,3.75,1.5]"] * 2
-    # The snapshots that this release has written keep the former types too.
+    # The snapshots that this release has written keep those types too.
     assert resume(3) == ["[2.75,5,0,3.75]"] * 2
 
 
