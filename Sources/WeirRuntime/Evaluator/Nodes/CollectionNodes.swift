@@ -160,26 +160,21 @@ final class ElementNode: PartNode {
     index.node.feedChain()
   }
 
-  override func take(_ frame: Frame) throws -> Cell {
-    let container = try target.load(frame, before: index).cell()
+  override func locate(_ frame: Frame, _ path: MemberPath) throws -> Cell {
+    let container = try locate(container: target.node, frame, path)
     let position = try index.node.eval(frame)
     let element = try readCell(container, position, frame)
     let isInTuple = container.tuple?.isColumnar == false && position.isScalar
-    guard isInTuple, element.vector != nil, target.node is LocalNode || target.node is GlobalNode else {
-      if target.node is ColumnNode { noteTakenCopy() } else { noteTaken(element, from: container, at: position) }
-      return element
+    if isInTuple, element.vector != nil, target.node is LocalNode || target.node is GlobalNode {
+      if frame.session.legacy.copiesTupleMembers { return element.copiedForAssignment() }
+      guard !isReadOnly else {
+        throw ScriptError(
+          .immutable, "a member of a read-only tuple cannot be changed", at: span,
+          hint: "declare the parameter `mutable`, or change a copy")
+      }
     }
-    if frame.session.legacy.copiesTupleMembers {
-      noteTakenCopy()
-    } else if isReadOnly {
-      throw ScriptError(
-        .immutable, "a member of a read-only tuple cannot be changed", at: span,
-        hint: "declare the parameter `mutable`, or change a copy")
-    } else {
-      noteTaken(element, from: container, at: position)
-    }
-    // Copies of the tuple have the same vector.
-    return element.copiedForAssignment()
+    if !(target.node is ColumnNode) { path.add(element, of: container, at: position) }
+    return element
   }
 
   /// One element of a vector of numbers without a detour, when both are variables; everything else out of line.
@@ -303,8 +298,8 @@ final class IndexNode: PartNode {
   }
 
   /// `x[i, j]` of a tuple or dictionary is the member `j` of `x[i]`.
-  override func take(_ frame: Frame) throws -> Cell {
-    let value = try target.eval(frame)
+  override func locate(_ frame: Frame, _ path: MemberPath) throws -> Cell {
+    var value = try locate(container: target, frame, path)
     let slab = ArgumentSlab(count: indices.count)
     for (place, index) in indices.enumerated() { slab[place] = try index?.eval(frame) ?? .missing }
     do {
@@ -312,11 +307,16 @@ final class IndexNode: PartNode {
       guard slab.count > 1, value.tuple?.isColumnar == false || value.dictionary != nil,
         (0..<slab.count).allSatisfy({ slab[$0].isScalar })
       else {
-        noteTakenCopy()
+        path.clear()
         return part
       }
-      let last = slab.count - 1
-      noteTaken(part, from: try Indexing.read(value, indexes: slab.cells, count: last), at: slab[last])
+      for place in 0..<slab.count - 1 {
+        let member = try Indexing.read(value, slab[place])
+        path.add(member, of: value, at: slab[place])
+        value = member
+        if value.heapKind != .vector && value.heapKind != .dictionary { break }
+      }
+      path.add(part, of: value, at: slab[slab.count - 1])
       return part
     } catch { throw placed(error) }
   }
@@ -370,11 +370,11 @@ final class MemberNode: PartNode {
 
   override func eval(_ frame: Frame) throws -> Cell { try member(of: try target.eval(frame), frame) }
 
-  override func take(_ frame: Frame) throws -> Cell {
-    let container = try target.eval(frame)
+  override func locate(_ frame: Frame, _ path: MemberPath) throws -> Cell {
+    let container = try locate(container: target, frame, path)
     let member = try member(of: container, frame)
     let key = try Cell.string(name).castScalar(to: container.dictionary?.keyType ?? .string)
-    noteTaken(member, from: container, at: key)
+    path.add(member, of: container, at: key)
     return member
   }
 
