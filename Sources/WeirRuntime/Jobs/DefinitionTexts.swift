@@ -55,8 +55,8 @@ extension SessionContext {
         $0.viewOwner = nil
       }
     }
-    let legacy = StoredCode.rules { text.hasPrefix($0) } ?? .current
-    let source = addSource(text, name: source, legacy: legacy)
+    // A function without a mark has the rules of the stream, view or partition function that it is stored with.
+    let source = addSource(text, name: source, legacy: StoredCode.rules { text.hasPrefix($0) } ?? legacy)
     for statement in parseUnit(source, options: parserOptions(knowing: names)).unit.statements {
       switch statement.kind {
       case .function(let definition):
