@@ -42,3 +42,8 @@ def test_a_view_keeps_its_results_and_its_caller_does_not(run):
         print(getJobReturn(submitJob("former", "", formerResults), true)); typestr(cumsum(decimal64(1 2, 2)))"""
     assert run(script) == [former] * 3 + ["FAST DECIMAL128 VECTOR"]
     assert run("added()") == ["ANY VECTOR"]
+
+
+def test_a_new_view_keeps_its_annotation(run):
+    assert run("@jit\ndef both(x) { return x, x }\naddFunctionView(both); typestr(both(1))") == ["ANY VECTOR"]
+    assert run("typestr(both(1))") == ["ANY VECTOR"]

@@ -32,9 +32,8 @@ struct SessionInspection: Inspection {
     let (source, span) = (function.definition.source, function.definition.span)
     var entry = FunctionEntry(
       name: name, signature: Self.signature(name, function), summary: source.comment(above: span), isBuiltIn: false)
-    let annotations = function.definition.annotations.map { "@\($0.name.text)\n" }.joined()
     let location = source.name.hasPrefix("<") ? nil : "\(source.name), line \(source.position(of: span.start).line)"
-    entry.source = (annotations + source.text(span), location)
+    entry.source = (function.definition.annotatedText, location)
     return entry
   }
 

@@ -235,7 +235,7 @@ extension SessionContext {
       if called.definition.source.legacy != .current, keptView(String(word)) != nil { continue }
       collect(called.definition, &texts, &seen)
     }
-    texts.append(text)
+    texts.append(definition.annotatedText)
   }
 
   /// The function that was kept for all sessions under `name`.

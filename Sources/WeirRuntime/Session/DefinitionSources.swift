@@ -42,8 +42,7 @@ struct DefinitionSources {
         return
       }
       try addCallees(of: script)
-      let (definition, source) = (script.definition, script.definition.source)
-      definitions.append(definition.annotations.map { "@\($0.name.text)\n" }.joined() + source.text(definition.span))
+      definitions.append(script.definition.annotatedText)
     case let type as ClassObject:
       guard try visit(type.name, at: type.definition.span) else { return }
       let text = session.text(of: type.definition.span)
@@ -134,4 +133,9 @@ struct DefinitionSources {
     var seen: Set<String> = []
     return names.filter { seen.insert($0).inserted }
   }
+}
+
+extension FunctionDefinition {
+  /// The source text with the names of its annotations, which `span` does not include.
+  package var annotatedText: String { annotations.map { "@\($0.name.text)\n" }.joined() + source.text(span) }
 }
