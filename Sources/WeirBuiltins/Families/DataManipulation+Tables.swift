@@ -132,10 +132,14 @@ enum Layout {
     if let tuple = call[0].tuple {
       // What a list of queries did not fill is passed over.
       let places = (0..<tuple.count).filter { !tuple.isNull(at: $0) }
-      let tables = try places.compactMap { try tuple.cell(at: $0).table ?? rows(ofPartitions: tuple.cell(at: $0)) }
-      guard tables.count == places.count, let first = tables.first else { throw call.expected(0, "tables") }
-      if call.has(1), let target = call[1].table {
-        checkOrder(of: tables, into: target, call)
+      let tables = try places.map { place in
+        let member = tuple.cell(at: place)
+        if let table = try member.table ?? rows(ofPartitions: member) { return table }
+        throw KernelError.type("unionAll: member \(place) must be a table, got \(ValueDescription.short(member))")
+      }
+      guard let first = tables.first else { throw call.expected(0, "tables") }
+      if call.has(1), call[1].isAnyTable, let target = call[1].rowTarget {
+        checkOrder(of: tables, into: try call[1].table ?? partitions(call[1]).parts[0], call)
         for table in tables { try target.append(table.snapshot.columns) }
         return call[1].copy()
       }
@@ -151,10 +155,19 @@ enum Layout {
     return .table(Table(try united(first.snapshot, [second.snapshot], byName: byName)))
   }
 
-  /// The rows of a partitioned table in memory; nil for other values.
+  /// The rows of a partitioned table; nil for other values.
   private static func rows(ofPartitions value: borrowing Cell) throws -> Table? {
-    guard value.partitionedTable != nil else { return nil }
+    guard value.segmentedTable != nil else { return nil }
+    _ = try partitions(value)
     return Table(try QuerySource.snapshot(value, at: .none))
+  }
+
+  /// - Throws: `.type` for a table that is not in memory.
+  private static func partitions(_ table: borrowing Cell) throws -> PartitionedTable {
+    if let partitioned = table.partitionedTable { return partitioned }
+    throw KernelError(
+      .type, "unionAll: the tables must be in memory",
+      hint: "read a stored table with `select`, and add rows to it with `append!`")
   }
 
   private static func checkOrder(of tables: [Table], into target: Table, _ call: borrowing Call) {
