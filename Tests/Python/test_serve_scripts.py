@@ -40,6 +40,15 @@ def test_values_and_errors(server):
     assert execute(server, "getCurrentSessionAndUser()[1]")["result"] == ["guest"]
 
 
+def test_forms_of_results(server):
+    server.start()
+    expected = {"set([7])": [7], "dict([1], [(2, `a)])": {"1": [2, "a"]}, "p = 1:2; [p[0], p[1]]": [1, 2]}
+    assert {script: execute(server, script)["result"][0] for script in expected} == expected
+    assert execute(server, "m = 1..2$2:1; table(m)")["result"] == [[{"m0": 1}, {"m0": 2}]]
+    for script in ["1..4$2:2", "1:2"]:
+        assert "neither matrices nor pairs" in execute(server, script)["message"]
+
+
 def test_bad_requests(server):
     server.start("--max-request-bytes", "2000")
     for body in ["{", "[]", {"script": 1}, {"script": "1", "length": -1}]:

@@ -185,6 +185,11 @@ final class ScriptResponder: Sendable {
     -> String
   {
     guard !value.isMissing, let encode = context.catalog.function("toStdJson") else { return "" }
+    guard value.heapKind != .matrix, value.heapKind != .pair else {
+      throw KernelError(
+        .type, "the REST API returns neither matrices nor pairs, as in DolphinDB",
+        hint: "return `table(m)` for a matrix, and `[p[0], p[1]]` for a pair")
+    }
     var shown = value
     if let count = shown.table?.snapshot.rowCount ?? shown.vector?.count, rows.offset > 0 || rows.length < count {
       let start = min(rows.offset, count)
