@@ -94,7 +94,8 @@ extension StandardCatalog {
       guard step >= 1 else { throw call.invalid(offset + 1, "must be positive, got \(step)") }
       var origin: Int?
       if call.has(offset), !call[offset].isNull { origin = Int(try call[offset].castScalar(to: .date).rawInteger) }
-      return try mapping(call) { try grid.days(of: $0, origin: origin, step: step) }
+      let keepsWeekends = call.session.legacy.keepsWeekendsInPeriod
+      return try mapping(call) { try grid.days(of: $0, origin: origin, step: step, keepsWeekends: keepsWeekends) }
     }.anchored { argument in
       // Periods of several steps count from `offset`, or else from the first day.
       argument(offset) == .time || [.omitted, .integer(1)].contains(argument(offset + 1))

@@ -40,7 +40,10 @@ package enum Resampling {
     _ call: borrowing Call, _ places: Places, _ grid: CalendarGrid, _ step: Int, _ values: Vector, from first: Int64
   ) throws -> Vector {
     let windows = try CalendarWindows(call, places, grid, step, from: try day(first, values.type))
-    guard !windows.isUsual else { return try grid.days(of: values, origin: nil, step: step).cast(to: values.type) }
+    guard !windows.isUsual else {
+      return try grid.days(of: values, origin: nil, step: step, keepsWeekends: windows.keepsWeekends)
+        .cast(to: values.type)
+    }
     let result = try Vector.empty(.date, capacity: values.count)
     for row in 0..<values.count {
       try Interruption.check(atRow: row)
@@ -61,6 +64,8 @@ package enum Resampling {
     private let shift: Int
     private let labelOffset: Int
     private let start: Int
+    /// See `LegacyRules.keepsWeekendsInPeriod`. It does not apply to windows that are closed on the other side.
+    let keepsWeekends: Bool
     /// Whether days are closed and labelled on the side of the calendar.
     var isUsual: Bool { shift == 0 && labelOffset == 0 }
 
@@ -71,18 +76,14 @@ package enum Resampling {
       let labelsRight = try side(call, places.label) ?? grid.isEnd
       shift = closesRight == grid.isEnd ? 0 : grid.isEnd ? 1 : -1
       labelOffset = labelsRight == grid.isEnd ? 0 : grid.isEnd ? -step : step
-      start = CalendarWindows.index(of: first, grid, shift)
-    }
-
-    /// Weekends belong to periods as in `businessMonthBegin`, unless the windows are closed on the other side.
-    private static func index(of day: Int, _ grid: CalendarGrid, _ shift: Int) -> Int {
-      shift == 0 ? grid.indexOfPeriod(around: day) : grid.index(of: day + shift)
+      keepsWeekends = shift == 0 && call.session.legacy.keepsWeekendsInPeriod
+      start = grid.index(of: first + shift, keepsWeekends: keepsWeekends)
     }
 
     /// - Throws: `.value` for a day outside a trading calendar, as `label` does.
     func number(of day: Int) throws -> Int {
       try grid.require(day)
-      let distance = CalendarWindows.index(of: day, grid, shift) - start
+      let distance = grid.index(of: day + shift, keepsWeekends: keepsWeekends) - start
       return grid.isEnd ? (distance + step - 1) / step : distance / step
     }
 

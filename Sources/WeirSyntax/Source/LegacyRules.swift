@@ -82,6 +82,8 @@ extension LegacyRules {
   package var numbersMatrixColumns: Bool { isUpTo5 }
   /// A bar that ends after midnight has a time of day beyond 24 hours.
   package var overflowsBarsOfDay: Bool { isUpTo5 }
+  /// `businessMonthEnd` and similar functions keep a weekend at the border of a period in that period.
+  package var keepsWeekendsInPeriod: Bool { isUpTo5 }
 }
 
 // MARK: Time-series statements and expressions

@@ -60,12 +60,15 @@ extension CalendarGrid {
     }
   }
 
-  /// The index of a day's period for functions such as `businessMonthBegin`: a weekend at the start of a month or
-  /// quarter belongs to it. Years begin with their first business day, as `businessYearBegin` documents.
-  package func indexOfPeriod(around day: Int) -> Int {
+  /// As `index(of:)`.
+  /// - Parameter keepsWeekends: the rule of stored code up to format 5. A weekend at the border of a month or quarter,
+  ///   or at the end of a year, belongs to that period.
+  package func index(of day: Int, keepsWeekends: Bool) -> Int {
     switch self {
-    case .periodBegin(let months, let start, true) where months < 12:
+    case .periodBegin(let months, let start, true) where keepsWeekends && months < 12:
       CalendarGrid.periodBegin(months: months, startingMonth: start, isBusiness: false).index(of: day)
+    case .periodEnd(let months, let end, true) where keepsWeekends:
+      CalendarGrid.periodEnd(months: months, endingMonth: end, isBusiness: false).index(of: day)
     default: index(of: day)
     }
   }
@@ -148,10 +151,10 @@ extension CalendarGrid {
   }
 
   /// The grid day that `day` belongs to, when only every `step`th day counts, beginning with that of `origin`.
-  package func day(of day: Int, origin: Int, step: Int) -> Int {
-    let index = indexOfPeriod(around: day)
+  private func day(of day: Int, origin: Int, step: Int, keepsWeekends: Bool) -> Int {
+    let index = self.index(of: day, keepsWeekends: keepsWeekends)
     guard step > 1 else { return self.day(index) }
-    let start = indexOfPeriod(around: origin)
+    let start = self.index(of: origin, keepsWeekends: keepsWeekends && !isEnd)
     let distance = isEnd ? -floorDivide(start - index, step) : floorDivide(index - start, step)
     return self.day(start + distance * step)
   }
@@ -159,7 +162,7 @@ extension CalendarGrid {
   /// The grid day of every element, as DATE.
   /// - Parameter origin: in days; nil takes the first day among the elements.
   /// - Throws: `.type` when the elements have no date.
-  package func days(of values: Vector, origin: Int?, step: Int) throws -> Vector {
+  package func days(of values: Vector, origin: Int?, step: Int, keepsWeekends: Bool) throws -> Vector {
     guard values.rowType.hasDate, let dates = try values.cast(to: .date) as? FixedVector else {
       throw KernelError.type("a temporal value with a date is expected, got \(values.type.name)")
     }
@@ -172,7 +175,7 @@ extension CalendarGrid {
       _ = try calendar.knownDay(calendar.index(of: extent.lowerBound))
     }
     TemporalLoop.days(source, dates.count, result.pointer(Int32.self), dayOf: { $0 }) {
-      Int32(truncatingIfNeeded: day(of: Int($0), origin: first, step: step))
+      Int32(truncatingIfNeeded: day(of: Int($0), origin: first, step: step, keepsWeekends: keepsWeekends))
     }
     return result
   }
