@@ -47,7 +47,9 @@ struct InterpolationQuery {
   func run() throws -> SeriesResult {
     let rows = try binding.filteredRows(binding.used)
     let encoder = items.encoder
-    let words = try encoder.encode(rows.batch(now: binding.context.now), tables: rows.tables)
+    // A subquery has no key, but gives the rows of one timestamp in the order of their keys. The first one counts.
+    let firstCopy: Word? = binding.context.owner.legacy.interpolatesLastDuplicate ? nil : 0
+    let words = try encoder.encode(rows.batch(now: binding.context.now), tables: rows.tables, firstCopy: firstCopy)
     var (numbers, lines): (PartitionNumbers, [TimeOrderedRows]) = (PartitionNumbers(), [])
     words.forEach { row, key in
       let number = numbers.number(of: key)

@@ -168,6 +168,9 @@ extension LegacyRules {
   package var hasExactPercentiles: Bool { isUpTo4 }
   /// `hyperloglog` is null instead of 0 without values.
   package var hasNullCardinality: Bool { isUpTo4 }
+
+  /// Of the rows of a subquery with one timestamp, `interp` uses the last instead of the first.
+  package var interpolatesLastDuplicate: Bool { isUpTo5 }
 }
 
 // MARK: Streams
