@@ -46,7 +46,8 @@ final class GroupEvaluation {
   }
 
   /// Nil when the expression has to be interpreted for each group.
-  /// - Parameter widens: whether the caller converts scalars of several types as `ResultAssembly.collapsed` does.
+  /// - Parameter widens: whether the caller converts scalars of several types as `ResultAssembly.collapsed` does, and
+  ///   takes a vector of one element as a scalar.
   /// - Throws: the first error that binding finds.
   func values(of value: PlannedExpression, widens: Bool = true) throws -> ValuesByGroup? {
     guard groupCount > 0 else { return nil }
@@ -56,8 +57,11 @@ final class GroupEvaluation {
     if let root = plan.root, try value.properties(query).isRepeatable(query) {
       do {
         if let values = try query.frame.tolerating({ try values(root, widens: widens) }) {
+          let result = try widens && values.isSingles ? ValuesByGroup(elementsOf: values.vector) ?? values : values
+          // Merged groups are interpreted unless they give scalars.
+          if groups == nil, !result.isScalars { notes = [Self.note(value, because: "it gives no scalars of one type")] }
           for note in notes { query.noteGroups(note) }
-          return values
+          return result
         }
       } catch  where error.isOutOfMemory {
         // The interpreter holds the values of one group only.
@@ -111,7 +115,7 @@ final class GroupEvaluation {
   private func values(
     _ step: Step, _ operation: Operation, _ operands: [ValuesByGroup], widens: Bool
   ) throws -> ValuesByGroup {
-    let isRowwise = operation.check.passes(query.frame)
+    let isRowwise = operation.check.passes(query.frame) || operation.takesRows && !operands.contains(where: \.isRows)
     if isRowwise, let values = try query.frame.tolerating({ try rowwise(operation, operands, widens) }) ?? nil {
       return values
     }
@@ -163,8 +167,8 @@ final class GroupEvaluation {
   /// A function may treat a scalar otherwise than a column: `iif(true, 1, 2.5)` is an INT. Such choices depend on
   /// which scalars are null or false, so one group of each combination is evaluated by itself, and compared.
   private func rowwise(_ operation: Operation, _ operands: [ValuesByGroup], _ widens: Bool) throws -> ValuesByGroup? {
-    guard operands.allSatisfy({ $0.isRows || $0.isScalars }) else { return nil }
     let hasRows = operands.contains(where: \.isRows)
+    guard operands.allSatisfy({ $0.isRows || $0.isScalars || $0.isSingles && !hasRows }) else { return nil }
     let cells = ArgumentSlab(count: operands.count)
     for (index, operand) in operands.enumerated() {
       cells[index] = .vector(try hasRows && operand.isScalars ? operand.vector.repeatedRuns(offsets) : operand.vector)
@@ -174,23 +178,25 @@ final class GroupEvaluation {
       column.hasScalarType, column.count == count,
       let all = hasRows ? .rows(column) : try ValuesByGroup(elementsOf: column)
     else { return nil }
-    let samples = try Self.samples(of: operands.filter(\.isScalars).map(\.vector))
+    let samples = try Self.samples(of: operands.filter { !$0.isRows }.map(\.vector))
     let scalars = AnyVector(capacity: samples.count)
     for group in samples {
       let rows = hasRows ? offsets[group]..<min(offsets[group + 1], offsets[group] + 2) : 0..<0
       for (index, operand) in operands.enumerated() { cells[index] = operand.cell(of: group, rows: rows) }
       let value = try query.frame.evaluate(operation.node, over: cells.cells)
-      if hasRows {
-        guard let own = value.vector, try Self.areSame(own, column.slice(rows.lowerBound, rows.count)) else {
-          return nil
-        }
+      if let own = value.vector {
+        let part = hasRows ? column.slice(rows.lowerBound, rows.count) : column.slice(group, 1)
+        guard try Self.areSame(own, part) else { return nil }
       } else {
         let type = (value.elementType, value.scale)
-        guard widens || type == (all.vector.type, column.scale) else { return nil }
+        guard !hasRows, widens || type == (all.vector.type, column.scale) else { return nil }
         scalars.push(value)
       }
     }
-    return try hasRows || Self.areSame(ResultAssembly.collapsed(scalars), all.vector.gather(samples)) ? all : nil
+    if hasRows { return all }
+    // `rowSum` adds many rows of eight or more values in pieces, which may round otherwise than a single row.
+    if scalars.count == 0 { return operation.call?.arguments.count ?? 0 < 8 ? .singles(column) : nil }
+    return try Self.areSame(ResultAssembly.collapsed(scalars), all.vector.gather(samples)) ? all : nil
   }
 
   private static func areSame(_ one: Vector, _ other: Vector) throws -> Bool {

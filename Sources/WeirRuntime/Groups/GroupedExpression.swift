@@ -58,6 +58,14 @@ final class GroupedExpression {
       }
       call = (function, parts.arguments)
     }
+
+    /// Whether it calls a function such as `rowSum`, which takes a scalar as one row and a column as many rows.
+    var takesRows: Bool {
+      guard let call, call.function.declaration.takesRows, !call.function.declaration.callsArguments else {
+        return false
+      }
+      return call.arguments.allSatisfy { $0 is ColumnNode || ($0 as? ConstantNode)?.value.isScalar == true }
+    }
   }
 
   /// Nil when the expression has to be interpreted for each group.

@@ -4,6 +4,8 @@ import WeirTables
 enum ValuesByGroup {
   /// A scalar for each group, all of one type.
   case scalars(Vector)
+  /// A vector of one element for each group, all of one type: the result of `rowSum(max(x), min(x))`.
+  case singles(Vector)
   /// A value for each row, all of one type. The value of a group is the vector of its rows.
   case rows(Vector)
   /// Any other value for each group.
@@ -48,18 +50,20 @@ enum ValuesByGroup {
 
   var vector: Vector {
     switch self {
-    case .scalars(let vector), .rows(let vector): vector
+    case .scalars(let vector), .singles(let vector), .rows(let vector): vector
     case .cells(let tuple): tuple
     }
   }
 
   var isScalars: Bool { if case .scalars = self { true } else { false } }
+  var isSingles: Bool { if case .singles = self { true } else { false } }
   var isRows: Bool { if case .rows = self { true } else { false } }
 
   /// The value of a group with these rows.
   func cell(of group: Int, rows: Range<Int>) -> Cell {
     switch self {
     case .scalars(let vector): vector.cell(at: group)
+    case .singles(let vector): .vector(vector.slice(group, 1))
     case .rows(let vector): .vector(vector.slice(rows.lowerBound, rows.count))
     case .cells(let tuple): tuple.cell(at: group)
     }
@@ -69,7 +73,7 @@ enum ValuesByGroup {
   func part(_ groups: Range<Int>, rows: Range<Int>) throws -> ValuesByGroup {
     guard case .rows(let vector) = self else {
       let own = vector.slice(groups.lowerBound, groups.count)
-      return (own as? AnyVector).map { .cells($0) } ?? .scalars(own)
+      return (own as? AnyVector).map { .cells($0) } ?? (isSingles ? .singles(own) : .scalars(own))
     }
     let own = vector.slice(rows.lowerBound, rows.count)
     // Each slice counts a reference to its buffer, for which threads would compete.
