@@ -36,24 +36,27 @@ package struct PairedRows {
     beside = right
   }
 
-  /// Both sides of a row; nil when they differ in length.
-  package func row(_ index: Int) throws -> (Vector, Vector)? {
-    guard let x = try left?.row(index) ?? beside, let y = try right?.row(index) ?? beside, x.count == y.count else {
-      return nil
-    }
-    return (x, y)
+  /// The first row whose sides differ in length.
+  package var firstUnequalRow: Int? {
+    (0..<rowCount).first { left?.width($0) ?? beside?.count != right?.width($0) ?? beside?.count }
+  }
+
+  /// Both sides as DOUBLE, row after row, and the end offset of each row. A row whose sides differ in length is empty.
+  package func doubles() throws -> (x: Vector, y: Vector, ends: [Int]) {
+    let ends = try ends()
+    return (try side(left, ends), try side(right, ends), ends)
   }
 
   /// An aggregate of two columns for each row; null where the sides differ in length.
   /// - Precondition: the aggregate has a kernel for ranges of doubles.
   package func aggregate(_ aggregate: Aggregate, _ threads: any Threads) throws -> Vector {
-    let ends = try ends()
+    let (x, y, ends) = try doubles()
     let starts = [Int](unsafeUninitializedCapacity: rowCount) { starts, count in
       for row in 0..<rowCount { starts.initializeElement(at: row, to: row == 0 ? 0 : ends[row &- 1]) }
       count = rowCount
     }
     let ranges = RowRanges(starts: starts, ends: ends, threads: threads)
-    guard let result = try aggregate.byRange([try side(left, ends), try side(right, ends)], ranges) else {
+    guard let result = try aggregate.byRange([x, y], ranges) else {
       preconditionFailure("the aggregate has no kernel for ranges")
     }
     return result

@@ -48,7 +48,7 @@ package enum RowPicks {
 
   private static func place(_ rows: RowValues, _ row: Int, _ index: Int64) throws -> Int {
     guard index >= 0, index < rows.width(row) else { return -1 }
-    return rows.places(row)[Int(index)]
+    return rows.position(row, Int(index))
   }
 
   private static func trueIndices(_ mask: Vector) throws -> [Int] {

@@ -99,6 +99,14 @@ package struct RowValues {
     }
   }
 
+  /// The position of one value of a row in `values`.
+  func position(_ row: Int, _ index: Int) -> Int {
+    switch layout {
+    case .columns: index * rowCount + row
+    case .lists(let offsets): offsets[row] + index
+    }
+  }
+
   /// The values of one row.
   package func row(_ row: Int) throws -> Vector {
     switch layout {

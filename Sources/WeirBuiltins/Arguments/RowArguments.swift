@@ -64,8 +64,13 @@ enum RowArguments {
   }
 
   /// A function of a row's values to as many values, in the form of the first argument.
-  static func map(_ call: borrowing Call, _ body: (Vector) throws -> Vector) throws -> Cell {
+  /// - Parameter allRows: a kernel that gives the results of all rows at once, or nil where `body` has to run.
+  static func map(
+    _ call: borrowing Call, allRows: (RowValues) throws -> (values: Vector, ends: [Int])? = { _ in nil },
+    _ body: (Vector) throws -> Vector
+  ) throws -> Cell {
     let rows = try rows(call, 0)
+    if let (values, ends) = try allRows(rows) { return try assembled(values, ends: ends, like: call[0]) }
     guard let width = rows.commonWidth else {
       return try assembled((0..<rows.rowCount).mapRows { try body(try rows.row($0)) }, like: call[0])
     }
@@ -75,6 +80,19 @@ enum RowArguments {
     case .joined(let all, let width): return try columns(ofRows: all, rows.rowCount, width, like: call[0], threads)
     case .separate(let results): return try assembled(results, like: call[0])
     }
+  }
+
+  /// The values of all rows, row after row, as the form that the rows came from.
+  /// - Parameter ends: the end offset of each row.
+  static func assembled(_ values: Vector, ends: [Int], like template: borrowing Cell) throws -> Cell {
+    guard template.tuple?.isColumnar == true || template.vector is ArrayVector else {
+      return try columns(ofRows: values, ends.count, ends.first ?? 0, like: template)
+    }
+    let rows = try (0..<ends.count).mapRows { row -> Vector in
+      let start = row == 0 ? 0 : ends[row - 1]
+      return values.slice(start, ends[row] - start)
+    }
+    return try assembled(rows, like: template)
   }
 
   /// One vector per row as the form that the rows came from.

@@ -19,14 +19,18 @@ extension StandardCatalog {
       "rowRank(X, [ascending=true], [groupNum], [ignoreNA=true], [tiesMethod='min'], [percent=false], [precision])"
     ) { call in
       let options = try rankOptions(call)
-      return try RowArguments.map(call) { try RankKernel.rank($0, options) }
+      return try RowArguments.map(call, allRows: { try $0.countedRanks(options, isDense: false) }) {
+        try RankKernel.rank($0, options)
+      }
     },
     Builtin("rowDenseRank(X, [ascending=true], [ignoreNA=true], [percent=false])") { call in
-      let (ascending, ignoreNull, percent) = (
-        try call.bool(1, default: true), try call.bool(2, default: true), try call.bool(3, default: false)
-      )
-      return try RowArguments.map(call) {
-        try RankKernel.denseRank($0, ascending: ascending, ignoreNull: ignoreNull, asPercent: percent)
+      var options = RankOptions()
+      options.ascending = try call.bool(1, default: true)
+      options.ignoreNull = try call.bool(2, default: true)
+      options.asPercent = try call.bool(3, default: false)
+      return try RowArguments.map(call, allRows: { try $0.countedRanks(options, isDense: true) }) {
+        try RankKernel.denseRank(
+          $0, ascending: options.ascending, ignoreNull: options.ignoreNull, asPercent: options.asPercent)
       }
     },
   ]
@@ -51,7 +55,11 @@ extension StandardCatalog {
   @inline(never)
   private static func rowRunning(_ name: String, _ operation: BinaryOperation) -> Builtin {
     Builtin("\(name)(X)") { call in
-      try RowArguments.map(call) { try running($0, operation) }
+      func allRows(_ rows: RowValues) throws -> (values: Vector, ends: [Int])? {
+        guard rows.values.storage == .double, let (values, ends) = try rows.shortRows() else { return nil }
+        return (try runningDoubles(values, operation, ends: ends), ends)
+      }
+      return try RowArguments.map(call, allRows: allRows) { try running($0, operation) }
     }
   }
 

@@ -26,15 +26,12 @@ extension StandardCatalog {
 
   private static func runningProducts(_ call: borrowing Call) throws -> Cell {
     let pairs = try RowArguments.pairs(call)
-    let rows = try (0..<pairs.rowCount).map { index -> Vector in
-      guard let (x, y) = try pairs.row(index) else {
-        throw KernelError.shape("rowCumwsum: row \(index) has a different length in `X` and `Y`")
-      }
-      let products = try OperatorKernel.apply(
-        .multiply, .vector(try Numbers.doubles(x)), .vector(try Numbers.doubles(y)))
-      return try running(products.vector ?? x, .add)
+    if let row = pairs.firstUnequalRow {
+      throw KernelError.shape("rowCumwsum: row \(row) has a different length in `X` and `Y`")
     }
-    return try RowArguments.assembled(rows, like: call[0])
+    let (x, y, ends) = try pairs.doubles()
+    let products = try OperatorKernel.apply(.multiply, .vector(x), .vector(y)).vector ?? x
+    return try RowArguments.assembled(try runningDoubles(products, .add, ends: ends), ends: ends, like: call[0])
   }
 
   /// Each value combined with all before it; a null repeats the previous result.
@@ -58,11 +55,17 @@ extension StandardCatalog {
     return result
   }
 
-  private static func runningDoubles(_ row: Vector, _ operation: BinaryOperation) throws -> Vector {
+  /// - Parameter ends: the offsets at which the computation starts again.
+  static func runningDoubles(_ row: Vector, _ operation: BinaryOperation, ends: [Int] = []) throws -> Vector {
     let result = try FixedVector(.double, count: row.count)
     let (values, target) = (row.pointer(Double.self), result.pointer(Double.self))
     var state = Double.null
+    var next = 0
     for index in 0..<row.count {
+      while next < ends.count, ends[next] == index {
+        state = .null
+        next += 1
+      }
       let value = values[index]
       if state.isMissing {
         state = value
