@@ -5,53 +5,38 @@ package enum ElementPositions {
   package enum Keep: Sendable { case first, last, none }
 
   /// Whether each row has a duplicate. `keep` names the row of each set of duplicates that does not count as one.
-  /// - Precondition: all columns have equal length.
+  /// - Precondition: there is a column, and all columns have equal length.
   package static func isDuplicated(_ columns: [Vector], _ keep: Keep) throws -> Vector {
-    let count = columns.first?.count ?? 0
-    let ids = try rowIdentities(columns)
-    var occurrences: [Int] = []
-    for id in ids {
-      while occurrences.count <= id { occurrences.append(0) }
-      occurrences[id] += 1
-    }
-    var seen = Array(repeating: 0, count: occurrences.count)
-    let result = try FixedVector(.bool, count: count)
-    for (row, id) in ids.enumerated() {
-      seen[id] += 1
-      let isDuplicate =
-        switch keep {
-        case .first: seen[id] > 1
-        case .last: seen[id] < occurrences[id]
-        case .none: occurrences[id] > 1
-        }
-      result.pointer(Int8.self)[row] = isDuplicate ? 1 : 0
+    var firsts = try firstEqualRows(columns[0])
+    for column in columns.dropFirst() { firsts = try firstEqualRows(firsts, try firstEqualRows(column)) }
+    // The last row of each set of equal rows, at the index of its first row.
+    var lasts = firsts
+    if keep != .first { for row in firsts.indices { lasts[firsts[row]] = row } }
+    let result = try FixedVector(.bool, count: firsts.count)
+    let target = result.pointer(Int8.self)
+    for (row, first) in firsts.enumerated() {
+      target[row] = keep != .last && row != first || keep != .first && row != lasts[first] ? 1 : 0
     }
     return result
   }
 
-  /// Equal rows have equal numbers, counted from 0.
-  private static func rowIdentities(_ columns: [Vector]) throws -> [Int] {
-    var ids: [Int] = []
-    for (position, column) in columns.enumerated() {
-      var index = KeyIndex()
-      var own: [Int] = []
-      own.reserveCapacity(column.count)
-      for row in 0..<column.count {
-        try Interruption.check(atRow: row)
-        own.append(index.insert(row, column) ?? row)
-      }
-      guard position > 0 else {
-        ids = own
-        continue
-      }
-      var pairs: [SIMD2<Int>: Int] = [:]
-      for row in ids.indices {
-        let pair = SIMD2(ids[row], own[row])
-        ids[row] = pairs[pair] ?? row
-        pairs[pair] = ids[row]
-      }
+  /// Returns the index of the first equal element for each element.
+  static func firstEqualRows(_ keys: Vector) throws -> [Int] {
+    var index = KeyIndex()
+    var firsts = [Int](repeating: 0, count: keys.count)
+    for row in 0..<keys.count {
+      try Interruption.check(atRow: row)
+      firsts[row] = index.insert(row, keys) ?? row
     }
-    return ids
+    return firsts
+  }
+
+  /// Returns the index of the first row that is equal in two columns, from the result for each column.
+  static func firstEqualRows(_ left: [Int], _ right: [Int]) throws -> [Int] {
+    let pairs = try FixedVector(.long, count: left.count)
+    let target = pairs.pointer(Int64.self)
+    for row in left.indices { target[row] = Int64(left[row] &* left.count &+ right[row]) }
+    return try firstEqualRows(pairs)
   }
 
   package enum Neighbour: String, Sendable { case prev, next, either, both }

@@ -16,6 +16,8 @@ package struct ValuePairs {
     let lefts = try Numbers.doubles(left)
     let rights = try Numbers.doubles(right)
     let (a, b) = (lefts.pointer(Double.self), rights.pointer(Double.self))
+    x.reserveCapacity(left.count)
+    y.reserveCapacity(left.count)
     try Interruption.inChunks(left.count) { start, end in
       for row in start..<end where !a[row].isMissing && !b[row].isMissing {
         x.append(a[row])
@@ -56,10 +58,21 @@ package struct ValuePairs {
 
   /// Spearman's rank correlation; equal values get the mean of their ranks.
   package func spearman() throws -> Double {
+    var ranks = self
+    ranks.x = try Self.averageRanks(x)
+    ranks.y = try Self.averageRanks(y)
+    return ranks.correlation
+  }
+
+  private static func averageRanks(_ values: [Double]) throws -> [Double] {
+    guard values.count > RowValues.shortWidthMax else {
+      return values.map { value in
+        Double(values.reduce(-1) { $0 &+ ($1 < value ? 2 : $1 == value ? 1 : 0) }) / 2
+      }
+    }
     var options = RankOptions()
     options.ties = .average
-    let ranks = try [x, y].map { try RankKernel.rank(try Numbers.vector($0), options) }
-    return try ValuePairs(ranks[0], ranks[1]).correlation
+    return try Numbers.array(try RankKernel.rank(try Numbers.vector(values), options))
   }
 
   /// Kendall's tau-b, which corrects for ties.
@@ -123,28 +136,36 @@ package enum Association {
     guard left.count > 0 else { return .null }
     let x = try distinctIds(left)
     let y = try distinctIds(right)
-    let joint = zip(x, y).map { $0 << 32 | $1 }
-    return entropy(x) + entropy(y) - entropy(joint)
+    return entropy(x) + entropy(y) - entropy(try ElementPositions.firstEqualRows(x, y))
   }
 
+  /// Returns the index of the first element with the same text for each element, and its own index for a null.
   private static func distinctIds(_ vector: Vector) throws -> [Int] {
-    var ids: [ByteKey: Int] = [:]
-    return try (0..<vector.count).map { row in
-      try Interruption.check(atRow: row)
-      if vector.isNull(at: row) { return vector.count + row }
-      let text = ByteKey(vector.text(at: row))
-      if let id = ids[text] { return id }
-      ids[text] = ids.count
-      return ids.count - 1
+    var keys = vector
+    if vector.storage == .double {
+      // The bits tell 0 from -0, as the texts do. Swapped bytes hash well, also for whole numbers.
+      keys = try FixedVector(.long, count: vector.count)
+      let (source, target) = (vector.pointer(Int64.self), keys.pointer(Int64.self))
+      for row in 0..<vector.count { target[row] = source[row].byteSwapped }
+    } else if vector.storage.isNested || ![.bool, .short, .int, .long, .symbol, .string].contains(vector.type) {
+      keys = try StringVector.written(count: vector.count) { row, text in
+        if !vector.isNull(at: row) { text += (vector.text(at: row) + ".").utf8 }
+      }
     }
+    var ids = try ElementPositions.firstEqualRows(keys)
+    for row in ids.indices where vector.isNull(at: row) { ids[row] = row }
+    return ids
   }
 
+  /// - Parameter ids: row indices.
   private static func entropy(_ ids: [Int]) -> Double {
-    var counts: [Int: Int] = [:]
-    for id in ids { counts[id, default: 0] += 1 }
+    var counts = [Int](repeating: 0, count: ids.count)
+    for id in ids { counts[id] += 1 }
+    counts.removeAll { $0 == 0 }
+    // Sorted, so that the last digits do not depend on the order of the rows.
+    counts.sort()
     let total = Double(ids.count)
-    // Sorted, so that the last digits do not depend on the order of a hash table.
-    return counts.values.sorted().reduce(0) { entropy, count in
+    return counts.reduce(0) { entropy, count in
       let share = Double(count) / total
       return entropy - share * log(share)
     }

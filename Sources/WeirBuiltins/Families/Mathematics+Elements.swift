@@ -9,15 +9,16 @@ extension StandardCatalog {
       let type = call[0].elementType
       return try Conditional.select(call[1], .null(type == .any ? .void : type, scale: call[0].scale), call[0])
     }.takingRowByRow(0...1),
-    Builtin("isDuplicated(X, [keep=FIRST])") { call in
+    Builtin("isDuplicated(X, [keep=FIRST])", isConcurrent: true) { call in
       let vector = try call.vector(0)
       let columns =
         (vector as? AnyVector).map { tuple in (0..<tuple.count).compactMap { tuple.cell(at: $0).vector } } ?? [vector]
-      guard (vector as? AnyVector).map({ $0.count == columns.count }) ?? true, Set(columns.map { $0.count }).count == 1
+      guard (vector as? AnyVector).map({ $0.count == columns.count }) ?? true, !columns.isEmpty,
+        columns.allSatisfy({ $0.count == columns[0].count })
       else {
         throw call.expected(0, "a vector or a tuple of vectors of equal length")
       }
-      // The search keeps several numbers for each row, and a dictionary for each column after the first.
+      // The search keeps several numbers for each row, and more for several columns.
       try BufferPool.checkRoom(rows: columns[0].count, columns: 1, bytesEach: columns.count > 1 ? 128 : 48)
       return .vector(try ElementPositions.isDuplicated(columns, try keep(call)))
     },
