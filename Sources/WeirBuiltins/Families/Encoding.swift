@@ -10,11 +10,13 @@ extension StandardCatalog {
     Builtin("md5(X)", rowwiseFrom: 1) { call in
       try mappingTextsInPieces(call) { column in
         try TextRows.mapped(column) { texts in
-          let result = try Vector.empty(.int128, capacity: texts.count)
+          let result = try FixedVector(.int128, count: texts.count)
+          var target = result.pointer(Wide.self)
           try TextRows.forEach(texts) { text in
             var digest = MD5()
             digest.update(text)
-            try result.append(.wide(digest.finish(), .int128))
+            target.pointee = digest.finish()
+            target += 1
           }
           return result
         }
