@@ -29,7 +29,11 @@ package enum KeyHash {
     return text.withUTF8 { hash($0) }
   }
 
-  private static func hash(_ value: Double) -> UInt64 { mix((value == 0 ? 0.0 : value).bitPattern) }
+  /// Whole numbers differ only in their high bits, which `mix` alone does not move into the bits of a slot.
+  private static func hash(_ value: Double) -> UInt64 {
+    let bits = (value == 0 ? 0.0 : value).bitPattern
+    return mix(bits ^ bits >> 32)
+  }
 
   package static func hash(_ key: borrowing Cell) -> UInt64 {
     switch key.heapKind {
