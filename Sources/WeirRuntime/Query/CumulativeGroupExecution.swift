@@ -76,6 +76,7 @@ final class CumulativeGroupExecution {
 
   private func values(_ expression: PlannedExpression, _ rows: SelectedRows, _ runs: Runs) throws -> Vector {
     guard !runs.ranges.isEmpty else { return try query.columnOfNoGroups(expression) }
+    query.noteGroups("group by group: \(PlannedExpression.text([expression])), because the groups overlap")
     let bound = try expression.bound(query)
     let slices = try RowSlices(rows, bound.columns)
     let values = AnyVector(capacity: runs.ranges.count)

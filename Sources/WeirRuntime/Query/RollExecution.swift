@@ -161,7 +161,9 @@ final class RollExecution {
     }
     let groups = QueryGroups(query, try RowGrouping.single(rowCount: 0), rows: chosen, offsets: offsets)
     let values = AnyVector(capacity: offsets.count - 1)
-    try groups.forEachGroup(try PlannedExpression(expression).bound(query)) { _, value in
+    let planned = PlannedExpression(expression)
+    query.noteGroups("group by group: \(PlannedExpression.text([planned])), because each window has its own rows")
+    try groups.forEachGroup(try planned.bound(query)) { _, value in
       if let vector = value.vector {
         values.push(vector.count > 0 ? vector.cell(at: vector.count - 1) : .void)
       } else {
