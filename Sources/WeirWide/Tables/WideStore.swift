@@ -99,6 +99,6 @@ final class WideStore: @unchecked Sendable {
       }
     }
     return "the instance `\(instance)` in '\(directory())' has no wide table `\(name)`"
-      + (names.isEmpty ? ", and no others" : ", only \(names.map { "`\($0)`" }.joined(separator: ", "))")
+      + (names.isEmpty ? "; it has no tables" : ", only \(names.map { "`\($0)`" }.joined(separator: ", "))")
   }
 }
