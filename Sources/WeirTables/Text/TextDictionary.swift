@@ -79,6 +79,26 @@ package final class TextDictionary: @unchecked Sendable {
     return farthest < span
   }
 
+  /// Copies the strings of a column over `arena()` to another arena, by copying the dictionary as one block.
+  /// - Parameter target: gets the references of the strings there.
+  /// - Returns: false, with nothing done, when the block would be more than twice as large as the strings.
+  func copy(
+    _ column: StringVector, into other: StringArena, references target: UnsafeMutablePointer<UInt64>
+  ) throws
+    -> Bool
+  {
+    guard holds(column) else { return false }
+    let (source, count) = (column.pointer(UInt64.self), column.count)
+    defer { withExtendedLifetime((self, column)) {} }
+    var total = 0
+    for row in 0..<count { total &+= StringReference(bits: source[row]).length }
+    guard bytes.count <= 2 * total else { return false }
+    let offset = try other.add(block: UnsafeRawBufferPointer(start: bytes.raw, count: bytes.count))
+    let shift = StringReference(offset: offset, length: 0).bits
+    for row in 0..<count { target[row] = source[row] == 0 ? 0 : source[row] &+ shift }
+    return true
+  }
+
   /// The length of each string of a column over `arena()` as INT, without a look at its bytes.
   /// - Returns: nil when the column has other strings too, or a string may have `ForeignBytes`.
   package func byteCounts(of column: StringVector) throws -> Vector? {

@@ -153,6 +153,16 @@ package final class StringArena: @unchecked Sendable {
     }
   }
 
+  /// Adds the bytes of many strings as they are; safe for several threads.
+  /// - Returns: the offset of the first byte.
+  /// - Precondition: `block` is not empty.
+  func add(block: UnsafeRawBufferPointer) throws -> Int {
+    let offset = try reserve(block.count)
+    let start = UnsafeMutableRawPointer(bitPattern: origins[StringArena.chunk(at: offset)] &+ UInt(bitPattern: offset))
+    UnsafeMutableRawBufferPointer(start: start, count: block.count).copyMemory(from: block)
+    return offset
+  }
+
   /// The offset of `count` new bytes in one chunk, which the caller writes.
   private func reserve(_ count: Int) throws -> Int {
     guard count > 0 else { return 0 }

@@ -112,8 +112,11 @@ package final class StringVector: Vector, @unchecked Sendable {
     // Most functions of texts end here for every row.
     try Interruption.check(atRow: count)
     let reference = try add(bytes)
-    try references.extend(1).storeBytes(of: reference.bits, as: UInt64.self)
-    adopt()
+    try Unmanaged.passUnretained(references)._withUnsafeGuaranteedRef { references in
+      _ = try references.append(scalar: RawCell(tag: references.scalarTag, bits: reference.bits))
+      count = references.count
+      raw = references.raw
+    }
   }
 
   /// Adds a text without letters that is not null. Only time-series tables tell the two apart.
@@ -167,6 +170,10 @@ package final class StringVector: Vector, @unchecked Sendable {
   func copy(
     _ rows: Range<Int>, into other: StringArena, references target: UnsafeMutablePointer<UInt64>
   ) throws {
+    if let dictionary = arena.dictionary, dictionary.count <= 2 * rows.count {
+      let part = StringVector(type, references: references.slice(rows.lowerBound, rows.count), arena: arena)
+      if try dictionary.copy(part, into: other, references: target) { return }
+    }
     let (source, own) = (pointer(UInt64.self) + rows.lowerBound, arena)
     try other.add(count: rows.count, references: target) {
       StringReference(bits: source[$0]).length
