@@ -162,15 +162,19 @@ package enum TextSearch {
     guard let strings = texts as? StringVector else {
       return try (0..<texts.count).mapRows { texts.text(at: $0) }.joined(separator: separator)
     }
-    var bytes: [UInt8] = []
-    for row in 0..<strings.count {
-      try Interruption.check(atRow: row)
-      if row > 0 { bytes.append(contentsOf: separator.utf8) }
-      let text = strings.bytes(at: row)
-      try bytes.checkRoom(toAppend: text.count)
-      bytes.append(contentsOf: text)
+    let between = Array(separator.utf8)
+    var length = between.count * max(strings.count - 1, 0)
+    for row in 0..<strings.count { length += strings.bytes(at: row).count }
+    try BufferPool.checkRoom(bytes: length)
+    return try String(unsafeUninitializedCapacity: length) { target in
+      var end = 0
+      for row in 0..<strings.count {
+        try Interruption.check(atRow: row)
+        if row > 0 { end = target[end...].initialize(fromContentsOf: between) }
+        end = target[end...].initialize(fromContentsOf: strings.bytes(at: row))
+      }
+      return end
     }
-    return String(decoding: bytes, as: UTF8.self)
   }
 }
 
