@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 /// The first key of the last row that a top-n query shows so far. Later rows that sort after it are left out.
@@ -32,17 +33,18 @@ struct SortBound {
         let (first, second) = isDescending ? (limit, own) : (own, limit)
         return keepsTies ? !second.lexicographicallyPrecedes(first) : first.lexicographicallyPrecedes(second)
       }
-      if let strings = values as? StringVector {
-        return Self.positions(values.count) { row in
-          strings.prefetch(after: row)
-          return passes(strings.bytes(at: row))
-        }
+      if let encoded = try values.encoded(searches: false, SerialThreads()),
+        let texts = try encoded.values.cast(to: .string) as? StringVector
+      {
+        let passing = (0..<texts.count).map { passes(texts.bytes(at: $0)) }
+        let codes = encoded.codes.pointer(Int32.self)
+        return withExtendedLifetime(encoded) { Self.positions(values.count) { passing[Int(codes[$0])] } }
       }
-      guard let symbols = values as? SymbolVector, symbols.dictionary.count <= values.count else { return nil }
-      let texts = try StringVector(symbols.dictionary.strings)
-      let passing = (0..<texts.count).map { passes(texts.bytes(at: $0)) }
-      let codes = symbols.pointer(Int32.self)
-      return Self.positions(values.count) { passing[Int(codes[$0])] }
+      guard let strings = values as? StringVector else { return nil }
+      return Self.positions(values.count) { row in
+        strings.prefetch(after: row)
+        return passes(strings.bytes(at: row))
+      }
     }
     guard values.type.isTemporal || values.type.isNumeric && !values.type.isDecimal else { return nil }
     let limit = try OrderKey.column(of: bound).cell(at: 0).rawInteger
@@ -50,7 +52,7 @@ struct SortBound {
     let codes = try OrderKey.column(of: values)
     let own = codes.pointer(Int64.self)
     return withExtendedLifetime(codes) {
-      Self.positions(codes.count) { row in
+      Self.positions(codes.count) { [keepsTies, isDescending] row in
         let code = own[row]
         return code == .null || (code == limit ? keepsTies : (code > limit) == isDescending)
       }
@@ -59,7 +61,19 @@ struct SortBound {
 
   @inline(__always) private static func positions(_ count: Int, where passes: (Int) -> Bool) -> [Int] {
     var rows: [Int] = []
-    for row in 0..<count where passes(row) { rows.append(row) }
+    withUnsafeTemporaryAllocation(of: Int.self, capacity: blockRows) { found in
+      for first in stride(from: 0, to: count, by: blockRows) {
+        // Each row is written, and kept by counting it: a branch would be mispredicted for many rows.
+        var kept = 0
+        for row in first..<min(first + blockRows, count) {
+          found[kept] = row
+          kept &+= passes(row) ? 1 : 0
+        }
+        rows += UnsafeBufferPointer(start: found.baseAddress, count: kept)
+      }
+    }
     return rows
   }
+
+  private static var blockRows: Int { 128 }
 }
