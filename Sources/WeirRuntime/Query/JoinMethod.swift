@@ -175,15 +175,16 @@ package struct TableJoin {
   /// configuration says otherwise.
   /// - Parameter equal: all of `keys`, or those before the moments of an as-of or window join.
   func joinKeys(_ equal: ArraySlice<(left: Int, right: Int)>) throws -> JoinKeys {
+    let threads = session.host.threads
+    let lefts = try equal.map { try left.column($0.left, threads) } + computedKeys.map(\.left)
+    let rights = try equal.map { try right.column($0.right, threads) } + computedKeys.map(\.right)
     var joinKeys = try JoinKeys(
-      left: try equal.map { try left.column($0.left) } + computedKeys.map(\.left),
-      right: try equal.map { try right.column($0.right) } + computedKeys.map(\.right),
-      leftCount: left.rowCount,
-      rightCount: right.rowCount, threads: session.host.threads)
+      left: lefts, right: rights, leftCount: left.rowCount, rightCount: right.rowCount, threads: threads)
     if !session.site.settings.configuration.nullsJoin {
+      let others = keys.dropFirst(equal.count)
       joinKeys.separateNulls(
-        left: try keys.map { try left.column($0.left) } + computedKeys.map(\.left),
-        right: try keys.map { try right.column($0.right) } + computedKeys.map(\.right))
+        left: try lefts + others.map { try left.column($0.left, threads) },
+        right: try rights + others.map { try right.column($0.right, threads) })
     }
     return joinKeys
   }

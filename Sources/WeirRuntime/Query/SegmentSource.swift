@@ -1,3 +1,4 @@
+import WeirHost
 import WeirStorage
 import WeirSyntax
 import WeirTables
@@ -96,25 +97,31 @@ package struct SegmentRows: Sendable {
     rowCount = pieces.reduce(0) { $0 + $1.rowCount }
   }
 
-  package func column(_ index: Int) throws -> Vector {
+  package func column(_ index: Int, _ threads: any Threads = SerialThreads()) throws -> Vector {
     if pieces.count == 1 { return try pieces[0].column(index) }
-    let all = try shape.columns[index].emptyLike(capacity: rowCount)
-    for piece in pieces {
-      try all.append(contentsOf: piece.column(index))
-      try Interruption.check()
+    let storedCount = pieces.reduce(0) { $0 + $1.rows.rowCount }
+    let threads: any Threads = storedCount < RowPieces.parallelRowsMin ? SerialThreads() : threads
+    return try Vector.concatenated(like: shape.columns[index], counts: pieces.map { $0.rowCount }, threads) {
+      try pieces[$0].column(index)
     }
-    return all
   }
 
   /// Whether some piece can be read block by block.
   var hasBlocks: Bool { pieces.contains { $0.rows.blockCount > 0 } }
 
-  /// The elements at a few positions, in any order; nil when reading the whole column costs no more.
-  package func column(_ index: Int, at positions: [Int]) throws -> Vector? {
-    guard positions.count * 64 <= rowCount, positions.allSatisfy({ $0 >= 0 }), hasBlocks else { return nil }
-    let sorted = positions.sorted()
-    let values = try SegmentRows(shape, SegmentRows.split(sorted, pieces)).column(index)
-    guard sorted != positions else { return values }
+  /// The elements at some positions, taken from each piece before they are concatenated; nil when reading the whole
+  /// column costs no more.
+  package func column(_ index: Int, at positions: [Int], _ threads: any Threads = SerialThreads()) throws -> Vector? {
+    let areFew = positions.count * 64 <= rowCount && hasBlocks
+    guard areFew || pieces.count > 1 && positions.count < rowCount && rowCount >= RowPieces.parallelRowsMin else {
+      return nil
+    }
+    let ascend = positions.indices.dropFirst().allSatisfy { positions[$0 - 1] <= positions[$0] }
+    guard ascend || areFew else { return nil }
+    let sorted = ascend ? positions : positions.sorted()
+    guard sorted.first ?? 0 >= 0 else { return nil }
+    let values = try SegmentRows(shape, SegmentRows.split(sorted, pieces)).column(index, threads)
+    guard !ascend else { return values }
     return try values.gather(positions.map { position in sorted.partitionPoint(where: { $0 < position }) })
   }
 
@@ -131,10 +138,10 @@ package struct SegmentRows: Sendable {
     if pieces.count == 1 { return [Piece(pieces[0].rows, at: SourceRows.compose(pieces[0].positions, positions))] }
     var (start, next) = (0, 0)
     return pieces.map { piece in
-      let end = start + piece.rowCount
-      let first = next
-      while next < positions.count, positions[next] < end { next += 1 }
-      let own = positions[first..<next].map { $0 - start }
+      let (first, offset, end) = (next, start, start + piece.rowCount)
+      next = positions.partitionPoint(where: { $0 < end })
+      var own = Array(positions[first..<next])
+      for place in own.indices { own[place] &-= offset }
       start = end
       return Piece(piece.rows, at: SourceRows.compose(piece.positions, own))
     }

@@ -44,10 +44,10 @@ package final class SelectedRows {
   }
 
   private func rows(of column: SourceColumn) throws -> Vector {
-    try parts[column.part].map { try column.vector(at: $0, threads) } ?? column.vector().sharingHeader()
+    try column.rows(at: parts[column.part], threads)
   }
 
-  private static let parallelRowsMin = 200_000
+  private static let parallelRowsMin = 1 << 15
 
   /// Whether a second thread is worth being woken.
   var areMany: Bool { rowCount >= SelectedRows.parallelRowsMin }
@@ -55,8 +55,11 @@ package final class SelectedRows {
   /// Makes the cells of several columns ready at once, a thread for each.
   func prepare(_ indices: some Sequence<Int>) throws {
     guard areMany else { return }
+    // A long column of many pieces keeps all threads busy by itself.
+    let piecesMax = rowCount < RowPieces.parallelRowsMin ? .max : 2 * threads.parallelism
     let missing = Set(indices).filter {
       cells[$0].isMissing && (parts[columns[$0].part] != nil || columns[$0].isDeferred)
+        && columns[$0].stored?.rows.pieces.count ?? 0 < piecesMax
     }.sorted()
     guard missing.count > 1 else { return }
     let results = ParallelColumns(count: missing.count)

@@ -56,17 +56,22 @@ struct SourceColumn {
   }
 
   /// All elements, which the lists of rows pick from.
-  func vector() throws -> Vector {
+  func vector(_ threads: any Threads = SerialThreads()) throws -> Vector {
     switch content {
     case .vector(let vector): vector
-    case .deferred(let column): try column.vector()
+    case .deferred(let column): try column.vector(threads)
     }
   }
 
   /// The elements at some positions; null for -1.
   func vector(at positions: [Int], _ threads: any Threads) throws -> Vector {
-    if case .deferred(let column) = content, let few = try column.few(at: positions) { return few }
-    return try vector().gather(positions, threads).withoutLargeDictionary()
+    if case .deferred(let column) = content, let few = try column.few(at: positions, threads) { return few }
+    return try vector(threads).gather(positions, threads).withoutLargeDictionary()
+  }
+
+  /// The elements at some positions, or all of them for nil, under a header of their own.
+  func rows(at positions: [Int]?, _ threads: any Threads) throws -> Vector {
+    try positions.map { try vector(at: $0, threads) } ?? vector(threads).sharingHeader()
   }
 
   /// The partitions that this is a column of; nil for any other source.
@@ -82,7 +87,7 @@ struct SourceColumn {
 
 /// A column that is computed when it is first read.
 final class DeferredColumn: Sendable {
-  private let make: @Sendable () throws -> Vector
+  private let make: @Sendable (any Threads) throws -> Vector
   private let known = Mutex<Vector?>(nil)
   let stored: (rows: SegmentRows, index: Int)?
   private let partialReadCount = Atomic(0)
@@ -91,28 +96,28 @@ final class DeferredColumn: Sendable {
   private static let partialReadsMax = 4
 
   init(uncomputed name: String) {
-    make = { throw KernelError(.name, "the column `\(name)` is not computed here") }
+    make = { _ in throw KernelError(.name, "the column `\(name)` is not computed here") }
     stored = nil
   }
 
   var isUncomputed: Bool { stored == nil }
 
   init(_ index: Int, of rows: SegmentRows) {
-    make = { try rows.column(index) }
+    make = { try rows.column(index, $0) }
     stored = (rows, index)
   }
 
   /// The elements at some positions, read without the others; nil when that saves nothing.
-  func few(at positions: [Int]) throws -> Vector? {
+  func few(at positions: [Int], _ threads: any Threads) throws -> Vector? {
     guard let stored, known.withLock({ $0 == nil }),
       partialReadCount.wrappingAdd(1, ordering: .relaxed).newValue <= DeferredColumn.partialReadsMax
     else { return nil }
-    return try stored.rows.column(stored.index, at: positions)
+    return try stored.rows.column(stored.index, at: positions, threads)
   }
 
-  func vector() throws -> Vector {
+  func vector(_ threads: any Threads) throws -> Vector {
     if let vector = known.withLock({ $0 }) { return vector }
-    let vector = try make()
+    let vector = try make(threads)
     known.withLock { $0 = vector }
     return vector
   }
@@ -176,9 +181,8 @@ package struct SourceRows {
   var visible: [Int] { names.indices.filter { !hidden.contains($0) } }
 
   /// One column with all its rows.
-  package func column(_ index: Int) throws -> Vector {
-    let vector = try columns[index].vector()
-    return try parts[columns[index].part].map { try vector.gather($0) } ?? vector.sharingHeader()
+  package func column(_ index: Int, _ threads: any Threads = SerialThreads()) throws -> Vector {
+    try columns[index].rows(at: parts[columns[index].part], threads)
   }
 
   var queryColumns: QueryColumns {

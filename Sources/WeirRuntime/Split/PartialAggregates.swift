@@ -24,6 +24,11 @@ package final class PartialAggregates {
   /// - Returns: false when the types of the columns have no merging.
   package func add(_ query: QueryExecution) throws -> Bool {
     guard query.rows.rowCount > 0 else { return true }
+    if query.rows.areMany {
+      // Of an aggregate that picks a row, only some blocks may be read.
+      let arguments = plan.aggregations.filter { $0.form?.pick == nil }.flatMap(\.arguments)
+      try query.rows.prepare(try (plan.keys + arguments).flatMap { try $0.bound(query).ownColumns })
+    }
     let columns = try plan.keys.map { try query.keyColumn($0) }
     let threads = query.session.host.threads
     let grouping = columns.isEmpty ? nil : try RowGrouping.make(keys: columns, threads: threads)

@@ -64,7 +64,8 @@ package struct RowBlocks {
     return (sample as? SymbolVector).map { SymbolVector(codes: elements, dictionary: $0.dictionary) } ?? elements
   }
 
-  private static func store(_ block: Vector, at target: UnsafeMutableRawPointer, _ arena: StringArena?) throws {
+  /// Writes the elements of a block. Strings of another arena are copied into `arena`.
+  static func store(_ block: Vector, at target: UnsafeMutableRawPointer, _ arena: StringArena?) throws {
     if let arena, let strings = block as? StringVector, strings.arena !== arena {
       return try strings.copy(0..<block.count, into: arena, references: target.assumingMemoryBound(to: UInt64.self))
     }

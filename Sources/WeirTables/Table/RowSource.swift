@@ -80,21 +80,3 @@ package struct ComputedRows: PartitionRows {
   package var keyed: KeyedRows? { nil }
   package func column(_ index: Int) throws -> Vector { try read(index) }
 }
-
-extension Vector {
-  /// The elements of several vectors of one type; the only one itself.
-  /// - Precondition: there is at least one.
-  package static func concatenated(_ parts: [Vector]) throws -> Vector {
-    guard parts.count > 1 else { return parts[0] }
-    let count = parts.reduce(0) { $0 + $1.count }
-    let all: Vector
-    if let first = parts[0] as? StringVector, parts.allSatisfy({ ($0 as? StringVector)?.arena === first.arena }) {
-      // Only the references are copied.
-      all = StringVector(first.type, references: try FixedVector(.long, count: 0, capacity: count), arena: first.arena)
-    } else {
-      all = try parts[0].emptyLike(capacity: count)
-    }
-    for part in parts { try all.append(contentsOf: part) }
-    return all
-  }
-}

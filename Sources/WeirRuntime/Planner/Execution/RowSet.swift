@@ -92,8 +92,7 @@ package final class RowSet {
     let member = member(of: index)
     let column = member.source.columns[index - member.firstColumn]
     let rows = try RowPositions.select(member.source.parts[column.part], at: member.rows, threads)
-    let whole = try column.vector()
-    let vector = try rows.map { try whole.gather($0, threads) } ?? whole.sharingHeader()
+    let vector = try column.rows(at: rows, threads)
     gathered[index] = vector
     return vector
   }
