@@ -153,7 +153,12 @@ package enum Association {
       }
     }
     var ids = try ElementPositions.firstEqualRows(keys)
-    for row in ids.indices where vector.isNull(at: row) { ids[row] = row }
+    // An empty string that is not null has the bytes of a null.
+    var firstEmpty: Int?
+    for row in ids.indices where vector.isNull(at: ids[row]) || vector.isNull(at: row) {
+      if !vector.isNull(at: row) { firstEmpty = firstEmpty ?? row }
+      ids[row] = vector.isNull(at: row) ? row : firstEmpty ?? row
+    }
     return ids
   }
 
