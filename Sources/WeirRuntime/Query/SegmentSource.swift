@@ -99,11 +99,16 @@ package struct SegmentRows: Sendable {
 
   package func column(_ index: Int, _ threads: any Threads = SerialThreads()) throws -> Vector {
     if pieces.count == 1 { return try pieces[0].column(index) }
-    let storedCount = pieces.reduce(0) { $0 + $1.rows.rowCount }
-    let threads: any Threads = storedCount < RowPieces.parallelRowsMin ? SerialThreads() : threads
+    let threads: any Threads = readsInParallel ? threads : SerialThreads()
     return try Vector.concatenated(like: shape.columns[index], counts: pieces.map { $0.rowCount }, threads) {
       try pieces[$0].column(index)
     }
+  }
+
+  /// Whether several threads read the pieces of a column.
+  var readsInParallel: Bool {
+    pieces.count > 1 && pieces[0].rows.keepsColumns
+      && pieces.reduce(0) { $0 + $1.rows.rowCount } >= RowPieces.parallelRowsMin
   }
 
   /// Whether some piece can be read block by block.
@@ -113,9 +118,7 @@ package struct SegmentRows: Sendable {
   /// column costs no more.
   package func column(_ index: Int, at positions: [Int], _ threads: any Threads = SerialThreads()) throws -> Vector? {
     let areFew = positions.count * 64 <= rowCount && hasBlocks
-    guard areFew || pieces.count > 1 && positions.count < rowCount && rowCount >= RowPieces.parallelRowsMin else {
-      return nil
-    }
+    guard areFew || positions.count < rowCount && readsInParallel else { return nil }
     let ascend = positions.indices.dropFirst().allSatisfy { positions[$0 - 1] <= positions[$0] }
     guard ascend || areFew else { return nil }
     let sorted = ascend ? positions : positions.sorted()

@@ -55,11 +55,12 @@ package final class SelectedRows {
   /// Makes the cells of several columns ready at once, a thread for each.
   func prepare(_ indices: some Sequence<Int>) throws {
     guard areMany else { return }
-    // A long column of many pieces keeps all threads busy by itself.
-    let piecesMax = rowCount < RowPieces.parallelRowsMin ? .max : 2 * threads.parallelism
+    func keepsThreadsBusy(_ column: SourceColumn) -> Bool {
+      column.stored.map { $0.rows.pieces.count >= 2 * threads.parallelism && $0.rows.readsInParallel } ?? false
+    }
     let missing = Set(indices).filter {
       cells[$0].isMissing && (parts[columns[$0].part] != nil || columns[$0].isDeferred)
-        && columns[$0].stored?.rows.pieces.count ?? 0 < piecesMax
+        && !keepsThreadsBusy(columns[$0])
     }.sorted()
     guard missing.count > 1 else { return }
     let results = ParallelColumns(count: missing.count)

@@ -55,6 +55,7 @@ final class DatabaseRows: PartitionRows {
   }
 
   var keyed: KeyedRows? { nil }
+  var keepsColumns: Bool { true }
 
   /// All columns.
   func snapshot() throws -> TableSnapshot {

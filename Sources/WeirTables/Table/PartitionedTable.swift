@@ -128,6 +128,7 @@ private struct PartsView: PartitionView {
 
     var rowCount: Int { snapshot.rowCount }
     var keyed: KeyedRows? { table.kind.overwrites ? KeyedRows(table: table, snapshot: snapshot) : nil }
+    var keepsColumns: Bool { true }
     func column(_ index: Int) -> Vector { snapshot.columns[index] }
   }
 }

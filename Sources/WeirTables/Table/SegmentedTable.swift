@@ -88,6 +88,9 @@ package protocol PartitionRows: Sendable {
   var rowCount: Int { get }
   /// The table that these rows are all of, where they can be found by key.
   var keyed: KeyedRows? { get }
+  /// Whether a column stays in memory after it was read, and is read without regard to other partitions. Such rows can
+  /// be read several times, and beside those of other partitions, at no further cost.
+  var keepsColumns: Bool { get }
   /// The order that the rows have already; nil where it is unknown. The runs cover all rows.
   var runs: [RowRun]? { get }
   /// A column with `rowCount` elements, which must not be changed. On disk it is read at the first call. Thread-safe.
@@ -118,6 +121,7 @@ package struct KeyedRows: Sendable {
 }
 
 extension PartitionRows {
+  package var keepsColumns: Bool { false }
   package var runs: [RowRun]? { nil }
   package func column(_ index: Int, at positions: [Int]) throws -> Vector { try column(index).gather(positions) }
   package var blockCount: Int { 0 }
