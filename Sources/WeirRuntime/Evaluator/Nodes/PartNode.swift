@@ -18,9 +18,13 @@ class PartNode: Node {
 
   final override func take(_ frame: Frame) throws -> Cell {
     let path = MemberPath(copiesMembers: !frame.session.legacy.copiesTupleMembers)
-    let part = try locate(frame, path)
+    var part = try locate(frame, path)
+    if path.changesCopy {
+      part = .missing
+      part = try path.memberToChange()
+    }
     paths.append(path)
-    return path.changesCopy ? part.copiedForAssignment() : part.copy()
+    return part
   }
 
   final override func commit(_ value: borrowing Cell) throws { try paths.last?.store(value) }
@@ -31,7 +35,7 @@ class PartNode: Node {
 /// The keys that lead to a member, for storing its new value.
 ///
 /// Copies of a tuple share its vectors, and sessions share the members of a shared dictionary. A function changes a
-/// copy of such a member, which then replaces it. The path starts at the innermost container that is changed in place.
+/// copy of a shared member, which replaces it. The path starts at the innermost container that is changed in place.
 final class MemberPath {
   /// Missing when the part is not a member.
   private var root = Cell.missing
@@ -79,6 +83,30 @@ final class MemberPath {
     changesCopy = false
   }
 
+  /// The member itself, after it was separated from the copies of its tuples. Returns a copy of a member of a shared
+  /// dictionary, and of a tuple, which could otherwise come to contain itself.
+  fileprivate func memberToChange() throws -> Cell {
+    guard root.tuple != nil, original.tuple == nil else { return original.copiedForAssignment() }
+    original = .missing
+    var member = root.copy()
+    for step in outerKeys + [HeldValue(key.copy())] {
+      try MemberPath.separate(at: step.cell, in: member)
+      member = try Indexing.read(member, step.cell)
+    }
+    original = member.copy()
+    return member
+  }
+
+  /// Replaces a member of a tuple by a copy if something else has it too.
+  private static func separate(at key: borrowing Cell, in container: borrowing Cell) throws {
+    guard let tuple = container.tuple else { return }
+    // After a write, the tuple has its own cells. Only then does the reference count show whether a member is shared.
+    let index = Int(try key.asInt64())
+    try tuple.set(index, try Indexing.read(container, key))
+    let isShared = tuple.withCell(index) { $0.isSharedObject }
+    if isShared { try tuple.set(index, tuple.cell(at: index).copiedForAssignment()) }
+  }
+
   /// Does nothing when the member was changed in place.
   fileprivate func store(_ value: borrowing Cell) throws {
     guard !root.isMissing, value.tag != original.tag || value.bits != original.bits else { return }
@@ -88,13 +116,7 @@ final class MemberPath {
   private func store(_ value: borrowing Cell, in container: borrowing Cell, depth: Int) throws {
     guard depth < outerKeys.count else { return try MemberPath.write(value, to: container, at: key) }
     let step = outerKeys[depth]
-    if let tuple = container.tuple {
-      // After a write, the tuple has its own cells. Only then does the reference count show whether a member is shared.
-      let index = Int(try step.cell.asInt64())
-      try tuple.set(index, try Indexing.read(container, step.cell))
-      let isShared = tuple.withCell(index) { $0.isSharedObject }
-      if isShared { try tuple.set(index, tuple.cell(at: index).copiedForAssignment()) }
-    }
+    try MemberPath.separate(at: step.cell, in: container)
     let inner = try Indexing.read(container, step.cell)
     try store(value, in: inner, depth: depth + 1)
     try MemberPath.write(inner, to: container, at: step.cell)
