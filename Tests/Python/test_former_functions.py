@@ -47,3 +47,13 @@ def test_a_view_keeps_its_results_and_its_caller_does_not(run):
 def test_a_new_view_keeps_its_annotation(run):
     assert run("@jit\ndef both(x) { return x, x }\naddFunctionView(both); typestr(both(1))") == ["ANY VECTOR"]
     assert run("typestr(both(1))") == ["ANY VECTOR"]
+
+
+def test_the_function_of_a_new_stream_keeps_its_annotation(run):
+    run("""@jit
+        def both(x) { return x, x }
+        def formOf(x): x * 0 + iif(type(both(1)) == ANY, 2, 1)
+        create database forms; use forms; create table m (ts timestamp, v int);
+        create stream s trigger at_once into o as select _wstart ts, max(formOf(v)) v from m interval(1s);
+        insert into m values (1700000001000, 1);""")
+    assert run("use forms; insert into m values (1700000002000, 1); exec v from o")[-1] == "[2,2]"

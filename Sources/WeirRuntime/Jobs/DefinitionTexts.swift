@@ -5,7 +5,8 @@ import WeirTables
 extension SessionContext {
   /// The functions and classes of scripts that a text names, in any case, and those that they name in turn. For
   /// remote code the first entry is `RemoteCode.mark`. An `AuthorMark` follows for a user with limited rights.
-  package func definitions(namedIn text: String) -> [(name: String, text: String)] {
+  /// - Parameter annotated: whether a function has its annotations, such as `@jit`.
+  package func definitions(namedIn text: String, annotated: Bool = true) -> [(name: String, text: String)] {
     let known = Set(functions.keys).union(received.keys).union(receivedClasses.keys)
       .union(modules.imported.flatMap(\.functions.keys))
     let spellings = Dictionary(grouping: known) { $0.lowercased() }
@@ -17,7 +18,8 @@ extension SessionContext {
       let own = module.map { $0.functions.keys.filter { words.contains($0.lowercased()[...]) } } ?? []
       let named = own + words.flatMap { spellings[String($0)] ?? [] }
       for name in named.sorted() where seen.insert(name).inserted {
-        guard let definition = definitionText(of: module?.functions[name] ?? function(named: name)) else { continue }
+        let function = module?.functions[name] ?? function(named: name)
+        guard let definition = definitionText(of: function, annotated: annotated) else { continue }
         found.append((name, definition.text))
         waiting.append(definition)
       }
@@ -30,12 +32,13 @@ extension SessionContext {
   }
 
   /// Nil for what no script defines.
-  private func definitionText(of function: Function?) -> (text: String, module: Module?)? {
+  private func definitionText(of function: Function?, annotated: Bool) -> (text: String, module: Module?)? {
     switch function {
     case let function as ScriptFunction:
       let definition = function.definition
       let mark = definition.source.legacy == .current ? "" : StoredCode.mark(definition.source.legacy)
-      return (mark + definition.source.text(definition.span), function.code.module.flatMap { modules.module($0) })
+      let text = annotated ? definition.annotatedText : definition.source.text(definition.span)
+      return (mark + text, function.code.module.flatMap { modules.module($0) })
     case let function as ClassObject: return (text(of: function.definition.span), nil)
     default: return nil
     }

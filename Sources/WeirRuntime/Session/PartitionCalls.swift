@@ -61,7 +61,8 @@ extension SessionContext {
       guard named.count == 1, let column = named.first else {
         throw KernelError.value("the partition function `\(text)` must have one column among its arguments")
       }
-      let definitions = definitions(namedIn: text)
+      // A backup compares these texts with those of earlier releases, which had no annotations.
+      let definitions = definitions(namedIn: text, annotated: false)
       let function = PartitionFunction(
         call: text, column: column, definedNames: definitions.map(\.name),
         definitions: definitions.map(\.text) + [StoredCode.mark(.partitionFunctions)])
