@@ -81,10 +81,17 @@ package func mappingNumbersInPieces(_ call: borrowing Call, _ index: Int, _ body
 
 /// Converts the first argument; on several threads where strings are read or written, or decimals are made.
 func castInPieces(_ call: borrowing Call, to type: ElementType, scale: Int = 0) throws -> Cell {
+  if type.category == .integral, call[0].elementType.isDecimal { return try valueToRound(call).cast(to: type) }
   guard let vector = call[0].vector, vector.count >= textRowsInPiecesMin, vector.type != type, type != .symbol,
     vector is StringVector && !type.isLiteral || vector is FixedVector && (type.isLiteral || type.isDecimal)
   else { return try call[0].cast(to: type, scale: scale) }
   return .vector(try inPieces(vector, call) { try $0.cast(to: type, scale: scale) })
+}
+
+/// The first argument of a function that rounds it to an integer.
+func valueToRound(_ call: borrowing Call) throws -> Cell {
+  let isConverted = call[0].elementType.isDecimal && call.session.legacy.roundsDecimalsAsDoubles
+  return isConverted ? try call[0].cast(to: .double) : call[0].copy()
 }
 
 /// The number of strings from which a second thread saves time.

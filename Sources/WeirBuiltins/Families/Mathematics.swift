@@ -30,10 +30,10 @@ extension StandardCatalog {
       try ElementMath.absolute(call[0])
     }.fusing,
     Builtin("floor(X)", scalar: { ScalarForms.rounded($0, .down) }, rowwiseFrom: 1) { call in
-      try Rounding.toIntegers(call[0], .floor)
+      try Rounding.toIntegers(valueToRound(call), .floor)
     }.fusing,
     Builtin("ceil(X)", scalar: { ScalarForms.rounded($0, .up) }, rowwiseFrom: 1) { call in
-      try Rounding.toIntegers(call[0], .ceil)
+      try Rounding.toIntegers(valueToRound(call), .ceil)
     }.fusing,
     Builtin(
       "round(X, [precision])",
@@ -41,7 +41,7 @@ extension StandardCatalog {
     ) { call in
       let digits = try call.int(1, default: 0)
       guard digits >= 0, digits <= 10 else { throw call.invalid(1, "must lie in 0 to 10") }
-      return digits == 0 ? try Rounding.toIntegers(call[0], .round) : try Rounding.toDigits(call[0], digits)
+      return digits == 0 ? try Rounding.toIntegers(valueToRound(call), .round) : try Rounding.toDigits(call[0], digits)
     }.fusing,
     Builtin("signum(X)", aliases: ["sign"], rowwiseFrom: 1) { call in
       try ElementMath.signum(call[0])

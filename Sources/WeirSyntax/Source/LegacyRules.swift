@@ -74,6 +74,8 @@ extension LegacyRules {
   /// Window sums of DECIMAL64 are DECIMAL64, engines compute them in doubles, and `TopN` sums and streaks of decimals
   /// are DOUBLE.
   package var narrowsDecimalSums: Bool { isUpTo5 }
+  /// A decimal is converted to DOUBLE before it is rounded to an integer.
+  package var roundsDecimalsAsDoubles: Bool { isUpTo5 }
   /// `string`, `symbol` and `blob` of a tuple of scalars give a vector.
   package var joinsTextsOfTuples: Bool { isUpTo5 }
   /// Several scalars that a function with `@jit` returns are a vector.

@@ -123,7 +123,9 @@ package final class PartitionScheme: Sendable {
 
   /// The values as the scheme compares them: a timestamp as its date under a scheme of dates.
   package func comparable(_ values: Vector) throws -> Vector {
-    type.isLiteral && values.type.isLiteral ? values : try values.cast(to: type == .symbol ? .string : type)
+    // Stored rows lie in the partition of the DOUBLE that is nearest to their decimal.
+    if values.type.isDecimal, type.category == .integral { return try values.cast(to: .double).cast(to: type) }
+    return type.isLiteral && values.type.isLiteral ? values : try values.cast(to: type == .symbol ? .string : type)
   }
 
   /// The partition index of each value, converted to the scheme's type; -1 when no partition takes it. Null belongs to
@@ -183,8 +185,8 @@ package final class PartitionScheme: Sendable {
   ///   - isOpen: excludes the bounds themselves.
   package func partitions(from low: Vector?, to high: Vector?, isOpen: Bool) throws -> [Int] {
     guard kind != .hash else { return Array(0..<count) }
-    let lowKey = try low.map { try PartitionKeys(try $0.cast(to: type == .symbol ? .string : type)).key(0) }
-    let highKey = try high.map { try PartitionKeys(try $0.cast(to: type == .symbol ? .string : type)).key(0) }
+    let lowKey = try low.map { try PartitionKeys(try comparable($0)).key(0) }
+    let highKey = try high.map { try PartitionKeys(try comparable($0)).key(0) }
     return keys.owners(from: lowKey, to: highKey, isOpen: isOpen, isRange: kind == .range)
   }
 }
