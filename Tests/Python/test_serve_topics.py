@@ -69,6 +69,12 @@ def test_the_vendors_client_reads_a_query(server: Server) -> None:
     consumer.unsubscribe()
 
 
+def test_an_empty_poll_has_a_message_id(server: Server) -> None:
+    fill(server.start())
+    answer = Consumer(server, "whole", reset="latest").act("poll", blocking_time=0)
+    assert (answer["have_message"], answer["message_id"]) == (False, 0)
+
+
 def test_offsets_and_messages_survive_a_kill(server: Server) -> None:
     fill(server.start())
     first, late = Consumer(server, "whole"), Consumer(server, "whole", "late", "latest")

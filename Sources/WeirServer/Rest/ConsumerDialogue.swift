@@ -37,6 +37,8 @@ final class ConsumerDialogue: SocketDialogue, @unchecked Sendable {
   private static let stepMilliseconds = 100
   /// TDengine's number for an offset that was never committed.
   private static let noOffset = -2_147_467_247
+  /// The answer to a poll without a message. The Node.js connector throws unless it has a `message_id`.
+  private static let noMessage = ",\"have_message\":false,\"message_id\":0"
   private static let actions: Set<String> = [
     "version", "subscribe", "unsubscribe", "poll", "fetch", "fetch_block", "fetch_raw", "fetch_raw_data",
     "fetch_json_meta", "commit", "commit_offset", "committed", "position", "assignment", "seek", "list_topics",
@@ -79,7 +81,7 @@ final class ConsumerDialogue: SocketDialogue, @unchecked Sendable {
       guard ["unsubscribe", "poll", "commit", "list_topics"].contains(request.action) else {
         throw RestFailure("the consumer has no topics")
       }
-      return .members(",\"have_message\":false,\"topics\":[]")
+      return .members(Self.noMessage + ",\"topics\":[]")
     }
     if request.action == "poll" { return .members(try poll(request, consumer)) }
     return try session.remote.perform { _ in
@@ -183,7 +185,7 @@ final class ConsumerDialogue: SocketDialogue, @unchecked Sendable {
         message = new
         return new.members
       }
-      if deadline.isOver || shared.withLock({ $0.hasBacklog }) { return ",\"have_message\":false" }
+      if deadline.isOver || shared.withLock({ $0.hasBacklog }) { return Self.noMessage }
       consumer.wait(until: min(deadline, Deadline(milliseconds: Self.stepMilliseconds)))
     }
   }
