@@ -62,10 +62,13 @@ package enum DecimalScale {
 
   /// Converts a float to an unscaled decimal; surplus digits are rounded half away from zero. With `truncates` they are
   /// cut, after a correction of the rounding error of the float: 4.35 with scale 2 gives 435.
-  /// Digits after the 16th are those of the product of two doubles, as in DolphinDB.
+  /// As in DolphinDB, a whole number is exact, and other digits after the 16th are those of the product of two doubles.
   package static func unscaled(_ value: Double, scale: Int) throws -> Int128 {
     let exact = value * doublePower(scale)
     guard exact.magnitude < 1.7e38 else { throw KernelError(.overflow, "Decimal math overflow") }
+    if exact.magnitude >= 0x1p53, value == value.rounded(), powers.indices.contains(scale) {
+      return try rescale(Int128(value), from: 0, to: scale)
+    }
     let nearest = exact.rounded(.toNearestOrAwayFromZero)
     if truncates { return Int128(abs(exact - nearest) <= 4 * exact.ulp ? nearest : exact.rounded(.towardZero)) }
     return exact.magnitude < 1e18 ? Int128(Int64(nearest)) : Int128(nearest)
