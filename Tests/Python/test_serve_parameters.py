@@ -151,6 +151,31 @@ def test_stmt2_binds_columns_and_executes_in_one_message(server: Server) -> None
     assert server.rows("select tbname, n from d.s order by ts") == [["a", 1], ["a", 1], ["b", 3]]
 
 
+def test_stmt2_takes_tags_that_are_repeated_for_each_row(server: Server) -> None:
+    """The Node.js connector sends them in this way."""
+
+    def column(code: int, layout: str, values: list[int]) -> bytes:
+        data = struct.pack(f"<{len(values)}{layout}", *values)
+        return struct.pack(f"<3I{len(values)}xxI", 17 + len(values) + len(data), code, len(values), len(data)) + data
+
+    def tables(parts: list[bytes]) -> bytes:
+        return struct.pack("<2I", *map(len, parts)) + b"".join(parts)
+
+    connect(server)
+    link = open_socket(server)
+    number = act(link, "stmt2_init")["stmt_id"]
+    act(link, "stmt2_prepare", stmt_id=number, sql="insert into s (tbname, n, ts) values (?, ?, ?)")
+    names = struct.pack("<2H", 2, 2) + b"a\0b\0"
+    tags = tables([column(4, "i", [7, 7]), column(4, "i", [8])])
+    times = tables([column(9, "q", [1, 2]), column(9, "q", [3])])
+    offsets = (28, 28 + len(names), 28 + len(names + tags))
+    header = struct.pack("<QQQHi7I", 1, number, 9, 1, -1, offsets[2] + len(times), 2, 1, 1, *offsets)
+    link.send_binary(header + names + tags + times)
+    assert json.loads(link.recv())["code"] == 0
+    assert act(link, "stmt2_exec", stmt_id=number)["affected"] == 3
+    assert server.rows("select tbname, n from d.s order by ts") == [["a", 7], ["a", 7], ["b", 8]]
+
+
 def test_bound_inserts_need_the_right(server: Server) -> None:
     connect(server)
     server.rows("create user ann pass 'first-word1'; grant read on d.* to ann")

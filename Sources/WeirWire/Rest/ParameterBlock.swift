@@ -30,8 +30,10 @@ package struct ParameterBlock {
     if namesOffset > 0 { tableNames = try Self.names(try header.starting(at: namesOffset), count: tableCount) }
     if tagsOffset > 0, tagCount > 0 {
       let read = try Self.columns(try header.starting(at: tagsOffset), count: tagCount, tableCount: tableCount)
-      guard read.rowCounts.allSatisfy({ $0 == 1 }) else { throw KernelError.shape("a tag has one value") }
-      tags = read.columns
+      guard !read.rowCounts.contains(0) else { throw KernelError.shape("a tag has no value") }
+      // The Node.js connector repeats the tags for each row of a table. TDengine takes the first.
+      let starts = read.rowCounts.reduce(into: [0]) { $0.append($0[$0.count - 1] + $1) }
+      tags = starts.last == tableCount ? read.columns : try read.columns.map { try $0.gather(starts.dropLast()) }
     }
     if columnsOffset > 0, columnCount > 0 {
       let reader = try header.starting(at: columnsOffset)
