@@ -162,7 +162,7 @@ private struct SourceSteps {
     guard !choice.kept.isEmpty else { throw ScriptError(.shape, "this table has no columns", at: source.span) }
     let names = choice.kept.map { source.layout.names[$0] }
     let text = "read \(source.name ?? "a table") (\(names.joined(separator: ", ")))"
-    let empty = PartitionTable(columns: try choice.kept.map(source.layout.column))
+    let empty = PartitionTable(columns: try choice.kept.map { try source.layout.column($0) })
     let step: DistributedStep
     switch (origins[ObjectIdentifier(source)], source.kind) {
     case ((_, .query(let planned))?, _):
@@ -190,13 +190,13 @@ private struct SourceSteps {
         let unit = units[run.partition]
         let own = try view.narrowed(by: tests).expecting(unit) { choice.kept }
         let rows = SegmentRows(view.shape, try unit.map { SegmentRows.Piece(try own.open($0)) })
-        return PartitionTable(columns: try choice.kept.map(rows.column))
+        return PartitionTable(columns: try choice.kept.map { try rows.column($0) })
       }
       step.details = units.map { $0.map { "\(view.path(of: $0)) \(view.rowCount(of: $0))" }.joined(separator: " ") }
       step.isSmall = segments.rowCount <= Self.smallRowsMax
     case (nil, .rows(let rows)):
       step = try DistributedStep(.map, text, [], shape: empty, frame) { _ in
-        PartitionTable(columns: try choice.kept.map(rows.column))
+        PartitionTable(columns: try choice.kept.map { try rows.column($0) })
       }
     default: preconditionFailure("subqueries and joins are not opened as tables")
     }
