@@ -25,7 +25,7 @@ package final class PartialAggregates {
   package func add(_ query: QueryExecution) throws -> Bool {
     guard query.rows.rowCount > 0 else { return true }
     if query.rows.areMany {
-      // Of an aggregate that picks a row, only some blocks may be read.
+      // An aggregate that picks a row may need only some blocks of its column.
       let arguments = plan.aggregations.filter { $0.form?.pick == nil }.flatMap(\.arguments)
       try query.rows.prepare(try (plan.keys + arguments).flatMap { try $0.bound(query).ownColumns })
     }

@@ -171,7 +171,7 @@ extension LegacyRules {
   /// `hyperloglog` is null instead of 0 without values.
   package var hasNullCardinality: Bool { isUpTo4 }
 
-  /// Of the rows of a subquery with one timestamp, `interp` uses the last instead of the first.
+  /// `interp` uses the last row of a subquery with one timestamp, instead of the first.
   package var interpolatesLastDuplicate: Bool { isUpTo5 }
 }
 
