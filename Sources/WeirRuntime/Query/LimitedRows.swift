@@ -26,17 +26,18 @@ struct LimitedRows {
   }
 }
 
-/// Leaves out the rows of some partitions that the query would not show if it had only these.
+/// Leaves out the rows that a query with `order by` and a limit would not show, before its items are computed. It takes
+/// all rows at once, or one unit of partitions after another.
 struct CandidateRows {
   private let shown: LimitedRows
   private let order: [(value: PlannedExpression, item: OrderItem)]
   private var bound: SortBound?
 
-  /// - Parameter query: over the columns, without rows.
   /// - Returns: nil for a query that needs all its rows.
   init?(_ query: QueryExecution) throws {
     let statement = query.statement
-    guard statement.grouping.isEmpty, !statement.isDistinct, let shown = try LimitedRows(query), !shown.fromEnd,
+    guard statement.grouping.isEmpty, !statement.isDistinct, !statement.order.isEmpty,
+      let shown = try LimitedRows(query), !shown.fromEnd,
       shown.count <= 1 << 12, let keys = try CandidateRows.order(of: query)
     else { return nil }
     self.shown = shown
@@ -56,7 +57,11 @@ struct CandidateRows {
 
   /// The keys of `order by` over the columns of the source; nil where one calculates with the name of an item.
   private static func order(of query: QueryExecution) throws -> [(value: PlannedExpression, item: OrderItem)]? {
-    let items = try query.items().filter { $0.isNamed }
+    // An item hides the source's column of its name, also with an automatic name, unless it is that column.
+    let items = try query.items().filter { item in
+      guard !item.isNamed, let column = query.binder.column(item.value.expression) else { return true }
+      return column != query.source.index(of: item.names[0])
+    }
     var keys: [(value: PlannedExpression, item: OrderItem)] = []
     for key in query.statement.order {
       var collector = NameCollector()
@@ -72,7 +77,7 @@ struct CandidateRows {
         keys.append((named[0].value, key))
       }
     }
-    return keys.isEmpty ? nil : keys
+    return keys
   }
 
   /// Leaves out the blocks whose rows all sort after those that the query shows, by the first key of `order by`. The
@@ -105,20 +110,30 @@ struct CandidateRows {
   /// Keeps the candidates among the rows of an execution.
   /// - Precondition: the rows come after those of earlier calls.
   mutating func choose(in query: QueryExecution) throws {
-    func column(_ key: PlannedExpression) throws -> Vector? {
-      try query.value(of: key).vector.flatMap { $0.count == query.rows.rowCount && !$0.storage.isNested ? $0 : nil }
-    }
-    if let bound, let rows = try column(order[0].value).flatMap(bound.candidates) { query.rows.keep(rows) }
-    guard query.rows.rowCount > shown.count else { return }
-    let sortKeys = try order.compactMap { value, item in
-      try column(value).map { SortKey($0, descending: item.isDescending, nullsFirst: item.nulls.map { $0 == .first }) }
+    func sortKey(_ key: (value: PlannedExpression, item: OrderItem)) throws -> SortKey? {
+      guard let column = try query.value(of: key.value).vector, column.count == query.rows.rowCount,
+        !column.storage.isNested
+      else { return nil }
+      return SortKey(column, descending: key.item.isDescending, nullsFirst: key.item.nulls.map { $0 == .first })
     }
     // The whole query reports a key that is no column.
-    guard sortKeys.count == order.count else { return }
+    guard query.rows.rowCount > 0, var first = try sortKey(order[0]) else { return }
     let threads = query.session.host.threads
-    let best = try SortKernel.firstRows(shown.count, keys: sortKeys, threads: threads)
     // The kernel finds the best of one column of numbers as fast by itself.
-    if let last = best.last, order.count > 1 || sortKeys[0].vector.type.isLiteral {
+    let usesBound = order.count > 1 || first.vector.type.isLiteral
+    // The bound of earlier rows is of little use where the order runs against that of the rows.
+    for isSampled in usesBound ? [false, true] : [] {
+      let own = isSampled ? try SortBound.sampled(first: shown.count, of: first) : bound
+      guard let rows = try own?.candidates(first.vector, threads), rows.count < first.vector.count else { continue }
+      query.rows.keep(rows)
+      first = SortKey(
+        try first.vector.gather(rows, threads), descending: first.descending, nullsFirst: first.nullsFirst)
+    }
+    guard query.rows.rowCount > shown.count else { return }
+    let sortKeys = try [first] + order.dropFirst().compactMap(sortKey)
+    guard sortKeys.count == order.count else { return }
+    let best = try SortKernel.firstRows(shown.count, keys: sortKeys, threads: threads)
+    if let last = best.last, usesBound {
       bound = try SortBound(
         sortKeys[0].vector, at: last, isDescending: sortKeys[0].descending, keepsTies: order.count > 1)
     }

@@ -49,6 +49,11 @@ package final class QueryExecution {
           partOrder?.rows = kept
           session.profile?.add(rows: rows.rowCount)
         }
+      } else if rows.areMany, partOrder == nil, var candidates = try CandidateRows(self) {
+        try session.step("top rows") {
+          try candidates.choose(in: self)
+          session.profile?.add(rows: rows.rowCount)
+        }
       }
       return try runPlain()
     }

@@ -41,9 +41,14 @@ extension Vector {
   private func repeatsStrings() throws -> Bool {
     let size = min(count / 32, 1 << 13)
     guard size >= 32 else { return false }
+    return try RowGrouping.make(keys: [sample(size)], threads: SerialThreads()).counts().count { $0 == 1 } * 8 <= size
+  }
+
+  /// One row of each of `size` equal stretches, at scattered places, so that no period of the rows shows.
+  /// - Precondition: `size` is from 1 to `count`.
+  final func sample(_ size: Int) throws -> Vector {
     let stretch = count / size
-    let sample = try gather((0..<size).map { $0 * stretch + (($0 &* 0x9E37_79B1) >> 8) % stretch })
-    return try RowGrouping.make(keys: [sample], threads: SerialThreads()).counts().count { $0 == 1 } * 8 <= size
+    return try gather((0..<size).map { $0 * stretch + (($0 &* 0x9E37_79B1) >> 8) % stretch })
   }
 
   /// The values are null, and all from the least to the greatest.
