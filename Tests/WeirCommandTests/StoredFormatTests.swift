@@ -113,8 +113,8 @@ import WeirHost
   }
 
   /// The first start reads the sample, and the second the files that its compaction has written.
-  @Test func sharedSegmentFilesOpenWhole() throws {
-    let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/shared-segments'")
+  @Test(arguments: ["shared-segments", "segment-dictionaries"]) func segmentFilesOpenWhole(sample: String) throws {
+    let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/\(sample)'")
     #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
     for _ in 1...2 {
       #expect(try sandbox.run("weir \(folder)/read.dos | diff \(folder)/expected.txt -") == "")

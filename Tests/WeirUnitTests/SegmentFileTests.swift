@@ -63,6 +63,44 @@ import WeirTables
     }
   }
 
+  /// Strings of `valueCount` values, with nulls and empty texts. New values still appear in the last rows.
+  private static func repeatedStrings(_ rowCount: Int, valueCount: Int, _ random: inout SeededRandom) throws -> Vector {
+    let strings = try StringVector(count: 0)
+    for row in 0..<rowCount {
+      let value = random.next(below: UInt64(2 + valueCount * row / rowCount))
+      if value == 1 { try strings.appendEmptyText() } else { try strings.appendText(value == 0 ? "" : "表 \(value)") }
+    }
+    return strings
+  }
+
+  @Test(arguments: [(5, "weirseg2"), (2000, "weirseg2"), (20_000, "weirseg1")])
+  func repeatedStringsComeBack(valueCount: Int, mark: String) throws {
+    var random = SeededRandom(seed: 1)
+    let count = 70_000
+    let columns = try [valueCount, 1 << 30].map { try Self.repeatedStrings(count, valueCount: $0, &random) }
+    let order = Array((0..<count).reversed())
+    for rows in [Array(0..<count), order] {
+      let bytes = Array(try SegmentFile.encode(columns, rows: rows, index: [7], threads: SerialThreads()).joined())
+      #expect(bytes.suffix(8).elementsEqual(mark.utf8))
+      let file = try SegmentFile(.memory(bytes), path: "1.segment")
+      #expect(file.index.bytes == [7])
+      for ranges in [[0..<count], [3..<9, 1000..<1030, 32_000..<33_000, count - 1..<count]] {
+        for (index, column) in columns.enumerated() {
+          let expected = try column.gather(ranges.joined().map { rows[$0] })
+          #expect(Self.bytes(try file.read(column: index, rows: ranges)) == Self.bytes(expected))
+        }
+      }
+    }
+  }
+
+  @Test func aNewerSegmentIsRefused() throws {
+    let column = try Self.column(.long) { Int64($0) }
+    var bytes = Array(try SegmentFile.encode([column], rows: [0], index: [], threads: SerialThreads()).joined())
+    bytes[bytes.count - 1] = UInt8(ascii: "3")
+    let error = #expect(throws: KernelError.self) { try SegmentFile(.memory(bytes), path: "1.segment") }
+    #expect("\(try #require(error))".contains("newer Weir"))
+  }
+
   @Test func regularTimesAndShortDecimalsAreSmall() throws {
     var random = SeededRandom(seed: 1)
     let columns = [

@@ -1,4 +1,5 @@
 import WeirAnalytics
+import WeirHost
 import WeirTables
 
 extension VectorExpression {
@@ -7,17 +8,24 @@ extension VectorExpression {
     // The matcher ignores the case of ASCII letters only.
     let hasOtherCases = pattern.unicodeScalars.contains { !$0.isASCII && $0.properties.isCased }
     let (texts, matcher) = (hasOtherCases ? operand.cased(isUpper: false) : operand, WildcardPattern(like: pattern))
-    return .condition(of: [operand]) {
-      try matcher.matches(each: unsafeDowncast(texts.values($0), to: StringVector.self))
+    return texts.testingTexts { try matcher.matches(each: unsafeDowncast($0, to: StringVector.self)) }
+  }
+
+  /// A condition on single strings. It tests each distinct string of a column with a dictionary once.
+  private func testingTexts(_ test: @escaping (Vector) throws -> Vector) -> VectorExpression {
+    .condition(of: [self]) { batch in
+      let texts = try values(batch)
+      return try texts.mappingDictionary(SerialThreads(), test) ?? test(texts)
     }
   }
 
   /// `x match '^a.*'`: whether a regular expression matches anywhere in a text.
   static func matches(_ operand: VectorExpression, _ pattern: String, isNegated: Bool) throws -> VectorExpression {
     try RegexMatcher.validate(pattern)
-    return .condition(of: [operand]) { batch in
-      try RegexMatcher.with(pattern) { matcher in
-        try RowOperands.map([operand], batch, to: .bool) { row -> Int8 in
+    return operand.testingTexts { texts in
+      let batch = RowBatch([texts], count: texts.count, now: 0)
+      return try RegexMatcher.with(pattern) { matcher in
+        try RowOperands.map([.column(0, operand.type)], batch, to: .bool) { row -> Int8 in
           try matcher.occurs(inBytes: row.text(0)) != isNegated ? 1 : 0
         }
       }

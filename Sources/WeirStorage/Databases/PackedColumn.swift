@@ -53,7 +53,7 @@ struct PackedColumn: Sendable {
   /// - Returns: nil for a short column, a type without an encoding, and values that do not shrink by a quarter.
   static func encoded(_ column: Vector) throws -> (bytes: [UInt8], identity: ColumnFile.Identity)? {
     guard column.count >= blockRows, column.type != .void, let plain = plainType(column.storage) else { return nil }
-    let texts = try (column as? StringVector).flatMap(PackedTexts.init)
+    let texts = try (column as? StringVector).flatMap { try PackedTexts($0) }
     guard column.storage != .string || texts != nil else { return nil }
     let encoded = try EncodedColumn(texts?.codes ?? column)
     let (width, storedWidth) = (plain.storage.width, column.storage.width)
@@ -244,10 +244,11 @@ struct PackedColumn: Sendable {
 
   /// An invalid code would crash the process.
   private func require(_ codes: FixedVector, below bound: Int) throws {
-    let largest = withExtendedLifetime(codes) {
-      UnsafeBufferPointer(start: codes.pointer(UInt32.self), count: codes.count).reduce(0, max)
+    var (least, greatest): (Int32, Int32) = (0, 0)
+    withExtendedLifetime(codes) { weir_extremes_i32(codes.pointer(Int32.self), codes.count, &least, &greatest) }
+    guard least >= 0, greatest < bound else {
+      throw FilePlace(path).damaged("there is no symbol \(UInt32(bitPattern: least < 0 ? least : greatest))")
     }
-    guard largest < bound else { throw FilePlace(path).damaged("there is no symbol \(largest)") }
   }
 
   private func numbers(in ranges: [Range<Int>], of file: MappedFile, as type: ElementType) throws -> FixedVector {

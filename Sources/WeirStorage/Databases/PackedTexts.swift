@@ -11,6 +11,8 @@ struct PackedTexts {
   let codes: FixedVector
   /// The bytes of the strings of all rows.
   let bytesOfRows: Int
+  /// The first row of each code but 0.
+  let firstRows: [Int]
   private let texts: StringVector
 
   private static let sectionBytes = 128 << 10
@@ -18,14 +20,14 @@ struct PackedTexts {
   private static let bytesMax = 128 << 20
 
   /// Nil for a column whose distinct strings are too long.
-  init?(_ column: StringVector) throws {
+  init?(_ column: StringVector, bytesMax: Int = PackedTexts.bytesMax) throws {
     let grouping = try RowGrouping.make(keys: [column], threads: SerialThreads())
     let nullGroup = Int32(grouping.firstRows.firstIndex { column.bytes(at: $0).isEmpty } ?? grouping.groupCount)
     let firstRows = grouping.firstRows.filter { !column.bytes(at: $0).isEmpty }
-    guard firstRows.reduce(0, { $0 + TextDictionary.headerBytes + column.bytes(at: $1).count }) <= Self.bytesMax,
+    guard firstRows.reduce(0, { $0 + TextDictionary.headerBytes + column.bytes(at: $1).count }) <= bytesMax,
       let texts = try column.gather(firstRows) as? StringVector
     else { return nil }
-    self.texts = texts
+    (self.texts, self.firstRows) = (texts, firstRows)
     codes = try FixedVector(.int, count: column.count)
     let (ids, target) = (grouping.ids.pointer(Int32.self), codes.pointer(Int32.self))
     var bytes = 0
@@ -66,17 +68,23 @@ struct PackedTexts {
         byteCount += TextDictionary.headerBytes + texts.bytes(at: end).count
         end += 1
       }
-      let records = [UInt8](unsafeUninitializedCapacity: byteCount) { buffer, count in
-        guard let start = UnsafeMutableRawPointer(buffer.baseAddress) else { return }
-        writeRecords(next..<end, to: start)
-        count = byteCount
-      }
-      var section = ByteEncoder()
-      section.add(UInt32(byteCount))
-      section.add(records.withUnsafeBytes(LZ4Block.compress) ?? records)
-      try take(section.bytes, Int64(next)...Int64(end))
+      try take(section(next..<end), Int64(next)...Int64(end))
       next = end
     } while next < texts.count
+  }
+
+  /// The section with some of the strings, which count from 0.
+  func section(_ strings: Range<Int>) -> [UInt8] {
+    let byteCount = strings.reduce(0) { $0 + TextDictionary.headerBytes + texts.bytes(at: $1).count }
+    let records = [UInt8](unsafeUninitializedCapacity: byteCount) { buffer, count in
+      guard let start = UnsafeMutableRawPointer(buffer.baseAddress) else { return }
+      writeRecords(strings, to: start)
+      count = byteCount
+    }
+    var section = ByteEncoder()
+    section.add(UInt32(byteCount))
+    section.add(records.withUnsafeBytes(LZ4Block.compress) ?? records)
+    return section.bytes
   }
 
   /// The strings of at least one section, with codes from 1.

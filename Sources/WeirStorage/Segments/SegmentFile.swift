@@ -7,7 +7,7 @@ import WeirTables
 ///
 /// Layout: the blocks of the first column, those of the second and so on, each followed by its checksum; the footer
 /// with types, lengths and bounds of blocks and the owner's index; the footer's length and checksum; the mark
-/// `weirseg1`.
+/// `weirseg1`. With the mark `weirseg2`, the footer also has a `SegmentDictionary` for each column of strings.
 ///
 /// Other bytes may come before the first block, because a reader finds everything from the end.
 ///
@@ -35,11 +35,13 @@ package final class SegmentFile: Sendable {
     let offsets: [Int]
     /// For each block; empty for types without bounds.
     let bounds: [Bounds]
+    let dictionary: SegmentDictionary?
   }
 
   /// Rows of a block. Reading one row decodes so many.
   package static let blockRows = 1024
   private static let mark: FormatMark = "weirseg1"
+  private static let markWithDictionaries: FormatMark = "weirseg2"
   private static let trailerBytes = 16
 
   private let source: Source
@@ -51,6 +53,9 @@ package final class SegmentFile: Sendable {
   /// The checksum of the footer, which identifies the file.
   package let checksum: UInt32
 
+  /// The memory of the dictionaries.
+  package var dictionaryBytes: Int { columns.reduce(0) { $0 + ($1.dictionary?.texts.byteCount ?? 0) } }
+
   // MARK: Writing
 
   /// The bytes of a file, in pieces.
@@ -60,11 +65,12 @@ package final class SegmentFile: Sendable {
   package static func encode(
     _ columns: [Vector], rows: [Int], index: [UInt8], threads: any Threads
   ) throws -> [[UInt8]] {
-    var encoded = [EncodedBlocks](repeating: ([], [], []), count: columns.count)
+    var encoded = [EncodedBlocks](repeating: EncodedBlocks(), count: columns.count)
     try encoded.withUnsafeMutableBufferPointer { encoded in
       let results = encoded.baseAddress
       try threads.forEachParallel(columns.count) { results?[$0] = try blocks(of: columns[$0], rows) }
     }
+    let hasDictionaries = encoded.contains { $0.dictionary != nil }
     var footer = ByteEncoder()
     footer.add(UInt64(rows.count))
     footer.add(UInt32(columns.count))
@@ -77,16 +83,31 @@ package final class SegmentFile: Sendable {
         footer.add(bounds.greatest.bitPattern)
         footer.add(UInt8(bounds.hasNull ? 1 : 0))
       }
+      if hasDictionaries, column.type.storage == .string { footer.add(blocks.dictionary ?? SegmentDictionary.absent) }
     }
     footer.add(index)
     var trailer = ByteEncoder()
     trailer.add(UInt32(footer.bytes.count))
     trailer.add(Checksum.of(footer.bytes))
-    trailer.add(mark.bytes)
-    return encoded.map(\.bytes) + [footer.bytes + trailer.bytes]
+    trailer.add((hasDictionaries ? markWithDictionaries : mark).bytes)
+    return encoded.map(\.encoder.bytes) + [footer.bytes + trailer.bytes]
   }
 
-  private typealias EncodedBlocks = (bytes: [UInt8], ends: [Int], bounds: [Bounds])
+  private struct EncodedBlocks {
+    var encoder = ByteEncoder()
+    var ends: [Int] = []
+    var bounds: [Bounds] = []
+    /// The entry of a `SegmentDictionary`.
+    var dictionary: [UInt8]?
+
+    mutating func add(_ values: Vector) throws {
+      try ColumnBlock.encode(values, into: &encoder)
+      let start = ends.last ?? 0
+      let sum = encoder.bytes.withUnsafeBytes { Checksum.of(UnsafeRawBufferPointer(rebasing: $0[start...])) }
+      encoder.add(sum)
+      ends.append(encoder.bytes.count)
+    }
+  }
 
   private static func hasBounds(_ type: ElementType) -> Bool {
     type.isIntegerLike || type.isFloating || type.isTemporal
@@ -99,21 +120,22 @@ package final class SegmentFile: Sendable {
   }
 
   private static func blocks(of column: Vector, _ rows: [Int]) throws -> EncodedBlocks {
-    var (encoder, ends, bounds) = (ByteEncoder(), [Int](), [Bounds]())
+    if let strings = column as? StringVector {
+      var coded = EncodedBlocks()
+      let dictionary = try SegmentDictionary.encode(strings, rows: rows) { try coded.add($0) }
+      coded.dictionary = dictionary
+      if dictionary != nil { return coded }
+    }
+    var blocks = EncodedBlocks()
     try rows.withUnsafeBufferPointer { rows in
       for first in stride(from: 0, to: rows.count, by: blockRows) {
         let own = UnsafeBufferPointer(rebasing: rows[first..<min(first + blockRows, rows.count)])
         let values = try column.gather(own, SerialThreads())
-        try ColumnBlock.encode(values, into: &encoder)
-        if hasBounds(column.type) { bounds.append(try Self.bounds(of: values)) }
-        let sum = encoder.bytes.withUnsafeBytes {
-          Checksum.of(UnsafeRawBufferPointer(rebasing: $0[(ends.last ?? 0)...]))
-        }
-        encoder.add(sum)
-        ends.append(encoder.bytes.count)
+        try blocks.add(values)
+        if hasBounds(column.type) { blocks.bounds.append(try bounds(of: values)) }
       }
     }
-    return (encoder.bytes, ends, bounds)
+    return blocks
   }
 
   // MARK: Opening
@@ -128,11 +150,14 @@ package final class SegmentFile: Sendable {
     case .memory(let bytes): size = bytes.count
     }
     let end = size - Self.trailerBytes
-    let (length, checksum) = try Self.reading(end..<size, of: source, path) { trailer in
-      let numbers = (Int(try trailer.number(UInt32.self)), try trailer.number(UInt32.self))
+    let (length, checksum, hasDictionaries) = try Self.reading(end..<size, of: source, path) { trailer in
+      let (length, checksum) = (Int(try trailer.number(UInt32.self)), try trailer.number(UInt32.self))
       let (place, mark) = (trailer.next, try trailer.rest())
-      guard try Self.mark.matches(mark, in: path) else { throw place.damaged("it does not end as a segment does") }
-      return numbers
+      let isPlain = mark.elementsEqual(Self.mark.bytes)
+      guard try isPlain || Self.markWithDictionaries.matches(mark, in: path) else {
+        throw place.damaged("it does not end as a segment does")
+      }
+      return (length, checksum, !isPlain)
     }
     self.checksum = checksum
     (rowCount, columns, index) = try Self.reading(end - length..<end, of: source, path) { decoder in
@@ -157,12 +182,15 @@ package final class SegmentFile: Sendable {
             greatest: bytes.loadUnaligned(fromByteOffset: 8, as: Double.self),
             hasNull: bytes[16] == 1)
         }
-        return Column(type: type, scale: scale, offsets: offsets, bounds: bounds)
+        let dictionary = hasDictionaries && type.storage == .string ? try SegmentDictionary(&decoder) : nil
+        return Column(type: type, scale: scale, offsets: offsets, bounds: bounds, dictionary: dictionary)
       }
       let (place, start) = (decoder.next, end - length - offset)
       guard start >= 0 else { throw FilePlace(path).damaged("it is too short for its blocks") }
       let placed = columns.map {
-        Column(type: $0.type, scale: $0.scale, offsets: $0.offsets.map { $0 + start }, bounds: $0.bounds)
+        Column(
+          type: $0.type, scale: $0.scale, offsets: $0.offsets.map { $0 + start }, bounds: $0.bounds,
+          dictionary: $0.dictionary)
       }
       return (rowCount, placed, (Array(try decoder.rest()), place))
     }
@@ -204,7 +232,7 @@ package final class SegmentFile: Sendable {
   package func read(column index: Int, rows ranges: [Range<Int>], isWidened: Bool = false) throws -> Vector {
     let column = columns[index]
     let count = ranges.reduce(0) { $0 + $1.count }
-    let storage = column.type.storage
+    let storage = column.dictionary == nil ? column.type.storage : .int64
     if storage == .string {
       let (references, arena) = (try FixedVector(.long, count: count), StringArena())
       var target = references.pointer(UInt64.self)
@@ -218,7 +246,7 @@ package final class SegmentFile: Sendable {
       return StringVector(column.type, references: references, arena: arena)
     }
     let decoded = ColumnBlock.decodedStorage(of: storage)
-    let type = decoded == storage ? column.type : decoded == .int64 ? .long : .double
+    let type = decoded == column.type.storage ? column.type : decoded == .int64 ? .long : .double
     let result = try FixedVector(type, count: count, scale: column.scale)
     let scratch = UnsafeMutableRawPointer.allocate(byteCount: Self.blockRows * decoded.width, alignment: 16)
     defer { scratch.deallocate() }
@@ -233,6 +261,7 @@ package final class SegmentFile: Sendable {
         target += rows.count * decoded.width
       }
     }
+    if let dictionary = column.dictionary { return try dictionary.strings(column.type, consuming: result, in: path) }
     return isWidened || type == column.type ? result : try result.cast(to: column.type)
   }
 

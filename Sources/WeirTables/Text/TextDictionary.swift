@@ -71,12 +71,14 @@ package final class TextDictionary: @unchecked Sendable {
   /// Whether a column over `arena()` has no other strings.
   private func holds(_ column: StringVector) -> Bool {
     let source = column.pointer(UInt64.self)
-    // An empty text that is not null has an offset before all strings, which wraps around here.
-    let first = StringReference(offset: Self.headerBytes, length: 0).bits
-    let span = StringReference(offset: bytes.count, length: 0).bits - first
-    var farthest: UInt64 = 0
-    for row in 0..<column.count { farthest = max(farthest, source[row] == 0 ? 0 : source[row] &- first) }
-    return farthest < span
+    let (last, emptyText) = (StringReference(offset: bytes.count, length: 0).bits - 1, StringReference.emptyText.bits)
+    // Each term sets the highest bit for one kind of other strings. Comparisons of 64 bits would not be vectorised.
+    var others: UInt64 = 0
+    for row in 0..<column.count {
+      let difference = source[row] ^ emptyText
+      others |= source[row] | (last &- source[row]) | ((difference &- 1) & ~difference)
+    }
+    return others >> 63 == 0
   }
 
   /// Copies the strings of a column over `arena()` to another arena, by copying the dictionary as one block.
