@@ -50,26 +50,20 @@ func editingTexts(
   }
 }
 
-/// Runs a kernel that goes row by row on several threads, for many strings or values of a fixed width. Symbols stay
-/// whole, so that the kernel sees each value once.
-/// - Throws: the error of the first piece that has one.
+/// Runs a kernel that goes row by row in `RowBlocks`, for many strings or values of a fixed width outside a query.
+/// Symbols stay whole, so that the kernel sees each value once.
 func inPieces(_ vector: Vector, _ call: borrowing Call, _ kernel: (Vector) throws -> Vector) throws -> Vector {
   guard vector.count >= textRowsInPiecesMin, vector is StringVector || vector is FixedVector else {
     return try kernel(vector)
   }
   let threads = call.session.host.threads
   if let mapped = try vector.mappingDictionary(threads, { try inPieces($0, call, kernel) }) { return mapped }
-  let count = threads.parallelism
-  var pieces = [Vector](repeating: vector, count: count)
-  try pieces.withUnsafeMutableBufferPointer { [count] pieces in
-    let results = pieces
-    try threads.forEachParallel(count) { piece in
-      let rows = RowPieces.range(piece, of: count, rows: vector.count)
-      results[piece] = try kernel(vector.slice(rows.lowerBound, rows.count))
-    }
+  // These kernels are costly, so each thread gets several morsels of a short vector too.
+  let blockRows = min(RowBlocks.defaultBlockRows, max(256, vector.count / (16 * threads.parallelism)))
+  let blocks = RowBlocks(rowCount: vector.count, blockRows: blockRows, threads)
+  return try withoutActuallyEscaping(kernel) { kernel in
+    try blocks.column { try kernel(vector.slice($0.lowerBound, $0.count)) }
   }
-  guard let strings = pieces as? [StringVector], count > 1 else { return try Vector.concatenated(pieces) }
-  return try StringVector.concatenated(strings, on: threads)
 }
 
 /// Applies a costly function to the numbers of an argument, on several threads; see `ElementMath.map`.

@@ -114,8 +114,7 @@ struct VectorExpression {
     }
     // Functions of strings run once for each distinct string of a block, so blocks are large.
     let blocks = RowBlocks(rowCount: batch.count, blockRows: 4 * RowBlocks.defaultBlockRows, threads)
-    // After an error, all rows at once decide which one is reported.
-    return try (try? block(0..<1)).flatMap { try blocks.column(like: $0) { block } } ?? values(batch)
+    return try blocks.column(block)
   }
 
   /// The values of a condition as BOOL.

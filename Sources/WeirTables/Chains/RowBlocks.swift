@@ -27,6 +27,15 @@ package struct RowBlocks {
   /// Whether blocks of this type can be joined. Symbols can only if they share their dictionary.
   package static func canJoin(_ block: Vector) -> Bool { block.storage.isFixedWidth || block.storage == .string }
 
+  /// The column of a kernel that all threads can share. Where blocks fail, it gets all rows at once, and so decides
+  /// the result or the error.
+  package func column(_ kernel: @escaping (_ rows: Range<Int>) throws -> Vector) throws -> Vector {
+    guard threads.parallelism > 1, rowCount > 0, let sample = try? kernel(0..<1) else {
+      return try kernel(0..<rowCount)
+    }
+    return try column(like: sample) { kernel } ?? kernel(0..<rowCount)
+  }
+
   /// - Parameters:
   ///   - sample: has the type of the column.
   ///   - sharesTexts: whether all blocks have the arena or the dictionary of `sample`. Otherwise strings are copied.

@@ -141,18 +141,6 @@ package final class StringVector: Vector, @unchecked Sendable {
     become(longer)
   }
 
-  /// The strings of all parts, copied on several threads. Those of the first part stay where they are, if no other
-  /// vector has its arena.
-  /// - Precondition: there is a part.
-  package static func concatenated(_ parts: [StringVector], on threads: any Threads) throws -> Vector {
-    guard isKnownUniquelyReferenced(&parts[0].arena) else { return try Vector.concatenated(parts) }
-    let references = try FixedVector(.long, count: 0, capacity: parts.reduce(0) { $0 + $1.count })
-    try references.append(contentsOf: parts[0].references)
-    let all = StringVector(parts[0].type, references: references, arena: parts[0].arena)
-    for part in parts.dropFirst() { try all.copy(part, on: threads) }
-    return all
-  }
-
   /// Appends the strings of another arena. After an error the vector is not to be used.
   package func copy(_ strings: StringVector, on threads: (any Threads)? = nil) throws {
     let target = try references.extend(strings.count).assumingMemoryBound(to: UInt64.self)
