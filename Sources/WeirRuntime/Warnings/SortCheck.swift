@@ -41,11 +41,15 @@ enum SortCheck {
   ) -> [Int] {
     let elements = values.pointer(Value.self)
     var found: [Int] = []
-    for row in 1..<count where elements[row] < elements[row &- 1] {
-      found.append(row)
-      if found.count == descentsMax { break }
+    for start in stride(from: 1, to: count, by: 512) where found.count < descentsMax {
+      // A loop without an exit runs in vector registers, and most blocks have no descent.
+      let rows = start..<min(start + 512, count)
+      var descents: UInt32 = 0
+      for row in rows { descents |= elements[row] < elements[row &- 1] ? 1 : 0 }
+      guard descents != 0 else { continue }
+      for row in rows where elements[row] < elements[row &- 1] { found.append(row) }
     }
-    return withExtendedLifetime(values) { found }
+    return withExtendedLifetime(values) { Array(found.prefix(descentsMax)) }
   }
 }
 

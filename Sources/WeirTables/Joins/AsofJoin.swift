@@ -5,16 +5,17 @@ package enum AsofJoin {
   /// - Returns: one right row per left row, -1 where there is none.
   /// - Throws: `.type` when the moments cannot be compared.
   package static func rows(_ keys: JoinKeys, left: Vector, right: Vector) throws -> [Int] {
-    let moments = try JoinKeys.stacked(left, right)
-    switch moments.storage {
-    case .int32: return try withExtendedLifetime(moments) { try rows(keys, moments.pointer(Int32.self)) }
-    case .int64: return try withExtendedLifetime(moments) { try rows(keys, moments.pointer(Int64.self)) }
-    case .double: return try withExtendedLifetime(moments) { try rows(keys, moments.pointer(Double.self)) }
+    let (first, second) = try JoinKeys.inCommonType(left, right)
+    defer { withExtendedLifetime((first, second)) {} }
+    switch (first.storage, second.storage) {
+    case (.int32, .int32): return try rows(keys, first.pointer(Int32.self), second.pointer(Int32.self))
+    case (.int64, .int64): return try rows(keys, first.pointer(Int64.self), second.pointer(Int64.self))
+    case (.double, .double): return try rows(keys, first.pointer(Double.self), second.pointer(Double.self))
     default:
-      var ranks = try ranks(moments)
+      var ranks = try ranks(try JoinKeys.stacked(left, right))
       return try ranks.withUnsafeMutableBufferPointer { buffer in
         guard let base = buffer.baseAddress else { return [] }
-        return try rows(keys, base)
+        return try rows(keys, base, base + keys.leftCount)
       }
     }
   }
@@ -34,13 +35,12 @@ package enum AsofJoin {
 
   @inline(__always)
   private static func rows<Moment: Comparable>(
-    _ keys: JoinKeys, _ moments: UnsafeMutablePointer<Moment>
+    _ keys: JoinKeys, _ moments: UnsafeMutablePointer<Moment>, _ later: UnsafeMutablePointer<Moment>
   ) throws -> [Int] {
-    if isAscending(moments, keys.leftCount), isAscending(moments + keys.leftCount, keys.rightCount) {
-      return try merged(keys, moments)
+    if isAscending(moments, keys.leftCount), isAscending(later, keys.rightCount) {
+      return try merged(keys, moments, later)
     }
     let buckets = try KeyBuckets(keys.right, count: keys.rightCount, keyCount: keys.keyCount)
-    let later = moments + keys.leftCount
     let arranged: [Moment] = buckets.rows.map { later[$0] }
     return try .build(keys.leftCount) { target in
       try arranged.withUnsafeBufferPointer { arranged in
@@ -71,9 +71,8 @@ extension AsofJoin {
   /// One pass over both tables, which are in the order of time: what is remembered is the last row of each key.
   @inline(__always)
   private static func merged<Moment: Comparable>(
-    _ keys: JoinKeys, _ moments: UnsafeMutablePointer<Moment>
+    _ keys: JoinKeys, _ moments: UnsafeMutablePointer<Moment>, _ later: UnsafeMutablePointer<Moment>
   ) throws -> [Int] {
-    let later = moments + keys.leftCount
     var lastRows = [Int32](repeating: -1, count: keys.keyCount)
     return try .build(keys.leftCount) { target in
       try lastRows.withUnsafeMutableBufferPointer { lastRows in

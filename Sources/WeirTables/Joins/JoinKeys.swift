@@ -129,6 +129,12 @@ package struct JoinKeys {
     return result
   }
 
+  /// Both columns in the type in which they are compared.
+  static func inCommonType(_ left: Vector, _ right: Vector) throws -> (left: Vector, right: Vector) {
+    let (type, scale) = try commonType(left, right)
+    return (try left.cast(to: type, scale: scale), try right.cast(to: type, scale: scale))
+  }
+
   private static func commonType(_ left: Vector, _ right: Vector) throws -> (type: ElementType, scale: Int) {
     guard left.storage != .array, right.storage != .array else {
       throw KernelError.type("a column of array vectors cannot be a key of a join")
