@@ -143,6 +143,35 @@ weir_total weir_total_of_integers(const void *values, size_t width, size_t count
 }
 
 WEIR_CLONES
+void weir_narrow_i64_i32(const int64_t *restrict values, size_t count, int32_t *restrict target) {
+  for (size_t row = 0; row < count; row++) {
+    int32_t cut = (int32_t)values[row];
+    target[row] = cut == values[row] ? cut : INT32_MIN;
+  }
+}
+
+#define WEIR_ROUND(step) \
+  for (size_t row = 0; row < count; row++) { \
+    bool fits = __builtin_fabs(values[row]) < 9.2e18; \
+    double value = fits ? values[row] : 0; \
+    int64_t whole = (int64_t)value; \
+    double rest = value - (double)whole; \
+    target[row] = fits ? whole + (step) : INT64_MIN; \
+  }
+
+// The truncated value is corrected: without SSE4.1, `floor` is a call into the C library.
+WEIR_CLONES
+void weir_round_f64_i64(const double *restrict values, size_t count, int direction, int64_t *restrict target) {
+  if (direction < 0) {
+    WEIR_ROUND(-(rest < 0))
+  } else if (direction > 0) {
+    WEIR_ROUND(rest > 0)
+  } else {
+    WEIR_ROUND((rest >= 0.5) - (rest <= -0.5))
+  }
+}
+
+WEIR_CLONES
 void weir_widen_i32_f64(const int32_t *values, size_t count, double *target) {
   for (size_t row = 0; row < count; row++) {
     double value = values[row];

@@ -303,6 +303,13 @@ size_t weir_count_present_i32(const int32_t *values, size_t count);
 size_t weir_count_present_i64(const int64_t *values, size_t count);
 size_t weir_count_present_f64(const double *values, size_t count);
 
+/// Converts integers to 32 bits; null, and what does not fit, becomes null.
+void weir_narrow_i64_i32(const int64_t *values, size_t count, int32_t *target);
+
+/// Rounds to integers; null, NaN and what does not fit become null.
+/// - Parameter direction: negative for down, positive for up, and 0 for the nearest, with halves away from zero.
+void weir_round_f64_i64(const double *values, size_t count, int direction, int64_t *target);
+
 /// Converts integers to doubles; null stays null.
 void weir_widen_i32_f64(const int32_t *values, size_t count, double *target);
 

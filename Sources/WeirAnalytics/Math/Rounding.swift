@@ -6,18 +6,7 @@ package enum Rounding {
   package enum Rule: String, Sendable {
     case floor, ceil, round
 
-    /// Corrects the truncated value: without SSE4.1, `rounded` is a call into the C library.
-    /// - Precondition: the value is within the range of LONG.
-    @inline(__always)
-    fileprivate func integer(_ value: Double) -> Int64 {
-      let whole = Int64(value)
-      let rest = value - Double(whole)
-      return switch self {
-      case .floor: whole &- (rest < 0 ? 1 : 0)
-      case .ceil: whole &+ (rest > 0 ? 1 : 0)
-      case .round: whole &+ (rest >= 0.5 ? 1 : 0) &- (rest <= -0.5 ? 1 : 0)
-      }
-    }
+    fileprivate var direction: Int32 { self == .floor ? -1 : self == .ceil ? 1 : 0 }
   }
 
   /// Rounds floats and decimals to LONG; integers stay unchanged. A result beyond LONG is null.
@@ -27,15 +16,8 @@ package enum Rounding {
       if vector.type.isDecimal, vector.storage.isFixedWidth { return try integers(ofDecimals: vector, rule) }
       let source = try ElementMath.doubles(vector, rule.rawValue)
       let result = try FixedVector(.long, count: source.count)
-      let values = source.pointer(Double.self)
-      let target = result.pointer(Int64.self)
-      var row = 0
-      while row < source.count {
-        // A NaN fails the comparison, and the null is beyond the range.
-        target[row] = abs(values[row]) < 9.2e18 ? rule.integer(values[row]) : .null
-        row &+= 1
-      }
-      return result
+      weir_round_f64_i64(source.pointer(Double.self), source.count, rule.direction, result.pointer(Int64.self))
+      return withExtendedLifetime(source) { result }
     }
   }
 

@@ -1,3 +1,5 @@
+import CKernels
+
 extension FixedVector {
   /// The numbers of this vector as another number type; nil when either side is something else.
   func castNumbers(to type: ElementType) throws -> FixedVector? {
@@ -58,14 +60,9 @@ extension FixedVector {
   private static func fit<Source: FixedWidthInteger & VectorElement>(
     _ source: UnsafeMutablePointer<Source>, _ target: UnsafeMutablePointer<Int32>, _ count: Int
   ) throws {
-    try Interruption.inChunks(count) { start, end in
-      var row = start
-      while row < end {
-        let cut = Int32(truncatingIfNeeded: source[row])
-        target[row] = source[row].isNull || Source(truncatingIfNeeded: cut) != source[row] ? .null : cut
-        row &+= 1
-      }
-    }
+    guard Source.self == Int64.self else { return try cut(source, target, count) }
+    let longs = UnsafeRawPointer(source).assumingMemoryBound(to: Int64.self)
+    try Interruption.inChunks(count) { start, end in weir_narrow_i64_i32(longs + start, end - start, target + start) }
   }
 
   @inline(__always)
