@@ -115,21 +115,39 @@ package enum Conditional {
     let result = try FixedVector(first.type, count: truth.count, scale: first.vector.scale)
     let flags = truth.pointer(Int8.self)
     switch result.storage {
-    case .int8: try run(flags, first, second, result, Int8.null)
-    case .int16: try run(flags, first, second, result, Int16.null)
-    case .int32: try run(flags, first, second, result, Int32.null)
+    case .int8: try mask(flags, first, second, result, Int8.null)
+    case .int16: try mask(flags, first, second, result, Int16.null)
+    case .int32: try mask(flags, first, second, result, Int32.null)
     case .int64: try blend(flags, first, second, result, UInt64(bitPattern: Int64.null))
-    case .float: try run(flags, first, second, result, Float.null)
+    case .float: try mask(flags, first, second, result, Int32(bitPattern: Float.null.bitPattern))
     case .double: try blend(flags, first, second, result, Double.null.bitPattern)
-    default: try run(flags, first, second, result, first.type.nullWide)
+    default:
+      let null = first.type.nullWide
+      try run(flags, first, second, result) { (flag, first: Wide, second) in
+        flag < 0 ? null : flag > 0 ? first : second
+      }
     }
     return result
+  }
+
+  /// Chooses by bit masks. The compiler would make a branch of `?:`, which is mispredicted too often.
+  @inline(__always)
+  private static func mask<Element: FixedWidthInteger & SignedInteger & BitwiseCopyable>(
+    _ flags: UnsafeMutablePointer<Int8>, _ chosen: FlatOperand, _ otherwise: FlatOperand, _ result: FixedVector,
+    _ null: Element
+  ) throws {
+    try run(flags, chosen, otherwise, result) { (flag, first: Element, second) in
+      let isTrue = Element(truncatingIfNeeded: (0 &- flag) &>> 7)
+      let isNull = Element(truncatingIfNeeded: flag &>> 7)
+      let picked = second ^ ((first ^ second) & isTrue)
+      return picked ^ ((picked ^ null) & isNull)
+    }
   }
 
   @inline(__always)
   private static func run<Element: BitwiseCopyable>(
     _ flags: UnsafeMutablePointer<Int8>, _ chosen: FlatOperand, _ otherwise: FlatOperand, _ result: FixedVector,
-    _ null: Element
+    pick: (_ flag: Int8, Element, Element) -> Element
   ) throws {
     let sources = (chosen.vector.pointer(Element.self), otherwise.vector.pointer(Element.self))
     let steps = (chosen.isScalar ? 0 : 1, otherwise.isScalar ? 0 : 1)
@@ -137,11 +155,7 @@ package enum Conditional {
     try Interruption.inChunks(result.count) { start, end in
       var row = start
       while row < end {
-        let flag = flags[row]
-        // Both are read first, so that the choice needs no branch.
-        let (first, second) = (sources.0[row &* steps.0], sources.1[row &* steps.1])
-        let picked = flag == 1 ? first : second
-        target[row] = flag & ~1 == 0 ? picked : null
+        target[row] = pick(flags[row], sources.0[row &* steps.0], sources.1[row &* steps.1])
         row &+= 1
       }
     }
