@@ -101,13 +101,10 @@ final class QueryGroups {
     try chosen == nil ? grouping.arranged(vector, from: layout.starts) : vector.gather(rows)
   }
 
-  /// Rows from which a second thread is worth being woken.
-  private static let parallelRowsMin = 200_000
-
   /// Puts several columns in group order at once.
   func prepare(_ indices: Set<Int>) throws {
     let missing = indices.filter { columns[$0] == nil }.sorted()
-    guard missing.count > 1, rowCount >= QueryGroups.parallelRowsMin, chosen == nil else { return }
+    guard missing.count > 1, rowCount >= RowPieces.parallelRowsMin, chosen == nil else { return }
     let sources = try missing.map { try query.rows.column($0) }
     let starts = layout.starts
     let results = ParallelColumns(count: missing.count)

@@ -13,13 +13,10 @@ struct RowMask {
 
   init(rowCount: Int, _ threads: any Threads) {
     self.rowCount = rowCount
-    self.threads = rowCount < RowMask.parallelRowsMin ? SerialThreads() : threads
+    self.threads = rowCount < RowPieces.parallelRowsMin ? SerialThreads() : threads
     // A key path would be interpreted at run time.
     counts = RowMask.pieces(rowCount, self.threads).map { $0.count }
   }
-
-  /// Rows from which a second thread is worth being woken.
-  private static let parallelRowsMin = 200_000
 
   private static func pieces(_ rows: Int, _ threads: any Threads) -> [Range<Int>] {
     (0..<threads.parallelism).map { $0 * rows / threads.parallelism..<($0 + 1) * rows / threads.parallelism }
@@ -135,23 +132,8 @@ struct RowMask {
       guard let target = positions.baseAddress else { return }
       withExtendedLifetime(flags) {
         threads.perform(count: pieces.count) { piece in
-          RowMask.writeTrueRows(pieces[piece], of: source, to: target + counts.prefix(piece).reduce(0, +))
+          _ = TrueRows.write(pieces[piece], of: source, to: target + counts.prefix(piece).reduce(0, +))
         }
-      }
-    }
-  }
-
-  private static func writeTrueRows(
-    _ rows: Range<Int>, of flags: UnsafePointer<Int8>, to start: UnsafeMutablePointer<Int>
-  ) {
-    // A larger block would not lie on the stack.
-    let blockRows = 256
-    withUnsafeTemporaryAllocation(of: Int32.self, capacity: blockRows) { found in
-      var target = start
-      for first in stride(from: rows.lowerBound, to: rows.upperBound, by: blockRows) {
-        let count = weir_true_rows(flags + first, min(blockRows, rows.upperBound - first), 0, found.baseAddress)
-        for index in 0..<count { target[index] = first &+ Int(found[index]) }
-        target += count
       }
     }
   }

@@ -26,9 +26,6 @@ struct GroupNumbering {
   let rows: Int
   let threads: any Threads
 
-  /// Rows from which a second thread is worth being woken.
-  private static let parallelRowsMin = 200_000
-
   func group(byOne key: Vector) throws -> RowGrouping {
     switch key.storage {
     case .string, .wide:
@@ -103,7 +100,7 @@ struct GroupNumbering {
   /// Tables of the pieces come first. When they grow so large that one thread would take long to merge them, the rows
   /// are grouped by the hashes of their keys instead, and the groups are verified.
   private func group(_ keys: ByteKeys) throws -> RowGrouping {
-    let groupsMax = rows < GroupNumbering.parallelRowsMin ? .max : min(max(rows / pieces / 4, 1 << 16), 1 << 21)
+    let groupsMax = rows < RowPieces.parallelRowsMin ? .max : min(max(rows / pieces / 4, 1 << 16), 1 << 21)
     do {
       return try grouping { ByteGroupTable(keys, groupsMax: groupsMax) }
     } catch is ByteGroupTable.Overflow {

@@ -1,3 +1,5 @@
+import CKernels
+
 /// The positions that one index names along one dimension. They may lie outside: reading gives null there, writing is
 /// an error.
 enum ResolvedIndex {
@@ -157,12 +159,28 @@ extension Vector {
     defer { withExtendedLifetime(self) {} }
     // Room that no row takes is never touched.
     return [Int](unsafeUninitializedCapacity: rowCount) { rows, total in
-      var found = 0
-      for row in 0..<rowCount {
-        rows[found] = row
-        found &+= flags[row] > 0 ? 1 : 0
+      guard let target = rows.baseAddress, rowCount > 0 else { return }
+      total = TrueRows.write(0..<rowCount, of: flags, to: target)
+    }
+  }
+}
+
+package enum TrueRows {
+  /// Writes the numbers of the rows whose flags are above zero.
+  /// - Returns: how many there are.
+  package static func write(
+    _ rows: Range<Int>, of flags: UnsafePointer<Int8>, to start: UnsafeMutablePointer<Int>
+  ) -> Int {
+    // A larger block would not lie on the stack.
+    let blockRows = 256
+    return withUnsafeTemporaryAllocation(of: Int32.self, capacity: blockRows) { found in
+      var target = start
+      for first in stride(from: rows.lowerBound, to: rows.upperBound, by: blockRows) {
+        let count = weir_true_rows(flags + first, min(blockRows, rows.upperBound - first), 0, found.baseAddress)
+        for index in 0..<count { target[index] = first &+ Int(found[index]) }
+        target += count
       }
-      total = found
+      return target - start
     }
   }
 }
