@@ -52,6 +52,14 @@ private struct Presence<Element: VectorElement>: AggregateInput {
   @inline(__always) func value(_ row: Int) {}
 }
 
+/// NaN is no value, as in a sum.
+private struct PresenceOfFloats<Element: VectorElement & FloatingPoint>: AggregateInput {
+  let values: UnsafeMutablePointer<Element>
+
+  @inline(__always) func isMissing(_ row: Int) -> Bool { values[row].isNull || values[row] != values[row] }
+  @inline(__always) func value(_ row: Int) {}
+}
+
 private struct PresenceOfAny: AggregateInput {
   let vector: Vector
 
@@ -70,7 +78,7 @@ extension Aggregate {
   package static let count = Aggregate { columns, _ in
     .int(PresentRows.count(columns[0]))
   } byGroup: { columns, grouping in
-    try ints(countStates(columns[0], grouping))
+    try ints(grouping.preparedCounts(columns[0]) ?? countStates(columns[0], grouping))
   } byRange: { columns, ranges in
     try ints(countStates(columns[0], ranges))
   }
@@ -87,7 +95,8 @@ extension Aggregate {
     case .int16: rows.states(Presence(values: vector.pointer(Int16.self)), RowCount.self)
     case .int32: rows.states(Presence(values: vector.pointer(Int32.self)), RowCount.self)
     case .int64: rows.states(Presence(values: vector.pointer(Int64.self)), RowCount.self)
-    case .double: rows.states(Presence(values: vector.pointer(Double.self)), RowCount.self)
+    case .float: rows.states(PresenceOfFloats(values: vector.pointer(Float.self)), RowCount.self)
+    case .double: rows.states(PresenceOfFloats(values: vector.pointer(Double.self)), RowCount.self)
     default: rows.states(PresenceOfAny(vector: vector), RowCount.self)
     }
   }

@@ -46,8 +46,17 @@ extension RowGrouping {
       else { continue }
       if !wanted.contains(where: { $0.raw == column.raw }) { wanted.append(column) }
     }
-    guard wanted.count > 1 else { return }
+    guard !wanted.isEmpty else { return }
     sums.keep(try zip(wanted, makeSums(wanted)).map { GroupedSums.Known(column: $0, sums: $1) })
+  }
+
+  /// The number of values in each group, where `prepareSums` has counted them.
+  func preparedCounts(_ column: Vector) -> [RowCount]? {
+    switch (column as? FixedVector).flatMap(sums.sums) {
+    case .integers(let states)?: states.map { RowCount(count: Int32(truncatingIfNeeded: $0.count)) }
+    case .doubles(let states)?: states.map { RowCount(count: Int32(truncatingIfNeeded: $0.count)) }
+    case nil: nil
+    }
   }
 
   /// - Precondition: a column of integers, one value per row.
