@@ -40,7 +40,8 @@ package enum Quantiles {
     _ lower: Double, _ higher: Double, _ share: Double, _ interpolation: Interpolation
   ) -> Double {
     switch interpolation {
-    case .linear: lower + (higher - lower) * share
+    // The difference of two equal infinities is no number.
+    case .linear: lower == higher ? lower : lower + (higher - lower) * share
     case .lower: lower
     case .higher: higher
     case .nearest: share <= 0.5 ? lower : higher
@@ -62,8 +63,15 @@ package enum Quantiles {
       // Pivots come from scattered positions: partitioning leaves patterns at the ends. No result depends on them.
       var random = SeededRandom(seed: 1)
       func sample() -> Double { values[part.lowerBound + Int(random.next(below: UInt64(part.count)))] }
+      /// A value a little nearer to the middle than the rank, so that a short part is left (Floyd and Rivest 1975).
+      func nearPivot() -> Double {
+        let place = (rank - part.lowerBound) * 128 / part.count
+        var samples = (0..<128).map { _ in sample() }
+        return select(&samples, place < 64 ? place + 8 : place - 8)
+      }
       while part.count > 1 {
-        let pivot = part.count < 16 ? values[rank] : medianOfThree(sample(), sample(), sample())
+        let pivot =
+          part.count < 16 ? values[rank] : part.count < 4096 ? medianOfThree(sample(), sample(), sample()) : nearPivot()
         guard var border = partition(values, part, where: { $0 < pivot }) else { return .null }
         if border == part.lowerBound {
           // The pivot is the least value. All that equal it are set aside at once.
