@@ -14,7 +14,7 @@ extension BlockEvaluator {
       sources.append((codes, values.count))
       count *= values.count
       // Several columns have a value for each combination of theirs. That pays only for strings.
-      guard sources.count == 1 || count <= rowCount / 8 && varying.allSatisfy(\.type.isLiteral) else { return nil }
+      guard sources.count == 1 || count <= rowCount / 4 && varying.allSatisfy(\.type.isLiteral) else { return nil }
     }
     let strides = sources.indices.map { sources[..<$0].reduce(1) { $0 * $1.count } }
     // No row may have the value that the operation rejects, so the rows decide on errors.
@@ -78,7 +78,7 @@ extension BlockEvaluator {
   /// Encoded strings over a `TextDictionary`, so that grouping and sorting find their codes again. Nil for many
   /// values: making the dictionary would cost more than the rows do.
   func withTextDictionary(_ term: RowTerm) throws -> RowTerm? {
-    guard term.type == .string, let (codes, values) = term.encoding, values.count <= rowCount / 8 else { return nil }
+    guard term.type == .string, let (codes, values) = term.encoding, values.count <= rowCount / 4 else { return nil }
     return try decoding(codes, try values.inTextDictionary(threads))
   }
 
