@@ -181,7 +181,10 @@ final class OverNode: Node {
       return try rows.arranged(vector)
     }
     if let column = try kernelValues(function, columns, rows, frame, count) { return column }
-    return try ResultAssembly.collapsed(try calledValues(function, columns, rows, frame, count))
+    return try frame.session.step("\(name) over a window") {
+      frame.session.profile?.note("a call for each frame: no kernel for windows takes this call")
+      return try ResultAssembly.collapsed(try calledValues(function, columns, rows, frame, count))
+    }
   }
 
   /// The values by the function's kernel for windows; nil where it has none.
