@@ -5,7 +5,7 @@ package struct FunctionHelp: Sendable {
   /// The description of one parameter, or of several together.
   package struct Parameter: Sendable {
     package var names: [String]
-    /// Begins with "Has no effect." for a parameter that is ignored.
+    /// Begins with "Has no effect." for an ignored parameter, and with "These have no effect." for several.
     package var text: String
 
     package var line: String { names.joined(separator: ", ") + ": " + text }

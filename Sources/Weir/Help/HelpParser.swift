@@ -108,9 +108,10 @@ package struct HelpParser {
   private static func parameter(_ line: String) -> FunctionHelp.Parameter {
     let head = line.prefix { $0 != ":" }
     let text = String(line[head.endIndex...].dropFirst(2))
-    let parts: [String] = [head.hasSuffix(" (no effect)") ? "Has no effect." : "", text]
-    return FunctionHelp.Parameter(
-      names: names(in: head.prefix { $0 != "(" }), text: parts.filter { !$0.isEmpty }.joined(separator: " "))
+    let names = names(in: head.prefix { $0 != "(" })
+    let notice = names.count == 1 ? "Has no effect." : "These have no effect."
+    let parts: [String] = [head.hasSuffix(" (no effect)") ? notice : "", text]
+    return FunctionHelp.Parameter(names: names, text: parts.filter { !$0.isEmpty }.joined(separator: " "))
   }
 
   /// Splits a list at its commas. A name may consist of several words.
