@@ -1,0 +1,99 @@
+import WeirSyntax
+import WeirTables
+
+/// The structural identity of an expression. Two expressions of one query with equal keys compute the same.
+///
+///     binder.key(of: sum(t.Price * 2)) == binder.key(of: (price * 2).sum())
+///
+/// A column counts by its index, a function by its identity, an argument by its parameter, a scalar by its type and
+/// bits, and a vector by its elements. Any other value counts by its identity, and any other name by its spelling.
+/// When in doubt, keys differ: that costs time, and never an answer.
+///
+/// A volatile call has a key too, so that an item can repeat a key of `group by`. Code that computes equal parts once
+/// must ask for the `Stability` itself.
+package struct ExpressionKey: Hashable {
+  /// The meaning of a part of an expression, by the rules of a dialect.
+  package enum Meaning {
+    case column(Int)
+    case function(Function)
+    /// A name in the spelling that the dialect compares: for example in small letters, where case does not matter.
+    case word(String)
+    /// A constant whose text has another value than in the script language.
+    case literal
+  }
+
+  /// - Parameter isCalled: whether the part is the function of a call.
+  /// - Returns: nil for a part that has no other meaning than its syntax shows.
+  package typealias Resolver = (_ part: Expression, _ isCalled: Bool) -> Meaning?
+
+  private let bytes: [UInt8]
+  /// The vectors, which `bytes` only mentions, because they may be long.
+  private let vectors: [Vector]
+  /// Keeps the objects whose addresses are in `bytes`, so that no others get these addresses.
+  private let objects: [AnyObject]
+
+  /// - Parameter resolve: is not asked within subqueries, lambdas and metacode, which have names of their own.
+  package init(_ expression: Expression, resolve: @escaping Resolver) {
+    let writer = KeyWriter(resolve: resolve)
+    writer.add(expression)
+    self.init(writer)
+  }
+
+  /// The identity of an expression whose names are not resolved yet, and so count as they are written.
+  package init(written expression: Expression) { self.init(expression) { _, _ in nil } }
+
+  package init(column: Int) { self.init(Expression(.star)) { _, _ in .column(column) } }
+
+  /// The identity of metacode, whose names count as they are written.
+  package init(_ content: Metacode) {
+    let writer = KeyWriter { _, _ in nil }
+    writer.add(content)
+    self.init(writer)
+  }
+
+  private init(_ writer: KeyWriter) {
+    bytes = writer.bytes
+    vectors = writer.vectors
+    objects = writer.objects
+  }
+
+  package static func == (left: ExpressionKey, right: ExpressionKey) -> Bool {
+    left.bytes == right.bytes && left.vectors.elementsEqual(right.vectors, by: haveSameElements)
+  }
+
+  package func hash(into hasher: inout Hasher) { bytes.withUnsafeBytes { hasher.combine(bytes: $0) } }
+
+  /// - Precondition: both have one type and one length, which are in `bytes`.
+  private static func haveSameElements(_ left: Vector, _ right: Vector) -> Bool {
+    left === right
+      || (0..<left.count).allSatisfy { row in
+        let one = left.cell(at: row)
+        let other = right.cell(at: row)
+        return one.isHeap ? KeyHash.equals(one, other) : one.bits == other.bits
+      }
+  }
+}
+
+extension QueryBinder {
+  /// The identity of an expression of the query.
+  package func key(of expression: Expression) -> ExpressionKey {
+    ExpressionKey(expression) { [self] part, isCalled in
+      if !isCalled, let index = column(part) { return .column(index) }
+      guard case .name(let name) = part.kind, !name.isQualified, isCalled || name.isFunction else { return nil }
+      return knownFunction(named: name.text).map { .function($0) }
+    }
+  }
+
+  func areSame(_ one: Expression, _ other: Expression) -> Bool { key(of: one) == key(of: other) }
+
+  /// The function that a call of this name means in every run; nil when a variable or a method may hide it.
+  private func knownFunction(named name: String) -> Function? {
+    guard !lowerer.isVariable(name, scope), !lowerer.methodNames.contains(name) else { return nil }
+    var around: Scope? = scope
+    while let present = around {
+      if present.functions[name] != nil { return nil }
+      around = present.enclosing
+    }
+    return lowerer.function(named: name)
+  }
+}
