@@ -141,6 +141,9 @@ static const WeirManualPage pages[] = {
   {"dolphindb", (const unsigned char[]){
 #embed "../../docs/dolphindb.md" suffix(, 0)
   }},
+  {"plain-mode", (const unsigned char[]){
+#embed "../../docs/plain-mode.md" suffix(, 0)
+  }},
   {"portable", (const unsigned char[]){
 #embed "../../docs/portable.md" suffix(, 0)
   }},

@@ -71,7 +71,8 @@ struct GoldenScript {
     let player = Player(path: path, simulationSeed: simulationSeed, zone: zone, configuration: configuration)
     return units.compactMap { unit in
       let actual = player.play(unit.code)
-      return actual == unit.answers ? nil : (unit.code, unit.answers, actual)
+      let isRight = actual == unit.answers || ModeExceptions.allow(actual, for: unit.answers, of: unit.code)
+      return isRight ? nil : (unit.code, unit.answers, actual)
     }
   }
 

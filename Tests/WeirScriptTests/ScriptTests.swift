@@ -11,6 +11,7 @@ struct ScriptTests {
 
   @Test(arguments: ScriptFile.all)
   func givesItsAnswers(file: ScriptFile) throws {
+    guard !ModeExceptions.skips(file.name) else { return }
     let text = try file.text()
     let script = GoldenScript(text)
     if ScriptTests.isRewriting {

@@ -63,7 +63,7 @@ package enum MatrixProduct {
 
 extension DenseMatrix {
   /// Products from which a second thread is worth being woken.
-  private static let parallelProductsMin = 1 << 22
+  private static var parallelProductsMin: Int { Shortcut.largeKernels.threshold(1 << 22) }
 
   /// - Precondition: `columns == other.rows`.
   package func multiplied(by other: DenseMatrix, threads: any Threads = SerialThreads()) -> DenseMatrix {

@@ -11,7 +11,7 @@ struct WindowKernel {
   private let results: UnsafeMutablePointer<Double>
 
   /// Rows below which the kernel saves less than its preparation costs.
-  private static let rowsMin = 256
+  private static var rowsMin: Int { Shortcut.largeKernels.threshold(256) }
   /// The morsels that `weir_add_four_runs` takes at once.
   private static let lanes = 4
 

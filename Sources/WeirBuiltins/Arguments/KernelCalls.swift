@@ -59,7 +59,8 @@ func inPieces(_ vector: Vector, _ call: borrowing Call, _ kernel: (Vector) throw
   let threads = call.session.host.threads
   if let mapped = try vector.mappingDictionary(threads, { try inPieces($0, call, kernel) }) { return mapped }
   // These kernels are costly, so each thread gets several morsels of a short vector too.
-  let blockRows = min(RowBlocks.defaultBlockRows, max(256, vector.count / (16 * threads.parallelism)))
+  let least = ExecutionMode.size(256, eager: 1)
+  let blockRows = min(RowBlocks.defaultBlockRows, max(least, vector.count / (16 * threads.parallelism)))
   let blocks = RowBlocks(rowCount: vector.count, blockRows: blockRows, threads)
   return try withoutActuallyEscaping(kernel) { kernel in
     try blocks.column { try kernel(vector.slice($0.lowerBound, $0.count)) }
@@ -89,7 +90,7 @@ func valueToRound(_ call: borrowing Call) throws -> Cell {
 }
 
 /// The number of strings from which a second thread saves time.
-private let textRowsInPiecesMin = 20_000
+private var textRowsInPiecesMin: Int { Shortcut.blocks.threshold(20_000) }
 
 private enum TextMapping {
   static func apply(_ value: borrowing Cell, _ kernel: (Vector) throws -> Vector) throws -> Cell {

@@ -7,7 +7,7 @@ package struct CommandOption: Sendable {
     case text, json, mode, check, moduleDirectory, home, readOnly, stay, simulate, configuration, noInit, completions,
       manual, cluster,
       version, help, simulateAt, portable, strict, licenses
-    case debug, profile, profileStacks
+    case debug, profile, profileStacks, plain
   }
 
   /// What follows an option on the command line.
@@ -66,6 +66,9 @@ package struct CommandOption: Sendable {
     CommandOption(
       kind: .strict, names: ["--strict"], operand: .none,
       summary: "make --check fail on unknown names, wrong calls and the warnings of --portable"),
+    CommandOption(
+      kind: .plain, names: ["--plain"], operand: .none,
+      summary: "turn off all shortcuts of the engine, to check a suspicious result. Scripts run much slower"),
     CommandOption(
       kind: .moduleDirectory, names: ["--module-dir"], operand: .directory,
       summary: "look for modules in DIR. The default is a folder named modules, beside the script or in the working "

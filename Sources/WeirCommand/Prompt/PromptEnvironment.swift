@@ -7,6 +7,7 @@ package enum PromptEnvironment: String, CaseIterable, Sendable {
   case editor = "EDITOR"
   case noColor = "NO_COLOR"
   case threads = "WEIR_THREADS"
+  case executionMode = "WEIR_EXECUTION_MODE"
   case databases = "WEIR_HOME"
   case data = "XDG_DATA_HOME"
   case configuration = "XDG_CONFIG_HOME"
@@ -20,6 +21,7 @@ package enum PromptEnvironment: String, CaseIterable, Sendable {
     case .editor: "the editor of .edit where VISUAL is not set; vi where neither is"
     case .noColor: "no colours, when it is set and not empty"
     case .threads: "how many threads a statement may use; the number of cores where it is not set"
+    case .executionMode: "the default of the setting executionMode: normal, plain or eager"
     case .databases: "where databases are kept, time-series ones too, unless --home names a directory"
     case .data:
       "without --home and WEIR_HOME, databases are kept in weir in it, or in ~/.local/share/weir; time-series databases then end with the process"

@@ -63,9 +63,13 @@ package struct CommandLineTool: Sendable {
       streams.report("weir: TZ=\(zone) is no time zone that this machine knows, so local time is UTC")
     }
     site.configuration.isPortable = settings.isPortable
-    guard let path = settings.configurationPath else { return nil }
+    if let mode = PromptEnvironment.executionMode.value, !mode.isEmpty, ExecutionMode(rawValue: mode) == nil {
+      streams.report("weir: \(ExecutionMode.variable) is normal, plain or eager, got '\(mode)'")
+      return .usage
+    }
     do {
-      site.configuration = try configuration(at: path)
+      if let path = settings.configurationPath { site.configuration = try configuration(at: path) }
+      if settings.isPlain { site.configuration.executionMode = .plain }
       try site.configuration.applyToProcess()
       return nil
     } catch let error as KernelError {

@@ -5,7 +5,7 @@ extension Node {
   /// The value of an expression of a query with so many rows. Its row-wise parts run in blocks if the rows are many.
   @inline(__always)
   final func eval(_ frame: Frame, rowCount: Int) throws -> Cell {
-    guard rowCount > frame.state.pointee.blockRows &* RowBlocks.blocksPerMorsel else { return try eval(frame) }
+    guard rowCount >= frame.state.pointee.blockedRowsMin else { return try eval(frame) }
     return try BlockEvaluator.value(of: self, rowCount: rowCount, frame)
   }
 }
@@ -125,7 +125,8 @@ final class BlockEvaluator {
     guard term.isDeferred else { return term.value.copy() }
     let term = try withTextDictionary(term) ?? term
     let session = frame.session
-    let blocks = RowBlocks(rowCount: rowCount, blockRows: frame.state.pointee.blockRows, threads)
+    let blockRows = ExecutionMode.size(frame.state.pointee.blockRows, eager: max(1, rowCount / 8))
+    let blocks = RowBlocks(rowCount: rowCount, blockRows: blockRows, threads)
     let column = try term.sample.flatMap { sample in
       try blocks.column(like: sample, sharesTexts: term.encoding != nil) {
         let worker = BlockWorker(for: session)

@@ -35,7 +35,11 @@ struct ExecutionState {
   /// Whether `<` and its kin give null for a null operand: `nullAsMinValueForComparison=false`.
   var propagatesNulls = false
   /// The rows in a block of `BlockEvaluator`.
-  var blockRows = RowBlocks.defaultBlockRows
+  var blockRows = RowBlocks.defaultBlockRows {
+    didSet { blockedRowsMin = Shortcut.blocks.threshold(blockRows * RowBlocks.blocksPerMorsel + 1) }
+  }
+  /// The rows from which an expression goes to the `BlockEvaluator`.
+  private(set) var blockedRowsMin = Int.max
   /// Turns of loops so far.
   private var turnCount: UInt32 = 0
   /// The turns after which a loop is compiled; `.max` for never.

@@ -10,7 +10,7 @@ final class ConcurrentCalls: @unchecked Sendable {
   private let count: Int
 
   /// Scalars in all arguments from which a second thread is worth being woken.
-  private static let parallelScalarsMin = 200_000
+  private static var parallelScalarsMin: Int { Shortcut.largeKernels.threshold(200_000) }
   /// Pieces of the places per thread: one that has the large elements does not keep the others waiting.
   private static let piecesPerThread = 8
 

@@ -110,7 +110,8 @@ extension HigherOrder {
   private static func kernelValues(
     _ function: Function, _ source: ArgumentRows, _ keys: [Vector], _ session: SessionContext
   ) throws -> (firstRows: [Int], values: Vector)? {
-    guard let kernel = (function as? BuiltinFunction)?.declaration.grouped, let columns = source.columns,
+    guard Shortcut.groupedEvaluation.isOn, let kernel = (function as? BuiltinFunction)?.declaration.grouped,
+      let columns = source.columns,
       source.rowCount > 0
     else { return nil }
     let grouping = try RowGrouping.make(keys: keys, threads: session.host.threads)

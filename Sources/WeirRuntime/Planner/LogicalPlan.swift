@@ -88,5 +88,5 @@ package struct LogicalPlan {
 }
 
 extension SessionContext {
-  var plansQueries: Bool { site.settings.configuration.plansQueries }
+  var plansQueries: Bool { site.settings.configuration.plansQueries && Shortcut.planner.isOn }
 }

@@ -58,6 +58,7 @@ extension PartitionView {
   package func narrowed(
     by tests: [PartitionPruning.Test], and others: () throws -> [ColumnBound] = { [] }
   ) throws -> any PartitionView {
-    takesBounds ? try narrowed(to: try tests.compactMap { try ColumnBound.of($0, shape) } + others()) : self
+    guard takesBounds, Shortcut.pruning.isOn else { return self }
+    return try narrowed(to: try tests.compactMap { try ColumnBound.of($0, shape) } + others())
   }
 }

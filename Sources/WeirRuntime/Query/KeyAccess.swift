@@ -44,9 +44,9 @@ enum RowAccess {
   }
 
   static func choose(_ query: QueryExecution) throws -> RowAccess {
-    guard let keyed = query.source.keyed, query.rows.rowCount > 0, !query.statement.conditions.isEmpty else {
-      return .scan(nil)
-    }
+    guard let keyed = query.source.keyed, query.rows.rowCount > 0, !query.statement.conditions.isEmpty,
+      Shortcut.keyLookups.isOn
+    else { return .scan(nil) }
     guard let conditions = query.plan.columnConditions(query.binder), let tests = ColumnTests(conditions, query.frame)
     else {
       return .scan(.otherRows)

@@ -11,7 +11,7 @@ struct LimitedRows {
   /// - Returns: nil for a query that needs all its rows.
   init?(_ query: QueryExecution) throws {
     let statement = query.statement
-    guard statement.having == nil, statement.top != nil || statement.limit != nil,
+    guard Shortcut.topRows.isOn, statement.having == nil, statement.top != nil || statement.limit != nil,
       try query.items().allSatisfy({ try $0.column != nil || $0.names.count <= 1 && $0.value.isElementwise(query) })
     else { return nil }
     (count, fromEnd) = try LimitedRows.shown(by: query)

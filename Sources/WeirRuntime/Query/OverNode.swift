@@ -192,7 +192,8 @@ final class OverNode: Node {
     _ function: Function, _ arguments: [Vector?], _ rows: WindowPartitions, _ frame: Frame, _ count: Int
   ) throws -> Vector? {
     let columns = arguments.compactMap { $0 }
-    guard let kernel = (function as? BuiltinFunction)?.declaration.windowed, !columns.isEmpty,
+    guard Shortcut.groupedEvaluation.isOn, let kernel = (function as? BuiltinFunction)?.declaration.windowed,
+      !columns.isEmpty,
       columns.count == arguments.count
     else { return nil }
     let frames = try WindowFrames(frameClause, rows, frame)

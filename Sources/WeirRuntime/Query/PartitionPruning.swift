@@ -21,8 +21,12 @@ package enum PartitionPruning {
       }
       return conjunct
     }
+    // `map` gives a result for each partition that it reads.
+    let prunes = Shortcut.pruning.isOn || query.statement.isMap
     if let found = query.plan.columnConditions(query.binder).flatMap({ ColumnTests($0, query.frame) }) {
-      return choices + found.conjuncts
+      guard !prunes else { return choices + found.conjuncts }
+      for test in found.conjuncts.compactMap(\.test) { try requireMoment(test, view) }
+      return choices
     }
     // The parts of an `or` leave no partition out, but their comparisons must make sense.
     for part in query.statement.conditions.flatMap(\.logicalParts) {
@@ -30,7 +34,7 @@ package enum PartitionPruning {
         try conjunct.test.map { try requireMoment($0, view) }
       }
     }
-    return choices + conjunctsBesideOthers(query)
+    return prunes ? choices + conjunctsBesideOthers(query) : choices
   }
 
   /// The plain conditions beside those of other forms, such as `a or b`; none when one of those looks at other rows.

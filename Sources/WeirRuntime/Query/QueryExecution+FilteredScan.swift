@@ -3,7 +3,7 @@ import WeirTables
 
 extension QueryExecution {
   /// The minimum number of rows for a `FilteredScan`, which makes no list of the selected rows.
-  private static let scanRowsMin = 200_000
+  private static var scanRowsMin: Int { Shortcut.mergedAggregates.threshold(200_000) }
 
   /// Aggregates of what conditions leave of many rows, in one pass over them; nil for any other query.
   func aggregatesOfFilteredRows() throws -> QueryResult? {

@@ -45,7 +45,7 @@ package final class QueryNode: Node {
     plans.namesResults = true
     needsPlanner = source.map { QueryNode.needsPlanner(statement, $0, words) } ?? false
     if case .table(let table, let name)? = source, !needsPlanner, commonTables.isEmpty, others.isEmpty,
-      KeyLookup.canPlan(statement)
+      Shortcut.keyLookups.isOn, KeyLookup.canPlan(statement)
     {
       keyedTable = ChildList([table])
       keyedName = name

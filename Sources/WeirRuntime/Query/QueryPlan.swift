@@ -254,6 +254,7 @@ package final class QueryPlans {
     try changeGuard?.checkNames(plan.columns, scope, session)
     plan.columns.outer = outer
     plan.columns.subqueryResults = subqueryResults
+    guard Shortcut.cachedPlans.isOn else { return plan }
     if known.count == QueryPlans.countMax { known.removeFirst() }
     known.append(plan)
     return plan
@@ -311,7 +312,8 @@ package final class QueryPlans {
   func withKey<Result>(
     of table: Table, name: String?, _ frame: Frame, _ body: (UnsafePointer<Cell>, Int) throws -> Result?
   ) throws -> Result? {
-    guard frame.session.profile == nil, !statement.conditions.isEmpty, let key = table.key else { return nil }
+    guard frame.session.profile == nil, !statement.conditions.isEmpty, Shortcut.keyLookups.isOn, let key = table.key
+    else { return nil }
     guard let values = try keyValues(of: table, key, name: name, frame), values.count == key.columns.count else {
       return nil
     }

@@ -15,7 +15,7 @@ struct SegmentExecution {
   private let shape: QueryExecution
 
   /// Rows up to which partitions go together.
-  private static let unitRowsMin = 1 << 18
+  private static var unitRowsMin: Int { ExecutionMode.size(1 << 18, eager: 1) }
 
   init(_ plan: QueryPlan, _ segments: SegmentSource, _ frame: Frame) throws {
     self.plan = plan
@@ -99,6 +99,7 @@ struct SegmentExecution {
       try split.dropCombine()
       profile?.note(split.text)
     }
+    guard Shortcut.groupedEvaluation.isOn else { return try concatenated(split.limit) }
     // The rows of a key are together in a unit if the partitions agree with the keys, and else among all rows.
     return try (plan.grouping == nil ? nil : unitsOfGroups(split)).map(groups) ?? concatenated(split.limit)
   }

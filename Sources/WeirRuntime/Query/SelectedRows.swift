@@ -47,7 +47,7 @@ package final class SelectedRows {
     try column.rows(at: parts[column.part], threads)
   }
 
-  private static let parallelRowsMin = 1 << 15
+  private static var parallelRowsMin: Int { Shortcut.largeKernels.threshold(1 << 15) }
 
   /// Whether a second thread is worth being woken.
   var areMany: Bool { rowCount >= SelectedRows.parallelRowsMin }

@@ -159,7 +159,7 @@ package final class RowProgram {
   }
 
   /// So many values are worth waking another thread.
-  private static let parallelValuesMin = 20_000
+  private static var parallelValuesMin: Int { Shortcut.largeKernels.threshold(20_000) }
 
   private func runIndependent(_ slots: ArgumentList, _ rows: BatchGroups) throws {
     func run(_ step: Step) throws {

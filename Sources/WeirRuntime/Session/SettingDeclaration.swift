@@ -45,6 +45,10 @@ package struct SettingDeclaration: Sendable {
     Self("portable", "false", "Whether to [reject what the vendors' servers reject](portable.md)."),
     Self("enableQueryPlanner", "true", "With `false`, joins and subqueries run as they are written."),
     Self(
+      "executionMode", "normal",
+      "`plain` [turns off all shortcuts](plain-mode.md) in the whole process, and `eager` takes them for a few rows."),
+    Self("disabledShortcuts", "", "The [shortcuts](plain-mode.md#the-shortcuts) to turn off, separated by commas."),
+    Self(
       "newValuePartitionPolicy", "add",
       "What to do with a row whose value has no VALUE partition: `add` one, `skip` the row, or `fail`."),
     Self(

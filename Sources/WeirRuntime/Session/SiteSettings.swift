@@ -100,6 +100,10 @@ package struct Configuration: Sendable {
   package private(set) var outboundHosts = OutboundHosts()
   /// Whether conversions to DECIMAL cut surplus digits: `decimalRoundingMode`; nil when it is not set.
   private var truncatesDecimals: Bool?
+  /// The setting `executionMode`, or the option `--plain`; nil leaves the mode of the process as it is.
+  package var executionMode: ExecutionMode?
+  /// The setting `disabledShortcuts`.
+  private var disabledShortcuts: [Shortcut] = []
   /// Names that may be misspelt, and settings that are not followed.
   package private(set) var warnings: [String] = []
 
@@ -113,6 +117,9 @@ package struct Configuration: Sendable {
   package func applyToProcess() throws {
     if let memoryMax { try MemoryLimit.set(gigabytes: memoryMax) }
     if let truncatesDecimals { DecimalScale.truncates = truncatesDecimals }
+    if executionMode != nil || !disabledShortcuts.isEmpty {
+      (executionMode ?? .current).apply(without: disabledShortcuts)
+    }
   }
 
   /// - Throws: `.value` for an invalid line or value, with the line number.
@@ -176,6 +183,17 @@ package struct Configuration: Sendable {
           throw KernelError.value(place + "queryBlockRows is a positive number of rows, got `\(value)`")
         }
         blockRows = Int(rows)
+      case "executionMode":
+        guard let mode = ExecutionMode(rawValue: value) else {
+          throw KernelError.value(place + "executionMode is normal, plain or eager, got `\(value)`")
+        }
+        executionMode = mode
+      case "disabledShortcuts":
+        disabledShortcuts = try value.split(separator: ",").map(Configuration.trimmed).map { word in
+          if let shortcut = Shortcut.allCases.first(where: { $0.name == word }) { return shortcut }
+          let names = Shortcut.allCases.map(\.name).joined(separator: ", ")
+          throw KernelError.value(place + "there is no shortcut `\(word)`; disabledShortcuts lists some of \(names)")
+        }
       case "enableQueryPlanner": plansQueries = try flag()
       case "enableRetention": enablesRetention = try flag()
       case "logLevel":

@@ -37,7 +37,7 @@ final class SearchScan: SegmentedTable, PartitionView {
   private let parts: [SearchShardRows]
 
   /// With fewer occurrences, a second thread is not worth being woken.
-  private static let parallelSizeMin = 1 << 16
+  private static var parallelSizeMin: Int { Shortcut.largeKernels.threshold(1 << 16) }
 
   /// - Parameters:
   ///   - match: nil for all rows.

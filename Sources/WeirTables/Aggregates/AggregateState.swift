@@ -55,8 +55,6 @@ enum Reduction {
   /// Rows that one thread takes at a time. States of such morsels are merged in their order whatever the number of
   /// threads, so that a sum of floats does not depend on it.
   static let morselRows = 65_536
-  /// Rows from which a second thread is worth being woken.
-  private static let parallelRowsMin = 200_000
 
   /// One state over all rows.
   @inline(__always)
@@ -78,7 +76,7 @@ enum Reduction {
 
   /// Calls `body` for each index, on several threads when there are rows enough.
   static func perform(_ pieces: Int, _ rows: Int, _ threads: any Threads, _ body: (Int) -> Void) {
-    if rows >= parallelRowsMin { return threads.perform(count: pieces, body) }
+    if rows >= RowPieces.parallelRowsMin { return threads.perform(count: pieces, body) }
     for piece in 0..<pieces { body(piece) }
   }
 
@@ -138,8 +136,8 @@ enum Reduction {
   /// Pieces of the rows with states of their own. Depends on the data alone: see `morselRows`. With many groups the
   /// states would cost more than the rows.
   static func pieceCount(_ rows: Int, _ groups: Int) -> Int {
-    guard rows >= parallelRowsMin else { return 1 }
-    return max(1, min(8, rows / (4 * max(groups, 1))))
+    guard rows >= RowPieces.parallelRowsMin else { return 1 }
+    return max(1, min(8, rows / (ExecutionMode.size(4, eager: 1) * max(groups, 1))))
   }
 
   /// The number of elements from the states of one piece to those of the next. A page lies between them, because a

@@ -3,7 +3,7 @@ import WeirHost
 /// Splits a loop over rows into one piece per thread.
 package enum RowPieces {
   /// The minimum number of rows for a second thread.
-  package static let parallelRowsMin = 200_000
+  package static var parallelRowsMin: Int { Shortcut.largeKernels.threshold(200_000, eager: 4) }
 
   /// The number of pieces: one per thread, or 1 for few rows. Only for loops whose result does not depend on the
   /// borders of pieces.

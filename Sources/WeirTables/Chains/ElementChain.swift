@@ -45,7 +45,7 @@ package final class ElementChain: @unchecked Sendable {
   /// them.
   static let blockRows = 4096
   /// Rows from which a vector is worth a chain.
-  private static let rowsMin = 4 * blockRows
+  private static var rowsMin: Int { Shortcut.blocks.threshold(4 * blockRows) }
 }
 
 extension ElementChain {

@@ -81,7 +81,9 @@ struct GroupNumbering {
   /// that lie together often have keys in common, which no table minds: they are taken together.
   private func areMany(_ keys: CombinedKeys) throws -> Bool {
     let chunks = 16
-    guard rows >= 4 * chunks * groupingChunkRows else { return false }
+    guard Shortcut.largeKernels.pays(rows, from: 4 * chunks * groupingChunkRows) else { return false }
+    // Only the eager mode comes here with too few rows for a sample.
+    guard rows >= 4 * chunks * groupingChunkRows else { return true }
     return try BufferPool.withScratch(Int32.self, groupingChunkRows) { ids in
       let table = HashedGroupTable(keys)
       for chunk in 0..<chunks {

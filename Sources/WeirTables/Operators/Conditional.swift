@@ -14,7 +14,7 @@ package enum Conditional {
   ) throws -> Cell {
     switch condition.heapKind {
     case nil:
-      guard !condition.isNull else { return .null(chosen.isScalar ? chosen.elementType : .void) }
+      guard !condition.isNull else { return chosen.isScalar ? .null(chosen.elementType, scale: chosen.scale) : .void }
       return try truth(condition) ? chosen.copy() : otherwise.copy()
     case .vector:
       let vector = condition.unsafeObject(as: Vector.self)

@@ -3,7 +3,7 @@ import WeirHost
 /// Stable sorting of rows by any number of columns. Null is the lowest value.
 package enum SortKernel {
   /// Rows below which comparing pairs is cheaper than clearing counters.
-  static let radixRowsMin = 1000
+  static var radixRowsMin: Int { Shortcut.largeKernels.threshold(1000) }
 
   /// Row numbers in sorted order; the sort is stable.
   /// - Throws: `.shape` when the keys differ in length, `.type` when a key has no order, `.memory`.

@@ -182,7 +182,7 @@ private enum RowWriter {
   }
 
   /// So many values are worth waking another thread.
-  private static let parallelValuesMin = 100_000
+  private static var parallelValuesMin: Int { Shortcut.largeKernels.threshold(100_000) }
 
   /// - Parameters:
   ///   - threads: append to several columns at once.

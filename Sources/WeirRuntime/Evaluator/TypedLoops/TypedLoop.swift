@@ -9,9 +9,9 @@ final class TypedLoop {
   /// The turns that cost about as much as compiling does. Debug builds compile early, so that tests run both ways.
   static var defaultThreshold: UInt64 {
     #if DEBUG
-      3
+      UInt64(Shortcut.typedLoops.threshold(3, eager: 1))
     #else
-      256
+      UInt64(Shortcut.typedLoops.threshold(256, eager: 1))
     #endif
   }
 
