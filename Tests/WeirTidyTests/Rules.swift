@@ -24,7 +24,7 @@ extension RepositoryFile {
       for text in [
         leftoverMark(line), commentedCode(line), issueNumber(line), forced(line), testableImport(line),
         publicName(line), forbiddenImport(line), looseVector(line), ownWait(line), longLine(line),
-        matchedWording(line), lostCause(line),
+        matchedWording(line), lostCause(line), printedKey(line),
       ] {
         if let text { findings.append(Finding(line: line.number, text: text)) }
       }
@@ -116,6 +116,16 @@ extension RepositoryFile {
     [".text", ".message", ".hint", ".description", "?.text", "?.message", "?.hint", ".hint?"].flatMap { field in
       [".contains", ".hasPrefix", ".hasSuffix", ".starts", ".firstRange", " == ", " != "].map { error + field + $0 }
     }
+  }
+
+  /// Different expressions may print alike, so only an `ExpressionKey` tells whether two are the same.
+  private func printedKey(_ line: CodeLine) -> String? {
+    guard isSwift, module != nil, line.code.has("rinter") || line.code.has("ext") else { return nil }
+    let printers = ["TreePrinter.metacode.text", "TreePrinter().text", "printer.text", ".plainText", ".displayText"]
+    guard printers.contains(where: line.code.has) else { return nil }
+    let code = line.code.replacing(" == nil", with: "").replacing(" != nil", with: "")
+    let uses = [" == ", " != ", "Set(", ".contains(", "Index(of:", "[TreePrinter", "[printer", "let key = "]
+    return uses.contains(where: code.has) ? "printed text as a key" : nil
   }
 
   /// An error that takes the kind of another one takes its cause too.

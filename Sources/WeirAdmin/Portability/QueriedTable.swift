@@ -155,7 +155,7 @@ struct QueriedTable {
     if query.clause(.group) != nil {
       var offset = query.limit?.offset
       if case .pair(let first, _)? = query.top?.count.kind { offset = first }
-      if let offset, TreePrinter.metacode.text(offset) != "0" {
+      if let offset, offset.integerLiteral != 0 {
         throw refusal("S02056", "`top` and `limit` have no offset after `group by` on a partitioned table", offset.span)
       }
     }

@@ -65,12 +65,15 @@ extension TextRules {
 
   /// The server computes an expression over a key for each row of a group.
   private func checkItems(_ query: SelectStatement, groupedBy clause: GroupingClause) throws {
-    let keys = clause.keys.map { TreePrinter.metacode.text($0.expression).lowercased() }
+    func key(_ expression: Expression) -> ExpressionKey {
+      ExpressionKey(expression) { part, _ in part.word.map { .word($0.lowercased()) } }
+    }
+    let keys = clause.keys.compactMap { $0.expression.word?.lowercased() }
     for item in query.items where item.expression.word == nil && !item.writtenNames.contains(where: keys.contains) {
       // A query with `over` is divided in two, and the inner one selects what its windows need under such names.
       if item.aliases.first?.text.hasPrefix("_group") == true { continue }
       let parts = try parts(of: [item.expression])
-      guard !keys.contains(TreePrinter.metacode.text(item.expression).lowercased()),
+      guard !clause.keys.contains(where: { key($0.expression) == key(item.expression) }),
         !parts.contains(where: \.isWindow), parts.compactMap(call).allSatisfy(\.isRowwise),
         !parts.contains(where: \.hasUnknownCallee),
         parts.contains(where: { $0.word.map { keys.contains($0.lowercased()) } == true })

@@ -41,7 +41,7 @@ final class Indicators {
   }
 
   private static func areSame(_ old: CodeObject, _ new: CodeObject) throws -> Bool {
-    try old.plainText == new.plainText
+    try ExpressionKey(old.content) == ExpressionKey(new.content)
       && old.variables.allSatisfy { name, value in
         try new.variables[name].map { try ObjectEquality.equals(value.cell, $0.cell, tolerance: 0) } ?? false
       }

@@ -10,7 +10,7 @@ extension StandardCatalog {
         result = try Conditional.select(NullTests.test(call[index], inverted: true), call[index], result)
       }
       return result
-    },
+    }.usingScalars(.firstValid),
     Builtin("nullIf(X, Y)", rowwiseFrom: 1, body: nullIf),
     Builtin(
       "talibNull(args...)", running: RunningForm(columns: 0..<64) { .nullsBeforeFirstWholeRow(columnCount: $0.count) }

@@ -38,7 +38,7 @@ extension StandardCatalog {
   static let choices: [Builtin] = [
     Builtin("iif(cond, trueResult, falseResult)", rowwiseFrom: 1) { call in
       try Conditional.select(call[0], call[1], call[2])
-    }.fusing
+    }.fusing.usingScalars(.condition)
   ]
 
   private static func isBetween(_ call: borrowing Call) throws -> Cell {

@@ -56,6 +56,18 @@ package enum ElementTest: Sendable {
   case other
 }
 
+/// The way in which a row-wise function treats scalars.
+package enum ScalarUse: Sendable {
+  /// A scalar gives the value and the type that it gives as a row of a column.
+  case asRows
+  /// A scalar first argument chooses one of the two others, which keeps its type: `iif`.
+  case condition
+  /// The first scalar that is not null is the result, and keeps its type: `coalesce`.
+  case firstValid
+  /// Scalars give other forms, types or values than rows do: `split`.
+  case own
+}
+
 /// A kernel for `over` windows: one value per range of rows; nil when it does not support these types.
 package typealias WindowedKernel = @Sendable (_ arguments: [Vector], _ ranges: RowRanges) throws -> Vector?
 
@@ -126,6 +138,8 @@ package final class Builtin: @unchecked Sendable {
   /// The arguments that the function takes row by row, where neither `axis` nor `rowwiseFrom` says so: each value
   /// depends on their elements at its position, and on the other arguments as a whole.
   package private(set) var rowArguments: Range<Int>?
+  /// Tells whether one call on columns can replace a call for the scalars of each group.
+  private(set) var scalarUse = ScalarUse.asRows
   /// Whether a row-wise function gets all rows in one call, on the thread of the session, and not in blocks: each call
   /// has a costly set-up, checks the result as a whole, or is not thread-safe.
   private(set) var takesWholeColumns = false
@@ -287,6 +301,12 @@ package final class Builtin: @unchecked Sendable {
 
   /// Sets `rowArguments` to one argument.
   package func takingRowByRow(_ argument: Int) -> Builtin { takingRowByRow(argument...argument) }
+
+  /// Sets `scalarUse`.
+  package func usingScalars(_ use: ScalarUse) -> Builtin {
+    scalarUse = use
+    return self
+  }
 
   /// Sets `takesWholeColumns`.
   package var takingWholeColumns: Builtin {

@@ -23,7 +23,7 @@ final class GroupCalls: @unchecked Sendable {
   private static let smallGroupRows = 32
 
   /// Nil for an operation that is no call of a built-in function.
-  init?(_ operation: GroupedExpression.Operation, _ query: QueryExecution) throws {
+  init?(_ operation: GroupOperation, _ query: QueryExecution) throws {
     guard let (function, arguments) = operation.call else { return nil }
     self.function = function
     frame = query.frame
@@ -80,13 +80,16 @@ final class GroupCalls: @unchecked Sendable {
   /// - Parameter offsets: the first row of each group, and the number of rows.
   func values(_ operands: [ValuesByGroup], offsets: [Int]) throws -> ValuesByGroup {
     let groupCount = offsets.count - 1
+    let batchRowsMin = ExecutionMode.size(Self.batchRowsMin, eager: max(1, offsets[groupCount] / 8))
     var batches: [Range<Int>] = []
     var first = 0
-    for end in 1...groupCount where end == groupCount || offsets[end] - offsets[first] >= Self.batchRowsMin {
+    for end in 1...groupCount where end == groupCount || offsets[end] - offsets[first] >= batchRowsMin {
       batches.append(first..<end)
       first = end
     }
-    let isParallel = isConcurrent && offsets[groupCount] >= 4 * Self.batchRowsMin
+    let isParallel =
+      isConcurrent && offsets[groupCount] >= 4 * batchRowsMin
+      && operands.allSatisfy { !$0.isSame || $0.isColumnOrScalar }
     let threads = isParallel ? frame.session.host.threads : SerialThreads()
     let joined = Mutex<FixedVector?>(nil)
     let parts = try threads.mapParallel(batches.count) { index -> ValuesByGroup in
@@ -131,7 +134,8 @@ final class GroupCalls: @unchecked Sendable {
     defer { withExtendedLifetime(list) {} }
     let groupCount = offsets.count - 1
     // The calls report an argument that the incremental form does not take.
-    if groupCount > 8, offsets[groupCount] < Self.smallGroupRows * groupCount, operands.allSatisfy(\.isRows),
+    if Shortcut.groupedEvaluation.pays(groupCount, from: 9, eager: 1),
+      offsets[groupCount] < Self.smallGroupRows * groupCount, operands.allSatisfy(\.isRows),
       let column = try frame.tolerating({ try runningValues(operands.map(\.vector), offsets) }) ?? nil
     {
       return .rows(column)
@@ -159,10 +163,7 @@ final class GroupCalls: @unchecked Sendable {
     guard running.isPlain, running.partCount == nil else { return nil }
     var ids = [Int](repeating: 0, count: columns[0].count)
     for group in 0..<offsets.count - 1 { for row in offsets[group]..<offsets[group + 1] { ids[row] = group } }
-    let column = try running.step(columns, BatchGroups(ids, groupCount: offsets.count - 1))
-    for (index, column) in zip(indices, columns) { list.base[index] = .vector(column.slice(0, offsets[1])) }
-    let first = try function.invoke(Call(list.base, count: list.count, state: frame.state, function: function))
-    return first.vector?.hasType(of: column) == true && column.count == ids.count ? column : nil
+    return try running.step(columns, BatchGroups(ids, groupCount: offsets.count - 1))
   }
 
   /// Adds the value of a group to those of the others.

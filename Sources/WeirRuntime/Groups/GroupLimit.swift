@@ -21,6 +21,7 @@ final class GroupOrder {
 
   /// Nil for a query of another kind, in this run.
   static func of(_ query: QueryExecution) throws -> GroupOrder? {
+    guard Shortcut.topRows.isOn else { return nil }
     // A query that cannot be bound reports that when it runs.
     let known: GroupOrder? = try query.plan.groupOrder ?? query.frame.tolerating { try GroupOrder(query) } ?? nil
     query.plan.groupOrder = .some(known)
@@ -51,14 +52,14 @@ final class GroupOrder {
 
   private func addRanks(_ items: [(Int, Expression)], _ query: QueryExecution) throws -> Bool {
     let statement = query.statement
-    var windows: Set<String> = []
+    var windows: Set<ExpressionKey> = []
     for (index, item) in items {
       guard case .over(let call, let window) = item.kind else { continue }
       guard let function = PlainCall(call).flatMap({ QueryFunction(rawValue: $0.name) }),
         [.rowNumber, .rank, .denseRank].contains(function)
       else { return false }
       ranks[index] = function
-      windows.insert(try query.binder.signature(Expression(.over(Expression(.star), window))))
+      windows.insert(query.binder.key(of: Expression(.over(Expression(.star), window))))
       keys = window.partition.map { PlannedExpression($0) }
       order = window.order.map { (PlannedExpression($0.expression), $0) }
     }

@@ -10,6 +10,40 @@ enum ValuesByGroup {
   case rows(Vector)
   /// Any other value for each group.
   case cells(AnyVector)
+  /// One value for all groups, as the only element of a tuple.
+  case same(AnyVector)
+
+  init(same value: consuming Cell) {
+    let tuple = AnyVector(capacity: 1)
+    tuple.push(value)
+    self = .same(tuple)
+  }
+
+  /// Values as a column if they have one type apart from NULL. A vector of one element counts as a scalar.
+  /// - Parameter offsets: where the rows of each group begin, if a scalar may stand for each row of its group.
+  init(joining values: AnyVector, offsets: [Int]?) throws {
+    let cells = AnyVector(capacity: values.count)
+    var types: Set<Int> = []
+    var areScalars = true
+    for group in 0..<values.count {
+      var value = values.cell(at: group)
+      if let vector = value.vector, vector.count == 1, vector.storage != .array { value = vector.cell(at: 0) }
+      if !value.isScalar { areScalars = false }
+      let type = value.vector.map { ($0.type, $0.scale) } ?? (value.isScalar ? (value.elementType, value.scale) : nil)
+      if let (type, scale) = type, type != .void { types.insert(Int(type.rawValue) << 8 | scale) }
+      if type == nil { types.formUnion([-1, -2]) }
+      cells.push(value)
+    }
+    if types.count == 1, areScalars {
+      self = .scalars(try ResultAssembly.collapsed(cells))
+    } else {
+      self = .cells(cells)
+    }
+    guard types.count == 1, !areScalars, let offsets else { return }
+    var column = ColumnBuilder(capacity: offsets[values.count])
+    for group in 0..<values.count { try column.add(values.cell(at: group), count: offsets[group + 1] - offsets[group]) }
+    self = .rows(try column.finish())
+  }
 
   /// The scalars that are the elements of a column; nil when its elements are lists or have no type.
   init?(elementsOf column: Vector) throws {
@@ -51,13 +85,34 @@ enum ValuesByGroup {
   var vector: Vector {
     switch self {
     case .scalars(let vector), .singles(let vector), .rows(let vector): vector
-    case .cells(let tuple): tuple
+    case .cells(let tuple), .same(let tuple): tuple
     }
   }
 
   var isScalars: Bool { if case .scalars = self { true } else { false } }
   var isSingles: Bool { if case .singles = self { true } else { false } }
   var isRows: Bool { if case .rows = self { true } else { false } }
+  var isSame: Bool { if case .same = self { true } else { false } }
+
+  /// Whether an operation can take the values of all groups as one operand.
+  var isColumnOrScalar: Bool { isScalars || isRows || isSame && vector.cell(at: 0).isScalar }
+
+  /// - Precondition: `isColumnOrScalar`.
+  var type: (type: ElementType, scale: Int) {
+    isSame ? (vector.cell(at: 0).elementType, vector.cell(at: 0).scale) : (vector.type, vector.scale)
+  }
+
+  /// - Precondition: `isColumnOrScalar`.
+  var hasNull: Bool { isSame ? vector.cell(at: 0).isNull : vector.hasNull }
+
+  /// A scalar for each group.
+  /// - Precondition: the values are `scalars`, or the `same`.
+  func column(groupCount: Int) throws -> Vector {
+    guard isSame else { return vector }
+    let value = vector.cell(at: 0)
+    guard value.isScalar else { return try GuessedColumn.make() }
+    return try value.isVoid ? Vector.nulls(.void, count: groupCount) : Vector.repeating(value, count: groupCount)
+  }
 
   /// The value of a group with these rows.
   func cell(of group: Int, rows: Range<Int>) -> Cell {
@@ -66,11 +121,13 @@ enum ValuesByGroup {
     case .singles(let vector): .vector(vector.slice(group, 1))
     case .rows(let vector): .vector(vector.slice(rows.lowerBound, rows.count))
     case .cells(let tuple): tuple.cell(at: group)
+    case .same(let tuple): tuple.cell(at: 0)
     }
   }
 
   /// The values of consecutive groups with these rows, for one thread.
   func part(_ groups: Range<Int>, rows: Range<Int>) throws -> ValuesByGroup {
+    guard !isSame else { return self }
     guard case .rows(let vector) = self else {
       let own = vector.slice(groups.lowerBound, groups.count)
       return (own as? AnyVector).map { .cells($0) } ?? (isSingles ? .singles(own) : .scalars(own))

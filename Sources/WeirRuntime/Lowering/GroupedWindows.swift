@@ -4,10 +4,9 @@ import WeirSyntax
 /// that makes the groups, and around it one with the window functions.
 struct GroupedWindows {
   private let isFunction: (String) -> Bool
-  private let printer = TreePrinter()
-  /// What the inner query computes for each group, and the columns' names by the text of their expressions.
+  /// What the inner query computes for each group, and the columns' names by the keys of their expressions.
   private var items: [SelectItem] = []
-  private var names: [String: String] = [:]
+  private var names: [ExpressionKey: String] = [:]
 
   /// The two queries; nil for a query that needs no second one.
   /// - Parameter isFunction: whether a name that is called is that of a function.
@@ -116,10 +115,10 @@ struct GroupedWindows {
 
   /// The column of the inner query that has the value of `expression` for each group.
   private mutating func column(_ expression: Expression) -> Expression {
-    let text = printer.text(expression)
-    let name = names[text] ?? "_group\(items.count)"
-    if names[text] == nil {
-      names[text] = name
+    let key = ExpressionKey(written: expression)
+    let name = names[key] ?? "_group\(items.count)"
+    if names[key] == nil {
+      names[key] = name
       items.append(
         SelectItem(
           expression: expression, aliases: [Identifier(name, span: expression.span)], span: expression.span))

@@ -9,13 +9,13 @@ extension Lowerer {
     if case .statement(let statement) = written { content = .statement(resolved(statement, scope)) }
     var collector = NameCollector()
     collector.visit(content)
-    let captured = ExactForm.withVariables(of: collector.names).compactMap { name in
+    let captured = ExactForm.withVariables(of: collector.allNames).compactMap { name in
       localPlace(name, scope, at: span).map { (name: name, place: $0) }
     }
     let functions =
       module == nil
       ? []
-      : collector.names.sorted().compactMap { name in
+      : collector.allNames.sorted().compactMap { name in
         functionOfModules(named: name).map { (name: name, function: $0) }
       }
     do {
@@ -61,6 +61,9 @@ extension Lowerer {
   func lowerEmbedded(_ object: any AnyObject & Sendable, _ scope: Scope, at span: SourceSpan) -> Node {
     guard let value = object as? EmbeddedValue else {
       return failed(.type, "this metacode holds a value that cannot be run", at: span)
+    }
+    if let name = value.variable, let columns = scope.columns, let index = columns.index(of: name) {
+      return column(index, name, columns, at: span)
     }
     switch value.cell.heapKind {
     case .table, .dictionary, .set, .resource, .instance: return EmbeddedNode(value, span: span)

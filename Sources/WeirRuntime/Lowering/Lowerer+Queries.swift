@@ -445,7 +445,7 @@ extension Expression {
   }
 
   /// The value of an integer literal without a sign.
-  var integerLiteral: Int? {
+  package var integerLiteral: Int? {
     guard case .constant(.number(let literal)) = kind, !literal.isNegative else { return nil }
     switch literal.value {
     case .int(let value?): return Int(value)

@@ -179,7 +179,7 @@ extension Lowerer {
     }
     var collector = NameCollector()
     for item in items { collector.visit(item.expression) }
-    for word in collector.names.sorted() { _ = variable(word, scope, at: expression.span) }
+    for word in collector.allNames.sorted() { _ = variable(word, scope, at: expression.span) }
     return .items(items)
   }
 }

@@ -3,7 +3,9 @@ import WeirTables
 
 /// Builds metacode from pieces of metacode and from other values, which are embedded.
 package struct CodeAssembly {
-  private var variables: CapturedVariables = [:]
+  package private(set) var variables: CapturedVariables = [:]
+  /// The variables of the session that the pieces name.
+  private var sessionNames: Set<String> = []
   private var depth = 0
   private let session: SessionContext
 
@@ -65,23 +67,32 @@ package struct CodeAssembly {
 
   // MARK: Variables
 
-  /// Adds the captured variables of `code`. When a name has another value already, the piece gets its value embedded
-  /// instead of the name.
+  /// Adds the captured variables of `code`. Where a name would have two meanings, the piece gets its value embedded.
   private mutating func adopt(_ code: CodeObject) throws -> CodeObject {
     depth = max(depth, code.depth)
-    var clashes: CapturedVariables = [:]
+    var embedded: CapturedVariables = [:]
     for (name, value) in code.variables {
-      if let present = variables[name], !present.isSame(as: value) {
-        clashes[name] = value
+      if variables[name].map({ !$0.isSame(as: value) }) ?? sessionNames.contains(name) {
+        embedded[name] = value
       } else {
         variables[name] = value
       }
     }
-    guard !clashes.isEmpty else { return code }
-    let rewriter = TreeRewriter(replace: { expression in
-      guard case .name(let name) = expression.kind, let value = clashes[name.text] else { return nil }
-      return Expression(.embedded(value), span: expression.span)
-    })
-    return CodeObject(try rewriter.rewrite(code.content), depth: code.depth)
+    var collector = NameCollector()
+    collector.visit(code.content)
+    for name in collector.allNames where code.variables[name] == nil {
+      // The name means a variable of the session, which the variable of another piece would hide.
+      guard session.globals.isDefined(name) else { continue }
+      sessionNames.insert(name)
+      if variables[name] != nil, let value = session.globals.value(name) { embedded[name] = EmbeddedValue(value) }
+    }
+    guard !embedded.isEmpty else { return code }
+    let substitution = NameSubstitution { name, use, span in
+      embedded[name.text].map {
+        let variable = use == .called ? nil : name.text
+        return Expression(.embedded(EmbeddedValue($0.cell.copy(), name: $0.name, variable: variable)), span: span)
+      }
+    }
+    return CodeObject(try substitution.rewriter.rewrite(code.content), depth: code.depth)
   }
 }

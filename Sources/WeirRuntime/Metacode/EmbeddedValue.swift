@@ -7,8 +7,11 @@ package final class EmbeddedValue: @unchecked Sendable {
   package let cell: Cell
   /// The variable name of a table: the code prints with this name, and columns can be qualified with it.
   package let name: String?
+  /// The captured variable that it stands for. A column of that name hides it, as it hides the variable.
+  let variable: String?
 
-  package init(_ cell: consuming Cell, name: String? = nil) {
+  package init(_ cell: consuming Cell, name: String? = nil, variable: String? = nil) {
+    self.variable = variable
     self.cell = cell
     self.name = name
   }

@@ -142,7 +142,18 @@ package struct TreeRewriter {
     var rewritten = clause
     rewritten.partition = try rewrite(clause.partition)
     rewritten.order = try rewrite(clause.order)
+    rewritten.frame = try clause.frame.map {
+      WindowFrame(unit: $0.unit, start: try rewrite($0.start), end: try rewrite($0.end))
+    }
     return rewritten
+  }
+
+  private func rewrite(_ bound: WindowFrame.Bound) throws -> WindowFrame.Bound {
+    switch bound {
+    case .preceding(let distance): .preceding(try rewrite(distance))
+    case .following(let distance): .following(try rewrite(distance))
+    case .unboundedPreceding, .currentRow, .unboundedFollowing: bound
+    }
   }
 
   private func rewrite(_ clause: LimitClause) throws -> LimitClause {
@@ -168,10 +179,47 @@ package struct TreeRewriter {
     }
     rewritten.order = try rewrite(query.order)
     rewritten.limit = try query.limit.map { try rewrite($0) }
+    try rewriteTimeSeriesClauses(&rewritten)
     rewritten.setOperations = try query.setOperations.map {
       SetOperation($0.kind, isAll: $0.isAll, query: try rewrite($0.query))
     }
     return rewritten
+  }
+
+  private func rewriteTimeSeriesClauses(_ query: inout SelectStatement) throws {
+    query.partition = try rewrite(query.partition)
+    query.range = try rewrite(query.range)
+    query.every = try rewrite(query.every)
+    query.partitionLimit = try query.partitionLimit.map { try rewrite($0) }
+    if var fill = query.fill {
+      fill.values = try rewrite(fill.values)
+      fill.surround = try rewrite(fill.surround)
+      query.fill = fill
+    }
+    if var trueFor = query.trueFor {
+      for limit in [\TrueForClause.window, \.start, \.end] {
+        guard var own = trueFor[keyPath: limit] else { continue }
+        own.length = try rewrite(own.length)
+        own.count = try rewrite(own.count)
+        trueFor[keyPath: limit] = own
+      }
+      query.trueFor = trueFor
+    }
+    query.window = try query.window.map { try rewrite($0) }
+  }
+
+  private func rewrite(_ window: WindowClause) throws -> WindowClause {
+    switch window {
+    case .interval(let length, let offset, let sliding):
+      .interval(length: try rewrite(length), offset: try rewrite(offset), sliding: try rewrite(sliding))
+    case .session(let column, let tolerance): .session(try rewrite(column), tolerance: try rewrite(tolerance))
+    case .state(let states, let extend, let zeroth):
+      .state(try rewrite(states), extend: try rewrite(extend), zeroth: try rewrite(zeroth))
+    case .event(let start, let end): .event(start: try rewrite(start), end: try rewrite(end))
+    case .count(let count, let sliding, let columns):
+      .count(try rewrite(count), sliding: try rewrite(sliding), columns: try rewrite(columns))
+    case .external(let windows, let name): .external(try rewrite(windows), name: name)
+    }
   }
 
   private func rewrite(_ source: TableSource) throws -> TableSource {

@@ -272,7 +272,7 @@ package struct PartedQuery {
           guard var groups = try merging.merged(sides[0].dropLast(), rowCount: sides[0][0].count, frame) else {
             throw changed
           }
-          for whole in wholes { groups.aggregates[whole.plan.text] = try whole.finish() }
+          for whole in wholes { groups.aggregates[whole.plan.key] = try whole.finish() }
           let query = QueryExecution(plan, layout, frame)
           guard isGrouped else { return try whole(try query.run(merged: groups)) }
           try add(query, numbers: result.needsOrder ? sides[0].last : nil, to: result) { try query.run(merged: groups) }

@@ -9,7 +9,7 @@ import WeirTables
 ///     let value = try median.finish()
 package final class WholeAggregate {
   package struct Plan {
-    let text: String
+    let key: ExpressionKey
     fileprivate let function: BuiltinFunction
     fileprivate let call: PlannedExpression
     /// The caller has to check them in each run.
@@ -31,7 +31,7 @@ package final class WholeAggregate {
         operands.map({ ExpressionProperties($0, query.binder) }).allSatisfy({ $0.readsColumns && $0.isRowwise }),
         others.allSatisfy({ ExpressionProperties($0, query.binder).isFixed })
       else { return nil }
-      text = TreePrinter.metacode.text(expression)
+      key = query.binder.key(of: expression)
       self.function = function
       self.call = PlannedExpression(expression)
       columns = operands.map { PlannedExpression($0) }

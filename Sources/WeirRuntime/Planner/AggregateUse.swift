@@ -48,8 +48,8 @@ struct AggregateUse {
   private mutating func admit(_ expression: Expression, _ binder: QueryBinder) throws -> Bool {
     if let name = expression.plainName, resultNames.contains(name) { return true }
     if !keys.isEmpty {
-      let signature = try binder.signature(expression)
-      if keys.contains(where: { $0.signature == signature }) { return true }
+      let key = binder.key(of: expression)
+      if keys.contains(where: { $0.key == key }) { return true }
     }
     if let operands = expression.rowOperands {
       return try (operands.rows + operands.wholes).allSatisfy { try admit($0, binder) }

@@ -8,8 +8,7 @@ package final class BoundTerm {
   package let bound: BoundExpression
   /// The number of cells that it may look at. A subquery may ask for any column of the source while it runs.
   let cellCount: Int
-  /// Equal for two terms that compute the same; the sides of an equality may be exchanged.
-  let signature: String
+  let key: ExpressionKey
   /// The form that can exclude partitions.
   let comparison: ColumnComparison?
   /// The sides of an equality in which both read columns.
@@ -32,9 +31,13 @@ package final class BoundTerm {
     branches =
       alternatives.count < 2
       ? [] : try alternatives.map { try $0.conjuncts.map { try BoundTerm($0, binder, splitsBranches: false) } }
-    signature =
-      try sides.map { [$0.left.signature, $0.right.signature].sorted().joined(separator: " == ") }
-      ?? binder.signature(expression)
+    key = binder.key(of: expression)
+  }
+
+  /// Whether both compute the same; the sides of an equality may be exchanged.
+  func isSame(as other: BoundTerm) -> Bool {
+    key == other.key
+      || sides != nil && sides?.left.key == other.sides?.right.key && sides?.right.key == other.sides?.left.key
   }
 
   private static func sides(of expression: Expression, _ binder: QueryBinder) throws -> (BoundTerm, BoundTerm)? {

@@ -15,12 +15,19 @@ struct AggregateCall {
   private var checks: [RowCheck] = []
   /// Of `filter (where …)`: the rows that count.
   fileprivate let condition: PlannedExpression?
+  /// Whether `group by` makes a list of the values of each group, as for `toArray`.
+  let makesLists: Bool
+  /// A variable with the name of the function. It hides the function while it holds another one.
+  private let variable: Node?
 
   init(_ expression: Expression, _ binder: QueryBinder) {
     call = PlannedExpression(expression)
     isRowCount = PlainCall.isRowCount(expression)
     let (function, filter) = expression.withoutFilter
     condition = filter.map { PlannedExpression($0) }
+    let name = PlainCall(function)?.name
+    makesLists = (name.flatMap(binder.lowerer.function) as? BuiltinFunction)?.declaration.groupList != nil
+    variable = name.flatMap { binder.lowerer.variable($0, binder.scope, at: expression.span) }
     if let plain = PlainCall(function), plain.name == "count", plain.arguments.count == 1, filter == nil,
       let values = plain.arguments[0].distinctOperand,
       let count = binder.lowerer.function(named: plain.name) as? BuiltinFunction,
@@ -37,7 +44,8 @@ struct AggregateCall {
       let function = binder.lowerer.function(named: plain.name) as? BuiltinFunction,
       function.declaration.grouped != nil, plain.name == "count" || !plain.arguments.contains(where: \.isStar),
       // An argument that cannot be bound is reported when the query computes it.
-      let checks = try? plain.arguments.map({ try RowCheck($0, binder) }), checks.allSatisfy(\.isOfAllGroups)
+      let checks = try? plain.arguments.map({ try RowCheck($0, binder) }), checks.allSatisfy(\.isOfAllGroups),
+      checks.contains(where: \.properties.readsColumns)
     else {
       kernel = nil
       return
@@ -46,9 +54,22 @@ struct AggregateCall {
     self.checks = checks
   }
 
+  /// Whether a variable of this run holds the function that is called.
+  func isHidden(_ frame: Frame) throws -> Bool {
+    try variable.flatMap { variable in try frame.tolerating { try variable.eval(frame).function != nil } } == true
+  }
+
+  /// Whether an argument has a vector that is matched with the rows of all groups by position. No group can be
+  /// computed by itself then.
+  func alignsVectors(_ frame: Frame) -> Bool {
+    // The query reports a variable without a value when it computes the call.
+    checks.contains { (try? $0.vectors(frame))?.isEmpty == false }
+  }
+
   /// The arguments of the kernel for all rows; nil when the call has to be evaluated group by group.
   fileprivate func arguments(_ groups: QueryGroups) throws -> [Vector]? {
-    guard let kernel, try checks.allSatisfy({ try $0.fits(rowCount: groups.grouping.rowCount, groups.query.frame) })
+    guard let kernel, try !isHidden(groups.query.frame),
+      try checks.allSatisfy({ try $0.fits(rowCount: groups.grouping.rowCount, groups.query.frame) })
     else { return nil }
     return try groups.arguments(of: kernel.arguments)
   }

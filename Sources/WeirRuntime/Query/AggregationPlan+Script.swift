@@ -50,12 +50,12 @@ extension AggregationPlan {
     keys = groups.keys.map(\.value.expression)
     items = groups.keys.filter(\.isShown).map { ($0.name, $0.value.expression) }
     items += groups.items.map { ($0.names[0], $0.value.expression) }
-    let (ofRow, signatures) = (meaning, try keys.map(binder.signature))
+    let (ofRow, identities) = (meaning, keys.map(binder.key))
     meaning = { expression, isOfGroup in
       guard isOfGroup else { return try ofRow(expression, false) }
       let key =
-        try groups.keys.firstIndex { $0.name == expression.plainName }
-        ?? signatures.firstIndex(of: binder.signature(expression))
+        groups.keys.firstIndex { $0.name == expression.plainName }
+        ?? identities.firstIndex(of: binder.key(of: expression))
       return try key.map { .key($0) } ?? ofRow(expression, false)
     }
     run = { rows in

@@ -35,7 +35,9 @@ struct ColumnNaming {
     case .cast(let operand, _): return combined("cast", [operand])
     case .constant(.string(let literal)): return literal.text
     case .constant: return text(expression)
-    case .embedded: return expression.plainName ?? text(expression)
+    case .embedded(let object):
+      let column = (object as? EmbeddedValue)?.variable.flatMap { isColumn($0) ? $0 : nil }
+      return column ?? expression.plainName ?? text(expression)
     default: return "_column"
     }
   }

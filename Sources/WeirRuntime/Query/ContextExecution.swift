@@ -9,28 +9,30 @@ package final class ContextExecution {
   private var keys: [Vector] = []
   /// The groups by number, in the order in which they come.
   private var order: [Int] = []
-  /// The values of the plan's parts.
-  private let cells: ArgumentList
 
   init(_ query: QueryExecution, _ clause: GroupingClause) throws {
     self.query = query
     self.clause = clause
     plan = try query.plan.context ?? ContextPlan(query, clause)
     query.plan.context = plan
-    cells = ArgumentList(capacity: plan.parts.count)
-    for _ in plan.parts { cells.push(.missing) }
   }
 
   func run() throws -> QueryResult {
     let groups = try makeGroups()
+    for (column, key) in plan.keyColumns {
+      groups.keys[column] = { [keys, order, firstRows = groups.grouping.firstRows] in
+        try keys[key].gather(order.map { firstRows[$0] })
+      }
+    }
     try groups.prepare(plan.usedColumns)
+    let evaluation = GroupEvaluation(groups, plan.analysis)
     var result = QueryResult()
     for (item, written) in zip(plan.items, try query.items()) {
       query.place(written, at: result.names.count)
-      try append(item, groups, to: &result)
+      try append(item, groups, evaluation, to: &result)
     }
     var chosen: [Int]?
-    if let positions = try keptPositions(groups) {
+    if let positions = try keptPositions(groups, evaluation) {
       try result.gather(positions)
       chosen = positions
     }
@@ -113,72 +115,39 @@ package final class ContextExecution {
 
   // MARK: Columns
 
-  private func append(_ item: ContextPlan.Item, _ groups: QueryGroups, to result: inout QueryResult) throws {
+  private func append(
+    _ item: ContextPlan.Item, _ groups: QueryGroups, _ evaluation: GroupEvaluation, to result: inout QueryResult
+  ) throws {
     if item.names.count > 1 {
-      for (name, column) in zip(item.names, try spread(item, groups)) where !name.isEmpty {
+      for (name, column) in zip(item.names, try spread(item, groups, evaluation)) where !name.isEmpty {
         result.append(name, column)
       }
-    } else if let column = item.column {
-      result.append(item.names[0], try groups.column(column))
     } else {
-      result.append(item.names[0], try values(item, groups))
+      result.append(item.names[0], try values(item, groups, evaluation))
     }
   }
 
   /// The values of one expression, group after group.
-  private func values(_ item: ContextPlan.Item, _ groups: QueryGroups) throws -> Vector {
-    guard let value = try item.split?.value(query.frame, over: cells.base, { try self.column($0, groups) }) else {
-      return try groupByGroup(item.value, groups)
+  private func values(_ item: ContextPlan.Item, _ groups: QueryGroups, _ evaluation: GroupEvaluation) throws -> Vector {
+    if let column = item.column ?? query.binder.column(item.step.value.expression) { return try groups.column(column) }
+    let known = try evaluation.values(of: item.step, widens: false)
+    if case .rows(let values)? = known, values.type != .void { return values }
+    guard groups.groupCount > 0 else { return try evaluation.column(of: item.step, known) { $1.copy() } }
+    if let known, known.isColumnOrScalar, !known.isRows {
+      return try known.column(groupCount: groups.groupCount).repeatedRuns(groups.offsets)
     }
-    switch try ItemValue.content(value, item.value.span) {
-    case .vector(let vector):
-      guard vector.count == groups.rowCount else {
-        throw ScriptError(
-          .shape, "the column has \(vector.count) values for \(groups.rowCount) rows", at: item.value.span)
-      }
-      return vector
-    case .scalar(let single): return try single.repeatedRuns([0, groups.rowCount])
-    }
-  }
-
-  /// The values of a part of the plan, in group order.
-  private func column(_ part: Int, _ groups: QueryGroups) throws -> Vector {
-    switch plan.parts[part] {
-    case .key(let index):
-      // One value throughout a group.
-      let firsts = groups.grouping.firstRows
-      return try keys[index].gather(order.map { firsts[$0] }).repeatedRuns(groups.offsets)
-    case .column(let index): return try groups.column(index)
-    case .call(let call):
-      let isSorted = !clause.sort.isEmpty && !call.isRowCount
-      let values = isSorted ? try call.values(ofSorted: groups) : try groups.kernelValues(call)?.gather(order)
-      if let values { return try values.repeatedRuns(groups.offsets) }
-      return try groupByGroup(call.call, groups)
-    }
-  }
-
-  private func groupByGroup(_ expression: PlannedExpression, _ groups: QueryGroups) throws -> Vector {
-    guard groups.groupCount > 0 else { return try query.columnOfNoGroups(expression) }
-    let known = try GroupEvaluation(groups).values(of: expression, widens: false)
-    if case .scalars(let values)? = known { return try values.repeatedRuns(groups.offsets) }
-    if case .rows(let values)? = known, values.hasScalarType { return values }
     var column = ColumnBuilder(capacity: groups.rowCount)
-    try groups.forEachGroup(expression, known) { group, value in
-      if value.vector?.count == 1, groups.range(group).count > 1, query.session.isPortable,
-        expression.properties(query).scriptUse == .functions
-      {
-        throw ScriptError.serverRefusal("S02027", "a function returns a scalar, or a value for each row of its group")
-      }
-      try column.add(value, count: groups.range(group).count)
-    }
+    try evaluation.forEachGroup(item.step, known) { try column.add($1, count: groups.range($0).count) }
     return try column.finish()
   }
 
-  private func spread(_ item: ContextPlan.Item, _ groups: QueryGroups) throws -> [Vector] {
+  private func spread(
+    _ item: ContextPlan.Item, _ groups: QueryGroups, _ evaluation: GroupEvaluation
+  ) throws -> [Vector] {
     var columns = item.names.map { _ in ColumnBuilder(capacity: groups.rowCount) }
-    let known = try GroupEvaluation(groups).values(of: item.value, widens: false)
-    try groups.forEachGroup(item.value, known) { group, value in
-      let members = try ItemValue.members(value, count: columns.count, item.value.span)
+    let step = try plan.analysis.withoutRole(item.step, query.binder)
+    try evaluation.forEachGroup(step, try evaluation.values(of: step, widens: false)) { group, value in
+      let members = try ItemValue.members(value, count: columns.count, step.value.span)
       guard members.count == columns.count else {
         throw KernelError.shape("\(columns.count) names for \(members.count) columns")
       }
@@ -195,13 +164,13 @@ package final class ContextExecution {
   // MARK: Rows that stay
 
   /// The positions that `having`, `top` and `limit` leave; nil for all. A scalar of `having` keeps or drops its group.
-  private func keptPositions(_ groups: QueryGroups) throws -> [Int]? {
+  private func keptPositions(_ groups: QueryGroups, _ evaluation: GroupEvaluation) throws -> [Int]? {
     let statement = query.statement
     guard statement.having != nil || statement.top != nil || statement.limit != nil else { return nil }
     let mask = try plan.having.map { having in
-      let values = try values(having, groups)
+      let values = try values(having, groups, evaluation)
       do { return try SelectionVector.mask(.vector(values), count: values.count) } catch {
-        throw ScriptError(error, at: having.value.span)
+        throw ScriptError(error, at: having.step.value.span)
       }
     }
     var kept: [Int] = []

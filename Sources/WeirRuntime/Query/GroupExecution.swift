@@ -16,8 +16,7 @@ final class GroupExecution {
   private var result = QueryResult()
   /// The keys by which rows are grouped, by their places; the others are null. Nil for all.
   private let set: [Int]?
-  /// The values of the plan's parts.
-  private let cells: ArgumentList
+  private lazy var evaluation = makeEvaluation()
 
   init(
     _ query: QueryExecution, _ clause: GroupingClause, set: [Int]? = nil, merged: MergedGroups? = nil
@@ -28,8 +27,6 @@ final class GroupExecution {
     self.merged = merged
     plan = try query.plan.groups ?? GroupPlan(query, clause)
     query.plan.groups = plan
-    cells = ArgumentList(capacity: plan.parts.count)
-    for _ in plan.parts { cells.push(.missing) }
   }
 
   func run() throws -> QueryResult {
@@ -54,7 +51,7 @@ final class GroupExecution {
   private func compute() throws -> [Int] {
     try makeGroups()
     for (key, values) in zip(plan.keys, keys) where key.isShown { result.append(key.name, values) }
-    try made?.prepareSums(plan.summed)
+    if Shortcut.groupedEvaluation.isOn { try made?.prepareSums(plan.summed) }
     for item in plan.items { try append(item) }
     let sortColumns = try plan.order.map { key -> Int in
       switch key {
@@ -155,67 +152,40 @@ final class GroupExecution {
     for (name, column) in zip(item.names, try spread(item)) where !name.isEmpty { result.append(name, column) }
   }
 
+  private func makeEvaluation() -> GroupEvaluation {
+    let own: GroupEvaluation.OwnValues = { [unowned self] in try column(ofPart: $0) }
+    return merged.map { GroupEvaluation($0, query, plan.analysis, ownValues: own) }
+      ?? GroupEvaluation(groups, plan.analysis, ownValues: own)
+  }
+
   /// One value per group.
   private func value(_ item: GroupPlan.Item) throws -> Vector {
-    guard let value = try item.split?.value(query.frame, over: cells.base, column) else {
-      return try groupByGroup(item.value)
-    }
-    switch try ItemValue.content(value, item.value.span) {
-    case .vector(let vector):
-      guard vector.count == groupCount else {
-        throw ScriptError(.shape, "the column has \(vector.count) values for \(groupCount) groups", at: item.value.span)
-      }
-      return vector
-    case .scalar(let column): return try column.repeatedRuns([0, groupCount])
-    }
+    try lists(item.step) ?? column(of: item.step, try evaluation.values(of: item.step), mayRepeat: item.mayRepeat)
   }
 
-  /// The values of a part of the plan.
-  private func column(_ part: Int) throws -> Vector {
-    switch plan.parts[part] {
-    case .key(let index): return keys[index]
-    case .resultColumn(let index): return result.columns[index]
-    case .aggregate(let call):
-      if let merged { return try merged.values(of: call.call.expression) ?? groupByGroup(call.call) }
-      return try groups.kernelValues(call) ?? groupByGroup(call.call)
-    case .ofKeys(let expression, _) where set != nil: return try valuesOfSet(expression)
-    case .ofKeys(let expression, let isRowwise):
-      return try isRowwise && merged == nil ? valuesOfKeys(expression) : groupByGroup(expression, isOfKeys: true)
-    }
-  }
-
-  /// - Parameter isOfKeys: all rows of a group have the same keys, and may give the same value for each.
-  private func groupByGroup(_ expression: PlannedExpression, isOfKeys: Bool = false) throws -> Vector {
-    if let merged {
-      if case .scalars(let column)? = try GroupEvaluation(merged, query).values(of: expression) { return column }
-      let values = AnyVector(capacity: merged.groupCount)
-      try merged.forEachValue(of: expression.expression, query) { values.push(try Self.single($0)) }
-      return try ResultAssembly.collapsed(values)
-    }
-    if let call = PlainCall(expression.expression),
-      let function = query.binder.lowerer.function(named: call.name) as? BuiltinFunction,
-      let make = function.declaration.groupList
-    {
-      return try lists(expression, make)
-    }
-    guard groups.groupCount > 0 else { return try query.columnOfNoGroups(expression) }
-    if isOfKeys, let column = try valuesOfFirstRows(expression) { return column }
-    let known = try GroupEvaluation(groups).values(of: expression)
-    if case .scalars(let column)? = known { return column }
-    let values = AnyVector(capacity: groups.groupCount)
-    let bound = try expression.bound(query)
+  /// - Parameter mayRepeat: whether the step reads keys, and so may give the same value for each row of a group.
+  private func column(of step: GroupStep, _ values: ValuesByGroup?, mayRepeat: Bool) throws -> Vector {
     // Only a run tells which words of a subquery are columns of this query, so it may read nothing but keys.
-    let mayRepeat = isOfKeys || (set == nil && !bound.subqueries.isEmpty)
-    try groups.forEachGroup(expression, known) { group, value in
+    let mayRepeat = merged == nil && (mayRepeat || set == nil && step.value.properties(query).hasSubquery)
+    return try evaluation.column(of: step, values) { group, value in
       if let vector = value.vector, vector.storage != .array,
         try mayRepeat && isRepetition(vector, groups.range(group).count)
       {
-        values.push(vector.cell(at: 0))
-      } else {
-        values.push(try Self.single(value))
+        return vector.cell(at: 0)
       }
+      return try Self.single(value)
     }
-    return try ResultAssembly.collapsed(values)
+  }
+
+  /// The values of a key, of an expression of keys, of a result column, or of a call that makes lists.
+  private func column(ofPart part: GroupStep) throws -> Vector? {
+    switch part.role {
+    case .key(let index): return keys[index]
+    case .resultColumn(let index): return result.columns[index]
+    case .ofKeys: return try set == nil ? valuesOfKeys(part) : valuesOfSet(part.value)
+    case .aggregate(let call) where call.makesLists: return try lists(part)
+    case .aggregate, nil: return nil
+    }
   }
 
   /// The value of a group: a scalar, or the element of a vector of one.
@@ -232,13 +202,18 @@ final class GroupExecution {
     try values.count == count && count > 1 && RowGrouping.make(keys: [values], threads: SerialThreads()).groupCount == 1
   }
 
-  /// The values of an expression that looks at the keys of a row alone.
-  private func valuesOfKeys(_ expression: PlannedExpression) throws -> Vector {
-    let value = try query.value(of: expression)
-    guard let vector = value.vector, vector.count == groups.rowCount else {
-      return try groupByGroup(expression, isOfKeys: true)
+  /// The values of an expression that reads only keys.
+  private func valuesOfKeys(_ part: GroupStep) throws -> Vector {
+    let properties = part.value.properties(query)
+    // A script function or a look-up costs less for each group than for each row.
+    if properties.blocker == nil, properties.scriptUse == .none, properties.lookups.isEmpty,
+      let vector = try query.value(of: part.value).vector, vector.count == groups.rowCount
+    {
+      return try vector.gather(groups.grouping.firstRows)
     }
-    return try vector.gather(groups.grouping.firstRows)
+    if groupCount > 0, let column = try valuesOfFirstRows(part.value) { return column }
+    let step = try plan.analysis.withoutRole(part, query.binder)
+    return try column(of: step, try evaluation.values(of: step), mayRepeat: true)
   }
 
   /// The values of a look-up by the keys, such as `sectors[sym]`; nil for an expression that is not row-wise.
@@ -258,13 +233,9 @@ final class GroupExecution {
     let names = keys.indices.map { "key\($0)" }
     let rewriter = TreeRewriter { [self] part in
       if let places = try groupingArguments(part) { return .integer(missingKeys(places), at: part.span) }
-      return try place(ofKey: part).map { Expression(.quotedColumn(names[$0]), span: part.span) }
+      return place(ofKey: part).map { Expression(.quotedColumn(names[$0]), span: part.span) }
     }
-    let sources = plan.keys.map { query.binder.column($0.value.expression) ?? -1 }
-    let columns = QueryColumns(
-      names: names, texts: keys.indices.filter { keys[$0].type.isLiteral },
-      folderKeys: sources.indices.filter { query.plan.columns.folderKeys.contains(sources[$0]) },
-      keyLabels: sources.indices.reduce(into: [:]) { $0[$1] = query.plan.columns.keyLabels[sources[$1]] })
+    let columns = query.plan.columns.replaced(by: names, like: plan.keys.map { query.binder.column($0.value.expression) })
     let binder = QueryBinder(session: query.session, scope: query.plan.scope, columns: columns)
     let bound = try binder.bind(try rewriter.rewrite(expression.expression))
     let cells = ArgumentList(capacity: keys.count)
@@ -276,17 +247,17 @@ final class GroupExecution {
     return vector
   }
 
-  private func place(ofKey expression: Expression) throws -> Int? {
+  private func place(ofKey expression: Expression) -> Int? {
     let name = expression.plainName
-    let signature = try query.binder.signature(expression)
-    return try plan.keys.firstIndex { try $0.name == name || $0.value.signature(query) == signature }
+    let key = query.binder.key(of: expression)
+    return plan.keys.firstIndex { $0.name == name || $0.value.key(query.binder) == key }
   }
 
   /// The keys that `grouping(a, b)` asks for; nil for any other expression.
   private func groupingArguments(_ expression: Expression) throws -> [Int]? {
     guard PlainCall.isGrouping(expression), let call = PlainCall(expression) else { return nil }
     return try call.arguments.map { argument in
-      guard let place = try place(ofKey: argument) else {
+      guard let place = place(ofKey: argument) else {
         throw ScriptError(.syntax, "`grouping` takes keys of `group by`", at: argument.span)
       }
       return place
@@ -298,13 +269,18 @@ final class GroupExecution {
     places.reduce(0) { $0 << 1 | (set?.contains($1) == false ? 1 : 0) }
   }
 
-  /// The values of each group as one.
-  private func lists(_ expression: PlannedExpression, _ make: (Vector, [Int]) -> Vector) throws -> Vector {
-    let known = try GroupEvaluation(groups).values(of: expression, widens: false)
+  /// The values of each group as one; nil unless the step calls a function such as `toArray`.
+  private func lists(_ part: GroupStep) throws -> Vector? {
+    let expression = part.value
+    guard merged == nil, let name = PlainCall(expression.expression)?.name,
+      let make = (query.binder.lowerer.function(named: name) as? BuiltinFunction)?.declaration.groupList
+    else { return nil }
+    let step = try plan.analysis.withoutRole(part, query.binder)
+    let known = try evaluation.values(of: step, widens: false)
     if case .rows(let column)? = known, column.hasScalarType { return make(column, groups.offsets) }
     var values: Vector?
     var offsets = [0]
-    try groups.forEachGroup(expression, known) { _, value in
+    try evaluation.forEachGroup(step, known) { _, value in
       let members = try value.vector ?? value.matrix?.values ?? Vector.repeating(value, count: 1)
       let all = try values ?? members.emptyLike(capacity: members.count)
       try all.append(contentsOf: members)
@@ -317,7 +293,8 @@ final class GroupExecution {
   /// The members of a value of several, each as a column of one value per group.
   private func spread(_ item: GroupPlan.Item) throws -> [Vector] {
     let columns = item.names.map { _ in AnyVector(capacity: groups.groupCount) }
-    try groups.forEachGroup(item.value, try GroupEvaluation(groups).values(of: item.value, widens: false)) { _, value in
+    let step = try plan.analysis.withoutRole(item.step, query.binder)
+    try evaluation.forEachGroup(step, try evaluation.values(of: step, widens: false)) { _, value in
       let members = try ItemValue.members(value, count: columns.count, item.value.span)
       guard members.count == columns.count else {
         throw KernelError.shape("\(columns.count) names for \(members.count) columns")

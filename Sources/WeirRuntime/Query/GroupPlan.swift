@@ -13,22 +13,13 @@ struct GroupPlan {
   /// One value for each group.
   struct Item {
     let names: [String]
-    let value: PlannedExpression
-    /// Nil for one that is evaluated on the rows of each group.
-    let split: SplitExpression?
+    let step: GroupStep
+    /// Whether it reads keys beside aggregates. A function of them may give its value for each row of a group.
+    let mayRepeat: Bool
     /// The key that the item is.
     var key: Int?
-  }
 
-  /// What is known of each group.
-  enum Part {
-    case key(Int)
-    case aggregate(AggregateCall)
-    /// An expression that reads nothing but keys, such as `upper(k)`.
-    /// - Parameter isRowwise: its value in a row depends on that row alone.
-    case ofKeys(PlannedExpression, isRowwise: Bool)
-    /// For `having` and `order by`, which see the columns of the result, too.
-    case resultColumn(Int)
+    var value: PlannedExpression { step.value }
   }
 
   enum SortKey {
@@ -45,7 +36,7 @@ struct GroupPlan {
   private(set) var firstKeyColumn: Int?
   /// As many as `order by` has.
   let order: [SortKey]
-  let parts: [Part]
+  let analysis = ItemAnalysis()
   /// Columns of which several aggregates need the sums.
   let summed: [Int]
 
@@ -53,60 +44,42 @@ struct GroupPlan {
     let matcher = KeyMatcher(query, clause)
     let written = try query.items()
     for (index, key) in matcher.keys.enumerated() {
-      let isItem = try written.contains { try matcher.isKey($0.value, index) }
+      let isItem = written.contains { matcher.isKey($0.value, index) }
       keys.append(Key(value: key.value, name: key.name, isShown: !isItem))
     }
     var names = keys.filter(\.isShown).map(\.name)
     if keys.first?.isShown == true { firstKeyColumn = 0 }
-    var seesResult = false
     let binder = query.binder
-    let splitter = ExpressionSplitter<Part>(binder) { expression in
-      if let key = try matcher.key(PlannedExpression(expression)) { return .key(key) }
-      if let call = PlainCall(expression.withoutFilter.call),
-        binder.lowerer.function(named: call.name)?.isAggregate == true,
-        try !GroupPlan.isOfVariables(expression, binder)
-      {
-        return .aggregate(AggregateCall(expression, binder))
-      }
-      return try seesResult ? query.resultColumn(expression, in: names).map { .resultColumn($0) } : nil
-    } whole: { expression in
-      guard try PlainCall.isGrouping(expression) || matcher.readsOnlyKeys(expression) else { return nil }
-      let properties = ExpressionProperties(expression, binder)
-      // A script function or a look-up costs less for each group than for each row.
-      let isRowwise = properties.blocker == nil && properties.scriptUse == .none && properties.lookups.isEmpty
-      return .ofKeys(PlannedExpression(expression), isRowwise: clause.sets.isEmpty && isRowwise)
+    var known = ItemAnalysis.Known(
+      role: { matcher.key($0).map { .key($0) } }, readsOnlyKeys: matcher.readsOnlyKeys)
+    func split(_ value: PlannedExpression, names: [String] = [""], by analysis: ItemAnalysis) throws -> Item {
+      // The members of one value get several names, so no key stands for them.
+      let step = try analysis.split(value, binder, known: names.count > 1 ? .init() : known)
+      let mayRepeat = try step.role == nil && !step.parts.isEmpty && matcher.readsOnlyKeys(step.rest)
+      return Item(names: names, step: step, mayRepeat: mayRepeat, key: matcher.key(value))
     }
     for item in written {
       query.place(item, at: names.count)
-      let own = try matcher.names(of: item)
-      items.append(
-        Item(
-          names: own, value: item.value, split: own.count > 1 ? nil : try splitter.split(item.value.expression),
-          key: try matcher.key(item.value)))
-      if firstKeyColumn == nil, try !keys.isEmpty && matcher.isKey(item.value, 0) { firstKeyColumn = names.count }
+      let own = matcher.names(of: item)
+      items.append(try split(item.value, names: own, by: analysis))
+      if firstKeyColumn == nil, !keys.isEmpty, matcher.isKey(item.value, 0) { firstKeyColumn = names.count }
       names += own.count > 1 ? own.filter { !$0.isEmpty } : own
     }
     shownCount = names.count
-    seesResult = true
-    let single = { (expression: Expression) in
-      Item(names: [""], value: PlannedExpression(expression), split: try splitter.split(expression))
+    known.role = { [names] value in
+      matcher.key(value).map { .key($0) } ?? query.resultColumn(value.expression, in: names).map { .resultColumn($0) }
     }
-    order = try query.statement.order.map { item in
-      try query.sortColumn(item.expression, in: names).map { .resultColumn($0) } ?? .value(try single(item.expression))
+    order = try query.statement.order.map { [analysis] item in
+      try query.sortColumn(item.expression, in: names).map { .resultColumn($0) }
+        ?? .value(try split(PlannedExpression(item.expression), by: analysis))
     }
-    having = try query.statement.having.map(single)
-    parts = splitter.parts
+    having = try query.statement.having.map { [analysis] in try split(PlannedExpression($0), by: analysis) }
     summed = try written.compactMap { try GroupPlan.summedColumn($0.value.expression, binder) }
   }
 
-  /// Whether an expression reads variables and no column: it has one value, whatever the group.
-  private static func isOfVariables(_ expression: Expression, _ binder: QueryBinder) throws -> Bool {
-    var collector = NameCollector()
-    collector.visit(expression)
-    let variables = collector.names.filter { name in
-      binder.columns.index(of: name) == nil && binder.lowerer.function(named: name) == nil
-    }
-    return try !variables.isEmpty && binder.bind(expression).columns.isEmpty
+  /// The items, and the values of `having` and `order by`.
+  var allItems: [Item] {
+    items + [having].compactMap(\.self) + order.compactMap { if case .value(let item) = $0 { item } else { nil } }
   }
 
   /// The column of a call that is computed from the column's sums.
@@ -129,22 +102,22 @@ private struct KeyMatcher {
     keys = query.keys(of: clause)
   }
 
-  func isKey(_ expression: PlannedExpression, _ index: Int) throws -> Bool {
+  func isKey(_ expression: PlannedExpression, _ index: Int) -> Bool {
     let key = keys[index]
     switch expression.expression.kind {
     case .name(let name) where name.text == key.name: return true
     case .quotedColumn(let name) where name == key.name: return true
-    default: return try expression.signature(query) == key.value.signature(query)
+    default: return expression.key(query.binder) == key.value.key(query.binder)
     }
   }
 
-  func key(_ expression: PlannedExpression) throws -> Int? { try keys.indices.first { try isKey(expression, $0) } }
+  func key(_ expression: PlannedExpression) -> Int? { keys.indices.first { isKey(expression, $0) } }
 
   /// Whether an expression reads keys, and no column besides.
   func readsOnlyKeys(_ expression: Expression) throws -> Bool {
     var hasKey = false
     let rewriter = TreeRewriter { part in
-      guard try key(PlannedExpression(part)) != nil else { return nil }
+      guard key(PlannedExpression(part)) != nil else { return nil }
       hasKey = true
       return Expression(.tuple([]), span: part.span)
     }
@@ -157,8 +130,8 @@ private struct KeyMatcher {
   }
 
   /// A key goes by its own name; only its case is that of the item.
-  func names(of item: PlannedItem) throws -> [String] {
-    guard !item.isNamed, let key = try key(item.value).map({ keys[$0].name }),
+  func names(of item: PlannedItem) -> [String] {
+    guard !item.isNamed, let key = key(item.value).map({ keys[$0].name }),
       key.lowercased() != item.names[0].lowercased()
     else { return item.names }
     return [key]

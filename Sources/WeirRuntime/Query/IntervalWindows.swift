@@ -231,12 +231,12 @@ private struct IntervalBounds {
   private(set) var highest: Int64?
   private let query: QueryExecution
   private let type: ElementType
-  private let column: String
+  private let column: ExpressionKey?
 
   init(_ call: IntervalArguments, _ query: QueryExecution, _ type: ElementType) throws {
     self.query = query
     self.type = type
-    column = call.expression("X").map { TreePrinter().text($0) } ?? ""
+    column = call.expression("X").map(query.binder.key)
     for condition in query.statement.conditions { try read(condition) }
   }
 
@@ -258,7 +258,7 @@ private struct IntervalBounds {
     }
   }
 
-  private func isColumn(_ expression: Expression) -> Bool { TreePrinter().text(expression) == column }
+  private func isColumn(_ expression: Expression) -> Bool { query.binder.key(of: expression) == column }
 
   private mutating func bound(_ comparison: BinaryOperator, _ limit: Expression) throws {
     let value = try query.evaluate(try query.binder.bind(limit))

@@ -12,14 +12,19 @@ enum MetacodeItems {
     }
   }
 
+  /// The items of metacode, or of a tuple of it, and the variables that they have captured.
   /// - Throws: `.type` for what is no metacode of expressions.
-  static func items(_ value: borrowing Cell, at span: SourceSpan) throws -> [SelectItem] {
-    if let code = value.code { return code.items }
-    guard let tuple = value.tuple else {
-      throw ScriptError(.type, "metacode is expected, got \(ValueDescription.short(value))", at: span)
+  static func code(_ value: borrowing Cell, at span: SourceSpan, _ session: SessionContext) throws -> CodeObject {
+    func check(_ value: borrowing Cell) throws {
+      guard value.code == nil else { return }
+      guard let tuple = value.tuple else {
+        throw ScriptError(.type, "metacode is expected, got \(ValueDescription.short(value))", at: span)
+      }
+      for index in 0..<tuple.count { try check(tuple.cell(at: index)) }
     }
-    var items: [SelectItem] = []
-    for index in 0..<tuple.count { items += try self.items(tuple.cell(at: index), at: span) }
-    return items
+    try check(value)
+    var assembly = CodeAssembly(session)
+    let items = try assembly.items(value)
+    return CodeObject(.list(items), variables: assembly.variables)
   }
 }

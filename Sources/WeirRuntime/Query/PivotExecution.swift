@@ -117,7 +117,7 @@ final class PivotExecution {
   // MARK: Values
 
   private func value(_ item: PlannedExpression) throws -> PivotValue {
-    if let values = merged?.values(of: item.expression) { return .matrix(try matrix(values)) }
+    if let values = merged?.aggregates[item.key(query.binder)] { return .matrix(try matrix(values)) }
     if let pivoted = try PivotedExpression(item.expression, query.binder) { return try value(pivoted, at: item.span) }
     return .matrix(try cells(item))
   }
@@ -125,11 +125,6 @@ final class PivotExecution {
   /// A value for each cell of the result.
   private func cells(_ item: PlannedExpression) throws -> MatrixObject {
     guard let groups = grouping else { preconditionFailure("the places are not known yet") }
-    if let call = PlainCall(item.expression), query.binder.lowerer.function(named: call.name)?.isAggregate == true,
-      let values = try groups.kernelValues(AggregateCall(item.expression, query.binder))
-    {
-      return try matrix(values)
-    }
     return try matrix(try lastValues(item, groups))
   }
 
@@ -139,7 +134,9 @@ final class PivotExecution {
       let whole = try query.value(of: item)
       if let vector = whole.vector, vector.count == query.rows.rowCount { return try vector.gather(lastRows(groups)) }
     }
-    let known = try GroupEvaluation(groups).values(of: item)
+    let evaluation = GroupEvaluation(groups, ItemAnalysis())
+    let step = try evaluation.analysis.split(item, query.binder)
+    let known = try evaluation.values(of: step)
     if case .scalars(let column)? = known { return column }
     if case .rows(let column)? = known,
       let last = try ValuesByGroup(elementsOf: column.gather(groups.offsets.dropFirst().map { $0 - 1 }))
@@ -147,7 +144,7 @@ final class PivotExecution {
       return last.vector
     }
     let values = AnyVector(capacity: groups.groupCount)
-    try groups.forEachGroup(item, known) { _, value in
+    try evaluation.forEachGroup(step, known) { _, value in
       if let vector = value.vector {
         values.push(vector.count > 0 ? vector.cell(at: vector.count - 1) : .void)
       } else {

@@ -40,10 +40,9 @@ extension QueryExecution {
 package final class PlannedExpression {
   package let expression: Expression
   private var bound: BoundExpression?
-  private var signature: String?
+  private var key: ExpressionKey?
   private var properties: ExpressionProperties?
   private var check: RowCheck?
-  private var grouped: GroupedExpression?
 
   init(_ expression: Expression) { self.expression = expression }
 
@@ -51,7 +50,7 @@ package final class PlannedExpression {
   init(_ expression: Expression, column index: Int, name: String) {
     self.expression = expression
     bound = BoundExpression(node: ColumnNode(index: index, name: name, span: expression.span), columns: [index])
-    signature = QueryBinder.signature(index)
+    key = ExpressionKey(column: index)
   }
 
   var span: SourceSpan { expression.span }
@@ -64,16 +63,18 @@ package final class PlannedExpression {
     return made
   }
 
-  /// See `QueryBinder.signature`.
-  func signature(_ query: QueryExecution) throws -> String {
-    if let signature { return signature }
-    let made = try query.binder.signature(expression)
-    signature = made
+  func key(_ binder: @autoclosure () -> QueryBinder) -> ExpressionKey {
+    let made = key ?? binder().key(of: expression)
+    key = made
     return made
   }
 
   func properties(_ query: QueryExecution) -> ExpressionProperties {
-    let made = check?.properties ?? properties ?? ExpressionProperties(expression, query.binder)
+    check?.properties ?? properties ?? properties(query.binder)
+  }
+
+  func properties(_ binder: QueryBinder) -> ExpressionProperties {
+    let made = check?.properties ?? properties ?? ExpressionProperties(expression, binder)
     properties = made
     return made
   }
@@ -83,12 +84,6 @@ package final class PlannedExpression {
     if let check { return check }
     let made = try RowCheck(expression, query.binder, bound: bound)
     check = made
-    return made
-  }
-
-  func grouped(_ query: QueryExecution) throws -> GroupedExpression {
-    let made = try grouped ?? GroupedExpression(self, query)
-    grouped = made
     return made
   }
 

@@ -49,18 +49,6 @@ package final class QueryBinder {
 
   func column(_ expression: Expression) -> Int? { columns.index(of: expression) }
 
-  /// The text of an expression with columns by their index: the same for two that compute the same from the same
-  /// columns, however these are written.
-  func signature(_ expression: Expression) throws -> String {
-    if let column = column(expression) { return QueryBinder.signature(column) }
-    let rewriter = TreeRewriter(replace: { part in
-      self.column(part).map { Expression(.quotedColumn(QueryBinder.signature($0))) }
-    })
-    return TreePrinter.metacode.text(try rewriter.rewrite(expression))
-  }
-
-  static func signature(_ column: Int) -> String { "#\(column)" }
-
   var naming: ColumnNaming {
     ColumnNaming(text: { TreePrinter.metacode.text($0) }, isColumn: { [columns] in columns.index(of: $0) != nil })
   }
@@ -72,6 +60,7 @@ extension QueryColumns {
     switch expression.kind {
     case .name(let name) where !name.isQualified: return index(of: name.text)
     case .quotedColumn(let name): return index(of: name)
+    case .embedded(let value as EmbeddedValue): return value.variable.flatMap { index(of: $0) }
     case .member(let table, let member):
       guard let qualifier = table.plainName, let name = member.columnName else { return nil }
       return qualifiers.index(of: name, in: qualifier)

@@ -45,7 +45,7 @@ extension QueryExecution {
     }
     partOrder?.keys = keys
     guard !keys.isEmpty, partOrder == nil else { return }
-    let limited = try limitsGroups ? result.rowCount : rowRange(result.rowCount).upperBound
+    let limited = try limitsGroups || !Shortcut.topRows.isOn ? result.rowCount : rowRange(result.rowCount).upperBound
     if limited < result.rowCount { session.profile?.note("the first \(limited) of \(result.rowCount) rows") }
     let threads = session.host.threads
     try result.gather(try SortKernel.firstRows(limited, keys: keys, threads: threads), threads)
@@ -77,18 +77,18 @@ extension QueryExecution {
         throw ScriptError(.range, "the result has no column \(number)", at: key.span)
       }
       return number - 1
-    default: return try resultColumn(key, in: names)
+    default: return resultColumn(key, in: names)
     }
   }
 
   /// The column of the result that an expression means: by its name, or by the selected expression written once more.
-  func resultColumn(_ expression: Expression, in names: [String]) throws -> Int? {
+  func resultColumn(_ expression: Expression, in names: [String]) -> Int? {
     switch expression.kind {
     case .name(let name) where !name.isQualified: if let place = place(of: name.text, in: names) { return place }
     case .quotedColumn(let name): if let place = place(of: name, in: names) { return place }
     default: break
     }
-    return try column(selectedAs: try binder.signature(expression))
+    return column(selectedAs: binder.key(of: expression))
   }
 
   private func place(of name: String, in names: [String]) -> Int? {
@@ -104,9 +104,6 @@ private final class ResultSorter {
   /// Of the columns of the result, and behind them those of the source.
   private(set) lazy var binder = makeBinder()
   private lazy var cells = makeCells()
-  private lazy var splitter = ExpressionSplitter<Vector>(query.binder) { [unowned self] in
-    try self.query.resultColumn($0, in: self.result.names).map { self.result.columns[$0] }
-  }
 
   init(_ query: QueryExecution, _ result: QueryResult, _ alignedColumns: ((Int) throws -> Vector)?) {
     self.query = query
@@ -140,7 +137,7 @@ private final class ResultSorter {
     case .resultColumn(let index): return result.columns[index]
     case .value(let bound): return try column(bound, expression)
     case .unplanned:
-      if let value = try splitter.value(expression, query.frame), let vector = value.vector { return vector }
+      if let vector = try columnOfSelected(expression) { return vector }
       do { return try column(try binder.bind(expression), expression) } catch var error as ScriptError {
         if query.statement.isDistinct, error.kind == .name {
           error.hint = "`select distinct` is sorted by what it selects"
@@ -148,6 +145,25 @@ private final class ResultSorter {
         throw error
       }
     }
+  }
+
+  /// The values of an expression that is computed from selected ones alone; nil for any other.
+  private func columnOfSelected(_ expression: Expression) throws -> Vector? {
+    let analysis = ItemAnalysis()
+    let known = ItemAnalysis.Known(role: { [query, result] in
+      query.resultColumn($0.expression, in: result.names).map { .key($0) }
+    })
+    let item = try analysis.split(PlannedExpression(expression), query.binder, known: known)
+    guard !item.parts.isEmpty, item.parts.allSatisfy({ $0.role?.isKey == true }),
+      try !analysis.propertiesOfRest(item, query.binder).readsColumns
+    else { return nil }
+    let binder = analysis.binder(withPartsAfter: query.binder)
+    let cells = ArgumentList(capacity: binder.columns.names.count)
+    for _ in query.plan.columns.names { cells.push(.missing) }
+    for case .key(let index)? in analysis.parts.map(\.role) { cells.push(.vector(result.columns[index])) }
+    let bound = try binder.bind(item.rest)
+    guard bound.columns.allSatisfy({ !cells.base[$0].isMissing }) else { return nil }
+    return try query.frame.evaluate(bound.node, over: cells.base).vector
   }
 
   private func column(_ bound: BoundExpression, _ expression: Expression) throws -> Vector? {

@@ -49,7 +49,9 @@ package final class QueryExecution {
           partOrder?.rows = kept
           session.profile?.add(rows: rows.rowCount)
         }
-      } else if rows.areMany, partOrder == nil, var candidates = try CandidateRows(self) {
+      } else if Shortcut.topRows.pays(rows.rowCount, from: 1 << 15), partOrder == nil,
+        var candidates = try CandidateRows(self)
+      {
         try session.step("top rows") {
           try candidates.choose(in: self)
           session.profile?.add(rows: rows.rowCount)
@@ -230,9 +232,10 @@ package final class QueryExecution {
     if !statement.order.isEmpty { placed.append((item, column)) }
   }
 
-  /// The column of the result that an item with this signature gave.
-  func column(selectedAs signature: String) throws -> Int? {
-    try placed.last { try $0.item.names.count <= 1 && $0.item.value.signature(self) == signature }?.column
+  /// The column of the result that an item with this key gave.
+  func column(selectedAs key: @autoclosure () -> ExpressionKey) -> Int? {
+    guard !placed.isEmpty, case let key = key() else { return nil }
+    return placed.last { $0.item.names.count <= 1 && $0.item.value.key(binder) == key }?.column
   }
 
   // MARK: Distinct, order, limit

@@ -17,6 +17,8 @@ final class QueryGroups {
   private(set) lazy var rows: [Int] = chosen?.rows ?? grouping.rows(from: layout.starts)
   private(set) lazy var arranged = query.rows.arranged(rows)
   private var columns: [Int: Vector] = [:]
+  /// The columns that have one value in each group, with these values in the order of the groups.
+  var keys: [Int: () throws -> Vector] = [:]
   private var arrangedGrouping: RowGrouping?
 
   /// - Parameter order: the groups in the order in which they come; nil for that of their numbers.
@@ -79,7 +81,9 @@ final class QueryGroups {
   /// A column in group order.
   func column(_ index: Int) throws -> Vector {
     if let known = columns[index] { return known }
-    let vector = try chosen == nil ? inGroupOrder(try query.rows.column(index)) : arranged.column(index)
+    let vector =
+      try keys[index]?().repeatedRuns(offsets)
+      ?? (chosen == nil ? inGroupOrder(try query.rows.column(index)) : arranged.column(index))
     columns[index] = vector
     return vector
   }
@@ -136,21 +140,6 @@ final class QueryGroups {
     let result = try FixedVector(.int, count: groupCount)
     for group in 0..<groupCount { result.pointer(Int32.self)[group] = Int32(offsets[group + 1] - offsets[group]) }
     return result
-  }
-
-  /// Hands on the value of an expression for each group.
-  /// - Parameter values: those that `GroupEvaluation` has found; without them the expression is interpreted.
-  func forEachGroup(
-    _ expression: PlannedExpression, _ values: ValuesByGroup?, _ body: (Int, borrowing Cell) throws -> Void
-  ) throws {
-    guard let values else { return try forEachGroup(try expression.bound(query), body) }
-    let offsets = offsets
-    for group in 0..<groupCount {
-      try query.session.checkCancellation()
-      do { try body(group, values.cell(of: group, rows: offsets[group]..<offsets[group + 1])) } catch {
-        throw ScriptError(error, at: expression.span)
-      }
-    }
   }
 
   /// Interprets an expression on the rows of each group.

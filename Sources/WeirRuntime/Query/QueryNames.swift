@@ -6,6 +6,10 @@ package struct NameCollector {
   package private(set) var names: Set<String> = []
   /// The names that stand alone as operands, so that they may be columns.
   package private(set) var operandNames: Set<String> = []
+  /// The names within functions with statements.
+  private var namesInBodies: Set<String> = []
+  /// All names that may be variables, also those within functions with statements.
+  package var allNames: Set<String> { names.union(namesInBodies) }
   /// Names with a `.` between them: `t.price`.
   package private(set) var members: [(table: String, column: String)] = []
   /// An `over` occurs.
@@ -104,7 +108,10 @@ package struct NameCollector {
       visit(query)
     case .inlineTable(let table): visitAll(table.values)
     case .columnRange: hasColumnRange = true
-    case .embedded: if expression.embeddedFunction != nil { hasEmbeddedFunction = true }
+    case .embedded(let object):
+      if expression.embeddedFunction != nil { hasEmbeddedFunction = true }
+      // It stands for the column of that name, if there is one.
+      if let name = (object as? EmbeddedValue)?.variable { visit(Expression(.quotedColumn(name))) }
     case .constant, .constants, .macroColumn, .defaultValue, .operatorFunction, .star: return
     }
   }
@@ -146,6 +153,7 @@ package struct NameCollector {
     inner.visitAll(statements)
     calledWithMinus += inner.calledWithMinus
     operandNames.formUnion(inner.operandNames)
+    namesInBodies.formUnion(inner.allNames.subtracting(definition.parameters.map(\.name.text)))
   }
 
   @inline(never)

@@ -15,8 +15,8 @@ final class RollExecution {
   private var windows: [RollWindow] = []
   /// For each window the one whose values it shows; -1 for nulls.
   private var shown: [Int] = []
-  /// Computed values by their texts, one for each window.
-  private var parts: [String: Int] = [:]
+  /// Computed values by their keys, one for each window.
+  private var parts: [ExpressionKey: Int] = [:]
   private var columns: [Vector] = []
 
   init(_ query: QueryExecution, _ clause: GroupingClause, _ roll: RollCall) {
@@ -37,7 +37,7 @@ final class RollExecution {
     columns = [try periods(steps, sorted, arguments)]
     for (key, values) in zip(query.keys(of: clause), keys) {
       // The same for all windows of a group, also for those without rows.
-      parts[TreePrinter.metacode.text(key.value.expression)] = columns.count
+      parts[key.value.key(query.binder)] = columns.count
       columns.append(try values.gather(windows.map { rows[$0.group.lowerBound] }))
     }
     return try rest(of: query.statement, items, steps)
@@ -127,10 +127,12 @@ final class RollExecution {
 
   /// The column with the values of a part of an item; nil for an expression that is computed from its parts.
   private func part(_ expression: Expression, _ steps: RollWindows) throws -> Expression? {
-    let text = TreePrinter.metacode.text(expression)
-    if let known = parts[text] { return reference(known, expression.span) }
+    let key = query.binder.key(of: expression)
+    if let known = parts[key] { return reference(known, expression.span) }
     guard let values = try values(expression, steps) else { return nil }
-    parts[text] = columns.count
+    if Shortcut.sharedExpressions.isOn, ExpressionProperties(expression, query.binder).stability != .volatile {
+      parts[key] = columns.count
+    }
     columns.append(values)
     return reference(columns.count - 1, expression.span)
   }

@@ -27,11 +27,36 @@ struct WindowJoinExecution {
       try join.joinKeys(join.keys.dropLast()), left: try join.left.column(last.left),
       right: try join.right.column(last.right),
       window: try range(), isPrevailing: join.method == .prevailingWindow)
+    switch window.aggregates {
+    case .items(let items): return try rows(items, windows, frame, scope)
+    case .value(let node):
+      // Metacode sees its own variables and those of the session, as it does in `eval`.
+      let code = try MetacodeItems.code(try node.eval(frame), at: node.span, frame.session)
+      var result = join.left
+      _ = try frame.session.run(code, lowered: { _, _ in }) { _, own, ownScope in
+        result = try rows(withLocalVariables(code), windows, own, ownScope)
+        return .void
+      }
+      return result
+    }
+  }
+
+  /// The items of metacode, with the variables of the function around the join for the names that it has not
+  /// captured. `parseExpr` captures none.
+  private func withLocalVariables(_ code: CodeObject) throws -> [SelectItem] {
+    try NameSubstitution { name, _, span in
+      guard code.variables[name.text] == nil, join.right.index(of: name.text) == nil, !name.isQualified,
+        let slot = scope.slot(of: name.text), !frame.locals[slot].isMissing
+      else { return nil }
+      return Expression(.embedded(EmbeddedValue(frame.locals[slot].copy())), span: span)
+    }.rewriter.rewrite(code.items)
+  }
+
+  private func rows(_ items: [SelectItem], _ windows: WindowJoin, _ frame: Frame, _ scope: Scope) throws -> SourceRows {
     let query = try QueryExecution(SelectStatement(span: window.range.span), join.right, frame, scope)
     let arranged = query.rows.arranged(windows.rows)
     var result = join.left
     result.name = nil
-    let items = try items()
     try query.plan.columns.refuseMinuses(in: items.map(\.expression))
     for item in try query.expand(items) {
       result.append(item.names[0], try values(item, query, arranged, windows))
@@ -58,13 +83,6 @@ struct WindowJoinExecution {
     return from == 0 && to == 0 ? .sincePrevious : .span(from: .units(from), to: .units(to))
   }
 
-  private func items() throws -> [SelectItem] {
-    switch window.aggregates {
-    case .items(let items): return items
-    case .value(let node): return try MetacodeItems.items(try node.eval(frame), at: node.span)
-    }
-  }
-
   /// One value per left row: a scalar each, or the window's values as an array vector.
   private func values(
     _ item: PlannedItem, _ query: QueryExecution, _ arranged: SelectedRows, _ windows: WindowJoin
@@ -86,7 +104,7 @@ struct WindowJoinExecution {
   private func kernelValues(
     _ item: PlannedItem, _ query: QueryExecution, _ arranged: SelectedRows, _ windows: WindowJoin
   ) throws -> Vector? {
-    guard item.column == nil, let call = PlainCall(item.value.expression),
+    guard Shortcut.groupedEvaluation.isOn, item.column == nil, let call = PlainCall(item.value.expression),
       let builtin = query.binder.lowerer.function(named: call.name) as? BuiltinFunction,
       let kernel = builtin.declaration.windowed, call.arguments.allSatisfy(query.binder.isElementwise)
     else { return nil }

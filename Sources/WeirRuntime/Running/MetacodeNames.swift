@@ -7,38 +7,44 @@ struct MetacodeNames {
   let columns: QueryColumns
 
   /// The expression with values in the place of variables.
-  func resolved(_ expression: Expression, _ variables: CapturedVariables) throws -> Expression {
-    try TreeRewriter(replace: { try replacement($0, variables) }).rewrite(expression)
-  }
-
-  private func replacement(_ expression: Expression, _ variables: CapturedVariables) throws -> Expression? {
-    switch expression.kind {
-    case .name(let name) where name.isQualified || columns.index(of: name.text) == nil:
-      return try home.value(of: name, variables, at: expression.span)
-    // As it is: the table's name alone would be a variable.
-    case .member where columns.index(of: expression) != nil: return expression
-    // A variable may have the name of the function that is called.
-    case .call(let callee, let arguments) where isFunction(callee):
-      let resolved = try arguments.map { argument in
-        Argument(
-          keyword: argument.keyword, value: try argument.value.map { try self.resolved($0, variables) },
-          aliases: argument.aliases)
+  /// - Parameter keepsOperands: replaces only called functions, and the variables of lambdas.
+  func resolved(
+    _ expression: Expression, _ variables: CapturedVariables, keepsOperands: Bool = false
+  ) throws -> Expression {
+    var substitution = NameSubstitution { name, use, span in
+      // A variable hides the function of its name only while it holds another function.
+      let own = home.variable(name, variables).function
+      guard own == nil ? use != .called : use == .operand || own !== home.session.function(named: name.text) else {
+        return nil
       }
-      return Expression(.call(callee, resolved), span: expression.span)
-    case .prefix(let callee, let operand) where isFunction(callee):
-      try columns.refuseMinus(after: callee)
-      return Expression(.prefix(function: callee, try resolved(operand, variables)), span: expression.span)
-    case .infix(let left, let callee, let right) where isFunction(callee):
-      return Expression(
-        .infix(try resolved(left, variables), function: callee, try resolved(right, variables)), span: expression.span)
-    // Parameters hide variables.
-    case .lambda: return expression
-    default: return nil
+      guard use != .operand || !keepsOperands, use == .called || name.isQualified || columns.index(of: name.text) == nil
+      else { return nil }
+      return try home.value(of: name, variables, at: span)
     }
+    substitution.closing = closed
+    return try TreeRewriter { part in
+      switch part.kind {
+      // As it is: the table's name alone would be a variable.
+      case .member where columns.index(of: part) != nil: return part
+      case .embedded(let value as EmbeddedValue):
+        guard let name = value.variable else { return nil }
+        return Expression(
+          columns.index(of: name) == nil ? .embedded(EmbeddedValue(value.cell.copy())) : .name(Name(name)),
+          span: part.span)
+      case .prefix(let callee, _): try columns.refuseMinus(after: callee)
+      default: break
+      }
+      return try substitution.replacement(part) { try resolved($0, variables, keepsOperands: keepsOperands) }
+    }.rewrite(expression)
   }
 
-  private func isFunction(_ callee: Expression) -> Bool {
-    guard case .name(let name) = callee.kind else { return false }
-    return home.session.function(named: name.text) != nil
+  /// The function that an expression makes, unless it reads a column.
+  private func closed(_ closure: Expression, _ definition: FunctionDefinition) throws -> Expression {
+    var collector = NameCollector()
+    collector.visit(Expression(.lambda(definition)))
+    let free = collector.operandNames.subtracting(definition.parameters.map(\.name.text))
+    guard free.allSatisfy({ columns.index(of: $0) == nil }) else { return closure }
+    let function = try home.session.evaluate(CodeObject(.expression(closure)))
+    return Expression(.embedded(EmbeddedValue(function)), span: closure.span)
   }
 }

@@ -27,13 +27,17 @@ final class ProgramSession {
     } catch { throw ScriptError(error, at: span) }
   }
 
-  /// The value of a name in metacode: a variable captured by the metacode, else a variable of the author; else nil.
+  /// The value of a name in metacode: a variable captured by the metacode, else a variable of the author; else missing.
+  func variable(_ name: Name, _ variables: CapturedVariables) -> Cell {
+    if let value = variables[name.text] { return value.cell.copy() }
+    guard !name.isQualified else { return .missing }
+    return author.globals.value(name.text) ?? author.shared.value(name.text) ?? .missing
+  }
+
+  /// That value as a part of an expression; nil when there is none.
   func value(of name: Name, _ variables: CapturedVariables, at span: SourceSpan) throws -> Expression? {
-    if let value = variables[name.text] { return try embedded(value.cell, at: span) }
-    guard !name.isQualified, let value = author.globals.value(name.text) ?? author.shared.value(name.text) else {
-      return nil
-    }
-    return try embedded(value, at: span)
+    let value = variable(name, variables)
+    return value.isMissing ? nil : try embedded(value, at: span)
   }
 }
 

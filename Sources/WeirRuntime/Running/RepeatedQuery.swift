@@ -15,7 +15,7 @@ package final class RepeatedQuery {
     var collector = NameCollector()
     collector.visit(code.expression)
     var variables: CapturedVariables = [:]
-    for name in collector.names.sorted() {
+    for name in collector.allNames.sorted() {
       guard let value = code.variables[name]?.cell.copy() ?? author.globals.value(name) else { continue }
       variables[name] = EmbeddedValue(try Parcel(value).unpack(in: home.session))
     }

@@ -27,9 +27,7 @@ package final class RowProgramBuilder {
   /// Slots whose types only real rows can tell. Their samples have assumed types.
   private var unknownSlots: Set<Int> = []
   private var steps: [RowProgram.Step] = []
-  /// Slots by the text of their expression. The text contains addresses of embedded values: the expressions are kept
-  /// alive so that no other value gets the same address.
-  private var known: [String: (slots: Range<Int>, expression: Expression)] = [:]
+  private var known: [StateKey: Range<Int>] = [:]
   private var results: [Int] = []
   private var read: Set<Int> = []
 
@@ -60,7 +58,9 @@ package final class RowProgramBuilder {
   /// - Throws: `ScriptError` for what cannot be computed row by row.
   package func add(_ code: CodeObject) throws -> [Vector] {
     try code.items.flatMap { item in
-      let expression = try plain(item.expression, ProgramNames(variables: code.variables))
+      let written = try MetacodeNames(home: home, columns: binder().columns)
+        .resolved(item.expression, code.variables, keepsOperands: true)
+      let expression = try plain(written, ProgramNames(variables: code.variables))
       return try values(of: expression).map { value in
         let slot = try slot(of: value)
         results.append(slot)
@@ -203,8 +203,8 @@ package final class RowProgramBuilder {
     of expression: Expression, _ binder: QueryBinder,
     _ make: () throws -> (RowProgram.Operation, samples: [EmbeddedValue], isStateful: Bool)
   ) throws -> Range<Int> {
-    let text = RowProgramBuilder.printer.text(expression)
-    if let known = known[text] { return known.slots }
+    let key = StateKey(expression, binder)
+    if let slots = known[key] { return slots }
     let (operation, values, isStateful) = try make()
     let slots = names.count..<names.count + values.count
     names += slots.map { "\u{1}\($0)" }
@@ -220,7 +220,7 @@ package final class RowProgramBuilder {
       RowProgram.Step(
         slots: slots, operation: operation, isStateful: isStateful, isPlain: isPlain,
         takesScalars: takesScalars(expression), span: expression.span))
-    known[text] = (slots, expression)
+    known[key] = slots
     return slots
   }
 
@@ -240,8 +240,6 @@ package final class RowProgramBuilder {
       return function.declaration.isElementwise && call.arguments.allSatisfy(takesScalars)
     }
   }
-
-  static let printer = TreePrinter(embedded: { "\(ObjectIdentifier($0))" })
 
   /// How a slot is named in an expression.
   func reference(_ slot: Int, at span: SourceSpan) -> Expression { Expression(.quotedColumn(names[slot]), span: span) }

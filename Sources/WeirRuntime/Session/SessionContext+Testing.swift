@@ -169,6 +169,6 @@ extension Annotation {
 
   /// Whether it has `name=1`.
   fileprivate func isSet(_ name: String) -> Bool {
-    argument(name).map { $0.value.map(TreePrinter.metacode.text) != "0" } ?? false
+    argument(name).map { $0.value?.integerLiteral != 0 } ?? false
   }
 }

@@ -54,9 +54,7 @@ final class BoundFormula {
     func compute(_ partials: ArraySlice<PlannedExpression>, with origins: [Vector]) throws -> [Vector] {
       let names = Array(["X", "Y", "W"].prefix(columns.count)) + formula.partials.prefix(origins.count).map(\.name)
       let groups = try self.groups(names, columns + origins, grouping, frame)
-      return try partials.map { partial in
-        try groups.kernelValues(AggregateCall(partial.expression, groups.query.binder)) ?? values(partial, groups)
-      }
+      return try partials.map { try values($0, groups) }
     }
     let partials = try expressions(frame).dropLast()
     guard formula.originCount > 0 else { return try compute(partials, with: []) }
@@ -79,11 +77,9 @@ final class BoundFormula {
   }
 
   private func values(_ expression: PlannedExpression, _ groups: QueryGroups) throws -> Vector {
-    let known = try GroupEvaluation(groups).values(of: expression)
-    if case .scalars(let column)? = known { return column }
-    let values = AnyVector(capacity: groups.groupCount)
-    try groups.forEachGroup(expression, known) { _, value in values.push(value.copy()) }
-    return try ResultAssembly.collapsed(values)
+    let evaluation = GroupEvaluation(groups, ItemAnalysis())
+    let step = try evaluation.analysis.split(expression, groups.query.binder)
+    return try evaluation.column(of: step, try evaluation.values(of: step)) { $1.copy() }
   }
 
   /// The partial aggregates, and then the merged value, with the values that the options have in this run.

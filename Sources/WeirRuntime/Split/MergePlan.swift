@@ -10,7 +10,7 @@ package final class MergePlan {
       case formula(BoundFormula)
     }
 
-    let text: String
+    let key: ExpressionKey
     let call: PlannedExpression
     /// None for `count(*)`.
     let arguments: [PlannedExpression]
@@ -48,15 +48,17 @@ package final class MergePlan {
   private var scalars: [Node] = []
   /// Subqueries beside the aggregates, which have to be uncorrelated.
   private var subqueries: [Subquery] = []
-  /// The further names that `having` and `order by` may use; for the items, the names of the keys.
-  private var resultNames: Set<String> = []
+  /// The calls of the aggregates, which no variable may hide.
+  private var calls: [AggregateCall] = []
 
   /// The plan for rows that fit into memory; nil when some value needs all rows at once.
   /// - Parameter query: over the columns, with or without rows.
   static func of(_ query: QueryExecution) throws -> MergePlan? {
     let made = try query.plan.merging ?? make(query, isOfParts: false)
     query.plan.merging = .some(made)
-    return try made?.holds(query, takesVectors: false) == true ? made : nil
+    // A constant is aggregated once for each partition, in every mode.
+    guard let made, Shortcut.mergedAggregates.isOn || made.hasConstants else { return nil }
+    return try made.holds(query, takesVectors: false) ? made : nil
   }
 
   /// The plan for rows that do not fit.
@@ -81,7 +83,7 @@ package final class MergePlan {
     return try frame.tolerating {
       try scalars.allSatisfy { try $0.eval(frame).isScalar } && checks.allSatisfy { try $0.obstacle(frame) == nil }
         && argumentChecks.allSatisfy { try $0.obstacle(frame, takesVectors: takesVectors) == nil }
-        && subqueries.allSatisfy { try $0.outerColumns(frame).isEmpty }
+        && !calls.contains { try $0.isHidden(frame) } && subqueries.allSatisfy { try $0.outerColumns(frame).isEmpty }
         && (checks + argumentChecks).allSatisfy { try $0.givesColumn(query) }
     } == true
   }
@@ -116,18 +118,22 @@ package final class MergePlan {
     checks = try keys.map { try $0.check(query) }
     guard checks.allSatisfy({ $0.properties.readsColumns && takes($0) && (isOfParts || $0.properties.cost != .costly) })
     else { return false }
-    resultNames = isPivot ? [] : Set(named.map(\.name))
     let items = try query.items()
     guard isOfParts && clause == nil || items.allSatisfy({ $0.names.count == 1 }) else { return false }
-    for item in items where try !admit(item.value.expression, query) { return false }
-    // `order by` sees the columns of the pivot.
-    if isPivot {
-      return Set(items.map { TreePrinter.metacode.text($0.value.expression) }) == Set(aggregations.map(\.text))
-    }
-    resultNames.formUnion(items.flatMap(\.names))
-    if let having = statement.having, try !admit(having, query) { return false }
-    for item in statement.order where item.expression.integerLiteral == nil && !isResultColumn(item.expression) {
-      if try clause == nil || !admit(item.expression, query) { return false }
+    if let clause, !isPivot {
+      let groups = try query.plan.groups ?? GroupPlan(query, clause)
+      query.plan.groups = groups
+      for item in groups.allItems where try !admit(item.step, groups.analysis, query) { return false }
+    } else {
+      let analysis = ItemAnalysis()
+      let steps = try items.map { try analysis.split($0.value, query.binder) }
+      for step in steps where try !admit(step, analysis, query) { return false }
+      // `order by` sees the columns of the pivot.
+      if isPivot { return steps.allSatisfy { $0.role != nil } && aggregations.count + wholes.count > 0 }
+      let names = Set(items.flatMap(\.names))
+      for key in statement.order.map(\.expression) where key.integerLiteral == nil {
+        guard key.columnWord.map(names.contains) == true else { return false }
+      }
     }
     guard isOfParts || !hasCalls || !hasConstants else { return false }
     return clause != nil || !aggregations.isEmpty || !wholes.isEmpty
@@ -137,42 +143,42 @@ package final class MergePlan {
     check.properties.isRowwise && (isOfParts || !check.properties.hasSubquery)
   }
 
-  /// Whether an expression is computed from keys and aggregates, which are noted.
-  private func admit(_ expression: Expression, _ query: QueryExecution) throws -> Bool {
-    // `GroupExecution` splits the expression in the same way. `size` is no aggregate there.
-    let splitter = ExpressionSplitter<Void>(query.binder) { [self] part in
-      if try isKey(part, query) || isResultColumn(part) { return () }
-      let name = PlainCall(part.withoutFilter.call)?.name
-      return try name.flatMap(query.binder.lowerer.function)?.isAggregate == true && admitAggregate(part, query)
-        ? () : nil
+  /// Whether an item is computed from keys and aggregates, which are noted.
+  private func admit(_ item: GroupStep, _ analysis: ItemAnalysis, _ query: QueryExecution) throws -> Bool {
+    for part in item.parts {
+      switch part.role {
+      case .aggregate(let call):
+        guard try admitAggregate(part.value, query) else { return false }
+        calls.append(call)
+      case .ofKeys: return false
+      case .key, .resultColumn, nil: break
+      }
     }
-    if let split = try splitter.split(expression), split.subqueries.isEmpty {
-      scalars += split.scalars
-      return true
-    }
-    guard isOfParts || !keys.isEmpty else { return false }
-    // Any other expression is evaluated for each group, and may read the rows only through aggregates.
-    let rest = try MergedGroups.replacingCalls(in: expression) { call in
-      try self.admitAggregate(call, query) ? Expression(.constant(.null), span: call.span) : nil
-    }
+    guard item.role == nil else { return true }
+    let rest = try analysis.withoutParts(item)
     let properties = ExpressionProperties(rest, query.binder)
     guard !properties.readsColumns else { return false }
+    if properties.isElementwise {
+      scalars += try properties.variables.map { try query.binder.bind(Expression(.name(Name($0)))).node }
+      return true
+    }
     // Rows that fit are gathered for anything but built-in functions of aggregates, all of which are evaluated.
-    let isPlain = !properties.hasOpenType && !properties.hasSubquery && !expression.skipsOperands
-    guard isOfParts || isPlain else { return false }
+    guard isOfParts || !keys.isEmpty && !properties.hasOpenType && !properties.hasSubquery && !rest.skipsOperands
+    else { return false }
     hasCalls = true
     subqueries += try query.binder.bind(rest).subqueries
     return true
   }
 
-  private func admitAggregate(_ expression: Expression, _ query: QueryExecution) throws -> Bool {
+  private func admitAggregate(_ value: PlannedExpression, _ query: QueryExecution) throws -> Bool {
+    let expression = value.expression
     let (function, filter) = expression.withoutFilter
     guard isOfParts || filter == nil, let call = PlainCall(function),
       let builtin = query.binder.lowerer.function(named: call.name) as? BuiltinFunction
     else { return false }
     let declaration = builtin.declaration
-    let text = TreePrinter.metacode.text(expression)
-    if aggregations.contains(where: { $0.text == text }) || wholes.contains(where: { $0.text == text }) { return true }
+    let key = value.key(query.binder)
+    if aggregations.contains(where: { $0.key == key }) || wholes.contains(where: { $0.key == key }) { return true }
     if isOfParts, query.plan.grouping == nil, filter == nil,
       let whole = try WholeAggregate.Plan(expression, call, builtin, query)
     {
@@ -204,27 +210,14 @@ package final class MergePlan {
       argumentChecks += own
     } else {
       guard own.allSatisfy(\.properties.isElementwise) else { return false }
+      // The aggregate of a vector does not depend on the partitions.
+      checks += own
       hasConstants = true
       query.binder.lowerer.reportHabits(in: expression, query.binder.columns)
     }
     aggregations.append(
-      Aggregation(
-        text: text, call: PlannedExpression(expression), arguments: arguments, method: method, condition: condition))
+      Aggregation(key: key, call: value, arguments: arguments, method: method, condition: condition))
     return true
-  }
-
-  private func isKey(_ expression: Expression, _ query: QueryExecution) throws -> Bool {
-    guard !keys.isEmpty else { return false }
-    let signature = try query.binder.signature(expression)
-    return try keys.contains { try $0.signature(query) == signature }
-  }
-
-  private func isResultColumn(_ expression: Expression) -> Bool {
-    switch expression.kind {
-    case .name(let name): resultNames.contains(name.text)
-    case .quotedColumn(let name): resultNames.contains(name)
-    default: false
-    }
   }
 
   // MARK: Merging
@@ -237,7 +230,7 @@ package final class MergePlan {
     let keys = Array(columns.prefix(keys.count))
     let grouping =
       try keys.isEmpty ? RowGrouping.single(rowCount: rowCount) : RowGrouping.make(keys: keys, threads: threads)
-    var aggregates: [String: Vector] = [:]
+    var aggregates: [ExpressionKey: Vector] = [:]
     var rest = columns.dropFirst(keys.count)
     for aggregation in aggregations {
       var (values, groups) = (Array(rest.prefix(aggregation.width)), grouping)
@@ -251,7 +244,7 @@ package final class MergePlan {
       // A sum of sums would take a wider decimal type again.
       let isWidened = merged.type.isDecimal && values[0].type.isDecimal && merged.type != values[0].type
       let isOwnType = aggregation.form != nil || values.count == 1
-      aggregates[aggregation.text] =
+      aggregates[aggregation.key] =
         try isWidened && isOwnType ? merged.cast(to: values[0].type, scale: values[0].scale) : merged
     }
     return MergedGroups(
@@ -283,6 +276,15 @@ package final class MergePlan {
 }
 
 extension Expression {
+  /// The name of a column as it is written; nil for any other expression.
+  fileprivate var columnWord: String? {
+    switch kind {
+    case .name(let name): name.text
+    case .quotedColumn(let name): name
+    default: nil
+    }
+  }
+
   /// Whether it has an operator that may leave an operand unevaluated.
   fileprivate var skipsOperands: Bool {
     var isFound = false

@@ -191,11 +191,8 @@ package final class PartialAggregates {
     guard !vectors.isEmpty else { return try query.value(of: argument) }
     let rows = firstRow..<firstRow + query.rows.rowCount
     let sliced = try TreeRewriter { part in
-      let text = TreePrinter.metacode.text(part)
-      guard
-        let own = vectors.first(where: { $0.operand.span == part.span && TreePrinter.metacode.text($0.operand) == text }
-        )
-      else { return nil }
+      let own = vectors.first { $0.operand.span == part.span && query.binder.areSame($0.operand, part) }
+      guard let own else { return nil }
       guard rows.upperBound <= own.values.count else { throw own.operand.lengthError(own.values) }
       return Expression(
         .embedded(EmbeddedValue(.vector(own.values.slice(rows.lowerBound, rows.count)))), span: part.span)

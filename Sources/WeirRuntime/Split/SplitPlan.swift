@@ -221,8 +221,8 @@ final class RowIndependence {
     let items = try query.items()
     let names = Set(items.flatMap(\.names).map { $0.lowercased() })
     for key in query.statement.order.map(\.expression) {
-      let signature = try query.binder.signature(key)
-      if try items.contains(where: { try $0.value.signature(query) == signature }) { continue }
+      let identity = query.binder.key(of: key)
+      if items.contains(where: { $0.value.key(query.binder) == identity }) { continue }
       checks.append(try RowCheck(key, query.binder, resultNames: names))
     }
   }
@@ -255,9 +255,9 @@ final class RowIndependence {
       checks += try (arguments + clause.partition + clause.order.map(\.expression)).map {
         try RowCheck($0, query.binder)
       }
-      let own = try clause.partition.map(query.binder.signature)
-      common = try common.filter {
-        try own.contains(query.binder.signature($0)) && ExpressionProperties($0, query.binder).readsColumns
+      let own = clause.partition.map(query.binder.key)
+      common = common.filter {
+        own.contains(query.binder.key(of: $0)) && ExpressionProperties($0, query.binder).readsColumns
       }
       if common.isEmpty { return SplitObstacle(whole, "shares no key with the other windows") }
     }

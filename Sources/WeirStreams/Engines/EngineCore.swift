@@ -89,6 +89,12 @@ protocol SavedStates {
   /// Takes the states that `encode` gave, of states that were made in the same way and have seen no rows.
   /// - Throws: `.io` for columns that are no such states.
   func decode(_ columns: [Vector]) throws
+  /// The metrics that release 0.5.0 computed wrongly: see `SlotMetrics.formerCollisions`.
+  var formerCollisions: [String] { get }
+}
+
+extension SavedStates {
+  var formerCollisions: [String] { [] }
 }
 
 /// A core whose states can be saved.
@@ -98,6 +104,8 @@ protocol SavedCore: EngineCore, SavedStates {}
 /// first one no rows are on their way.
 struct PipelineStates: SavedStates {
   let parts: [any SavedStates]
+
+  var formerCollisions: [String] { parts.flatMap(\.formerCollisions) }
 
   func encode() throws -> [Vector] { try RunningFunction.joined(try parts.map { try $0.encode() }) }
 

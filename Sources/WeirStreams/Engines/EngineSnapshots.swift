@@ -24,6 +24,8 @@ final class EngineSnapshots {
 
   /// The last entry of a stored signature is this text and the format of the rules.
   private static let rulesMark = "rules of format "
+  /// Precedes that entry since format 7, in which different metrics never share a state.
+  private static let distinctMark = "distinct states"
 
   /// - Parameter rules: for an engine without a snapshot.
   /// - Throws: `.io` when there is no such directory, and for a snapshot that is damaged or of a newer format.
@@ -64,22 +66,36 @@ final class EngineSnapshots {
     for (index, number) in ([lastMessage, now] + rowCounts.map { Int64($0) }).enumerated() {
       numbers.pointer(Int64.self)[index] = number
     }
-    let header = try StringVector(signature + ["\(EngineSnapshots.rulesMark)\(rules.format)"])
-    try file.write([numbers, header] + (try states.encode()))
+    try file.write([numbers, try header(signature)] + (try states.encode()))
     (savedMessage, savedTime, rowsSinceLast) = (lastMessage, now, 0)
   }
 
+  private func header(_ signature: [String]) throws -> Vector {
+    try StringVector(signature + [EngineSnapshots.distinctMark, "\(EngineSnapshots.rulesMark)\(rules.format)"])
+  }
+
   /// Gives a new engine the states of the last snapshot, if there is one.
+  /// - Parameter notify: gets the notice about metrics whose states were wrong.
   /// - Returns: the rows that each input had taken.
   /// - Throws: `.io` for a damaged file, `.value` for the snapshot of another engine.
-  func restore(_ states: any SavedStates, signature: [String]) throws -> [Int]? {
+  func restore(_ states: any SavedStates, signature: [String], notify: (String) -> Void) throws -> [Int]? {
     guard let columns = try file.read() else { return nil }
-    guard try EngineSnapshots.header(of: columns).signature == signature else {
+    let saved = try EngineSnapshots.header(of: columns).signature
+    guard saved == signature || saved == signature + [EngineSnapshots.distinctMark] else {
       throw KernelError.value(
         "The snapshot of '\(engine)' has the states of other metrics, columns or keys. Remove it, or choose another name."
       )
     }
     try states.decode(Array(columns[2...]))
+    if saved == signature, !states.formerCollisions.isEmpty {
+      notify(
+        "weir: the snapshot of the engine `\(engine)` is from release 0.5.0 or earlier, which gave "
+          + "\(states.formerCollisions.map { "`\($0)`" }.joined(separator: ", ")) the values of another metric. "
+          + "The stored results of these metrics are wrong, and the windows that are open may lack their earlier rows. "
+          + "To recompute them, drop the engine, remove its snapshot from \(directory), and replay its input.")
+      // The mark keeps a later start from giving the notice again.
+      try file.write([columns[0], try header(signature)] + states.encode())
+    }
     let numbers = try (0..<columns[0].count).map { try columns[0].cell(at: $0).asInt64() }
     (lastMessage, savedMessage, savedTime) = (numbers[0], numbers[0], numbers[1])
     return numbers[2...].map { Int($0) }

@@ -105,9 +105,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     try output.check(core)
     guard let snapshots else { return }
     guard let states else { throw KernelError.unsupported("a \(engineKind.rawValue) has no states to save") }
-    if let counts = try snapshots.restore(states, signature: signature), counts.count == rowCounts.count {
-      rowCounts = counts
-    }
+    let counts = try snapshots.restore(states, signature: signature, notify: session.notify)
+    if let counts, counts.count == rowCounts.count { rowCounts = counts }
     toleratedDropCount = core.droppedRowCount
   }
 

@@ -109,12 +109,13 @@ extension Call {
 
   private func plan(over shape: TableSnapshot, unused core: any EngineCore) throws -> AggregationPlan {
     let codes = try metacode("metrics")
-    let variables = codes.reduce(into: CapturedVariables()) { $0.merge($1.variables) { first, _ in first } }
-    var plan = AggregationPlan(shape: shape, variables, in: session)
+    var assembly = CodeAssembly(session)
+    let items = try codes.flatMap { try assembly.items(.code($0)) }
+    var plan = AggregationPlan(shape: shape, assembly.variables, in: session)
     let keys = try columns("keyColumn", of: shape)
     plan.keys = keys.map { Expression(.quotedColumn(shape.names[$0])) }
     plan.items = zip(keys, plan.keys).map { (shape.names[$0], $1) }
-    plan.items += codes.flatMap(\.items).map {
+    plan.items += items.map {
       ($0.aliases.first?.text ?? CodeObject(.expression($0.expression)).plainText, $0.expression)
     }
     plan.meaning = { [ofRow = plan.meaning] expression, isOfGroup in

@@ -11,7 +11,7 @@ package struct LegacyRules: Sendable, Equatable {
   package let format: UInt8
 
   /// The format with which code is stored now.
-  package static let currentFormat: UInt8 = 6
+  package static let currentFormat: UInt8 = 7
   /// The rules of new code.
   package static let current = LegacyRules(format: currentFormat)
   /// The rules of functions that were stored before functions had a format mark.
@@ -34,6 +34,7 @@ package struct LegacyRules: Sendable, Equatable {
   private var isUpTo2: Bool { format <= 2 }
   private var isUpTo4: Bool { format <= 4 }
   private var isUpTo5: Bool { format <= 5 }
+  private var isUpTo6: Bool { format <= 6 }
 }
 
 // MARK: Syntax
@@ -86,6 +87,9 @@ extension LegacyRules {
   package var overflowsBarsOfDay: Bool { isUpTo5 }
   /// `businessMonthEnd` and similar functions keep a weekend at the border of a period in that period.
   package var keepsWeekendsInPeriod: Bool { isUpTo5 }
+
+  /// Equal parts of an engine's metrics share a state only if they are spelt alike. Its snapshots have that layout.
+  package var sharesStatesBySpelling: Bool { isUpTo6 }
 }
 
 // MARK: Time-series statements and expressions

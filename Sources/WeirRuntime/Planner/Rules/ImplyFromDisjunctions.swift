@@ -19,8 +19,8 @@ enum ImplyFromDisjunctions {
       let first = branches.first, !tables.contains(where: predicate.reads(only:))
     else { return [] }
     let make = { Predicate($0, role: .implied, firstColumn: predicate.firstColumn) }
-    let common = first.filter { term in branches.allSatisfy { $0.contains { $0.signature == term.signature } } }
-    let rest = branches.map { $0.filter { term in !common.contains { $0.signature == term.signature } }.map(make) }
+    let common = first.filter { term in branches.allSatisfy { $0.contains { $0.isSame(as: term) } } }
+    let rest = branches.map { $0.filter { term in !common.contains { $0.isSame(as: term) } }.map(make) }
     let onTables = tables.compactMap { table -> Predicate? in
       let parts = rest.map { $0.filter { !$0.columns.isEmpty && $0.reads(only: table) }.map(\.value) }
       return parts.contains(where: \.isEmpty) ? nil : Predicate(implied: .anyOf(parts))

@@ -22,30 +22,19 @@ package struct ConditionParts {
   ///   - author: the session whose functions and variables the conditions name.
   /// - Throws: `ScriptError` for names that mean nothing, and for aggregates inside of others.
   package init(_ codes: [CodeObject], over shape: TableSnapshot, author: SessionContext) throws {
-    let home = try ProgramSession(author: author)
-    let names = MetacodeNames(home: home, columns: QueryColumns(names: shape.names))
-    let calls = AggregateCalls(
-      QueryBinder(
-        session: home.session, scope: WeirRuntime.Scope(enclosing: nil, isTopLevel: true), columns: names.columns))
-    for code in codes {
-      for item in code.items {
-        let expression = try names.resolved(item.expression, code.variables)
-        var found: [Expression] = []
-        let rest = try calls.replaced(expression) { call in
-          found.append(call)
-          return Expression(.quotedColumn("\u{1}aggregate\(aggregates.count + found.count - 1)"), span: call.span)
-        }
-        let readsRow = try calls.readsColumns(expression)
-        for call in found {
-          self.names.append("\u{1}aggregate\(aggregates.count)")
-          aggregates.append(CodeObject(.expression(call)))
-        }
-        conditions.append(
-          (
-            CodeObject(.expression(rest)), found.isEmpty ? .row : readsRow ? .rowAndWindow : .window,
-            TreePrinter.metacode.text(item.expression)
-          ))
+    let split = try MetricAggregates(codes, over: shape, author: author)
+    for (written, item) in split.items {
+      let rest = try split.analysis.replacingParts(in: item.rest) { part in
+        names.append("\u{1}aggregate\(aggregates.count)")
+        aggregates.append(CodeObject(.expression(part.value.expression)))
+        return Expression(.quotedColumn(names[names.count - 1]))
       }
+      let reach: Reach = try split.readsRows(item) ? .rowAndWindow : .window
+      conditions.append(
+        (
+          CodeObject(.expression(rest)), item.parts.isEmpty ? .row : reach,
+          TreePrinter.metacode.text(written.expression)
+        ))
     }
   }
 }

@@ -5,6 +5,7 @@ final class RowSlots: SlotMetrics {
   let samples: [Vector]
   let plainColumns: [Int]? = nil
   let canTakeBack = true
+  let formerCollisions: [String]
   private let query: RowQuery
   private let names: [String]
   /// The kept rows. Some of them are spare: their slot was cleared.
@@ -25,7 +26,11 @@ final class RowSlots: SlotMetrics {
   private static let groupName = "\u{1}group"
 
   /// - Parameter spareRowsMax: spare rows are dropped when there are more than this, and more than half of all rows.
-  init(_ metrics: [CodeObject], over shape: TableSnapshot, spareRowsMax: Int, author: SessionContext) throws {
+  init(
+    _ metrics: [CodeObject], over shape: TableSnapshot, spareRowsMax: Int, formerCollisions: [String],
+    author: SessionContext
+  ) throws {
+    self.formerCollisions = formerCollisions
     self.spareRowsMax = spareRowsMax
     names = shape.names + [RowSlots.groupName]
     columns = try shape.columns.map { try $0.emptyLike(capacity: 0) }

@@ -14,6 +14,9 @@ package protocol SlotMetrics: AnyObject {
   /// The columns that are read, when rows cannot fail in `begin` and are not kept; nil for other metrics.
   var plainColumns: [Int]? { get }
 
+  /// See `MetricAggregates.formerCollisions`.
+  var formerCollisions: [String] { get }
+
   /// Makes room for `count` slots. New ones have no rows.
   func reserve(_ count: Int)
   /// Begins a batch. Errors of the expressions are thrown here, before any slot changes.
@@ -49,40 +52,25 @@ package enum SlotMetricsMaker {
     _ metrics: [CodeObject], over shape: TableSnapshot, spareRowsMax: Int, keepsRows: Bool = false,
     author: SessionContext
   ) throws -> any SlotMetrics {
-    let (items, binder) = try bound(metrics, shape, author)
-    for item in items where try AggregateCalls(binder).readsColumns(item.expression) {
-      let called = PlainCall(item.expression).flatMap { binder.lowerer.function(named: $0.name) as? ScriptFunction }
+    let split = try MetricAggregates(metrics, over: shape, author: author)
+    for item in split.items.map(\.step) where try split.readsRows(item) {
+      let called = PlainCall(item.value.expression).flatMap {
+        split.binder.lowerer.function(named: $0.name) as? ScriptFunction
+      }
       throw ScriptError(
         .unsupported, "The time-series engine only accepts aggregate functions as metrics. RefId: S03014",
-        at: item.expression.span, hint: called.map { "define `\($0.name)` with `defg`, and it counts as one" })
+        at: item.value.span, hint: called.map { "define `\($0.name)` with `defg`, and it counts as one" })
     }
-    if !keepsRows, let slots = try StateSlots(items, over: shape, binder) { return slots }
-    return try RowSlots(metrics, over: shape, spareRowsMax: spareRowsMax, author: author)
+    if !keepsRows, let slots = try StateSlots(split, over: shape) { return slots }
+    return try RowSlots(
+      metrics, over: shape, spareRowsMax: spareRowsMax, formerCollisions: split.formerCollisions, author: author)
   }
 
   /// Whether all metrics are aggregates.
   package static func areAggregates(
     _ metrics: [CodeObject], over shape: TableSnapshot, author: SessionContext
   ) throws -> Bool {
-    let (items, binder) = try bound(metrics, shape, author)
-    return try !items.contains { try AggregateCalls(binder).readsColumns($0.expression) }
-  }
-
-  /// The items with values in the place of variables.
-  private static func bound(
-    _ metrics: [CodeObject], _ shape: TableSnapshot, _ author: SessionContext
-  ) throws -> ([SelectItem], QueryBinder) {
-    let home = try ProgramSession(author: author)
-    let names = MetacodeNames(home: home, columns: QueryColumns(names: shape.names))
-    let binder = QueryBinder(
-      session: home.session, scope: Scope(enclosing: nil, isTopLevel: true), columns: names.columns)
-    let items = try metrics.flatMap { code in
-      try code.items.map { item in
-        var item = item
-        item.expression = try names.resolved(item.expression, code.variables)
-        return item
-      }
-    }
-    return (items, binder)
+    let split = try MetricAggregates(metrics, over: shape, author: author)
+    return try !split.items.contains { try split.readsRows($0.step) }
   }
 }

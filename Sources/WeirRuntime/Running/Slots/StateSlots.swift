@@ -20,37 +20,60 @@ final class StateSlots: SlotMetrics {
     let second: Int
   }
 
+  /// A metric as an expression over aggregations.
+  private struct Item {
+    /// Nil for a metric that is its only aggregation.
+    let node: Node?
+    /// Indices in `aggregations`: the columns of `node`.
+    let operands: [Int]
+  }
+
   let samples: [Vector]
+  let formerCollisions: [String]
   let canTakeBack = false
   let plainColumns: [Int]?
   private let session: SessionContext
   private let arguments: [Argument]
   private let aggregations: [Aggregation]
-  private let items: [SplitExpression]
+  private let items: [Item]
+  /// The aggregations whose states release 0.5.0 saved. The others had collided with one of these.
+  private let formerAggregations: [Aggregation]
   /// The values of `arguments` for the current batch.
   private var values: [Vector] = []
 
   /// - Returns: nil when an item has an aggregate without an incremental state.
-  init?(_ items: [SelectItem], over shape: TableSnapshot, _ binder: QueryBinder) throws {
-    session = binder.lowerer.session
-    let collector = AggregationCollector(shape, binder)
-    let splitter = ExpressionSplitter<Aggregation>(binder) { expression in
-      try collector.aggregate(expression).map { Aggregation(states: $0.states, first: $0.first, second: $0.second) }
-    }
-    var split: [SplitExpression] = []
-    for item in items {
-      guard item.aliases.count < 2, let value = try splitter.split(item.expression), value.scalars.isEmpty else {
-        return nil
+  init?(_ split: MetricAggregates, over shape: TableSnapshot) throws {
+    session = split.binder.lowerer.session
+    let collector = AggregationCollector(shape, split.binder)
+    var keys: [StateKey] = []
+    var aggregations: [Aggregation] = []
+    var indices: [ObjectIdentifier: Int] = [:]
+    for (part, key) in zip(split.analysis.parts, split.keys) {
+      if !keys.contains(key) {
+        guard let found = try collector.aggregate(part.value.expression) else { return nil }
+        keys.append(key)
+        aggregations.append(Aggregation(states: found.states, first: found.first, second: found.second))
       }
-      split.append(value)
+      indices[ObjectIdentifier(part)] = keys.firstIndex(of: key)
     }
+    var items: [Item] = []
+    for (written, item) in split.items {
+      let combination = try split.analysis.combination(of: item, split.binder)
+      let operands = combination?.operands ?? [item]
+      guard written.aliases.count < 2, operands.allSatisfy({ $0.role != nil }) else { return nil }
+      items.append(Item(node: combination?.node, operands: operands.compactMap { indices[ObjectIdentifier($0)] }))
+    }
+    formerCollisions = split.formerCollisions
+    formerAggregations = keys.indices.filter { index in
+      keys.firstIndex { $0.spelling == keys[index].spelling } == index
+    }.map { aggregations[$0] }
     arguments = collector.arguments.map { argument in
       argument.column.map { .column($0) } ?? .expression(argument.node, like: argument.sample, argument.span)
     }
     plainColumns = collector.arguments.contains { $0.column == nil } ? nil : collector.arguments.compactMap(\.column)
-    aggregations = splitter.parts
-    self.items = split
-    samples = try StateSlots.values(of: split, aggregations, SlotRuns(), session)
+    self.aggregations = aggregations
+    self.items = items
+    samples = try StateSlots.values(of: items, aggregations, SlotRuns(), session)
   }
 
   func reserve(_ count: Int) { for aggregation in aggregations { aggregation.states.reserve(count) } }
@@ -113,8 +136,10 @@ final class StateSlots: SlotMetrics {
   }
 
   func decode(_ columns: [Vector], slotCount: Int) throws {
-    guard columns.count == aggregations.count else { throw RunningFunction.damaged }
-    for (aggregation, column) in zip(aggregations, columns) {
+    let saved = columns.count == aggregations.count || formerCollisions.isEmpty ? aggregations : formerAggregations
+    guard columns.count == saved.count else { throw RunningFunction.damaged }
+    reserve(slotCount)
+    for (aggregation, column) in zip(saved, columns) {
       try aggregation.states.decode(column, slotCount: slotCount)
     }
   }
@@ -127,17 +152,20 @@ final class StateSlots: SlotMetrics {
   }
 
   private static func values(
-    of items: [SplitExpression], _ aggregations: [Aggregation], _ runs: SlotRuns, _ session: SessionContext
+    of items: [Item], _ aggregations: [Aggregation], _ runs: SlotRuns, _ session: SessionContext
   ) throws -> [Vector] {
-    let cells = ArgumentList(capacity: aggregations.count)
-    for aggregation in aggregations { cells.push(.vector(try aggregation.states.values(runs))) }
+    let columns = try aggregations.map { try $0.states.values(runs) }
     return try session.withFrame { frame in
       try items.map { item in
-        let value = try frame.evaluate(item.node, over: cells.base)
+        guard let node = item.node else { return columns[item.operands[0]] }
+        let cells = ArgumentList(capacity: item.operands.count)
+        defer { withExtendedLifetime(cells) {} }
+        for operand in item.operands { cells.push(.vector(columns[operand])) }
+        let value = try frame.evaluate(node, over: cells.base)
         guard let vector = value.vector else { return try Vector.repeating(value, count: runs.count) }
         guard vector.count == runs.count else {
           throw ScriptError(
-            .shape, "the metric has \(vector.count) values for \(runs.count) groups of rows", at: item.node.span)
+            .shape, "the metric has \(vector.count) values for \(runs.count) groups of rows", at: node.span)
         }
         return vector
       }
@@ -155,7 +183,7 @@ private final class AggregationCollector {
   }
 
   private(set) var arguments: [Argument] = []
-  private var known: [String: Int] = [:]
+  private var known: [ExpressionKey: Int] = [:]
   private let shape: TableSnapshot
   private let binder: QueryBinder
   private let cells: ArgumentList
@@ -188,15 +216,15 @@ private final class AggregationCollector {
 
   /// Nil for an argument that reads no column: aggregates of a constant do not depend on the number of rows.
   private func argument(_ expression: Expression) throws -> Int? {
-    let signature = try binder.signature(expression)
-    if let place = known[signature] { return place }
+    let key = binder.key(of: expression)
+    if let place = known[key] { return place }
     let bound = try binder.bind(expression)
     guard !bound.columns.isEmpty,
       let sample = try binder.lowerer.session.withFrame({ try $0.evaluate(bound.node, over: cells.base) }).vector
     else { return nil }
     arguments.append(
       Argument(column: binder.column(expression), node: bound.node, sample: sample, span: expression.span))
-    known[signature] = arguments.count - 1
+    known[key] = arguments.count - 1
     return arguments.count - 1
   }
 }

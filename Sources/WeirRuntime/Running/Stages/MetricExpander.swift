@@ -18,9 +18,14 @@ struct MetricExpander {
     lowerer = Lowerer(session: home.session)
   }
 
+  func key(of expression: Expression) -> StateKey {
+    StateKey(expression, QueryBinder(session: home.session, scope: scope, columns: columns))
+  }
+
   /// - Throws: `ScriptError` for names that mean nothing, and for functions with more than assignments and a `return`.
   func expanded(_ expression: Expression, _ variables: CapturedVariables) throws -> Expression {
-    try expanded(expression, nil, variables, inside: [])
+    let written = try MetacodeNames(home: home, columns: columns).resolved(expression, variables, keepsOperands: true)
+    return try expanded(written, nil, variables, inside: [])
   }
 
   private func expanded(

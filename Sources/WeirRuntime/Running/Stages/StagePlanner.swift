@@ -14,7 +14,7 @@ package final class StagePlanner {
     package fileprivate(set) var items: [CodeObject] = []
     /// What the next stage calls them.
     package fileprivate(set) var names: [String] = []
-    fileprivate var known: [String: String] = [:]
+    fileprivate var known: [StateKey: String] = [:]
   }
 
   /// Which rows the result of a built-in depends on.
@@ -33,7 +33,7 @@ package final class StagePlanner {
   private let classify: (BuiltinFunction) throws -> Direction
   private var metrics: [Expression] = []
   private var stages: [Stage] = []
-  private var levels: [String: Int] = [:]
+  private var levels: [StateKey: Int] = [:]
 
   /// - Parameters:
   ///   - shape: names and types of the columns.
@@ -84,8 +84,8 @@ package final class StagePlanner {
     case .constant, .constants, .embedded, .name, .lambda, .defaultValue, .operatorFunction: return -1
     default: break
     }
-    let text = RowProgramBuilder.printer.text(expression)
-    if let known = levels[text] { return known }
+    let key = expander.key(of: expression)
+    if let known = levels[key] { return known }
     var highest = -1
     _ = try parts(of: expression) { part in
       highest = max(highest, try self.level(part))
@@ -100,7 +100,7 @@ package final class StagePlanner {
       // One across keys needs a stage behind that of its arguments.
       case .acrossKeys: highest % 2 == 1 ? highest + 2 : max(highest, 0) + 1
       }
-    levels[text] = level
+    levels[key] = level
     return level
   }
 
@@ -150,13 +150,13 @@ package final class StagePlanner {
   /// The name under which a stage hands an expression on.
   private func column(_ expression: Expression, of stage: Int) throws -> String {
     if case .quotedColumn(let name) = expression.kind, fixed.contains(name) { return name }
-    let text = RowProgramBuilder.printer.text(expression)
-    if let known = stages[stage].known[text] { return known }
+    let key = expander.key(of: expression)
+    if let known = stages[stage].known[key] { return known }
     let item = StagePlanner.code(try self.expression(expression, in: stage))
     let name = WindowStage.name(stages[stage].items.count)
     stages[stage].items.append(item)
     stages[stage].names.append(name)
-    stages[stage].known[text] = name
+    stages[stage].known[key] = name
     return name
   }
 }

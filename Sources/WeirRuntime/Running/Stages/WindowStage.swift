@@ -77,9 +77,10 @@ private final class WindowParts {
   private let fixed: Set<String>
   private(set) var inputs: [Expression] = []
   private(set) var windows: WindowStage.Windows?
-  private var windowsText = ""
+  /// The arguments of `rolling` that describe `windows`.
+  private var windowArguments: Expression?
   private var collected: [Value] = []
-  private var known: [String: Int] = [:]
+  private var known: [StateKey: Int] = [:]
 
   init(_ expander: MetricExpander, fixed: Set<String>) { (self.expander, self.fixed) = (expander, fixed) }
 
@@ -102,17 +103,17 @@ private final class WindowParts {
   }
 
   private func placeholder(_ part: Expression, _ make: () throws -> Value) rethrows -> Expression {
-    let text = RowProgramBuilder.printer.text(part)
-    if known[text] == nil {
+    let key = expander.key(of: part)
+    if known[key] == nil {
       collected.append(try make())
-      known[text] = collected.count - 1
+      known[key] = collected.count - 1
     }
-    return Expression(.quotedColumn("\u{1}\(known[text] ?? 0)"), span: part.span)
+    return Expression(.quotedColumn("\u{1}\(known[key] ?? 0)"), span: part.span)
   }
 
   private func input(_ expression: Expression) -> Int {
-    let text = RowProgramBuilder.printer.text(expression)
-    if let index = inputs.firstIndex(where: { RowProgramBuilder.printer.text($0) == text }) { return index }
+    let key = expander.key(of: expression)
+    if let index = inputs.firstIndex(where: { expander.key(of: $0) == key }) { return index }
     inputs.append(expression)
     return inputs.count - 1
   }
@@ -123,13 +124,14 @@ private final class WindowParts {
     guard ordered.count > 2, let function = ordered[0], let columns = ordered[1], let length = ordered[2] else {
       throw ScriptError(.arguments, "rolling: `func`, `funcArgs` and `window` must be given", at: call.span)
     }
-    let text = ordered.dropFirst(2).map { $0.map(RowProgramBuilder.printer.text) ?? "" }.joined(separator: ", ")
-    guard windows == nil || windowsText == text else {
+    let own = Expression(.tuple(Array(ordered.dropFirst(2))))
+    if let first = windowArguments, ExpressionKey(written: first) != ExpressionKey(written: own) {
+      let texts = [first, own].map { "`\(TreePrinter.metacode.text($0).dropFirst().dropLast())`" }
       throw ScriptError(
-        .unsupported, "the calls of `rolling` in metrics must have the same windows: `\(windowsText)` and `\(text)`",
+        .unsupported, "the calls of `rolling` in metrics must have the same windows: \(texts[0]) and \(texts[1])",
         at: call.span)
     }
-    windowsText = text
+    windowArguments = own
     windows = WindowStage.Windows(
       length: EmbeddedValue(try expander.value(of: length)), step: try given(ordered, 3), fill: try given(ordered, 4))
     let members: [Expression] =

@@ -62,6 +62,8 @@ final class AnomalyCore: SavedCore {
 
   // MARK: Snapshots
 
+  var formerCollisions: [String] { states?.formerCollisions ?? [] }
+
   func encode() throws -> [Vector] {
     var writer = StateWriter()
     for column in groups.keys + known { writer.add(column) }

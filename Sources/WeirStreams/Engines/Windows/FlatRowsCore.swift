@@ -39,6 +39,8 @@ final class FlatRowsCore: SavedCore {
   }
 
   func wake(at clock: any Clock, _ results: EngineResults) throws { try core.wake(at: clock, results) }
+  var formerCollisions: [String] { core.formerCollisions }
+
   func encode() throws -> [Vector] { try core.encode() }
   func decode(_ columns: [Vector]) throws { try core.decode(columns) }
 }

@@ -138,6 +138,8 @@ final class ThresholdCore: SavedCore {
 
   // MARK: Snapshots
 
+  var formerCollisions: [String] { states.formerCollisions }
+
   func encode() throws -> [Vector] {
     var writer = StateWriter()
     for key in groups.keys { writer.add(key) }

@@ -265,6 +265,8 @@ final class WindowCore: SavedCore {
 
   // MARK: Snapshots
 
+  var formerCollisions: [String] { states.formerCollisions }
+
   func encode() throws -> [Vector] {
     var writer = StateWriter()
     for key in groups.keys { writer.add(key) }

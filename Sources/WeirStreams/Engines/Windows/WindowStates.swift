@@ -23,6 +23,8 @@ final class WindowStates {
     resetQuietRows()
   }
 
+  var formerCollisions: [String] { metrics.flatMap(\.formerCollisions) }
+
   private func resetQuietRows() {
     let columns = metrics.compactMap(\.plainColumns)
     quietRows.reset(keeping: failure == nil && columns.count == metrics.count ? columns.flatMap(\.self) : nil)

@@ -1,0 +1,70 @@
+import WeirSyntax
+
+extension Expression {
+  /// `f(x)` and `c` of `f(x) filter (where c)`.
+  var withoutFilter: (call: Expression, condition: Expression?) {
+    if case .filtered(let call, let condition) = kind { (call, condition) } else { (self, nil) }
+  }
+
+  /// A constant, or a pair of two.
+  var isLiteral: Bool {
+    switch kind {
+    case .constant: true
+    case .pair(let first, let second): first?.isLiteral ?? false && second?.isLiteral ?? false
+    default: false
+    }
+  }
+}
+
+extension Expression {
+  package var isStar: Bool { if case .star = kind { true } else { false } }
+}
+
+extension BinaryOperator {
+  /// Computes each element of the result from the elements at its place.
+  var isElementwise: Bool {
+    switch self {
+    case .range, .at, .join, .cast, .matrixMultiply: false
+    default: true
+    }
+  }
+}
+
+extension QueryBinder {
+  /// A built-in that computes each element of its result from the elements at its place.
+  func elementwiseFunction(_ name: String) -> BuiltinFunction? {
+    guard let builtin = lowerer.function(named: name) as? BuiltinFunction, builtin.declaration.isElementwise else {
+      return nil
+    }
+    return builtin
+  }
+
+  /// See `ExpressionProperties.isElementwise`.
+  func isElementwise(_ expression: Expression) -> Bool { ExpressionProperties(expression, self).isElementwise }
+}
+
+/// A call by name with positional arguments, however it is written: `f(x)`, `x.f()`, `f x`, `x f y`.
+package struct PlainCall {
+  package let name: String
+  package let arguments: [Expression]
+
+  package init?(_ expression: Expression) {
+    guard let call = WrittenCall(expression), case .name(let name) = call.callee.kind, name.modulePath.isEmpty,
+      let arguments = call.positional
+    else { return nil }
+    self.name = name.text
+    self.arguments = arguments
+  }
+
+  /// Whether the expression is `count(*)`, which needs no column.
+  static func isRowCount(_ expression: Expression) -> Bool {
+    guard let call = PlainCall(expression) else { return false }
+    return call.name == "count" && call.arguments.count == 1 && call.arguments[0].isStar
+  }
+
+  /// Whether the expression is `grouping(a, b)`, which asks for the keys that a set lacks.
+  static func isGrouping(_ expression: Expression) -> Bool {
+    guard let call = PlainCall(expression) else { return false }
+    return call.name.lowercased() == "grouping" && !call.arguments.isEmpty
+  }
+}
