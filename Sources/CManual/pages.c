@@ -72,6 +72,9 @@ static const WeirManualPage pages[] = {
   {"partitions", (const unsigned char[]){
 #embed "../../docs/partitions.md" suffix(, 0)
   }},
+  {"isolation", (const unsigned char[]){
+#embed "../../docs/isolation.md" suffix(, 0)
+  }},
   {"backups", (const unsigned char[]){
 #embed "../../docs/backups.md" suffix(, 0)
   }},
