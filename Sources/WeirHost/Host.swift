@@ -25,10 +25,11 @@ package struct Host: Sendable {
   /// schedule and all random numbers.
   package static func simulated(
     seed: UInt64, startingAt nanoseconds: Int64 = Simulation.usualStart, zone: TimeZone = .utc,
-    disk: any Disk = MemoryDisk()
+    disk: any Disk = MemoryDisk(), interleaves: Bool = false
   ) -> Host {
     let entropy = SeededEntropy(seed: seed)
-    let simulation = Simulation(seed: entropy.nextSeed(for: "order"), startingAt: nanoseconds, zone: zone)
+    let simulation = Simulation(
+      seed: entropy.nextSeed(for: "order"), startingAt: nanoseconds, zone: zone, interleaves: interleaves)
     return Host(clock: simulation, disk: disk, entropy: entropy, threads: simulation)
   }
 }

@@ -49,9 +49,11 @@ package struct CommandLineTool: Sendable {
   }
 
   func simulatedHost(seed: UInt64) -> Host {
-    guard let start = settings.simulationStart else { return .simulated(seed: seed, disk: host.disk) }
+    let start = settings.simulationStart
     return .simulated(
-      seed: seed, startingAt: start.nanoseconds(by: host.clock), zone: host.clock.localZone, disk: host.disk)
+      seed: seed, startingAt: start?.nanoseconds(by: host.clock) ?? Simulation.usualStart,
+      zone: start == nil ? .utc : host.clock.localZone, disk: host.disk,
+      interleaves: SystemProcess.environment("WEIR_INTERLEAVE") == "1")
   }
 
   /// - Returns: the end, where the configuration cannot be read.

@@ -11,6 +11,7 @@ extension LocalDisk {
   private static let filesWithSystemMin = 256
 
   package func sync(_ paths: [String]) throws(HostError) {
+    Simulation.offerTurn()
     if paths.count >= LocalDisk.filesWithSystemMin {
       syncFileSystem(of: try LocalFile(LocalDisk.expanded(paths[0]), flags: O_RDONLY).descriptor)
     }
@@ -22,7 +23,8 @@ extension LocalDisk {
         waiters.append(try PosixThread(name: "sync \(number)", stackBytes: LocalDisk.stackBytes) { queue.run() })
       } catch { break }
     }
-    queue.run()
+    // Which files this thread gets depends on the speed of the others, and must not decide a simulated run.
+    Simulation.keepingTurn { queue.run() }
     for waiter in waiters { waiter.join() }
     if let failure = queue.failure { throw failure }
   }

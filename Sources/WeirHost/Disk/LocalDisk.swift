@@ -9,6 +9,7 @@ package final class LocalDisk: Disk {
   package init() {}
 
   package func open(_ path: String, _ mode: OpenMode) throws(HostError) -> any OpenFile {
+    Simulation.offerTurn()
     let path = LocalDisk.expanded(path)
     let flags = mode.makesFiles && isPipe(path) ? O_WRONLY : mode.flags
     guard flags & O_CREAT != 0 else { return try LocalFile(path, flags: flags) }
@@ -42,11 +43,13 @@ package final class LocalDisk: Disk {
   static func native(_ path: String) -> [CChar] { SystemName.bytes(expanded(path)) }
 
   package func map(_ path: String) throws(HostError) -> MappedFile {
+    Simulation.offerTurn()
     let file = try LocalFile(LocalDisk.expanded(path), flags: O_RDONLY)
     return try file.map()
   }
 
   package func status(of path: String) throws(HostError) -> FileStatus? {
+    Simulation.offerTurn()
     // `/dev/stdout` may be a regular file, but it must not be replaced.
     if let descriptor = LocalFile.inheritedDescriptor(path) {
       return fcntl(descriptor, F_GETFD) < 0 ? nil : FileStatus(kind: .other, size: 0, modified: 0)
@@ -60,6 +63,7 @@ package final class LocalDisk: Disk {
   }
 
   package func list(_ directory: String) throws(HostError) -> [String] {
+    Simulation.offerTurn()
     guard let stream = opendir(LocalDisk.native(directory)) else { throw .last("list", directory) }
     defer { closedir(stream) }
     return LocalDisk.names { readdir(stream) }
@@ -106,6 +110,7 @@ package final class LocalDisk: Disk {
 
   /// - Parameter call: a system call that returns 0 for success.
   private func changeEntries(_ operation: String, _ paths: [String], _ call: () -> Int32) throws(HostError) {
+    Simulation.offerTurn()
     func keep(_ snapshot: DiskSnapshot) {
       for path in paths { snapshot.keepEntry(LocalDisk.expanded(path), pins: true) }
     }

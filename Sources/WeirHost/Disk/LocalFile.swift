@@ -86,6 +86,7 @@ final class LocalFile: OpenFile {
   }
 
   func write(_ bytes: UnsafeRawBufferPointer, at offset: Int) throws(HostError) {
+    Simulation.offerTurn()
     if isStream { return try writeNext(bytes) }
     _ = LocalFile.survivesLargeFiles
     try DiskSnapshot.changing(keep: { $0.keepBytes(offset..<offset + bytes.count, of: self) }) {
@@ -140,6 +141,7 @@ final class LocalFile: OpenFile {
   }
 
   func sync() throws(HostError) {
+    Simulation.offerTurn()
     guard flushToDrive(descriptor) != 0 else { return }
     let failure = HostError.last("sync", path)
     // Some file systems, such as CIFS, cannot sync a directory. PostgreSQL runs on them in the same way.

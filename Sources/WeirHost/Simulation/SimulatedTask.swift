@@ -1,7 +1,7 @@
 /// A task of a simulation: a thread that runs only while it has its turn, or steps that run on the threads of others.
 final class SimulatedTask: SteppedTask, @unchecked Sendable {
-  // `@unchecked`: everything that changes is read and written under the simulation's gate, but `deadlock`, which only
-  // the task's own turn touches.
+  // `@unchecked`: everything that changes is read and written under the simulation's gate, but `deadlock` and
+  // `keepsTurn`, which only the task's own turn touches.
   let simulation: Simulation
   let name: String
   /// In the order in which tasks began.
@@ -15,6 +15,8 @@ final class SimulatedTask: SteppedTask, @unchecked Sendable {
   var wait: Wait?
   /// Whether the task runs beside the one that has the turn: see `Simulation.waitForTurn`.
   var isAstray = false
+  /// Whether the task is inside `Simulation.keepingTurn`.
+  var keepsTurn = false
   /// Why the last wait will never end.
   var deadlock: String?
   /// Changed by the task itself while it runs.

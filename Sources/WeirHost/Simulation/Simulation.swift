@@ -24,7 +24,14 @@ package final class Simulation: @unchecked Sendable {
   /// 2024.01.01T00:00:00, a Monday.
   package static let usualStart: Int64 = 1_704_067_200_000_000_000
 
-  package init(seed: UInt64, startingAt wallNanoseconds: Int64 = Simulation.usualStart, zone: TimeZone = .utc) {
+  /// Whether tasks also switch where they do not wait: see `offerTurn`.
+  let interleaves: Bool
+
+  package init(
+    seed: UInt64, startingAt wallNanoseconds: Int64 = Simulation.usualStart, zone: TimeZone = .utc,
+    interleaves: Bool = false
+  ) {
+    self.interleaves = interleaves
     random = SeededRandom(seed: seed)
     localZone = zone
     wallAtStart = wallNanoseconds
@@ -44,6 +51,8 @@ package final class Simulation: @unchecked Sendable {
     wait.lot = random.next()
     task.wait = wait
   }
+
+  func nextRandom() -> UInt64 { gate.withLock { random.next() } }
 
   func wake(_ task: SimulatedTask) { gate.withLock { end(&task.wait) } }
 

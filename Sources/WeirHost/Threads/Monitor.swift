@@ -22,6 +22,7 @@ package final class Monitor: Sendable {
   deinit { lock.deallocate() }
 
   package func withLock<Value, Failure: Error>(_ body: () throws(Failure) -> Value) throws(Failure) -> Value {
+    Simulation.offerTurn()
     take()
     defer { release() }
     return try body()

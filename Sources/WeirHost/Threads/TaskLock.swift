@@ -28,7 +28,10 @@ package struct TaskLock: ~Copyable {
 
   /// - Returns: false when the lock is held, by this task or another.
   package func tryTake() -> Bool {
-    holder.compareExchange(expected: 0, desired: TaskID.current.address, ordering: .sequentiallyConsistent).exchanged
+    let context = TaskContext.current
+    if context.pointee.simulated != nil { Simulation.offerTurn() }
+    return holder.compareExchange(expected: 0, desired: UInt(bitPattern: context), ordering: .sequentiallyConsistent)
+      .exchanged
   }
 
   /// Takes the lock; waits also when the task is asked to stop.

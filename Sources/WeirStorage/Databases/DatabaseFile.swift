@@ -81,7 +81,8 @@ final class DatabaseFile: Sendable {
 
   /// What cannot be removed now is, when the database is opened the next time.
   private static func remove(_ path: String, on disk: any Disk) {
-    do { try disk.remove(path) } catch { return }
+    // The last reference may go under any `Mutex`.
+    do { try Simulation.keepingTurn { try disk.remove(path) } } catch { return }
   }
 
   /// Keeps the file: the table lists it now, or may list it after a write of the manifest that failed halfway.

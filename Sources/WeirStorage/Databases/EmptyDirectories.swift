@@ -28,7 +28,7 @@ enum EmptyDirectories {
       for _ in 0..<depth {
         let path = directory + "/"
         guard !claims.contains(where: { $0.hasPrefix(path) || path.hasPrefix($0) }) else { return }
-        do { try disk.removeDirectory(directory) } catch { return }
+        do { try Simulation.keepingTurn { try disk.removeDirectory(directory) } } catch { return }
         directory = FilePath.parent(of: directory)
       }
     }
