@@ -1,5 +1,6 @@
 import WeirBuiltins
 import WeirHost
+import WeirRuntime
 import WeirServer
 import WeirTables
 
@@ -10,6 +11,7 @@ extension CommandLineTool {
   package static func runProcess(_ words: [String]) {
     SystemProcess.prepareDescriptors()
     InterruptSignal.handle()
+    CrashReport.install(program: "weir " + WeirVersion.text) { SessionContext.addRunningStatement(to: &$0) }
     BufferPool.keepFreedMemory()
     allowSearchPorts()
     #if DEBUG

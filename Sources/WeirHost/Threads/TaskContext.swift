@@ -16,6 +16,8 @@ struct TaskContext {
   var inheritedLocals: [AnyObject?] = []
   /// See `TaskID.heldEngine`.
   var heldEngine: UnsafeRawPointer?
+  /// The task whose parallel loop this thread helps with; nil in all other tasks.
+  var leader: UnsafeMutablePointer<TaskContext>?
 
   static var current: UnsafeMutablePointer<TaskContext> {
     if let known = pthread_getspecific(key) { return known.assumingMemoryBound(to: TaskContext.self) }
@@ -23,6 +25,11 @@ struct TaskContext {
     context.initialize(to: TaskContext())
     pthread_setspecific(key, context)
     return context
+  }
+
+  /// The context of the calling thread's `leader`, or its own. It allocates nothing, so a signal handler may ask.
+  static var existingLeader: UnsafeMutablePointer<TaskContext>? {
+    pthread_getspecific(key).map { $0.assumingMemoryBound(to: TaskContext.self) }.map { $0.pointee.leader ?? $0 }
   }
 
   /// Runs `body` as another task on this thread.
@@ -49,6 +56,12 @@ package struct TaskID: Hashable, Sendable {
   let address: UInt
 
   package static var current: TaskID { TaskID(address: UInt(bitPattern: TaskContext.current)) }
+
+  /// The calling task, or for a helper of a parallel loop the task that runs the loop.
+  package static var leader: TaskID {
+    let context = TaskContext.current
+    return TaskID(address: UInt(bitPattern: context.pointee.leader ?? context))
+  }
 
   /// A task-local address for the outermost stream engine that the calling task holds. It is set for each row, so it
   /// counts no references, unlike a `TaskLocal`.

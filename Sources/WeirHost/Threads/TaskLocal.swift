@@ -18,6 +18,13 @@ package struct TaskLocal<Value: AnyObject>: Sendable {
     nonmutating set { _ = slot.exchange(newValue) }
   }
 
+  /// The value in the task that the calling thread works for. Only for a report of a crash: that task may be running.
+  /// - Precondition: the variable is not inherited.
+  package var valueAtCrash: Value? {
+    guard let context = TaskContext.existingLeader, slot.index < context.pointee.locals.count else { return nil }
+    return context.pointee.locals[slot.index].map { unsafeDowncast($0, to: Value.self) }
+  }
+
   /// Runs `body` with the variable set to `value` in this task.
   package func withValue<Result: ~Copyable>(_ value: Value, _ body: () throws -> Result) rethrows -> Result {
     let outer = slot.exchange(value)

@@ -61,7 +61,9 @@ final class WorkerPool: @unchecked Sendable {
     Self.isInsideLoop = true
     while let loop = nextLoop() {
       TaskContext.current.pointee.inheritedLocals = loop.inheritedLocals
+      TaskContext.current.pointee.leader = loop.leader
       StopFlag.watching(loop.stopFlag) { loop.run() }
+      TaskContext.current.pointee.leader = nil
       TaskContext.current.pointee.inheritedLocals = []
       monitor.withLock {
         loops.removeAll { $0 === loop }
@@ -111,6 +113,7 @@ private final class ParallelLoop: @unchecked Sendable {
   /// That of the task that started the loop.
   let stopFlag = StopFlag.ofThisTask
   let inheritedLocals = TaskContext.current.pointee.inheritedLocals
+  let leader = TaskContext.current
   var helpers = 0
   /// Nil when the loop is over; a helper may hold the object a little longer.
   var body: ((Int) -> Void)?

@@ -48,6 +48,8 @@ struct ExecutionState {
   var typedStatementCount = 0
   /// The location of the latest call of a built-in, for its warnings.
   var callSpan = SourceSpan.none
+  /// The location of the running SQL statement, or else of the top-level one, for the report of a crash.
+  var statementSpan = SourceSpan.none
   var checks = CheckSchedule()
 
   /// The cells of the first segment: enough for about 1,000 nested calls.

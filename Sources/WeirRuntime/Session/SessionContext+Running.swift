@@ -129,7 +129,9 @@ extension SessionContext {
       defer { leases.end() }
       try site.services.settle()
       synchronizeVectors()
-      do { _ = try action.run(frame) } catch let error as ScriptError { throw hintingAtDatabase(error) }
+      do { _ = try frame.running(at: action.location) { try action.run(frame) } } catch let error as ScriptError {
+        throw hintingAtDatabase(error)
+      }
       output.endStatement()
     }
   }

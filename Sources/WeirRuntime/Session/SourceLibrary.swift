@@ -60,6 +60,11 @@ package final class SourceLibrary: Sendable {
     span == .none ? nil : state.withLock { $0.entries[span.file]?.text }
   }
 
+  /// The same for a signal handler, which must not wait: also nil while another thread uses the library.
+  func textAtCrash(of span: SourceSpan) -> SourceText? {
+    span == .none ? nil : state.withLockIfAvailable { $0.entries[span.file]?.text } ?? nil
+  }
+
   /// Whether a remote session wrote the text that contains `span`.
   func isRemote(_ span: SourceSpan) -> Bool {
     span != .none && state.withLock { $0.entries[span.file]?.isRemote == true }
