@@ -556,3 +556,14 @@ def test_bad_input(cluster: Cluster) -> None:
         cluster.controller.run("startDataNode(`NODE2)")
     cluster.controller.run("startDataNode(`NODE2)")
     assert cluster.client("NODE2").run("getNodeAlias()") == "NODE2"
+
+
+def test_a_backup_on_a_node_has_the_whole_home(cluster: Cluster, tmp_path: Path) -> None:
+    (tmp_path / "files").mkdir()
+    node = cluster.start("--home", cluster.home, "--allow-files", tmp_path / "files").client("NODE1")
+    node.run("login('admin', '123456'); t = table(1 2 as d); 0")
+    node.run("database('dfs://a', VALUE, 1 2).createPartitionedTable(t, `t, `d).tableInsert(t)")
+    node.run(f"backupHome('{tmp_path}/files/copy'); 0")
+    query = [BINARY, "--home", tmp_path / "files/copy", "-c", "exec count(*) from loadTable('dfs://a', `t)"]
+    assert subprocess.run(query, capture_output=True, text=True).stdout == "2\n"
+    assert (tmp_path / "files/copy/cluster/NODE2").is_dir()

@@ -46,6 +46,7 @@ final class ClusterService: @unchecked Sendable {
     settings.notify = controller.notices.report
     settings.connector = controller.settings.connector
     settings.remote = controller.settings.remote
+    settings.controller = { [weak controller] in controller }
     settings.commonLogins = controller.logins
     settings.commonDatabases = home == nil ? settings.databases(on: MemoryDisk()) : controller.databases
     return settings

@@ -2,11 +2,13 @@ import WeirHost
 import WeirStorage
 
 extension Site {
-  /// Copies the home, with every row that was acknowledged before this call.
+  /// Copies the home, with every row that was acknowledged before this call. A node of a served cluster copies the
+  /// home of its controller, of which its own is a part.
   /// - Parameter check: called between two steps; its error stops the backup.
   package func backUpHome(
     to target: String, check: @escaping () throws -> Void = { try Interruption.check() }
   ) throws -> HomeBackup.Report {
+    if let controller = settings.controller?() { return try controller.backUpHome(to: target, check: check) }
     try services.writeQueuedRows()
     let home = FilePath.join(settings.directory, "")
     for case let folder? in Set([settings.persistenceDirectory, settings.offsetDirectory])

@@ -14,6 +14,8 @@ package struct SiteSettings: Sendable {
   package var databaseDisk: (any Disk)?
   /// The catalog of `dfs://` databases that a served node shares with other sites; nil for that of its own home.
   package var commonDatabases: DatabaseCatalog?
+  /// Gives the controller, on a served node, whose files lie in the controller's home.
+  package var controller: (@Sendable () -> Site?)?
   /// The accounts of the controller, on a served node; nil for accounts of its own.
   package var commonLogins: RemoteLogins?
   /// Prints notices. In the settings of a `Site` it also sends them to the client that the calling task works for.
