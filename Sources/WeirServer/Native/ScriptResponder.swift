@@ -124,7 +124,11 @@ final class ScriptResponder: Sendable {
   private func startSession(_ credentials: RestCredentials?, _ reply: inout Reply) throws -> ScriptSession {
     let session = ScriptSession(owner: credentials?.user, port.server, client)
     guard let credentials else { return session }
-    try perform(in: session, &reply, isTimed: false) { try $0.logIn(credentials.user, password: credentials.password) }
+    do {
+      try perform(in: session, &reply, isTimed: false) {
+        try $0.logIn(credentials.user, password: credentials.password)
+      }
+    } catch  where port.server.resources.isStopping { throw ServerRefusal.stopping }
     return session
   }
 

@@ -20,10 +20,14 @@ final class RestSession: Sendable {
     remote.context.prefersTimeSeries = true
   }
 
-  /// - Throws: `RestFailure.authentication`, after the delay.
-  func logIn(_ credentials: RestCredentials) throws(RestFailure) {
-    do { try remote.logIn(credentials.user, password: credentials.password) } catch {
-      guard let obstacle = port.server.site.logins.obstacle(for: credentials.user) else { throw .authentication }
+  /// - Throws: `RestFailure.authentication`, after the delay; `.interrupted` when the server stops.
+  func logIn(_ credentials: RestCredentials) throws {
+    do { try remote.logIn(credentials.user, password: credentials.password) } catch
+      where ScriptError(error, at: .none).kind != .interrupted
+    {
+      guard let obstacle = port.server.site.logins.obstacle(for: credentials.user) else {
+        throw RestFailure.authentication
+      }
       throw RestFailure(code: RestFailure.authentication.code, obstacle.text)
     }
   }
@@ -33,7 +37,7 @@ final class RestSession: Sendable {
     let user = request.text("user").isEmpty ? "root" : request.text("user")
     let isDefault = request.text("password").isEmpty && !port.server.site.logins.areRequired
     let password = isDefault ? RemoteLogins.defaultPasswords["root"] ?? "" : request.text("password")
-    try logIn(RestCredentials(user: user, password: password))
+    do { try logIn(RestCredentials(user: user, password: password)) } catch { throw failure(error) }
   }
 
   /// - Parameters:
