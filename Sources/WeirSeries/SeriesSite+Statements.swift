@@ -11,6 +11,8 @@ extension SeriesSite: TimeSeriesStatements {
     return InformationSchema.names.contains(name) || isKnown(name)
   }
 
+  package func hadDatabase(_ name: String) -> Bool { lock.withLock { droppedNames.contains(name.lowercased()) } }
+
   package func hasTable(_ name: String, in session: SessionContext) -> Bool {
     session.timeSeriesDatabase.map { hasTable(name.lowercased(), in: $0) } ?? false
   }
@@ -136,7 +138,8 @@ extension SeriesSite: TimeSeriesStatements {
         if session.isPortable { try requirePortable(query.statement, in: session) }
         let isFine = (isInserted || !query.setOperations.isEmpty) && query.selectsFineTime(among: variables)
         var context = QueryContext(self, session, variables, isFine ? .nanoseconds : precision(of: query, in: session))
-        context.sources = QuerySources(query, context)
+        context.sources = QuerySources(query, context, after: session.statement?.seriesVersions as? QuerySources)
+        session.statement?.seriesVersions = context.sources
         context.spillingSession = session
         return context
       }
@@ -181,6 +184,8 @@ extension SeriesSite: TimeSeriesStatements {
       case .query(let query, let variables): try stored(query, variables)
       case .table(let name): try stored(try everything(of: name, in: session), [:])
       }
+    // The rows are read, and their snapshots would make the insert copy what it could change in place.
+    session.statement?.seriesVersions = nil
     let filled = try withLock(on: scope, reads: false) { () -> [String] in
       let found = try target()
       try BulkInsert(self, session, zone: zone).insert(new, into: found, columns: columns.isEmpty ? nil : columns)

@@ -16,6 +16,7 @@ package final class SeriesSite: @unchecked Sendable {
   let catalog: FunctionCatalog
   /// In the order of their creation. Other tasks may have claims on them, so only names and options can be read.
   private(set) var listedDatabases: [SeriesDatabase] = []
+  private(set) var droppedNames: Set<String> = []
   /// All databases, when their claims have ended.
   var databases: [SeriesDatabase] {
     lock.wait(for: .all)
@@ -131,6 +132,8 @@ package final class SeriesSite: @unchecked Sendable {
     on scope: SeriesLock.Scope, reads: Bool = true, _ body: () throws -> Value
   ) throws -> Value {
     var hasFeeds = false
+    // A statement that fails may have committed rows. Its own error is the one to report.
+    defer { if hasFeeds { try? deliveries.deliver() } }
     let value = try lock.withLock(on: scope) {
       lock.holder.statementDepth += 1
       defer {
@@ -149,7 +152,7 @@ package final class SeriesSite: @unchecked Sendable {
       return value
     }
     // A handler of a subscription that the statement itself runs has to wait for its end.
-    if hasFeeds { try deliveries.deliver() }
+    if exchange(&hasFeeds, with: false) { try deliveries.deliver() }
     return value
   }
 
@@ -354,6 +357,7 @@ package final class SeriesSite: @unchecked Sendable {
     }
     removeTopics { $0.database == database.name }
     listedDatabases.removeAll { $0 === database }
+    droppedNames.insert(database.name.lowercased())
     database.removeAll()
     endFeedsOfDroppedTables()
     (dropCount, schemaVersion) = (dropCount + 1, schemaVersion + 1)

@@ -71,7 +71,7 @@ import WeirTables
     // Not through the coordinator of the others.
     { try $0.parts[1].append(try rows([2], 20)) },
     { table in
-      try table.updateJoined([0, 1, 2], .update) {
+      try table.update(.update, choosing: { _ in [0, 1, 2] }) {
         $0.columns[1] = try $0.columns[1].replacing([0, $0.rowCount - 1], with: try numbers(.int, [7, 8])); return nil
       }
     },
@@ -80,13 +80,16 @@ import WeirTables
     { _ = try $0.append(try rows([Int](repeating: 1, count: 12) + [2, 3], 40)) },
     { _ = try $0.append(try rows([Int](repeating: 2, count: 9) + [1] + [Int](repeating: 3, count: 8), 60)) },
     { table in
-      try table.updateJoined([0, 1, 2], .update) {
+      try table.update(.update, choosing: { _ in [0, 1, 2] }) {
         $0.columns[3] = try texts(.string, (0..<$0.rowCount).map { "new \($0)" }); return nil
       }
     },
-    { table in try table.updateJoined([1, 2], .delete) { snapshot in (0..<snapshot.rowCount).filter { $0 % 3 != 0 } } },
     { table in
-      try table.updateJoined([0, 1, 2], .addColumnByUpdate) {
+      try table.update(.delete, choosing: { _ in [1, 2] }) { snapshot in (0..<snapshot.rowCount).filter { $0 % 3 != 0 }
+      }
+    },
+    { table in
+      try table.update(.addColumnByUpdate, choosing: { _ in [0, 1, 2] }) {
         $0.names.append("extra")
         $0.columns.append(try numbers(.long, Array(1...$0.rowCount)))
         return nil
@@ -94,7 +97,7 @@ import WeirTables
     },
     { _ = try $0.append(try rows([3, 2, 1], 80, extra: true)) },
     { table in
-      try table.updateJoined([0, 2], .update) {
+      try table.update(.update, choosing: { _ in [0, 2] }) {
         $0.columns[4] = try $0.columns[4].replacing([1, $0.rowCount - 1], with: try numbers(.long, [-1, -2]));
         return nil
       }
@@ -130,7 +133,9 @@ import WeirTables
     { table in
       try transaction {
         try table.append(try rows([2, 3], 160, extra: true))
-        try table.updateJoined([1, 2], .delete) { snapshot in (0..<snapshot.rowCount).filter { $0 % 2 != 0 } }
+        try table.update(.delete, choosing: { _ in [1, 2] }) { snapshot in
+          (0..<snapshot.rowCount).filter { $0 % 2 != 0 }
+        }
         try patch(table.parts[0])
       }
     },

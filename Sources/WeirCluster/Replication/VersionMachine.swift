@@ -193,6 +193,6 @@ final class VersionReplicator: ChangeSink, @unchecked Sendable {
   }
 
   func deferredChange(of table: Table, before: TableSnapshot) throws -> any DeferredChange {
-    throw KernelError.unsupported("a replicated table cannot be changed in a `transaction`")
+    throw Table.replicatedInTransaction
   }
 }

@@ -81,6 +81,22 @@ package struct ReaderGate: ~Copyable, @unchecked Sendable {
     return try body()
   }
 
+  /// The gate as one task holds it outside of `read` and `write`.
+  package struct Hold {
+    /// Nil for a writer.
+    fileprivate let lane: Lane?
+  }
+
+  /// Takes the gate until `release`, for a task that needs several gates at once.
+  package func hold(forWriting: Bool) -> Hold {
+    if forWriting { lockForWriting() }
+    return Hold(lane: forWriting ? nil : lockForReading())
+  }
+
+  package func release(_ hold: Hold) {
+    if let lane = hold.lane { pthread_mutex_unlock(lane) } else { unlockAfterWriting() }
+  }
+
   @usableFromInline
   func lockForWriting() {
     pthread_mutex_lock(lock)

@@ -36,7 +36,7 @@ final class StoredChange {
 
   private var rowCount: Int { starts[starts.count - 1] }
 
-  /// - Parameter isJoined: whether `compute` reads a join in place of the rows that it is given.
+  /// - Parameter isJoined: whether `compute` joins the rows that it is given, and so needs all at once.
   func run(isJoined: Bool, _ compute: Compute) throws {
     let session = frame.session
     let budget = PartBudget(session, bytesMax: .max)

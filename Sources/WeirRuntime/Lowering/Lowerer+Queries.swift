@@ -358,32 +358,34 @@ extension Lowerer {
     } catch { return failedAction(ScriptError(error, at: span)) }
     capture(collector, scope, at: span)
     switch statement.kind {
-    case .insert(let insert): return lowerInsert(insert, scope, at: span)
-    case .update(let update): return lowerUpdate(update, scope, collector.names, at: span)
-    case .delete(let delete): return lowerDelete(delete, scope, collector.names, at: span)
+    case .insert(let insert): return lowerInsert(insert, scope, collector, at: span)
+    case .update(let update): return lowerUpdate(update, scope, collector, at: span)
+    case .delete(let delete): return lowerDelete(delete, scope, collector, at: span)
     default: return failedAction(.unsupported, "this statement cannot be run yet", at: span)
     }
   }
 
   private func lowerUpdate(
-    _ update: UpdateStatement, _ scope: Scope, _ names: Set<String>, at span: SourceSpan
+    _ update: UpdateStatement, _ scope: Scope, _ words: NameCollector, at span: SourceSpan
   ) -> Action {
     UpdateTableAction(
       update, table: lowerChangedTable(update.table, scope), qualifier: tableName(update.table),
       source: update.source.map { lowerSource($0, scope) },
-      scope: scope, names: names, span: span)
+      scope: scope, words: words, span: span)
   }
 
   private func lowerDelete(
-    _ delete: DeleteStatement, _ scope: Scope, _ names: Set<String>, at span: SourceSpan
+    _ delete: DeleteStatement, _ scope: Scope, _ words: NameCollector, at span: SourceSpan
   ) -> Action {
     DeleteAction(
       delete, table: lowerChangedTable(delete.table, scope), qualifier: tableName(delete.table),
       source: delete.source.map { lowerSource($0, scope) },
-      scope: scope, names: names, span: span)
+      scope: scope, words: words, span: span)
   }
 
-  private func lowerInsert(_ insert: InsertStatement, _ scope: Scope, at span: SourceSpan) -> Action {
+  private func lowerInsert(
+    _ insert: InsertStatement, _ scope: Scope, _ words: NameCollector, at span: SourceSpan
+  ) -> Action {
     guard insert.targets.count == 1, insert.targets[0].subtable == nil else {
       return failedAction(.unsupported, "an insert into tables of a time-series database cannot be run yet", at: span)
     }
@@ -403,6 +405,7 @@ extension Lowerer {
       let parameters: [[ColumnParameter?]] = hasParameters ? groups.map { $0.map { ColumnParameter($0, scope) } } : []
       let action = InsertAction(
         table: table, columns: columns, values: nodes, parameters: parameters, query: nil, span: span)
+      action.isCompound = words.subqueries.count > 1
       let names = (groups.first ?? []).map { value -> String in
         if case .member(_, let member)? = value?.kind { member.columnName ?? "" } else { value?.plainName ?? "" }
       }

@@ -136,7 +136,7 @@ extension Lowerer {
   /// What columns of `d.t` are qualified with where it has no other name.
   func timeSeriesTableName(_ expression: Expression) -> String? {
     guard case .member(let base, let member) = expression.kind, case .name(let database) = base.kind,
-      !database.isQualified, isDatabase(database.text)
+      !database.isQualified, isQualifier(database.text)
     else { return nil }
     switch member {
     case .name(let name): return name.text
@@ -205,17 +205,30 @@ extension Lowerer {
   private func isPlain(_ name: QualifiedName) -> Bool { name.parts.count == 1 && !name.last.text.contains("/") }
 
   private func isDatabase(_ name: String) -> Bool {
-    if unitDatabases.contains(name.lowercased()) || session.timeSeries?.hasDatabase(name) == true { return true }
+    if unitDatabases.contains(name.lowercased()) { return true }
+    let exists = foundDatabases[name] ?? (session.timeSeries?.hasDatabase(name) == true)
+    foundDatabases[name] = exists
+    if exists { return true }
     // For TDengine's clients a name without another meaning is a database, perhaps a missing one.
-    return session.prefersTimeSeries && !isSchema(name) && !session.globals.isDefined(name)
-      && session.shared.value(name) == nil && session.modules.module(name) == nil
+    return session.prefersTimeSeries && hasNoOtherMeaning(name)
+  }
+
+  /// Whether the word before the name of a table means a database. It still does after a drop: another session may be
+  /// about to create the database again, and a function keeps the meaning that it was lowered with.
+  private func isQualifier(_ name: String) -> Bool {
+    isDatabase(name) || session.timeSeries?.hadDatabase(name) == true && hasNoOtherMeaning(name)
+  }
+
+  private func hasNoOtherMeaning(_ name: String) -> Bool {
+    !isSchema(name) && !session.globals.isDefined(name) && session.shared.value(name) == nil
+      && session.modules.module(name) == nil
   }
 
   /// `t` while a time-series database is in use and no variable has the name, `db.t`.
   private func isTimeSeriesName(_ name: QualifiedName, _ scope: Scope) -> Bool {
     switch name.parts.count {
     case 1: usesTimeSeries && !name.last.text.contains("/") && !hidesTable(name.last.text, scope)
-    case 2: isDatabase(name.parts[0].text) && !hidesTable(name.parts[0].text, scope)
+    case 2: !hidesTable(name.parts[0].text, scope) && isQualifier(name.parts[0].text)
     default: false
     }
   }
@@ -431,10 +444,15 @@ final class SnapshotNode: Node {
   }
 
   override func eval(_ frame: Frame) throws -> Cell {
-    let value = try table.eval(frame)
-    guard value.segmentedTable != nil else { return .table(Table(try QuerySource.snapshot(value, at: span))) }
-    // The query reads the columns that it needs, partition by partition.
-    return value
+    let value = try frame.table(table)
+    do {
+      if let table = value.table { return .table(Table(try frame.snapshot(of: table))) }
+      // The query reads the columns that it needs, partition by partition.
+      if let table = value.segmentedTable, let view = try frame.partitions(of: value) {
+        return Cell(object: PartitionChoice(table, .version(view)), kind: .resource)
+      }
+    } catch { throw placed(error) }
+    return .table(Table(try QuerySource.snapshot(value, at: span)))
   }
 }
 
@@ -453,7 +471,14 @@ final class TimeSeriesAction: Action {
 
   override func run(_ frame: Frame) throws -> Completion {
     do {
-      let run = { try self.series.run(self.statement, try self.variables.values(frame), in: frame.session) }
+      let run = {
+        // Its subqueries must not take the versions of a statement that has called its function.
+        try frame.inStatement(if: frame.session.statement != nil) {
+          try frame.running(at: self.span) {
+            try self.series.run(self.statement, try self.variables.values(frame), in: frame.session)
+          }
+        }
+      }
       // A stream or view that the statement creates is stored with the rules of today.
       let value: Cell =
         switch statement.kind {
@@ -490,7 +515,7 @@ final class TimeSeriesInsertAction: Action {
     let rows = try source(frame)
     do {
       try frame.session.followingRules(at: span) {
-        try series.insert(rows, into: table, columns: columns, in: frame.session)
+        try frame.inStatement { try series.insert(rows, into: table, columns: columns, in: frame.session) }
       }
     } catch { throw placed(error) }
     return .normal
@@ -539,7 +564,11 @@ final class TimeSeriesQueryNode: Node, SpillingNode {
 
   private func select(_ frame: Frame) throws -> Cell {
     try frame.session.followingRules(at: span) {
-      try series.select(query, try variables.values(frame), maySpill: maySpill, in: frame.session)
+      try frame.inStatement {
+        try frame.running(at: span) {
+          try series.select(query, try variables.values(frame), maySpill: maySpill, in: frame.session)
+        }
+      }
     }
   }
 }
@@ -577,6 +606,8 @@ final class TimeSeriesTableNode: Node {
   }
 
   override func eval(_ frame: Frame) throws -> Cell {
-    do { return .table(try series.table(name, in: frame.session)) } catch { throw placed(error) }
+    do { return .table(try frame.inStatement { try series.table(name, in: frame.session) }) } catch {
+      throw placed(error)
+    }
   }
 }

@@ -23,6 +23,9 @@ package final class Lowerer {
   var sharedNames: Set<String> = []
   /// Time-series databases that earlier statements of this unit make, in small letters.
   var unitDatabases: Set<String> = []
+  /// Whether a time-series database existed when its name was first met. Another session may create or drop it, and all
+  /// parts of a statement have to be lowered for the same answer.
+  var foundDatabases: [String: Bool] = [:]
   /// Time-series tables that statements of the unit make.
   var unitTables: Set<String> = []
   /// Whether an earlier statement of this unit uses a time-series database.

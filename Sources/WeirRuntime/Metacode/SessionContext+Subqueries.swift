@@ -8,10 +8,14 @@ extension SessionContext {
     _ code: CodeObject, timeSeries select: (SelectStatement, CapturedVariables) throws -> Cell
   ) throws -> Cell {
     try run(code, lowered: { $0.lowerContent(code.content, $1) }) { runnable, frame, _ in
-      guard case .value(let node) = runnable, let series = node as? TimeSeriesQueryNode else {
-        return try runnable.run(frame)
+      func run() throws -> Cell {
+        guard case .value(let node) = runnable, let series = node as? TimeSeriesQueryNode else {
+          return try runnable.run(frame)
+        }
+        return try followingRules(at: series.span) { try select(series.query, try series.variables.values(frame)) }
       }
-      return try followingRules(at: series.span) { try select(series.query, try series.variables.values(frame)) }
+      guard let statement else { return try run() }
+      return try statement.lending(to: frame, run)
     }
   }
 }

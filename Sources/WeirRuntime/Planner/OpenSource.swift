@@ -28,21 +28,29 @@ package final class OpenSource {
     self.init(.rows(rows), layout: rows.withoutRows, name: name, span: span)
   }
 
-  /// - Parameter defersSubqueries: whether a subquery may wait for the conditions of the query around it.
-  package static func open(_ source: QuerySource, defersSubqueries: Bool = true, _ frame: Frame) throws -> OpenSource {
+  /// - Parameters:
+  ///   - first: the rows of the first table, where the caller has them already.
+  ///   - defersSubqueries: whether a subquery may wait for the conditions of the query around it.
+  package static func open(
+    _ source: QuerySource, first: SourceRows? = nil, defersSubqueries: Bool = true, _ frame: Frame
+  ) throws -> OpenSource {
     try NestingLimit.checkStack("the joins are nested too deeply")
     switch source {
     case .table(let node, let name):
+      if var rows = first {
+        rows.rename(to: name)
+        return OpenSource(rows, name: name, span: node.span)
+      }
       do {
         if defersSubqueries, frame.session.plansQueries, let table = try DerivedTable.open(node, name: name, frame) {
           return table
         }
-        return try open(try node.eval(frame), name: name, at: node.span, frame)
+        return try open(try frame.table(node), name: name, at: node.span, frame)
       } catch { throw ScriptError(error, at: node.span) }
     case .join(let join):
       // The columns of these joins are found by running them without rows, which needs the types of both sides.
       let defers = defersSubqueries && join.window == nil && !join.mergesKeys
-      let left = try open(join.left, defersSubqueries: defers, frame)
+      let left = try open(join.left, first: first, defersSubqueries: defers, frame)
       let right = try open(join.right, defersSubqueries: defers, frame)
       do {
         let terms = try JoinTerms(join, left.layout, right.layout, frame)
@@ -56,20 +64,10 @@ package final class OpenSource {
     _ value: borrowing Cell, name: String?, at span: SourceSpan, _ frame: Frame
   ) throws -> OpenSource {
     if let files = try TextAsTable.files(value, frame.session) { return try open(files, name: name, at: span, frame) }
-    guard let view = try value.segmentedTable?.partitions() else {
+    guard let view = try frame.partitions(of: value) else {
       return OpenSource(try QuerySource.rows(value, name, at: span, frame), name: name, span: span)
     }
     return OpenSource(.segments(view), layout: SourceRows(view.shape, name: name), name: name, span: span)
-  }
-
-  /// A copy of the source with all partitions of its first table as one table.
-  func readingFirstTableWhole() throws -> OpenSource {
-    switch kind {
-    case .rows, .subquery: self
-    case .segments(let view): OpenSource(try SegmentSource(view, name: name).rows(), name: name, span: span)
-    case .join(let join, let terms, let left, let right):
-      OpenSource(.join(join, terms, try left.readingFirstTableWhole(), right), layout: layout, name: name, span: span)
-    }
   }
 
   /// The rows of its largest table.

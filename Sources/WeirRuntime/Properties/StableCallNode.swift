@@ -4,7 +4,7 @@ import WeirTables
 /// A call of a `Stability.stable` function in a query. All such calls of one run see the same time, in whichever part
 /// of the rows they are evaluated.
 final class StableCallNode: Node {
-  private let call: Node
+  let call: Node
   private let run: SubqueryResults
 
   init(_ call: Node, _ run: SubqueryResults) {

@@ -12,11 +12,13 @@ final class DeleteAction: Action {
   let scope: Scope
   /// Of the query that finds the rows.
   private let plans: QueryPlans
+  /// Whether the statement has a join or a subquery.
+  private let isCompound: Bool
 
-  /// - Parameter names: all words of the statement.
+  /// - Parameter words: all words of the statement.
   init(
     _ statement: DeleteStatement, table: Node, qualifier: String?, source: QuerySource?, scope: Scope,
-    names: Set<String>, span: SourceSpan
+    words: NameCollector, span: SourceSpan
   ) {
     self.statement = statement
     self.table = table
@@ -30,13 +32,18 @@ final class DeleteAction: Action {
       query.having = statement.having
       query.items = [SelectItem(expression: Expression(.quotedColumn(RowNumberColumn.name)))]
     }
-    plans = QueryPlans(query, scope, names: names)
+    plans = QueryPlans(query, scope, names: words.names)
+    isCompound = source != nil || words.hasSubquery
     plans.changeGuard = ChangeGuard(conditions: statement.conditions + [statement.having].compactMap(\.self), at: span)
     super.init(span: span)
   }
 
   override func run(_ frame: Frame) throws -> Completion {
-    let value = try self.table.eval(frame)
+    try frame.running(at: span) { try frame.inStatement(if: isCompound) { try change(frame) } }
+  }
+
+  private func change(_ frame: Frame) throws -> Completion {
+    let value = isCompound ? try frame.table(table) : try table.eval(frame)
     do {
       try source?.requireFirst(value, of: "delete", frame)
       try source?.requireEqualOrLeftJoin()
@@ -48,25 +55,23 @@ final class DeleteAction: Action {
         throw ScriptError(
           .type, "`delete` takes rows from a table, got \(ValueDescription.short(value))", at: self.table.span)
       }
-      let isPlain = source == nil && statement.grouping == nil
+      let isPlain = !isCompound && statement.grouping == nil
       let removed =
         try isPlain
         ? plans.withKey(of: table, name: qualifier, frame) { try table.removeRow(withKey: $0, count: $1) } : nil
       frame.session.matchedRowCount =
         try removed
         ?? table.removeRows { snapshot in
-          var rows = SourceRows(snapshot, name: qualifier)
-          if table.kind.overwrites { rows.keyed = KeyedRows(table: table, snapshot: snapshot) }
-          return try chosenRows(of: rows, isPartitioned: false, frame)
+          defer { if isCompound { frame.statement?.endReading() } }
+          return try chosenRows(of: SourceRows(snapshot, of: table, name: qualifier), isPartitioned: false, frame)
         }
     } catch { throw placed(error) }
     return .normal
   }
 
   private func delete(from table: any SegmentedTable, _ frame: Frame) throws {
-    let choose = { view in
-      try self.source == nil ? self.plans.partitions(of: view, name: self.qualifier, frame) : view.all
-    }
+    let chooser = PartitionChooser(table, plans, frame)
+    let choose = { try chooser.partitions(of: $0, name: self.qualifier, prunes: self.source == nil) }
     frame.session.matchedRowCount = 0
     if let table = table as? DatabaseTable { return try delete(from: table, choosing: choose, frame) }
     try table.update(.delete, choosing: choose) { snapshot in
@@ -77,7 +82,9 @@ final class DeleteAction: Action {
     }
   }
 
-  private func delete(from table: DatabaseTable, choosing choose: (any PartitionView) throws -> [Int], _ frame: Frame)
+  private func delete(
+    from table: DatabaseTable, choosing choose: (any PartitionView) throws -> [Int], _ frame: Frame
+  )
     throws
   {
     var count = 0
@@ -96,14 +103,14 @@ final class DeleteAction: Action {
   private static func rows(below count: Int, without gone: [Int]?) -> [Int] {
     guard let gone else { return [] }
     var isGone = [Bool](repeating: false, count: count)
-    for row in gone where row >= 0 && row < count { isGone[row] = true }
+    for row in gone where row >= 0 { isGone[row] = true }
     return isGone.indices.filter { !isGone[$0] }
   }
 
   /// The rows of the table that go; nil for all. In a join a row can be met more than once, and -1 stands for none.
   /// - Parameter isPartitioned: the conditions have chosen partitions already.
   private func chosenRows(of own: SourceRows, isPartitioned: Bool, _ frame: Frame) throws -> [Int]? {
-    var rows = try source?.rows(frame, numbersFirstTable: true) ?? own
+    var rows = try source?.rows(frame, first: own) ?? own
     if statement.grouping == nil {
       let execution = QueryExecution(try plans.plan(changing: rows, frame, isPartitioned: isPartitioned), rows, frame)
       try execution.filterSource()

@@ -14,6 +14,8 @@ final class InsertAction: Action {
   private let row: [Node?]
   /// The names of the variables and columns in the first group, until their order has been checked.
   var valueNames: [String]?
+  /// Whether the values have several subqueries.
+  var isCompound = false
 
   init(
     table: Node, columns: [String], values: [[Node?]], parameters: [[ColumnParameter?]] = [], query: Node?,
@@ -37,7 +39,9 @@ final class InsertAction: Action {
     do {
       if valueNames != nil { try checkOrderOfValues(table, frame) }
       // Rows that replace others of their key are not new.
-      let inserted = row.isEmpty ? try insertOtherForm(frame, table) : try insertRow(frame, table)
+      let inserted = try frame.running(at: span) {
+        row.isEmpty || isCompound ? try insertOtherForm(frame, table) : try insertRow(frame, table)
+      }
       frame.state.pointee.session._withUnsafeGuaranteedRef { $0.matchedRowCount = inserted }
     } catch { throw placed(error) }
     return .normal
@@ -51,8 +55,11 @@ final class InsertAction: Action {
       if let spilled = value.spilledResult { return try spilled.append(to: table) { try prepared($0, table) } }
       return try insert(try QuerySource.snapshot(value, at: query.span).columns, table)
     }
-    if values.count > 1 { return try insert(try rowGroups(frame, table), table) }
-    return try table.appendValues(try completed(try group(frame, table), table))
+    if values.count > 1 {
+      return try insert(try frame.inStatement(if: isCompound) { try rowGroups(frame, table) }, table)
+    }
+    return try table.appendValues(
+      try completed(try frame.inStatement(if: isCompound) { try group(frame, table) }, table))
   }
 
   /// Warns when the columns of a table are in another order than those that they go into.

@@ -11,6 +11,8 @@ final class JoinCallNode: Node {
   }
 
   override func eval(_ frame: Frame) throws -> Cell {
-    do { return .table(try QuerySource.join(join).rows(frame).table()) } catch { throw placed(error) }
+    do { return .table(try frame.inStatement { try QuerySource.join(join).rows(frame).table() }) } catch {
+      throw placed(error)
+    }
   }
 }

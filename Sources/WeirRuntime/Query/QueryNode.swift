@@ -1,3 +1,4 @@
+import WeirHost
 import WeirSyntax
 import WeirTables
 
@@ -14,6 +15,8 @@ package final class QueryNode: Node {
   package let plans: QueryPlans
   /// Whether the query has a join, a subquery as its table, or a subquery in its conditions.
   let needsPlanner: Bool
+  /// Whether it may open more than one table.
+  private let isCompound: Bool
   /// The plans of the same items, grouped by `ownerColumn`: for the aggregate of a decorrelated subquery.
   private(set) lazy var plansByOwner = plans.changed { statement in
     let key = SelectItem(expression: Expression(.quotedColumn(QueryNode.ownerColumn), span: span), span: span)
@@ -44,9 +47,8 @@ package final class QueryNode: Node {
     plans = QueryPlans(statement, scope, names: words.names, outer: outer)
     plans.namesResults = true
     needsPlanner = source.map { QueryNode.needsPlanner(statement, $0, words) } ?? false
-    if case .table(let table, let name)? = source, !needsPlanner, commonTables.isEmpty, others.isEmpty,
-      Shortcut.keyLookups.isOn, KeyLookup.canPlan(statement)
-    {
+    isCompound = needsPlanner || words.hasSubquery || !commonTables.isEmpty || !others.isEmpty
+    if case .table(let table, let name)? = source, !isCompound, Shortcut.keyLookups.isOn, KeyLookup.canPlan(statement) {
       keyedTable = ChildList([table])
       keyedName = name
     } else {
@@ -94,7 +96,12 @@ package final class QueryNode: Node {
 
   override func eval(_ frame: Frame) throws -> Cell {
     if keyedTable.count == 1, !frame.isWatched {
-      let table = try keyedTable[0].eval(frame)
+      let isNested = frame.statement != nil
+      let table = isNested ? try frame.table(keyedTable[0].takeUnretainedValue()) : try keyedTable[0].eval(frame)
+      // A look-up reads the present rows, and tells nobody which.
+      if isNested || TableTransaction.isRunning, frame.needsSnapshot(of: table) {
+        return try run(frame, from: table)
+      }
       return try plans.recentAnswer(in: table, frame) ?? plans.lookUp(in: table, name: keyedName, frame)
         ?? run(frame, from: table)
     }
@@ -116,6 +123,15 @@ package final class QueryNode: Node {
 
   /// - Parameter table: what stands behind `from`, when that is known already.
   private func run(_ frame: Frame, from table: borrowing Cell) throws -> Cell {
+    try frame.running(at: span) {
+      guard isCompound, frame.statement == nil else { return try runClauses(frame, from: table) }
+      var value = Cell.missing
+      try KernelError.rereading { value = try frame.inStatement(rereads: true) { try runClauses(frame, from: table) } }
+      return value
+    }
+  }
+
+  private func runClauses(_ frame: Frame, from table: borrowing Cell) throws -> Cell {
     try running {
       for table in commonTables {
         try table.fill(frame, seeing: scope.commonTables)
@@ -135,7 +151,8 @@ package final class QueryNode: Node {
   }
 
   private func result(_ frame: Frame, from table: borrowing Cell) throws -> (QueryResult, QueryPlan) {
-    try KernelError.rereading {
+    if frame.statement?.rereads == true { return try resultAtOnce(frame, from: table) }
+    return try KernelError.rereading {
       try resultAtOnce(frame, from: table)
     }
   }
@@ -149,6 +166,15 @@ package final class QueryNode: Node {
     case .segments(let segments, let plan):
       if plans.outer?.isActive == true { return (try QueryExecution(plan, segments.rows(), frame).run(), plan) }
       return (try SegmentExecution.result(plan, segments, frame, for: reader), plan)
+    case .tracked(let table, let snapshot, let name):
+      var rows = SourceRows(snapshot, of: table, name: name)
+      let query = QueryExecution(try plans.plan(for: rows, frame.session), rows, frame)
+      try query.filterSource()
+      table.trackingTransaction?.noteRead(query.rows.parts[0], of: snapshot, in: table)
+      rows.parts = query.rows.parts
+      rows.rowCount = query.rows.rowCount
+      rows.keyed = nil
+      return (try QueryExecution.result(query.plan.ofFilteredRows, rows, frame, for: reader), query.plan)
     case .rows(let rows):
       let plan = try plans.plan(for: rows, frame.session)
       if plans.outer?.isActive == true { return (try QueryExecution(plan, rows, frame).run(), plan) }

@@ -10,16 +10,17 @@ package indirect enum QuerySource {
   /// The opened source of a query.
   enum Opened {
     case rows(SourceRows)
+    /// A table of which a transaction has to know the rows that the query selects.
+    case tracked(Table, TableSnapshot, name: String?)
     /// Partitions, with the plan of the query for their columns.
     case segments(SegmentSource, QueryPlan)
   }
 
   /// All rows, in the order in which the joins are written.
-  /// - Parameter numbersFirstTable: whether the first part has to count the rows of the whole first table, as `update`
-  ///   and `delete` need it. None of its partitions is left out then.
-  func rows(_ frame: Frame, numbersFirstTable: Bool = false) throws -> SourceRows {
-    var source = try OpenSource.open(self, frame)
-    if numbersFirstTable { source = try source.readingFirstTableWhole() }
+  /// - Parameter first: the rows that an `update` or `delete` has locked. They stand for the first table, so that the
+  ///   first part of the result has their numbers.
+  func rows(_ frame: Frame, first: SourceRows? = nil) throws -> SourceRows {
+    let source = try OpenSource.open(self, first: first, frame)
     do {
       let plan = try LogicalPlan(source, frame).rewritten(where: [], reading: nil, frame)
       return try PlanExecution(frame).rows(plan).sourceRows(source.layout, in: .rows, frame)
@@ -37,6 +38,7 @@ package indirect enum QuerySource {
       let opened = try QuerySource.open(node, name, plans, frame, table)
       switch opened {
       case .rows(let rows): profile.add(rows: rows.rowCount)
+      case .tracked(_, let snapshot, _): profile.add(rows: snapshot.rowCount)
       case .segments(let segments, _): segments.describe(in: profile)
       }
       return opened
@@ -48,10 +50,14 @@ package indirect enum QuerySource {
   private static func open(
     _ node: Node, _ name: String?, _ plans: QueryPlans, _ frame: Frame, _ table: borrowing Cell
   ) throws -> Opened {
-    var value = table.isMissing ? try node.eval(frame) : table.copy()
+    var value = table.isMissing ? try frame.table(node) : table.copy()
     do {
       if let files = try TextAsTable.files(value, frame.session) { value = files }
-      guard let view = try value.segmentedTable?.partitions() else {
+      guard let view = try frame.partitions(of: value) else {
+        if let table = value.table, table.trackingTransaction != nil, plans.outer?.isActive != true {
+          try table.prepare(for: frame.session)
+          return .tracked(table, try frame.unnotedSnapshot(of: table), name: name)
+        }
         return .rows(try rows(value, name, at: node.span, frame))
       }
       let shape = SourceRows(view.shape, name: name)
@@ -63,13 +69,10 @@ package indirect enum QuerySource {
   static func rows(
     _ value: borrowing Cell, _ name: String?, at span: SourceSpan, _ frame: Frame
   ) throws -> SourceRows {
-    if let rows = try value.readableRows() { return SourceRows(rows, name: name) }
+    if let rows = try frame.readableRows(of: value) { return SourceRows(rows, name: name) }
     guard let table = value.table else { throw noTable(value, at: span) }
     try table.prepare(for: frame.session)
-    let snapshot = try table.snapshotForQuery()
-    var rows = SourceRows(snapshot, name: name)
-    if table.kind.overwrites { rows.keyed = KeyedRows(table: table, snapshot: snapshot) }
-    return rows
+    return SourceRows(try frame.snapshot(of: table), of: table, name: name)
   }
 
   /// The table whose rows come first in a join.
@@ -83,7 +86,7 @@ package indirect enum QuerySource {
   /// - Throws: `.value` when the rows of the source are not those of `table` first: what is found could not be told to
   ///   belong to its rows.
   func requireFirst(_ table: borrowing Cell, of statement: String, _ frame: Frame) throws {
-    let value = try first.eval(frame)
+    let value = try frame.table(first)
     let isSame =
       table.table.map { $0 === value.table } ?? (value.segmentedTable.map { $0 === table.segmentedTable } ?? false)
     guard isSame else {

@@ -163,12 +163,25 @@ package struct SourceRows {
     if let name { qualify(name) }
   }
 
+  /// All rows of a snapshot of `table`, which can be found by its key.
+  init(_ snapshot: TableSnapshot, of table: Table, name: String?) {
+    self.init(snapshot, name: name)
+    if table.kind.overwrites { keyed = KeyedRows(table: table, snapshot: snapshot) }
+  }
+
   /// Makes the visible columns known under `name`, too.
   mutating func qualify(_ name: String) {
     self.name = name
     guard !hidden.isEmpty else { return qualifiers.add(name, .init(names)) }
     let shown = visible
     qualifiers.add(name, .init(shown.map { names[$0] }, at: shown))
+  }
+
+  /// Gives the rows of one table another name, or none.
+  mutating func rename(to name: String?) {
+    self.name = nil
+    qualifiers = TableQualifiers()
+    if let name { qualify(name) }
   }
 
   /// The place of a column by its name: exactly, or else without regard to case.

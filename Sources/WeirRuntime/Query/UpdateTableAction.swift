@@ -15,11 +15,13 @@ final class UpdateTableAction: Action {
   let scope: Scope
   /// Of the query that gives the new values, and with `context by` the row of each.
   private let plans: QueryPlans
+  /// Whether the statement has a join or a subquery.
+  private let isCompound: Bool
 
-  /// - Parameter names: all words of the statement.
+  /// - Parameter words: all words of the statement.
   init(
     _ statement: UpdateStatement, table: Node, qualifier: String?, source: QuerySource?, scope: Scope,
-    names: Set<String>, span: SourceSpan
+    words: NameCollector, span: SourceSpan
   ) {
     self.statement = statement
     self.table = table
@@ -34,14 +36,19 @@ final class UpdateTableAction: Action {
       query.having = statement.having
       query.items.append(SelectItem(expression: Expression(.quotedColumn(RowNumberColumn.name))))
     }
-    plans = QueryPlans(query, scope, names: names)
+    plans = QueryPlans(query, scope, names: words.names)
+    isCompound = source != nil || words.hasSubquery
     plans.changeGuard = ChangeGuard(
       conditions: statement.conditions + [statement.having].compactMap(\.self), settings: statement.settings, at: span)
     super.init(span: span)
   }
 
   override func run(_ frame: Frame) throws -> Completion {
-    let value = try self.table.eval(frame)
+    try frame.running(at: span) { try frame.inStatement(if: isCompound) { try change(frame) } }
+  }
+
+  private func change(_ frame: Frame) throws -> Completion {
+    let value = isCompound ? try frame.table(table) : try table.eval(frame)
     do {
       let names = try statement.settings.map { try UpdateTableAction.columnName($0.column) }
       try source?.requireFirst(value, of: "update", frame)
@@ -73,11 +80,11 @@ final class UpdateTableAction: Action {
 
   private func update(_ table: Table, _ names: [String], _ frame: Frame) throws {
     let (operation, arePlain) = try UpdateTableAction.kind(of: names, table)
-    if arePlain, source == nil, statement.grouping == nil {
+    if arePlain, !isCompound, statement.grouping == nil {
       let isDone = try plans.withKey(of: table, name: qualifier, frame) { key, count in
         try table.updateRow(operation, withKey: key, count: count) { row in
           try Table.requireNoKey(names, in: row)
-          return try change(&row, nil, .none, .sameLengths, isPatched: true, frame)
+          return try change(&row, nil, .none, .sameLengths, isPatched: true, frame) { _ in }
         }
       }
       if isDone == true { return }
@@ -87,7 +94,8 @@ final class UpdateTableAction: Action {
       let lists: ListRule = source == nil ? .sameLengths : .refused
       let keyed = table.kind.overwrites ? table : nil
       let isPatched = source == nil && table.isPatched
-      return try change(&snapshot, keyed, .all, lists, isPatched: isPatched, frame)
+      defer { if isCompound { frame.statement?.endReading() } }
+      return try change(&snapshot, keyed, .all, lists, isPatched: isPatched, frame) { try table.requireUnchanged($0) }
     }
   }
 
@@ -101,19 +109,20 @@ final class UpdateTableAction: Action {
     let levels = try table.partitionLevels().compactMap { shape.columnIndex($0.column) }
     let movesRows = names.contains { shape.columnIndex($0).map(levels.contains) ?? false }
     if movesRows { try table.check(.moveRows) }
-    let choose = { (view: any PartitionView) in
-      try self.requireRowwise(shape, frame)
-      // A new column goes into every partition.
-      guard case .update = operation, self.source == nil else { return view.all }
-      return try self.plans.partitions(of: view, name: self.qualifier, frame)
-    }
+    try requireRowwise(shape, frame)
+    // A new column goes into every partition.
+    let prunes = if case .update = operation { source == nil } else { false }
+    let chooser = PartitionChooser(table, plans, frame)
+    let choose = { try chooser.partitions(of: $0, name: self.qualifier, prunes: prunes) }
     frame.session.matchedRowCount = 0
     if !movesRows, let table = table as? DatabaseTable {
       return try table.edit(operation, choosing: choose) { try update($0, names, frame) }
     }
     let lists: ListRule = table is PartitionedTable ? .refused : .free
     try table.update(movesRows ? .moveRows : operation, choosing: choose) { snapshot in
-      _ = try change(&snapshot, nil, .ofRows, lists, isPatched: false, frame)
+      _ = try change(&snapshot, nil, .ofRows, lists, isPatched: false, frame) {
+        try (table as? PartitionedTable)?.requireUnchanged($0, among: chooser.chosen)
+      }
       return nil
     }
   }
@@ -136,7 +145,7 @@ final class UpdateTableAction: Action {
     var count = 0
     var unmatched: [Vector]?
     try change.run(isJoined: source != nil) { own, isPart in
-      let rows = try source?.rows(frame, numbersFirstTable: true) ?? own
+      let rows = try source?.rows(frame, first: own) ?? own
       let (values, positions) = try computed(rows, shape, .ofRows, isPart: isPart, frame)
       count += positions?.count ?? own.rowCount
       if !isPart { unmatched = values.map { $0.slice(0, 0) } }
@@ -175,14 +184,16 @@ final class UpdateTableAction: Action {
   /// - Parameters:
   ///   - keyed: the table, when it has a key by which its rows can be found.
   ///   - isPatched: a change of some rows of plain columns may be given back instead.
+  ///   - check: gets the rows that the statement matches, or nil for all.
   /// - Returns: the values of those rows, with the snapshot as it was.
   private func change(
     _ snapshot: inout TableSnapshot, _ keyed: Table?, _ conditions: Conditions, _ lists: ListRule, isPatched: Bool,
-    _ frame: Frame
+    _ frame: Frame, check: ([Int]?) throws -> Void
   ) throws -> RowPatch? {
-    var rows = try source?.rows(frame, numbersFirstTable: true) ?? SourceRows(snapshot, name: qualifier)
-    if source == nil { rows.keyed = keyed.map { KeyedRows(table: $0, snapshot: snapshot) } }
-    let (columns, positions) = try computed(rows, snapshot, conditions, frame)
+    var own = SourceRows(snapshot, name: qualifier)
+    own.keyed = keyed.map { KeyedRows(table: $0, snapshot: snapshot) }
+    let (columns, positions) = try computed(try source?.rows(frame, first: own) ?? own, snapshot, conditions, frame)
+    try check(positions)
     frame.session.matchedRowCount = positions?.count ?? snapshot.rowCount
     let changed = positions ?? (snapshot.rowCount <= 1 ? Array(0..<snapshot.rowCount) : nil)
     if isPatched, let changed, changed.count <= max(1, snapshot.rowCount / UpdateTableAction.patchShare),

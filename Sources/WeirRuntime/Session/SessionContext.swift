@@ -117,6 +117,8 @@ package final class SessionContext: TableReader {
   var hasFailedDefinitions = false
   /// The innermost query that runs in memory and may still go in parts.
   var attempt: QueryAttempt?
+  /// The innermost running statement that opens several tables.
+  package internal(set) var statement: StatementScope?
   /// Nil unless a statement runs in parts.
   var memberIndexes: MemberIndexes?
   /// The local time that `now` and `today` return, in nanoseconds; nil for that of the clock.

@@ -11,6 +11,9 @@ package protocol TimeSeriesStatements: AnyObject, Sendable {
   /// Whether there is a time-series database of this name. Case does not count.
   func hasDatabase(_ name: String) -> Bool
 
+  /// Whether a database of this name was dropped while the process ran. Case does not count.
+  func hadDatabase(_ name: String) -> Bool
+
   /// Whether the database in use has a table of this name.
   func hasTable(_ name: String, in session: SessionContext) -> Bool
 

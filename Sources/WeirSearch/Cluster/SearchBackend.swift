@@ -58,12 +58,11 @@ package struct LocalSearchBackend: SearchBackend {
 
   func documents(of name: String, _ definition: SearchTableDefinition) throws -> [SearchDocuments] {
     let (table, layout) = (try table(name, definition), cluster.state.layout)
-    return try table.shards.enumerated().map { number, shard in
-      guard layout.answers(shard: table.shards.count == 1 ? nil : number) else {
-        throw SearchFailure("shard \(number) of \(name.cited) has no running replica")
-      }
-      return shard.documents(threads: cluster.host.threads)
+    for number in table.shards.indices where !layout.answers(shard: table.shards.count == 1 ? nil : number) {
+      throw SearchFailure("shard \(number) of \(name.cited) has no running replica")
     }
+    // Between two writes, so that all shards are of one instant.
+    return table.topic.lock.withLock { table.shards.map { $0.documents(threads: cluster.host.threads) } }
   }
 
   func write(_ batch: SearchBatch, to name: String, _ definition: SearchTableDefinition) throws {

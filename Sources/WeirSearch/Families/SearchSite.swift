@@ -1,6 +1,7 @@
 import Synchronization
 import WeirHost
 import WeirRuntime
+import WeirTables
 
 /// The sockets that the clusters of scripts may use. Only the command has them; the library has none.
 package struct SearchNetwork: Sendable {
@@ -36,6 +37,8 @@ package final class SearchSite: SiteService, @unchecked Sendable {
   /// The last cluster, and the configuration that was last started or used in another process. Queries find them here,
   /// so that they do not wait for a command.
   private let current = Mutex<(backend: LocalSearchBackend?, folder: String?)>((nil, nil))
+
+  private let writerLocks = Mutex<[String: TableLock]>([:])
 
   private static let network = Mutex<SearchNetwork?>(nil)
 
@@ -79,6 +82,15 @@ package final class SearchSite: SiteService, @unchecked Sendable {
       throw SearchFailure("havenask does not run in this script; try hape(\"start havenask\")")
     }
     return RemoteSearchBackend(peer: peer, isReadOnly: isReadOnly)
+  }
+
+  /// The lock of the scripts that write to a table, so that a `delete` removes the rows that it has chosen.
+  func writerLock(of table: String) -> TableLock {
+    writerLocks.withLock { locks in
+      let lock = locks[table] ?? TableLock()
+      locks[table] = lock
+      return lock
+    }
   }
 
   /// Runs a command of a script, here or in the process that has its cluster.

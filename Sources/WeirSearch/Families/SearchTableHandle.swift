@@ -70,7 +70,7 @@ final class SearchTableHandle: HeapObject, SegmentedTable, TextRepresentable, Se
       let names = visible.map { schema.columns[$0].name }.joined(separator: ", ")
       throw KernelError(.shape, "rows for the search table `\(name)` have the columns \(names), all of one length")
     }
-    try write(.add, Array(zip(visible, columns)))
+    try site.writerLock(of: name).hold(waits: true) { try write(.add, Array(zip(visible, columns))) }
     return columns[0].count
   }
 
@@ -79,6 +79,12 @@ final class SearchTableHandle: HeapObject, SegmentedTable, TextRepresentable, Se
     _ change: (inout TableSnapshot) throws -> [Int]?
   ) throws {
     try check(operation)
+    try site.writerLock(of: name).hold(waits: true) { try delete(choosing: choose, change) }
+  }
+
+  private func delete(
+    choosing choose: (any PartitionView) throws -> [Int], _ change: (inout TableSnapshot) throws -> [Int]?
+  ) throws {
     let view = try view()
     let parts = try choose(view).map { view.parts[$0] }
     guard !parts.isEmpty, let keyPosition = visible.firstIndex(of: schema.keyColumn) else { return }

@@ -17,9 +17,11 @@ final class QuerySources {
   private var pinned: [Int] = []
   private let directory: SegmentDirectory
 
+  /// - Parameter earlier: the snapshots that other parts of the statement have taken, which stay the same.
   /// - Precondition: the task holds the lock of the site.
-  init(_ query: SelectStatement, _ context: QueryContext) {
+  init(_ query: SelectStatement, _ context: QueryContext, after earlier: QuerySources?) {
     directory = context.site.segments
+    if let earlier { (entries, pinned) = (earlier.entries, earlier.pinned) }
     add(query, context)
     directory.pin(pinned)
   }

@@ -128,6 +128,7 @@ extension Indexing {
       return view.all
     }
     try table.update(isThere ? .update : .addColumnByUpdate, choosing: choose) { snapshot in
+      if isThere { for part in (table as? PartitionedTable)?.parts ?? [] { try part.requireUnchanged(nil) } }
       try Table.requireNoKey([name], in: snapshot)
       try setColumn(&snapshot, name, value)
       return nil
@@ -144,7 +145,7 @@ extension Indexing {
 
   /// Changes columns that are there, or adds some.
   private static func assignment(to names: [String], _ table: Table) -> TableOperation {
-    let snapshot = table.snapshot
+    let snapshot = table.unnotedSnapshot
     return names.allSatisfy { snapshot.columnIndex($0) != nil } ? .update : .addColumnByUpdate
   }
 

@@ -57,14 +57,18 @@ package protocol DeferredChange: AnyObject {
 
 extension Table {
   /// Publishes the changes of one statement: all or none.
+  /// - Parameter whole: the table whose partitions these are.
   /// - Precondition: as `commit`.
   /// - Throws: the refusal of a sink, and `.memory`.
-  static func publish(_ steps: [TableStep]) throws {
+  static func publish(_ steps: [TableStep], of whole: PartitionedTable? = nil) throws {
     let changes = try steps.map { $0.table.isObserved ? try RowChanges($0) : nil }
     try commit(steps)
-    for (step, change) in zip(steps, changes) where step.table.sink?.publishesChanges != true {
-      step.table.publish(step.next, change)
+    func publish() {
+      for (step, change) in zip(steps, changes) where step.table.sink?.publishesChanges != true {
+        step.table.publish(step.next, change)
+      }
     }
+    if let whole { whole.publishing.withLock { _ in publish() } } else { publish() }
   }
 
   /// Asks the sinks for the changes of one statement; within a transaction they are asked at its end.

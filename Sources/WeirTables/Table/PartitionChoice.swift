@@ -5,6 +5,8 @@ package final class PartitionChoice: HeapObject, SegmentedTable {
     case path(String)
     /// All partitions with this index in the scheme of a level.
     case place(Int, level: Int)
+    /// All partitions of one version.
+    case version(any PartitionView)
   }
 
   private let table: any SegmentedTable
@@ -21,11 +23,13 @@ package final class PartitionChoice: HeapObject, SegmentedTable {
   package func columnShape() throws -> TableSnapshot { try table.columnShape() }
 
   package func partitions() throws -> any PartitionView {
+    if case .version(let view) = criterion { return view }
     let view = try table.partitions()
     let chosen = view.all.filter { partition in
       switch criterion {
       case .path(let path): view.path(of: partition) == path
       case .place(let place, let level): view.place(of: partition, at: level) == place
+      case .version: true
       }
     }
     return ChosenView(view: view, chosen: chosen)
@@ -57,5 +61,6 @@ private struct ChosenView: PartitionView {
   func place(of partition: Int, at level: Int) -> Int { view.place(of: chosen[partition], at: level) }
   func path(of partition: Int) -> String { view.path(of: chosen[partition]) }
   func rowCount(of partition: Int) -> Int { view.rowCount(of: chosen[partition]) }
+  func frozen() throws -> any PartitionView { ChosenView(view: try view.frozen(), chosen: chosen) }
   func open(_ partition: Int) throws -> any PartitionRows { try view.open(chosen[partition]) }
 }

@@ -1,3 +1,5 @@
+import WeirHost
+
 // Changes of partitions. Their locks are taken in the order of the partitions, and all changes are published at the
 // end: an error leaves every partition unchanged.
 extension PartitionedTable {
@@ -23,7 +25,14 @@ extension PartitionedTable {
   private func appendTogether(_ touched: [Int], _ pieces: [[Vector]]) throws -> Int {
     // Rows are written where they lie, unless a sink may refuse them.
     guard !kind.overwrites || touched.contains(where: { parts[$0].sink != nil }) else {
-      return try zip(touched, pieces).reduce(0) { try $0 + parts[$1.0].append($1.1) }
+      var added = 0
+      _ = try holding(touched, for: .insert) {
+        let steps = try zip(touched, pieces).map { try parts[$0].plannedUpsert($1, .upsert("append!")) }
+        try Interruption.check()
+        try StopFlag.watching(nil) { try publishing.withLock { _ in for step in steps { added += try step() } } }
+        return true
+      }
+      return added
     }
     var added = 0
     try updateTogether(touched, kind.overwrites ? .upsert("append!") : .insert) { snapshot, place in
@@ -62,34 +71,52 @@ extension PartitionedTable {
       try table.requireNullsAllowed(from: before, to: next)
       try Interruption.check()
     }
-    try Table.publish(steps)
+    try Table.publish(steps, of: self)
     isDone = true
+  }
+
+  /// Runs `body` as the only writer of some partitions.
+  func holding(_ locked: [Int], for operation: TableOperation, _ body: () throws -> Bool) throws -> Bool {
+    var held: [Table] = []
+    defer { Table.endChanges(held) }
+    for part in locked {
+      _ = try parts[part].begin(operation)
+      held.append(parts[part])
+    }
+    return try body()
+  }
+
+  /// As `Table.requireUnchanged`, for the rows of some partitions behind each other.
+  package func requireUnchanged(_ rows: [Int]?, among touched: [Int]) throws {
+    var start = 0
+    for part in touched.map({ parts[$0] }) {
+      let own = start..<start + part.rowCount
+      try part.requireUnchanged(rows?.filter(own.contains).map { $0 - start })
+      start = own.upperBound
+    }
   }
 
   /// Changes the rows of several partitions as one table: all or none.
   /// - Parameter change: gives the rows that stay, ascending, or nil for all. It may change columns, and add rows.
-  package func updateJoined(
+  /// - Precondition: the task is `holding` the partitions.
+  func updateJoined(
     _ touched: [Int], _ operation: TableOperation, _ change: (inout TableSnapshot) throws -> [Int]?
   ) throws {
-    try TableRules.check(operation, self)
-    var held: [Table] = []
-    defer { Table.endChanges(held) }
-    var before: [TableSnapshot] = []
-    for part in touched {
-      before.append(try parts[part].begin(operation))
-      held.append(parts[part])
-    }
+    let held = touched.map { parts[$0] }
+    precondition(held.allSatisfy(\.lock.isHeldByThisTask), "rows are chosen from a partition that is not locked")
+    let before = held.map(\.snapshot)
     let next = try split(try joined(before), before, change)
     try Interruption.check()
     var steps: [TableStep] = []
     for (place, part) in held.enumerated() {
+      if let removed = next[place].removed { try part.requireUnchanged(removed) }
       try part.requireNullsAllowed(from: before[place], to: next[place].snapshot)
       steps.append(
         TableStep(
           table: part, operation: operation, old: before[place], next: next[place].snapshot,
           removedRows: next[place].removed))
     }
-    try Table.publish(steps)
+    try Table.publish(steps, of: self)
   }
 
   private func joined(_ snapshots: [TableSnapshot]) throws -> TableSnapshot {

@@ -1,7 +1,7 @@
 import Synchronization
 
 /// A partitioned table in memory: one `Table` for each partition, each with its own lock. Two threads may write to two
-/// partitions; a reader sees each partition at the time when it reads it.
+/// partitions. A reader of a table that several sessions have sees its partitions at one instant.
 package final class PartitionedTable: HeapObject, Sendable {
   package let scheme: PartitionScheme
   package let parts: [Table]
@@ -10,6 +10,8 @@ package final class PartitionedTable: HeapObject, Sendable {
   /// Whether the parts are tables that scripts have names for, and can write to past the scheme.
   fileprivate let hasOutsideWriters: Bool
   private let column: ReadMostly<String>
+  /// Held while a statement publishes several partitions, and while a reader takes their snapshots.
+  let publishing = Mutex(())
   private let sharing = Atomic(false)
   private let readOnly = Atomic(false)
 
@@ -76,9 +78,29 @@ package final class PartitionedTable: HeapObject, Sendable {
 
   /// Names and types of the columns, without rows.
   package func shape() throws -> TableSnapshot {
-    var shape = parts[0].snapshot
+    var shape = try parts[0].shape()
     try shape.removeAllRows()
     return shape
+  }
+
+  /// Whether other sessions may change the table.
+  var isConcurrent: Bool { parts[0].waitsForWriters }
+
+  /// The snapshots of some partitions at one instant, by partition. A transaction notes their rows as read.
+  fileprivate func snapshots(of chosen: [Int]) -> [Int: TableSnapshot] {
+    if chosen.count == 1 { return [chosen[0]: parts[chosen[0]].snapshot] }
+    // A script may have given one table for several partitions.
+    var places: [ObjectIdentifier: Int] = [:]
+    var tables: [Table] = []
+    for part in chosen where places[ObjectIdentifier(parts[part])] == nil {
+      places[ObjectIdentifier(parts[part])] = tables.count
+      tables.append(parts[part])
+    }
+    let snapshots = publishing.withLock { _ in StatementVersions.betweenCommits { Table.snapshots(of: tables) } }
+    for (table, snapshot) in zip(tables, snapshots) {
+      table.trackingTransaction?.noteRead(nil, of: snapshot, in: table)
+    }
+    return chosen.reduce(into: [:]) { $0[$1] = places[ObjectIdentifier(parts[$1])].map { snapshots[$0] } }
   }
 
   /// What `rename!` did to the partition column.
@@ -100,26 +122,64 @@ extension PartitionedTable: SegmentedTable {
     _ change: (inout TableSnapshot) throws -> [Int]?
   ) throws {
     try TableRules.check(operation, self)
-    let touched = try choose(try partitions())
-    if !touched.isEmpty { try updateJoined(touched, operation, change) }
+    var locked = try choose(try partitions())
+    while !locked.isEmpty {
+      let isDone = try holding(locked, for: operation) {
+        let touched = isConcurrent ? try choose(try partitions()) : locked
+        guard touched == locked || Set(touched).isSubset(of: locked) else { return false }
+        if !touched.isEmpty { try updateJoined(touched, operation, change) }
+        return true
+      }
+      locked = isDone ? [] : Array(parts.indices)
+    }
   }
 }
 
-/// A view of the partitions. Each partition is read as it is when it is opened, so that unread partitions can be
-/// written meanwhile.
+/// A view of the partitions. It takes their snapshots as late as it can, and a query only those that it reads, so that
+/// the others can be written in place meanwhile.
 private struct PartsView: PartitionView {
   let table: PartitionedTable
   let shape: TableSnapshot
   let column: String
+  let taken = Snapshots()
+
+  final class Snapshots: Sendable { let byPartition = Mutex<[Int: TableSnapshot]?>(nil) }
 
   var levels: [PartitionLevel] { [PartitionLevel(column: column, scheme: table.scheme)] }
   var count: Int { table.parts.count }
   var isExact: Bool { !table.hasOutsideWriters }
   func place(of partition: Int, at level: Int) -> Int { partition }
   func path(of partition: Int) -> String { String(partition) }
-  func rowCount(of partition: Int) -> Int { table.parts[partition].snapshot.rowCount }
+  func rowCount(of partition: Int) -> Int { snapshot(of: partition).rowCount }
+
   func open(_ partition: Int) throws -> any PartitionRows {
-    Part(table: table.parts[partition], snapshot: try table.parts[partition].snapshotForQuery())
+    try table.parts[partition].requireReadable()
+    let snapshot = snapshot(of: partition)
+    guard snapshot.columns.count == shape.columns.count else {
+      throw KernelError(.value, "the columns of the table were changed meanwhile", cause: .changedInput)
+    }
+    return Part(table: table.parts[partition], snapshot: snapshot)
+  }
+
+  func expecting(_ partitions: [Int], columns: () -> [Int]) -> any PartitionView {
+    guard table.isConcurrent, taken.byPartition.withLock({ $0 == nil }) else { return self }
+    let view = PartsView(table: table, shape: shape, column: column)
+    view.taken.byPartition.withLock { $0 = table.snapshots(of: partitions) }
+    return view
+  }
+
+  func frozen() -> any PartitionView {
+    _ = snapshot(of: 0)
+    return self
+  }
+
+  private func snapshot(of partition: Int) -> TableSnapshot {
+    guard table.isConcurrent else { return table.parts[partition].snapshot }
+    let known = taken.byPartition.withLock { taken in
+      if taken == nil { taken = table.snapshots(of: all) }
+      return taken?[partition]
+    }
+    return known ?? table.parts[partition].snapshot
   }
 
   private struct Part: PartitionRows {

@@ -46,7 +46,8 @@ package final class PointReader {
   ///   - count: the number of values.
   /// - Throws: `.name` for a column that does not exist, `.memory`.
   package func row(of table: Table, withKey values: UnsafePointer<Cell>, _ count: Int) throws -> [Vector]? {
-    try table.look { stamp in
+    table.noteRead()
+    return try table.look { stamp in
       guard let row = try found(values, count, stamp, table) else { return nil }
       return try names.indices.map { try element($0, row) }
     }
@@ -54,7 +55,8 @@ package final class PointReader {
 
   /// The same for the first column only.
   package func element(of table: Table, withKey values: UnsafePointer<Cell>, _ count: Int) throws -> Vector? {
-    try table.look { stamp in
+    table.noteRead()
+    return try table.look { stamp in
       guard let row = try found(values, count, stamp, table) else { return nil }
       guard case .at(let place) = row, let answer = columns[0]._withUnsafeGuaranteedRef({ answerAgain($0, place) })
       else {

@@ -56,6 +56,7 @@ extension TableSnapshot {
     for column in columns { column.close(gaps) }
     index?.close(gaps)
     rowCount -= gaps.rows.count
+    moveCount += 1
   }
 }
 

@@ -27,7 +27,8 @@ package protocol SegmentedTable: HeapObject, RowTarget {
   /// Changes the rows of some partitions together: all, or none when anything throws.
   ///
   /// - Parameters:
-  ///   - choose: the partitions that the change concerns, ascending.
+  ///   - choose: the partitions that the change concerns, ascending. It is called again if other sessions may have
+  ///     changed the table before the locks were taken, and its last answer counts.
   ///   - change: is given their rows behind each other. It may change the columns, and add some, and answers which rows
   ///     stay, ascending, or nil for all.
   func update(
@@ -64,6 +65,8 @@ package protocol PartitionView: RowSource {
   /// The view for a query that opens these partitions. A source that reads ahead asks `columns` for those that the
   /// query names; the query may read others too.
   func expecting(_ partitions: [Int], columns: () -> [Int]) throws -> any PartitionView
+  /// The view for a statement that opens the table several times, and has to get the same rows each time.
+  func frozen() throws -> any PartitionView
   /// For each partition a value at or below all of a column's, and one at or above them; null for an unknown one. Nil
   /// for a source without such statistics.
   func valueRanges(of column: Int) throws -> (low: Vector, high: Vector)?
@@ -133,6 +136,7 @@ extension PartitionView {
   package var all: [Int] { Array(0..<count) }
   package var countsAsLong: Bool { false }
   package var takesBounds: Bool { false }
+  package func frozen() throws -> any PartitionView { self }
   package func valueRanges(of column: Int) throws -> (low: Vector, high: Vector)? { nil }
   package func narrowed(to bounds: [ColumnBound]) throws -> any PartitionView { self }
   package func expecting(_ partitions: [Int], columns: () -> [Int]) throws -> any PartitionView { self }

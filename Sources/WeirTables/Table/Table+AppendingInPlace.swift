@@ -20,7 +20,8 @@ extension Table {
       return 0
     }
     return try holdForChange {
-      takesRowsInPlace ? try growInPlace { try RowWriter.write(values, count, to: &$0) } : nil
+      takesRowsInPlace && !(kind.overwrites && hasOutdatedReads)
+        ? try growInPlace { try RowWriter.write(values, count, to: &$0) } : nil
     }
   }
 

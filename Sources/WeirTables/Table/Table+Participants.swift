@@ -1,3 +1,5 @@
+import WeirHost
+
 // The three moments at which others take part: a sink before a change is published, observers after it, and a
 // preparation before a query reads.
 extension Table {
@@ -86,8 +88,20 @@ extension Table {
   static func endChanges(_ tables: [Table]) {
     var observers: [any ChangeObserver] = []
     for table in tables { observers += table.announce() }
-    for observer in observers { observer.catchUp() }
+    TableTransaction.catchUp(observers)
   }
+
+  /// Appends rows to a feed, also when the task is asked to stop. The caller lets the observers `catchUp` later.
+  package func appendCommitted(_ columns: [Vector]) throws {
+    try StopFlag.watching(nil) {
+      try lock.take(waits: true)
+      defer { _ = announce() }
+      _ = try publishChange(.insert) { try addRows(columns, to: &$0) }
+    }
+  }
+
+  /// Waits until the observers have room for more rows, or runs their handlers.
+  package func catchUp() { TableTransaction.catchUp(participants.observers) }
 
   private func announce() -> [any ChangeObserver] {
     guard newsCount > 0, !lock.isKeptByHolder else {

@@ -36,7 +36,7 @@ extension Table {
 
   /// As `update`, with a fast path for a change of few rows.
   /// - Parameter change: changes the snapshot and gives nil, or leaves it unchanged and gives the patch to write. A
-  ///   patch is allowed only when `isPatched`.
+  ///   patch is allowed only when `isPatched`. It calls `requireUnchanged` for the rows that it changes.
   package func patch(_ operation: TableOperation, _ change: (inout TableSnapshot) throws -> RowPatch?) throws {
     try TableRules.check(operation, self)
     try holdForChange {
@@ -71,7 +71,7 @@ extension Table {
     guard isPatched, kind.overwrites else { return false }
     try TableRules.check(operation, self)
     return try holdForChange {
-      guard !participants.watchChanges, var row = try copiedRow(withKey: values, count: count),
+      guard !participants.watchChanges, !hasOutdatedReads, var row = try copiedRow(withKey: values, count: count),
         let patch = try change(&row)
       else { return false }
       try Interruption.check()

@@ -8,6 +8,7 @@ extension Table {
     try TableRules.check(.delete, self)
     return try holdForChange {
       let (chosen, rowCount, change) = try removal(choose)
+      try requireUnchanged(chosen)
       try Interruption.check()
       guard let chosen else {
         try publishChange(.delete) { try $0.removeAllRows() }
@@ -50,7 +51,7 @@ extension Table {
     guard leavesGaps, kind.overwrites else { return nil }
     try TableRules.check(.delete, self)
     return try holdForChange {
-      guard !participants.watchChanges else { return nil }
+      guard !participants.watchChanges, !hasOutdatedReads else { return nil }
       var found: TableSnapshot.RowByKey = .unknown
       let isDone = try leaveGaps { snapshot in
         found = try snapshot.row(withKey: values, count: count)

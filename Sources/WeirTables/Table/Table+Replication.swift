@@ -8,10 +8,11 @@ extension Table {
   /// - Precondition: no script has the table yet.
   package func beReplicated(by replicator: any RowReplicator) { participants.attach(replicator) }
 
+  package static let replicatedInTransaction = KernelError.unsupported(
+    "a replicated table cannot be changed in a `transaction`")
+
   func replicate(_ columns: [Vector], by replicator: any RowReplicator) throws -> Int {
-    guard TableTransaction.ofThisTask == nil else {
-      throw KernelError.unsupported("a replicated table cannot be changed in a `transaction`")
-    }
+    guard TableTransaction.ofThisTask == nil else { throw Table.replicatedInTransaction }
     try TableRules.check(.insert, self)
     return try replicator.append(try prepared(columns))
   }

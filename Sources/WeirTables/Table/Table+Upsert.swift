@@ -76,6 +76,14 @@ extension Table {
     }
   }
 
+  /// Plans `append` for a table that is written in place.
+  /// - Returns: the step that writes the rows, and gives the number of added ones.
+  /// - Precondition: the lock is held until that step has run, and the table has no sink.
+  func plannedUpsert(_ columns: [Vector], _ operation: TableOperation) throws -> () throws -> Int {
+    let (plan, change) = try announcedPlan(columns, operation, ignoresNull: false)
+    return { try self.changeInPlace(announcing: change) { try plan.carryOut(on: &$0, ignoresNull: false).inserted } }
+  }
+
   /// - Returns: as `upsert`.
   func upsert(
     _ columns: [Vector], into snapshot: inout TableSnapshot, ignoresNull: Bool = false
@@ -128,6 +136,7 @@ extension Table {
       plan.overwritten.pairs.append((place, row))
     }
     guard snapshot.rowCount + plan.added.count <= Table.rowsMax else { throw Table.tooManyRows }
+    try requireUnchanged(plan.overwritten.pairs.map(\.place))
     return plan
   }
 }

@@ -40,6 +40,8 @@ package struct TableSnapshot: Sendable {
   var index: RowIndexes?
   /// The offset of the first row in a stream table. Rows keep their offsets when older rows are purged.
   package internal(set) var firstOffset = 0
+  /// How often rows have lost their positions. Between two versions of a table with equal counts, none has.
+  var moveCount = 0
   /// Nil while they have their first values.
   private var rareTraits: RareTraits?
 
@@ -90,12 +92,14 @@ package struct TableSnapshot: Sendable {
   package mutating func keep(_ positions: [Int]) throws {
     columns = try columns.map { try $0.gather(positions) }
     rowCount = positions.count
+    moveCount += 1
     index = nil
   }
 
   package mutating func removeAllRows() throws {
     columns = try columns.map { try $0.emptyLike(capacity: 0) }
     rowCount = 0
+    moveCount += 1
     index = nil
   }
 }
@@ -185,7 +189,8 @@ package enum TableKind: String, Sendable {
 
 /// A table in memory: the current `TableSnapshot` and the lock of its writers.
 ///
-/// Readers take a snapshot and never wait for writers; a writer makes the next snapshot and publishes it.
+/// Readers take a snapshot and never wait for writers; a writer makes the next snapshot and publishes it. While a
+/// transaction has the lock, the current snapshot is its private version, and other tasks read the `CommittedVersion`.
 package final class Table: HeapObject, Sendable {
   /// The maximum number of rows.
   package static let rowsMax = Int(Int32.max)
@@ -208,10 +213,13 @@ package final class Table: HeapObject, Sendable {
   private nonisolated(unsafe) var stamp: UInt64
   /// Removed rows of `present`. While there are gaps, its columns and index have no other references.
   private nonisolated(unsafe) var gaps: [Int] = []
+  /// Nil unless a transaction has the lock. Read and written behind the gate.
+  private nonisolated(unsafe) var committed: CommittedVersion?
   private let gate = ReaderGate()
   private let sharing = Atomic(false)
   private let hasSeveralUsers = Atomic(false)
   private let readOnly = Atomic(false)
+  private let feeding = Atomic(false)
   /// The shared names, or the source of a feed, whose rights apply to the table.
   let securedNames = Mutex<[SecuredObject]>([])
 
@@ -244,23 +252,60 @@ package final class Table: HeapObject, Sendable {
     self.init(try TableSnapshot(names: names, columns: columns))
   }
 
+  /// The rows that the calling task sees. Its transaction notes them all as read.
   package var snapshot: TableSnapshot {
+    let snapshot = unnotedSnapshot
+    trackingTransaction?.noteRead(nil, of: snapshot, in: self)
+    return snapshot
+  }
+
+  /// `snapshot` for a caller that reads no rows, or notes those that it reads.
+  package var unnotedSnapshot: TableSnapshot {
     while true {
       if let whole = wholeSnapshot { return whole }
       gate.write { closeGaps() }
     }
   }
 
+  /// The version that the calling task reads in the place of `present`; nil for none.
+  /// - Precondition: the gate is held.
+  @inline(__always)
+  private var replacement: CommittedVersion? { committed?.isRead == true ? committed : nil }
+
+  /// Whether all tasks read `present` as it is, and the calling one need not note its reads.
+  /// - Precondition: the gate is held.
+  @inline(__always)
+  private var isPlainToRead: Bool { gaps.isEmpty && committed == nil && trackingTransaction == nil }
+
   /// The columns of `snapshot`, without a copy of the snapshot.
-  package var columns: [Vector] { gate.read { gaps.isEmpty ? present.columns : nil } ?? snapshot.columns }
+  package var columns: [Vector] { gate.read { isPlainToRead ? present.columns : nil } ?? snapshot.columns }
 
   /// Nil while there are gaps.
-  private var wholeSnapshot: TableSnapshot? { gate.read { gaps.isEmpty ? present : nil } }
+  private var wholeSnapshot: TableSnapshot? { gate.read { replacement?.snapshot ?? (gaps.isEmpty ? present : nil) } }
 
-  /// The columns with only these rows; nil when there are fewer, or gaps between them. Does not copy the snapshot.
+  /// The `unnotedSnapshot`s of several tables at one instant.
+  /// - Precondition: the tables are distinct, and the caller is inside `StatementVersions.betweenCommits`, so that no
+  ///   other task holds several gates.
+  static func snapshots(of tables: [Table]) -> [TableSnapshot] {
+    var holds: [ReaderGate.Hold] = []
+    defer { for (table, hold) in zip(tables, holds) { table.gate.release(hold) } }
+    return tables.map { table in
+      var hold = table.gate.hold(forWriting: false)
+      if table.replacement == nil, !table.gaps.isEmpty {
+        table.gate.release(hold)
+        hold = table.gate.hold(forWriting: true)
+        table.closeGaps()
+      }
+      holds.append(hold)
+      return table.snapshotWhileLooking
+    }
+  }
+
+  /// The columns with only these rows; nil when there are fewer, or `snapshot` has to give them. Does not copy the
+  /// snapshot.
   func part(_ rows: Range<Int>) -> TableSnapshot? {
     gate.read {
-      guard gaps.isEmpty, rows.upperBound <= present.rowCount else { return nil }
+      guard isPlainToRead, rows.upperBound <= present.rowCount else { return nil }
       return TableSnapshot(
         differentNames: present.names, columns: present.columns.map { $0.slice(rows.lowerBound, rows.count) })
     }
@@ -271,7 +316,7 @@ package final class Table: HeapObject, Sendable {
   /// - Precondition: nobody else has this table, and it is a plain one.
   func takePart(_ rows: Range<Int>, of source: Table) -> Bool {
     source.gate.read {
-      guard source.gaps.isEmpty, rows.upperBound <= source.present.rowCount, !present.hasRareTraits,
+      guard source.isPlainToRead, rows.upperBound <= source.present.rowCount, !present.hasRareTraits,
         present.names == source.present.names,
         present.columns.withUnsafeMutableBufferPointer({ own in
           source.present.columns.withUnsafeBufferPointer { FixedVector.take(rows, of: $0, into: own) }
@@ -287,19 +332,23 @@ package final class Table: HeapObject, Sendable {
   func shape() throws -> TableSnapshot {
     if let whole = wholeSnapshot { return whole }
     return try look { _ in
-      var shape = present
+      var shape = snapshotWhileLooking
       try shape.removeAllRows()
       return shape
     }
   }
 
-  package var rowCount: Int { look { _ in present.rowCount - gaps.count } }
+  package var rowCount: Int { gate.read { replacement?.snapshot.rowCount ?? present.rowCount - gaps.count } }
   /// The offset of the next row of a stream table.
-  package var endOffset: Int { look { _ in present.firstOffset + present.rowCount } }
-  package var key: TableKey? { look { _ in present.key } }
-  package var columnNames: [String] { look { _ in present.names } }
+  package var endOffset: Int {
+    gate.read {
+      replacement.map { $0.snapshot.firstOffset + $0.snapshot.rowCount } ?? present.firstOffset + present.rowCount
+    }
+  }
+  package var key: TableKey? { gate.read { if let replacement { replacement.snapshot.key } else { present.key } } }
+  package var columnNames: [String] { gate.read { replacement?.snapshot.names ?? present.names } }
   /// The current version of an MVCC table; nil for other kinds.
-  package var version: SnapshotVersion? { snapshot.version }
+  package var version: SnapshotVersion? { unnotedSnapshot.version }
 
   /// Whether the table is shared between sessions: then writers wait for each other.
   package var isShared: Bool {
@@ -317,6 +366,15 @@ package final class Table: HeapObject, Sendable {
     hasSeveralUsers.store(true, ordering: .relaxed)
   }
 
+  /// Makes this the stream table that tells subscribers of the commits of another kind of table. No transaction can
+  /// take those back, so its rows are part of none.
+  package func becomeFeed() {
+    allowConcurrentUse()
+    feeding.store(true, ordering: .relaxed)
+  }
+
+  private var isFeed: Bool { feeding.load(ordering: .relaxed) }
+
   /// Whether all changes are refused.
   package var isReadOnly: Bool {
     get { readOnly.load(ordering: .relaxed) }
@@ -330,7 +388,10 @@ package final class Table: HeapObject, Sendable {
     _ operation: TableOperation, _ change: (inout TableSnapshot) throws -> Result
   ) throws -> Result {
     try TableRules.check(operation, self)
-    return try holdForChange { try publishChange(operation, change) }
+    return try holdForChange {
+      if operation.changesRows { try requireUnchanged(nil) }
+      return try publishChange(operation, change)
+    }
   }
 
   /// Makes and publishes the next snapshot.
@@ -386,8 +447,8 @@ package final class Table: HeapObject, Sendable {
   }
 
   private func takeForChange() throws {
+    if let transaction = TableTransaction.ofThisTask, !isFeed { return try transaction.take(self) }
     try usingLock { try $0.take(waits: waitsForWriters) }
-    TableTransaction.ofThisTask?.join(self)
   }
 
   /// - Parameter change: for the observers.
@@ -452,14 +513,19 @@ package final class Table: HeapObject, Sendable {
   }
 
   /// Writers of a table that is not shared are to be one session's, except where the kind is made for several.
-  var waitsForWriters: Bool { isShared || kind == .multiVersion || hasSeveralUsers.load(ordering: .relaxed) }
+  package var waitsForWriters: Bool { isShared || kind == .multiVersion || hasSeveralUsers.load(ordering: .relaxed) }
 
   /// The snapshot that a query reads.
   /// - Throws: `.value` while another thread writes to a regular table that is not shared.
   package func snapshotForQuery() throws -> TableSnapshot {
+    try requireReadable()
+    return snapshot
+  }
+
+  /// - Throws: as `snapshotForQuery`.
+  package func requireReadable() throws {
     if kind == .regular, !waitsForWriters, writerLock.present?.isHeldByAnother == true { throw TableLock.conflict }
     if isShared { try require(.read) }
-    return snapshot
   }
 
   /// Changes the present snapshot where it lies, so that buffers that no reader holds are written in place. Readers
@@ -534,20 +600,23 @@ package final class Table: HeapObject, Sendable {
   /// - Parameter body: gets a stamp that changes when columns or index are replaced or moved. No two tables share one.
   @inline(__always)
   func look<Result: ~Copyable>(_ body: (_ stamp: UInt64) throws -> Result) rethrows -> Result {
-    try gate.read { try body(stamp) }
+    try gate.read { try body(replacement?.stamp ?? stamp) }
   }
 
   /// With the rows of gaps, which no look-up by key finds.
   /// - Precondition: called from inside of `look`.
-  var snapshotWhileLooking: TableSnapshot { present }
+  var snapshotWhileLooking: TableSnapshot { replacement?.snapshot ?? present }
 
   /// Gives the present snapshot the index of its rows, unless there is another one by now.
   func remember(_ index: RowIndexes, for snapshot: TableSnapshot) {
+    func lacksIndex(_ own: TableSnapshot) -> Bool {
+      own.index == nil && own.rowCount == snapshot.rowCount && own.columns.elementsEqual(snapshot.columns, by: ===)
+    }
     write { present in
-      guard present.index == nil, present.rowCount == snapshot.rowCount,
-        present.columns.elementsEqual(snapshot.columns, by: ===)
-      else { return }
-      present.index = index
+      if lacksIndex(present) { present.index = index }
+      guard let committed, lacksIndex(committed.snapshot) else { return }
+      committed.snapshot.index = index
+      committed.stamp = Table.newStamp()
     }
   }
 
@@ -572,6 +641,15 @@ package final class Table: HeapObject, Sendable {
     rows.index = nil
     try Table.publish([TableStep(table: self, operation: .update, old: snapshot, next: rows)])
   }
+
+  /// Lets other tasks go on reading `snapshot` until the transaction commits.
+  /// - Precondition: the transaction holds the lock, and has not changed the table yet.
+  func beginPrivateVersion(after snapshot: TableSnapshot, of transaction: TableTransaction) {
+    gate.write { committed = CommittedVersion(snapshot, stamp: Table.newStamp(), until: transaction) }
+  }
+
+  /// - Precondition: the transaction has committed, or rolled back.
+  func endPrivateVersion() { withExtendedLifetime(gate.write { committed.take() }) {} }
 
   /// Goes back to an earlier version, as if there had been none since. The index has got rows meanwhile, and is made
   /// anew when a look-up needs it.

@@ -2,6 +2,9 @@ import Synchronization
 import WeirHost
 
 /// A lock for writers, owned by a task, not by a thread.
+///
+/// Whoever comes when it is free takes it, which is fast. Tasks that have waited long form a queue, and while there is
+/// one, nobody passes it.
 package final class TableLock: @unchecked Sendable {
   // Unchecked: the lock guards itself; `isAtWork` is touched by the task that holds it.
   private let lock = TaskLock()
@@ -10,10 +13,24 @@ package final class TableLock: @unchecked Sendable {
   /// Whether a statement of that task is at work.
   private var isAtWork = false
 
+  /// The number of tasks in the queue.
+  private let starvingCount = Atomic(0)
+  /// Made by the first task that has to wait.
+  private let queue = MadeOnce<Queue>()
+
+  private final class Queue: @unchecked Sendable {
+    // Unchecked: the monitor guards the tasks.
+    let monitor = Monitor()
+    var tasks: [TaskID] = []
+  }
+
   package init() {}
 
   static let conflict = KernelError.value(
     "Concurrent access to an unshared table is not allowed. Share the table first.")
+
+  package static let deadlock = KernelError.value(
+    "two statements wait for each other: each changes a table that the other is changing")
 
   var isHeldByAnother: Bool { lock.isHeldByAnother }
   package var isHeldByThisTask: Bool { lock.isHeldByThisTask }
@@ -33,7 +50,7 @@ package final class TableLock: @unchecked Sendable {
   /// Takes the lock until `release`.
   /// - Throws: as `hold`.
   package func take(waits: Bool) throws {
-    if !lock.tryTake() { try takeHeld(waits: waits) }
+    if starvingCount.load(ordering: .relaxed) > 0 || !lock.tryTake() { try takeHeld(waits: waits) }
     isAtWork = true
   }
 
@@ -41,8 +58,8 @@ package final class TableLock: @unchecked Sendable {
     if lock.isHeldByThisTask {
       guard !isAtWork else { throw KernelError.value("a table cannot be changed by the statement that is changing it") }
     } else {
-      guard waits else { throw TableLock.conflict }
-      try wait()
+      if waits { return try wait() }
+      guard lock.tryTake() else { throw TableLock.conflict }
     }
   }
 
@@ -87,9 +104,7 @@ package final class TableLock: @unchecked Sendable {
   /// others go on.
   private func beginWaiting(_ task: TaskID) throws {
     try TableLock.waiting.withLock { waiting in
-      guard !isHeld(for: task, waiting) else {
-        throw KernelError.value("two statements wait for each other: each changes a table that the other is changing")
-      }
+      guard !isHeld(for: task, waiting) else { throw TableLock.deadlock }
       waiting[task] = self
     }
   }
@@ -101,20 +116,49 @@ package final class TableLock: @unchecked Sendable {
   /// Which lock each task waits for.
   private static let waiting = Mutex<[TaskID: TableLock]>([:])
 
+  /// Longer than a write with its sync takes, so that ordinary contention forms no queue.
+  private static let patienceMilliseconds = 50
+
   private func wait() throws {
-    let task = TaskID.current
+    let (task, queue) = (TaskID.current, queue.value { Queue() })
     try beginWaiting(task)
     defer { TableLock.waiting.withLock { $0[task] = nil } }
-    while true {
-      let deadline = Deadline(milliseconds: TableLock.keptMillisecondsMax)
-      if try Interruption.explaining({ () throws(WaitFailure) in
-        try lock.take(for: "a table that is being changed", until: deadline)
-      }) {
-        return
-      }
+    var deadline = Deadline(milliseconds: TableLock.keptMillisecondsMax)
+    if try take(after: queue, until: Deadline(milliseconds: TableLock.patienceMilliseconds)) { return }
+    change(queue) { $0.append(task) }
+    defer { change(queue) { $0.removeAll { $0 == task } } }
+    while try !take(after: queue, until: deadline) {
       guard !isKept.load(ordering: .relaxed) else {
         throw KernelError.value("the table is being changed by a transaction that does not end")
       }
+      deadline = Deadline(milliseconds: TableLock.keptMillisecondsMax)
+    }
+  }
+
+  private func change(_ queue: Queue, _ body: (inout [TaskID]) -> Void) {
+    queue.monitor.withLock {
+      body(&queue.tasks)
+      starvingCount.store(queue.tasks.count, ordering: .relaxed)
+      queue.monitor.wakeAll()
+    }
+  }
+
+  /// Takes the lock when no other task is ahead in the queue.
+  /// - Returns: false after the deadline.
+  private func take(after queue: Queue, until deadline: Deadline) throws -> Bool {
+    let purpose = "a table that is being changed"
+    return try Interruption.explaining { () throws(WaitFailure) in
+      if starvingCount.load(ordering: .relaxed) > 0 {
+        let isFirst = try queue.monitor.withLock { () throws(WaitFailure) in
+          while let first = queue.tasks.first, first != .current {
+            if deadline.isOver { return false }
+            try queue.monitor.waitInterruptibly(for: purpose, until: deadline)
+          }
+          return true
+        }
+        guard isFirst else { return false }
+      }
+      return try lock.take(for: purpose, until: deadline)
     }
   }
 }

@@ -1,4 +1,5 @@
 import Synchronization
+import WeirHost
 
 /// Is told of changes of a table after they are published.
 package protocol ChangeObserver: AnyObject, Sendable {
@@ -164,7 +165,7 @@ package struct TableParticipants: ~Copyable, Sendable {
   @discardableResult
   package func tell(_ changes: [RowChanges], _ release: () -> Void) -> [any ChangeObserver] {
     let observers = observers
-    turn.withLock { _ in
+    inTurn {
       release()
       for change in changes { for observer in observers { observer.tableDidChange(change) } }
     }
@@ -174,10 +175,13 @@ package struct TableParticipants: ~Copyable, Sendable {
   /// The same for rows that the observers read themselves.
   func tell(_ rows: AddedRows, _ release: () -> Void) -> [any ChangeObserver] {
     let observers = observers
-    turn.withLock { _ in
+    inTurn {
       release()
       for observer in observers { observer.tableDidGrow(by: rows) }
     }
     return observers
   }
+
+  @inline(__always)
+  private func inTurn(_ body: () -> Void) { Simulation.keepingTurn { turn.withLock { _ in body() } } }
 }

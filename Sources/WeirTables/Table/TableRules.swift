@@ -22,6 +22,14 @@ package enum TableOperation: Sendable {
   /// Whether rows are only appended.
   package var isInsert: Bool { if case .insert = self { true } else { false } }
 
+  /// Whether existing rows may get other values, or be deleted.
+  var changesRows: Bool {
+    switch self {
+    case .upsert, .update, .moveRows, .delete, .erase, .replace: true
+    case .insert, .addColumn, .addColumnByUpdate, .drop, .reorder, .rename, .sort: false
+    }
+  }
+
   /// The name of the function, for errors.
   package var name: String {
     switch self {

@@ -3,9 +3,9 @@ import WeirHost
 
 /// The changes of the statements in one `transaction`: all or none.
 ///
-/// A table joins at its first change: its snapshot is kept for a rollback, and its lock is held until the end. So a
-/// rollback undoes changes of this transaction only. Each change is visible at once. At the end the sinks write all
-/// changes together; then the observers are told.
+/// A table joins at its first change: its lock is held until the end, and other tasks go on reading its last snapshot.
+/// At the end the sinks write all changes together, all tables are published at once, and the observers are told.
+/// Until a table joins, a `ReadSet` follows the rows that the transaction has read of it.
 package final class TableTransaction {
   /// A table at one moment.
   private struct State {
@@ -21,7 +21,18 @@ package final class TableTransaction {
     let before: State
     /// Of a table with a sink that has changed.
     var deferred: (any DeferredChange)?
+    /// Nil unless other sessions have changed rows between their read and the first change.
+    var outdatedReads: ReadSet?
   }
+
+  let task = TaskID.current
+  private let committed = Atomic(false)
+  /// May be asked by any task.
+  var isCommitted: Bool { committed.load(ordering: .acquiring) }
+  /// Of the tables that have not joined. An error stands for a set that could not be followed.
+  private var reads: [ObjectIdentifier: (table: Table, rows: Result<ReadSet, any Error>)] = [:]
+  /// The observers of feeds that have got rows meanwhile.
+  private var laggingObservers: [any ChangeObserver] = []
 
   /// In the order of their first changes.
   private var members: [Member] = []
@@ -54,8 +65,25 @@ package final class TableTransaction {
   /// Releases the locks, and calls the observers.
   private func end() {
     let tables = members.map(\.table)
-    for table in tables { table.lock.endKeeping() }
+    for table in tables {
+      table.endPrivateVersion()
+      table.lock.endKeeping()
+    }
     Table.endChanges(tables)
+    TableTransaction.catchUp(laggingObservers)
+  }
+
+  /// Lets observers catch up, as soon as the calling task has no transaction: a handler may need one of its tables.
+  static func catchUp(_ observers: [any ChangeObserver]) {
+    for observer in observers {
+      guard let transaction = ofThisTask else {
+        observer.catchUp()
+        continue
+      }
+      if !transaction.laggingObservers.contains(where: { $0 === observer }) {
+        transaction.laggingObservers.append(observer)
+      }
+    }
   }
 
   private func performPart<Result>(_ isCommitted: Bool, _ body: () throws -> Result) throws -> Result {
@@ -88,15 +116,49 @@ package final class TableTransaction {
   private func commit() throws {
     let changes = members.compactMap(\.deferred)
     if let first = changes.first { try type(of: first).commit(changes) }
+    let shared = members.filter(\.table.waitsForWriters).map { ($0.table, $0.before.snapshot) }
+    StatementVersions.commit(shared) { committed.store(true, ordering: .releasing) }
   }
 
-  /// Remembers a table before its first change and keeps its lock.
-  /// - Precondition: this task holds the lock, and no change has begun.
-  func join(_ table: Table) {
+  /// Takes the lock of a table for a change. At the first one, the table joins.
+  /// - Throws: `.unsupported` for a replicated table, and as `TableLock.take`.
+  func take(_ table: Table) throws {
+    guard table.sink?.publishesChanges != true else { throw Table.replicatedInTransaction }
+    try table.lock.take(waits: table.waitsForWriters)
     guard !table.lock.isKeptByHolder else { return }
+    var member = Member(table: table, before: TableTransaction.state(of: table))
+    do {
+      var rows = try reads[ObjectIdentifier(table)]?.rows.get()
+      try rows?.advance(to: member.before.snapshot)
+      rows?.endReading()
+      if rows?.outdated.isEmpty == false { member.outdatedReads = rows }
+    } catch {
+      table.lock.release()
+      throw error
+    }
+    reads[ObjectIdentifier(table)] = nil
     table.lock.keep()
+    table.beginPrivateVersion(after: member.before.snapshot, of: self)
     places[ObjectIdentifier(table)] = members.count
-    members.append(Member(table: table, before: TableTransaction.state(of: table)))
+    members.append(member)
+  }
+
+  /// Notes rows that the transaction has read. If that fails, its first change of the table gets the error.
+  /// - Parameter rows: nil for all.
+  /// - Precondition: it is the `trackingTransaction` of the table.
+  package func noteRead(_ rows: [Int]?, of snapshot: TableSnapshot, in table: Table) {
+    var known = reads.removeValue(forKey: ObjectIdentifier(table))?.rows
+    let next = Result {
+      var set = try known.take()?.get() ?? ReadSet(of: snapshot)
+      try set.advance(to: snapshot)
+      set.add(rows)
+      return set
+    }
+    reads[ObjectIdentifier(table)] = (table, next)
+  }
+
+  func outdatedReads(of table: Table) -> ReadSet? {
+    places[ObjectIdentifier(table)].flatMap { members[$0].outdatedReads }
   }
 
   /// Notes what one statement does to tables with sinks: all of it, or nothing when it throws.
@@ -144,6 +206,7 @@ package final class TableTransaction {
 
   /// Nil outside of a transaction.
   static var ofThisTask: TableTransaction? { runningCount.load(ordering: .relaxed) == 0 ? nil : ofTask.value }
+  package static var isRunning: Bool { ofThisTask != nil }
   /// Of all tasks. Each change asks for the transaction of its task, and hardly ever is there one.
   private static let runningCount = Atomic(0)
 

@@ -369,7 +369,7 @@ final class WideTable: @unchecked Sendable {
       }
       let lines = ChangeLines(schema, hasSequence: false)
       let table = Table(try LineColumns(lines).snapshot(), kind: .stream)
-      table.allowConcurrentUse()
+      table.becomeFeed()
       table.secure(as: schema.secured)
       try table.purgeCache(by: CachePurge(rowsMax: Self.feedRowsMax, ageRule: nil))
       feed = (table, lines)

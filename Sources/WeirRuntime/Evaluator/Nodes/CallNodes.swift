@@ -111,6 +111,20 @@ final class CallNode: Node {
     } catch { throw placed(error) }
   }
 
+  /// The call as a table of a statement. A built-in that finds a table by its name, such as `loadTable`, gives the
+  /// statement the same table each time.
+  func table(in statement: StatementScope, _ frame: Frame) throws -> Cell {
+    guard function is BuiltinFunction, mutable.isEmpty, !fuses else { return try eval(frame) }
+    let values = ArgumentList(capacity: arguments.count)
+    do {
+      for index in 0..<arguments.count { values.push(try arguments[index].eval(frame)) }
+      return try statement.table(from: function, (0..<values.count).map { EmbeddedValue(values.base[$0].copy()) }) {
+        var ready = values.count
+        return try withExtendedLifetime(values) { try call(values.base, &ready, frame) }
+      }
+    } catch { throw placed(error) }
+  }
+
   /// Evaluates the arguments from `ready` on, counting them, and calls.
   @inline(__always)
   private func call(_ slab: UnsafeMutablePointer<Cell>, _ ready: inout Int, _ frame: Frame) throws -> Cell {

@@ -138,6 +138,9 @@ final class SubqueryResults {
     return try body()
   }
 
+  /// Makes the subqueries of this run read their tables again.
+  func forgetAnswers() { run = run.map { Run(time: $0.time) } }
+
   /// The time at which this run first asked for it.
   func time(or now: Int64) -> Int64 {
     let time = run?.time ?? now

@@ -1,0 +1,49 @@
+import WeirHost
+
+/// The version of a table that other tasks read while a transaction changes it.
+final class CommittedVersion {
+  var snapshot: TableSnapshot
+  /// As the stamp of a table.
+  var stamp: UInt64
+  private let transaction: TableTransaction
+
+  init(_ snapshot: TableSnapshot, stamp: UInt64, until transaction: TableTransaction) {
+    self.snapshot = snapshot
+    self.stamp = stamp
+    self.transaction = transaction
+  }
+
+  /// Whether the calling task reads this version. A commit ends that for all tables of the transaction at once.
+  var isRead: Bool { !transaction.isCommitted && TaskID.leader != transaction.task }
+}
+
+// A transaction notes the rows that it reads before it locks a table, so that it loses no update of another session.
+extension Table {
+  /// The transaction of the calling task, if other sessions can still change the rows that it reads here.
+  @inline(__always)
+  package var trackingTransaction: TableTransaction? {
+    guard let transaction = TableTransaction.ofThisTask else { return nil }
+    return waitsForWriters && !kind.isStream && !lock.isHeldByThisTask ? transaction : nil
+  }
+
+  /// Notes all rows as read, before a look-up that does not take the snapshot.
+  @inline(__always)
+  func noteRead() { trackingTransaction?.noteRead(nil, of: unnotedSnapshot, in: self) }
+
+  /// Whether `requireUnchanged` can fail, so that a write has to tell which rows it changes.
+  /// - Precondition: the lock is held for a change.
+  var hasOutdatedReads: Bool { TableTransaction.ofThisTask?.outdatedReads(of: self) != nil }
+
+  /// Checks rows that a statement is about to update or delete.
+  /// - Parameter rows: their numbers in the present snapshot, in any order; nil for all.
+  /// - Throws: `.value` if the transaction has read one of them before another session changed it.
+  /// - Precondition: the lock is held for the change.
+  package func requireUnchanged(_ rows: @autoclosure () -> [Int]?) throws {
+    guard var reads = TableTransaction.ofThisTask?.outdatedReads(of: self) else { return }
+    try reads.advance(to: snapshot)
+    guard rows()?.contains(where: reads.outdated.contains) ?? !reads.outdated.isEmpty else { return }
+    throw KernelError(
+      .value, "could not serialize access: another session has changed a row since this transaction read it",
+      hint: "run the transaction again")
+  }
+}
