@@ -21,7 +21,7 @@ enum BackupCall {
       call.isGiven(6)
       ? .partitions(Set(try PartitionArgument(call, 6, of: database).paths))
       : call.isGiven(5) ? .tables(removesStale: removesStale) : .database(removesStale: removesStale)
-    let names = call.isGiven(5) ? Set(try call.strings(5)).sorted() : database.tableNames
+    let names = call.isGiven(5) ? Set(try call.strings(5)).sorted() : nil
     return try save(call, database, names, scope, isForced: isForced)
   }
 
@@ -38,20 +38,13 @@ enum BackupCall {
       throw KernelError.value("the query must return a table, got \(code.displayText)")
     }
     let scope = DatabaseBackup.Scope.query(rows, hasConditions: query.hasConditions)
-    return try save(call, table.database, tables: [table], scope, isForced: isForced)
+    return try save(call, table.database, [table.name ?? ""], scope, isForced: isForced)
   }
 
+  /// - Parameter names: of the tables; nil for all.
   static func save(
-    _ call: borrowing Call, _ database: Database, _ names: [String], _ scope: DatabaseBackup.Scope,
+    _ call: borrowing Call, _ database: Database, _ names: [String]?, _ scope: DatabaseBackup.Scope,
     isForced: Bool = false
-  ) throws -> Int {
-    let databases = call.session.databases
-    let tables = try names.map { try databases.table($0, in: database) }
-    return try save(call, database, tables: tables, scope, isForced: isForced)
-  }
-
-  private static func save(
-    _ call: borrowing Call, _ database: Database, tables: [DatabaseTable], _ scope: DatabaseBackup.Scope, isForced: Bool
   ) throws -> Int {
     guard try call.string(call.index(of: "keyPath"), default: "").isEmpty else {
       throw KernelError.unsupported("copies are not encrypted: leave out `keyPath`")
@@ -60,10 +53,20 @@ enum BackupCall {
     if folder.lowercased().hasPrefix("s3://") { call.warn(["'\(folder)' is a local directory; nothing is sent to S3"]) }
     let host = call.session.host
     return try DatabaseBackup(folder, of: database.directory, on: host.disk).save(
-      tables, of: database, scope, isForced: isForced, time: host.clock.wallNanoseconds())
+      names, of: database, call.session.databases, scope, isForced: isForced, time: host.clock.wallNanoseconds())
   }
 
   // MARK: Inspecting
+
+  /// Runs a function that reads the directory of its first argument, while no backup writes there.
+  static func reading(_ call: borrowing Call, _ function: Builtin) throws -> Cell {
+    var result = Cell.missing
+    let session = call.session
+    try session.databases.home.backupLock.hold(try call.string(0), on: session.host.disk, isWriting: false) {
+      result = try function.body(call)
+    }
+    return result
+  }
 
   /// The backup that the first two arguments name.
   static func copies(_ call: borrowing Call) throws -> DatabaseBackup {

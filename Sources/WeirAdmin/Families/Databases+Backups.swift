@@ -24,7 +24,7 @@ extension AdminCatalog {
     }.givingWay,
     Builtin("backupDB(backupDir, dbPath, [keyPath])") { call in
       let database = try DatabasePaths.database(call, 1)
-      return .int(try BackupCall.save(call, database, database.tableNames, .database(removesStale: true)))
+      return .int(try BackupCall.save(call, database, nil, .database(removesStale: true)))
     },
     Builtin("backupTable(backupDir, dbPath, tableName, [keyPath])") { call in
       let database = try DatabasePaths.database(call, 1)
@@ -94,7 +94,9 @@ extension AdminCatalog {
     },
   ].map { builtin in
     let named = Builtin(builtin.signature) { call in
-      try naming(call.name) { try builtin.body(call) }
+      try naming(call.name) {
+        try call.name.hasPrefix("backup") ? builtin.body(call) : BackupCall.reading(call, builtin)
+      }
     }
     return builtin.givesWay ? named.givingWay : named
   }

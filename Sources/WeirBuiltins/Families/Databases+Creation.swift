@@ -256,7 +256,9 @@ enum DatabaseCreation {
   }
 
   static func load(_ call: borrowing Call) throws -> Cell {
-    let database = try DatabasePaths.database(call, 0)
+    var database = try DatabasePaths.database(call, 0)
+    // A script may keep its handle while it drops the database and creates it again.
+    if database.isDropped { database = try call.session.databases.database(database.directory) }
     let table = try call.session.databases.table(try call.string(1), in: database)
     let wantsSome = call.has(2) && !call[2].isVoid
     guard try wantsSome || call.bool(3, default: false) else { return Cell(object: table, kind: .resource) }

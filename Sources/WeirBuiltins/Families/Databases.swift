@@ -60,7 +60,8 @@ extension StandardCatalog {
       return .missing
     },
     Builtin("truncate(dbUrl, tableName)") { call in
-      try call.session.databases.table(try call.string(1), in: try DatabasePaths.database(call, 0)).truncate()
+      let database = try DatabasePaths.database(call, 0)
+      try call.session.databases.withTables([try call.string(1)], in: database) { try $0[0].truncate() }
       return .missing
     },
     Builtin("renameTable(dbHandle, tableName, newTableName)") { call in

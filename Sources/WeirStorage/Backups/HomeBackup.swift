@@ -54,6 +54,14 @@ package final class HomeBackup {
   package static func run(
     _ home: DatabaseHome, to target: String, check: @escaping () throws -> Void = { try Interruption.check() }
   ) throws -> Report {
+    // Sessions queue here. The lock of the folder keeps other processes out.
+    let claims = LockClaims(exclusive: [.directory(FilePath.join(home.directory, BackupFolder.ownName))])
+    return try home.locks.hold(claims, .unlimited, in: target) { try runAlone(home, to: target, check: check) }
+  }
+
+  private static func runAlone(
+    _ home: DatabaseHome, to target: String, check: @escaping () throws -> Void
+  ) throws -> Report {
     try onDisk {
       let disk = home.disk
       guard try home.exists() else { throw KernelError(.io, "there is no home directory '\(home.directory)'") }

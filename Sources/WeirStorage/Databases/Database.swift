@@ -21,6 +21,7 @@ package final class Database: Sendable {
   /// Runs the functions by which tables tell their partitions.
   var call: PartitionFunction.Caller { home.call }
   var threads: any Threads { home.threads }
+  var locks: LockManager { home.locks }
   var entropy: any Entropy { home.entropy }
   /// Of a local database; one under the home directory lives by that one's.
   private let lock: (any FileLock)?
@@ -67,6 +68,12 @@ package final class Database: Sendable {
     }
   }
 
+  package var isDropped: Bool { phase.withLock { $0 == .dropped } }
+
+  func requireThere() throws {
+    if isDropped { throw KernelError(.name, "The database \(directory) does not exist.") }
+  }
+
   /// The database, or one of its tables, as rights name it.
   func secured(table: String? = nil) -> SecuredObject { SecuredObject(.partitioned, database: directory, table: table) }
 
@@ -105,13 +112,6 @@ package final class Database: Sendable {
     state.withLock { if next.number > $0.number { $0 = next } }
   }
 
-  /// Writes a copy of the manifest.
-  func save(to path: String) throws {
-    var copy = current
-    copy.pending = [:]
-    try copy.write(to: path, on: disk)
-  }
-
   var current: DatabaseState { state.withLock { $0 } }
 
   /// Reads the newest version of a table from the disk.
@@ -142,8 +142,8 @@ package final class Database: Sendable {
   func change<Result>(_ change: (inout DatabaseState) throws -> Result, inDoubt: () -> Void = {}) throws -> Result {
     try requireWritable()
     return try changing.withLock {
+      try requireThere()
       let phase = phase.withLock { $0 }
-      guard phase != .dropped else { throw KernelError(.name, "The database \(directory) does not exist.") }
       var next = state.withLock { $0 }
       let result = try change(&next)
       next.number += 1

@@ -61,8 +61,7 @@ extension DatabaseBackup {
       return table
     }
     func fill(_ database: Database) throws {
-      let missing = tables.map(\.newName).filter { database.tableNumber($0) == nil }
-      try databases.reserving(missing, in: database) {
+      try databases.reserving(tables.map(\.newName), in: database) {
         try databases.commit(in: database) { commit in
           for (request, list) in zip(tables, lists) {
             let table = try open(request.newName, list, in: database, commit)

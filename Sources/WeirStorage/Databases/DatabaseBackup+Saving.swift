@@ -27,27 +27,44 @@ extension DatabaseBackup {
 
   /// Copies partitions of tables.
   /// - Parameters:
+  ///   - names: of the tables; nil for all.
   ///   - isForced: copies also partitions that have not changed since their last copy.
   ///   - time: nanoseconds since 1970 UTC.
   /// - Returns: the number of copied partitions.
   package func save(
-    _ tables: [DatabaseTable], of database: Database, _ scope: Scope, isForced: Bool, time: Int64
+    _ names: [String]?, of database: Database, _ databases: DatabaseCatalog, _ scope: Scope, isForced: Bool, time: Int64
   ) throws -> Int {
-    for table in tables { try table.require(.read) }
-    return try KernelError.rereading {
-      try onDisk { try disk.makeDurableDirectories(folder) }
+    try databases.withTables(names, in: database) { for table in $0 { try table.require(.read) } }
+    try onDisk { try disk.makeDurableDirectories(folder) }
+    var count = 0
+    try databases.home.backupLock.hold(root, on: disk, isWriting: true) {
       if case .query = scope { try require(.sqlObj) } else { try require(.dbPath) }
-      let parts = try tables.map { try TableBackup($0, scope, in: self) }
-      let dropped = try droppedTables(of: database, scope)
-      try mark(parts.filter(\.isFirst).map(\.list.name))
-      let count = try parts.reduce(0) { try $0 + $1.copyRows(isForced: isForced, time: time) }
-      let lists = try parts.map { (name: $0.list.name, bytes: try $0.list.framed()) }
-      if parts.count > 1 { try mark(parts.filter { !$0.isFirst }.map(\.list.name)) }
-      try database.save(to: statePath)
-      for list in lists { try disk.commit(list.bytes, to: listPath(list.name)) }
-      do { try removeUnlistedFiles(parts.map(\.list), dropped) } catch { throw KernelError.unknownOutcome(of: error) }
-      return count
+      try KernelError.rereading {
+        var (parts, state) = ([TableBackup](), database.current)
+        // The versions keep their files, so the rows are copied without a lock on the database.
+        try databases.withTables(names, in: database) { tables in
+          parts = try tables.map { try TableBackup($0, scope, in: self) }
+          state = database.current
+        }
+        state.pending = [:]
+        count = try save(parts, state, scope, isForced: isForced, time: time)
+      }
     }
+    return count
+  }
+
+  private func save(
+    _ parts: [TableBackup], _ state: DatabaseState, _ scope: Scope, isForced: Bool, time: Int64
+  ) throws -> Int {
+    let dropped = try droppedTables(besides: parts.map(\.list.name), scope)
+    try mark(parts.filter(\.isFirst).map(\.list.name))
+    let count = try parts.reduce(0) { try $0 + $1.copyRows(isForced: isForced, time: time) }
+    let lists = try parts.map { (name: $0.list.name, bytes: try $0.list.framed()) }
+    if parts.count > 1 { try mark(parts.filter { !$0.isFirst }.map(\.list.name)) }
+    try state.write(to: statePath, on: disk)
+    for list in lists { try disk.commit(list.bytes, to: listPath(list.name)) }
+    do { try removeUnlistedFiles(parts.map(\.list), dropped) } catch { throw KernelError.unknownOutcome(of: error) }
+    return count
   }
 
   /// Records how the copies of the directory are made.
@@ -64,9 +81,9 @@ extension DatabaseBackup {
   }
 
   /// The encoded names of the tables whose copies this backup removes.
-  private func droppedTables(of database: Database, _ scope: Scope) throws -> [String] {
+  private func droppedTables(besides names: [String], _ scope: Scope) throws -> [String] {
     guard case .database(removesStale: true) = scope else { return [] }
-    return Set(try tableFiles().keys).subtracting(database.tableNames.map(PathWord.encoded)).sorted()
+    return Set(try tableFiles().keys).subtracting(names.map(PathWord.encoded)).sorted()
   }
 
   private func mark(_ tables: [String]) throws {
@@ -123,6 +140,7 @@ private final class TableBackup {
   /// Plans the backup, and changes no file.
   /// - Throws: `.value` if copies of another partition scheme would stay beside the new ones.
   init(_ table: DatabaseTable, _ scope: DatabaseBackup.Scope, in backup: DatabaseBackup) throws {
+    try table.require(.read)
     let view = try table.view()
     let name = table.name ?? ""
     let earlier = try backup.list(name)

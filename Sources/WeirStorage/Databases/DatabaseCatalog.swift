@@ -8,7 +8,7 @@ package final class DatabaseCatalog: Sendable {
   package let home: DatabaseHome
   /// The names that databases have in catalogs.
   package let schemas: SchemaCatalogs
-  /// Held while databases and tables are opened, made and dropped.
+  /// Held while databases and tables are opened, made and dropped. Taken after the locks of the `LockManager`.
   private let lock: RecursiveLock
   private let state: SharedState
   /// The disk whose rules the directories of local databases must pass; nil for no check.
@@ -16,8 +16,6 @@ package final class DatabaseCatalog: Sendable {
 
   private final class SharedState: Sendable {
     private let state = Mutex(State())
-    /// The paths of the databases and tables that are being made. Taken before the catalog's lock.
-    let reservations = PartitionLocks(givesUp: false)
 
     func withLock<Value: Sendable>(_ body: (inout State) throws -> Value) rethrows -> Value {
       try state.withLock { try body(&$0) }
@@ -190,7 +188,7 @@ package final class DatabaseCatalog: Sendable {
       return (try draft(place, state), true)
     }
     let path = try locate(directory).path
-    let (database, isNew) = try state.reservations.hold([path], waits: true, in: directory) {
+    let (database, isNew) = try home.locks.hold(LockClaims(exclusive: [.directory(path)]), .unlimited, in: directory) {
       // Other databases can be opened while this one is filled.
       let made = try lock.withLock { try make() }
       if made.isNew { try finish(made.database) { try fill?($0) } }
@@ -280,12 +278,23 @@ package final class DatabaseCatalog: Sendable {
     }
   }
 
-  /// Drops a database durably. Its files are deleted when their last readers end.
-  package func drop(_ directory: String) throws {
-    try lock.withLock {
-      let database = try database(directory)
+  /// Drops a database durably, after its writers have finished. Its files are deleted when their last readers end.
+  package func drop(_ directory: String, ifExists: Bool = false) throws {
+    var isDone = false
+    while !isDone, let database = try lock.withLock({ try ifExists && !exists(directory) ? nil : database(directory) })
+    {
       try AccessGate.require(.drop, to: database.secured())
       try database.requireWritable()
+      try home.locks.hold(LockClaims(exclusive: [database.resource]), .limited, in: database.chunkPath) {
+        // Another drop may have come first, and the path may name a new database by now.
+        isDone = !database.isDropped
+        if isDone { try drop(database, at: directory) }
+      }
+    }
+  }
+
+  private func drop(_ database: Database, at directory: String) throws {
+    try lock.withLock {
       for name in database.tableNames { _ = try table(name, in: database) }
       // Only the databases of the home lose their names in catalogs by themselves.
       if try !locate(directory).isInHome { try schemas.forget(database.directory) }
@@ -318,6 +327,7 @@ package final class DatabaseCatalog: Sendable {
   /// - Throws: `.name` when there is no such table, `.io` when it is damaged.
   package func table(_ name: String, in database: Database) throws -> DatabaseTable {
     try lock.withLock {
+      try database.requireThere()
       guard let number = database.tableNumber(name) else {
         throw KernelError(.name, "The table \(name) does not exist in \(database.directory).")
       }
@@ -330,17 +340,35 @@ package final class DatabaseCatalog: Sendable {
   }
 
   /// - Throws: `.name` when the name is taken or invalid, `.value` for a definition that does not fit the database.
-  package func makeTable(_ name: String, _ definition: TableDefinition, in database: Database) throws -> DatabaseTable {
+  package func makeTable(
+    _ name: String, _ definition: TableDefinition, in database: Database, ifNotExists: Bool = false
+  ) throws -> DatabaseTable {
     try reserving([name], in: database) {
-      try lock.withLock { try commit(in: database) { try $0.create(name, definition) } }
+      if ifNotExists, database.tableNumber(name) != nil { return try table(name, in: database) }
+      return try commit(in: database) { try $0.create(name, definition) }
     }
   }
 
-  /// Runs `body` as the only statement that makes tables with these names. It waits for the others, so `body` has to
-  /// look which of the tables exist.
-  /// - Throws: `.interrupted` while it waits.
+  /// Runs `body` as the only statement that makes, drops, renames or replaces tables with these names. It waits for the
+  /// others, so `body` has to look which of the tables exist.
+  /// - Throws: `.interrupted` while it waits, `.name` if the database was dropped meanwhile.
   package func reserving<Value>(_ names: [String], in database: Database, _ body: () throws -> Value) throws -> Value {
-    try state.reservations.hold(names.map { database.path + "\0" + $0 }, waits: true, in: database.directory, body)
+    var values: [Value] = []
+    try database.holding(names: names, isExclusive: true) { values.append(try body()) }
+    return values[0]
+  }
+
+  /// Runs `body` with the tables that have these names, which they keep meanwhile.
+  /// - Parameter names: nil for all tables of the database.
+  package func withTables(_ names: [String]?, in database: Database, _ body: ([DatabaseTable]) throws -> Void) throws {
+    var isDone = false
+    while !isDone {
+      let listed = names ?? database.tableNames
+      try database.holding(names: listed, isExclusive: false) {
+        isDone = names != nil || listed == database.tableNames
+        if isDone { try body(try listed.map { try table($0, in: database) }) }
+      }
+    }
   }
 
   /// Makes the files of a table that the database does not name yet, and reserves its name.
@@ -377,32 +405,35 @@ package final class DatabaseCatalog: Sendable {
   }
 
   /// Drops a table after its writers have finished. Other tables can be opened meanwhile.
-  package func dropTable(_ name: String, in database: Database) throws {
+  package func dropTable(_ name: String, in database: Database, ifExists: Bool = false) throws {
     try AccessGate.require(.drop, to: database.secured(table: name))
-    let table = try table(name, in: database)
-    try table.locks.holdAll(in: database.chunkPath) {
-      try lock.withLock {
-        try table.requireThere()
-        try database.change { $0.tables[name] = nil }
-        discard(table)
-        try afterCommit { try AccessGate.noteRemoval(of: database.secured(table: name)) }
+    try reserving([name], in: database) {
+      if ifExists, database.tableNumber(name) == nil { return }
+      let table = try table(name, in: database)
+      try database.holding(tables: [table]) {
+        try lock.withLock {
+          try database.change { $0.tables[name] = nil }
+          discard(table)
+          try afterCommit { try AccessGate.noteRemoval(of: database.secured(table: name)) }
+        }
       }
     }
   }
 
+  /// Renames a table after its writers have finished.
   package func renameTable(_ name: String, to newName: String, in database: Database) throws -> DatabaseTable {
     try AccessGate.require(.alter, to: database.secured(table: name))
     try DatabaseCatalog.requireTableName(newName)
-    return try lock.withLock {
+    return try reserving([name, newName], in: database) {
       let table = try table(name, in: database)
-      guard database.tableNumber(newName) == nil, !hasDraft(newName, in: database) else {
-        throw DatabaseCatalog.taken(newName, database)
+      guard database.tableNumber(newName) == nil else { throw DatabaseCatalog.taken(newName, database) }
+      try database.holding(tables: [table]) {
+        try database.change { state in
+          state.tables[name] = nil
+          state.tables[newName] = table.number
+        }
+        try afterCommit { try AccessGate.noteRenaming(of: database.secured(table: name), to: table.secured) }
       }
-      try database.change { state in
-        state.tables[name] = nil
-        state.tables[newName] = table.number
-      }
-      try afterCommit { try AccessGate.noteRenaming(of: database.secured(table: name), to: table.secured) }
       return table
     }
   }

@@ -74,25 +74,20 @@ package final class DatabaseCommit {
   // MARK: Committing
 
   fileprivate func run() throws {
-    // All commits lock their tables in one order.
     writes.sort { $0.table.number < $1.table.number }
-    let tables = (writes.map(\.table) + drafts.compactMap(\.replaced)).sorted { $0.number < $1.number }
-    // The partitions of a write are known only once its rows are routed. Writers of other partitions must not fail.
-    try Self.nest(
-      tables[...], in: { try $0.locks.holdAll(in: $0.database.chunkPath, isAwaited: true, $1) }, publishWrites)
-    for table in tables { for observer in table.participants.observers { observer.catchUp() } }
+    let tables = writes.map(\.table) + drafts.compactMap(\.replaced)
+    // The partitions of a write are known only once its rows are routed.
+    try database.holding(tables: tables, publishWrites)
+    for table in tables { table.catchUp() }
     for draft in drafts where draft.replaced != nil {
       try catalog.afterCommit { try AccessGate.noteCreation(of: draft.table.secured) }
     }
   }
 
-  /// Runs `body` within a scope of each table.
-  private static func nest(
-    _ tables: ArraySlice<DatabaseTable>, in scope: @escaping (DatabaseTable, () throws -> Void) throws -> Void,
-    _ body: () throws -> Void
-  ) throws {
+  /// Runs `body` while no other version of these tables is published.
+  private static func publishing(_ tables: ArraySlice<DatabaseTable>, _ body: () throws -> Void) throws {
     guard let first = tables.first else { return try body() }
-    try scope(first) { try nest(tables.dropFirst(), in: scope, body) }
+    try first.publishing.withLock { try publishing(tables.dropFirst(), body) }
   }
 
   private func publishWrites() throws {
@@ -113,9 +108,7 @@ package final class DatabaseCommit {
     }
     for part in shared { try part.write.sync() }
     let steps = { try shared.map { (table: $0.table, step: try $0.table.prepare($0.write.apply(to:))) } }
-    try Self.nest(
-      shared.map(\.table)[...], in: { table, body in try table.publishing.withLock { try body() } },
-      { try publish(try steps()) })
+    try Self.publishing(shared.map(\.table)[...]) { try publish(try steps()) }
     for table in drafts.compactMap(\.replaced) { catalog.discard(table) }
   }
 

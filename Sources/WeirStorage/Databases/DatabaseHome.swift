@@ -23,6 +23,8 @@ package final class DatabaseHome: Sendable {
   let threads: any Threads
   /// The source of the identities of new columns.
   let entropy: any Entropy
+  let locks = LockManager()
+  package let backupLock: BackupLock
   private let state = Mutex(State())
 
   private struct State {
@@ -41,6 +43,7 @@ package final class DatabaseHome: Sendable {
     self.call = call
     self.threads = threads
     self.entropy = entropy
+    backupLock = BackupLock(locks)
   }
 
   /// The directory, made and taken for this process.
@@ -49,7 +52,7 @@ package final class DatabaseHome: Sendable {
     guard !isReadOnly else { return directory }
     try state.withLock { state in
       guard state.lock == nil else { return }
-      state.lock = try DatabaseHome.take(directory, disk)
+      state.lock = try Simulation.keepingTurn { try DatabaseHome.take(directory, disk) }
     }
     return directory
   }

@@ -71,7 +71,7 @@ extension DatabaseTable {
   /// - Throws: `.unsupported` for a partitioning or sort column, and for types that cannot be converted.
   package func changeType(of name: String, like column: Vector) throws {
     try check(.replace("replaceColumn!"))
-    try self.change(nil) {
+    try altering {
       var write = PartitionWrite(self, current)
       try write.convert(try definition.require(name), like: column)
       try write.publish()
@@ -81,7 +81,7 @@ extension DatabaseTable {
   /// Waits for all writers, because rows that are being written have the old columns.
   private func changeDefinition(_ operation: TableOperation, _ change: (inout TableDefinition) throws -> Void) throws {
     try check(operation)
-    try self.change(nil) {
+    try altering {
       try publish { version in
         try change(&version.definition)
         let numbers = Set(version.definition.columns.map(\.number) + [DatabaseSegment.slotsColumn])
@@ -100,7 +100,7 @@ extension DatabaseTable {
   /// Removes all rows.
   package func truncate() throws {
     try check(.delete)
-    try change(nil) { try publish { $0.partitions = PartitionMap() } }
+    try altering { try publish { $0.partitions = PartitionMap() } }
   }
 
   func checkDropOfPartitions() throws {
@@ -113,12 +113,9 @@ extension DatabaseTable {
   /// - Parameter paths: of the partitions, such as `20180801/Key0`.
   package func dropPartitions(_ paths: [String]) throws {
     try checkDropOfPartitions()
-    let present = current.partitions
-    let touched = paths.filter { present[$0] != nil }
-    guard !touched.isEmpty else { return }
-    try change(touched) {
-      try publish { version in for path in touched { version.partitions[path] = nil } }
-    }
+    let named = Set(paths)
+    let choose = { (view: DatabaseTableView) in view.all.filter { named.contains(view.path(of: $0)) } }
+    try write(choosing: choose) { view, chosen, write in write.removeRows(in: chosen.map(view.path(of:))) }
   }
 }
 

@@ -9,7 +9,7 @@ extension DatabaseTable {
   func moveRows(
     choosing choose: (any PartitionView) throws -> [Int], _ change: (inout TableSnapshot) throws -> [Int]?
   ) throws {
-    try self.change(nil) {
+    try altering {
       let view = try view()
       let touched = try choose(view)
       guard !touched.isEmpty else { return }

@@ -16,16 +16,6 @@ extension DatabaseTable {
   /// Removes an observer. It may still be told of a change that is being announced.
   package func remove(_ observer: any ChangeObserver) { participants.remove(observer) }
 
-  /// Runs a write as the only one of some partitions, or of the whole table for nil. Afterwards the observers catch up.
-  func change(_ paths: [String]?, _ body: () throws -> Void) throws {
-    if let paths {
-      try locks.hold(paths, waits: database.waitsForWriters, in: database.chunkPath, body)
-    } else {
-      try locks.holdAll(in: database.chunkPath, body)
-    }
-    for observer in participants.observers { observer.catchUp() }
-  }
-
   /// What observers hear of the next version; nothing where there are none.
   /// - Throws: `.io`, `.memory`
   func changes(

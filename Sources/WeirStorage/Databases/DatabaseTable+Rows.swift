@@ -15,15 +15,16 @@ extension DatabaseTable {
   /// Appends rows to a table of a SEQ database, split into `count` partitions.
   package func append(_ columns: [Vector], inParts count: Int) throws {
     try check(.insert)
-    let rows = try definition.converted(columns)
-    let total = rows.first?.count ?? 0
+    let total = columns.first?.count ?? 0
     let parts = (0..<count).map { part in
       (labels: ["Part\(part)"], rows: total * part / count..<total * (part + 1) / count)
     }.filter { !$0.rows.isEmpty }
-    guard !parts.isEmpty else { return }
-    try write(parts.map(\.labels)) { write in
-      for part in parts {
-        try write.append(rows.map { $0.slice(part.rows.lowerBound, part.rows.count) }, to: part.labels)
+    try writing {
+      let rows = try definition.converted(columns)
+      try write(parts.map(\.labels)) { write in
+        for part in parts {
+          try write.append(rows.map { $0.slice(part.rows.lowerBound, part.rows.count) }, to: part.labels)
+        }
       }
     }
   }
@@ -32,17 +33,17 @@ extension DatabaseTable {
   func replaceRows(with columns: [Vector]) throws {
     try check(.insert)
     try check(.delete)
-    let rows = try definition.converted(columns)
-    guard (rows.first?.count ?? 0) > 0 else { return try truncate() }
-    try write([[]]) { try $0.replace([], rows) }
+    guard (columns.first?.count ?? 0) > 0 else { return try truncate() }
+    try writing { try write([[]]) { try $0.replace([], try definition.converted(columns)) } }
   }
 }
 
 extension DatabaseCatalog {
   /// Saves rows as a table without partitions: appends to an existing table, or replaces it.
   package func save(_ rows: TableSnapshot, as name: String, in database: Database, appends: Bool) throws {
-    let names = appends && database.tableNumber(name) != nil ? [] : [name]
-    try reserving(names, in: database) { try saveReserved(rows, as: name, in: database, appends: appends) }
+    try database.holding(names: [name], isExclusive: !appends || database.tableNumber(name) == nil) {
+      try saveReserved(rows, as: name, in: database, appends: appends)
+    }
   }
 
   private func saveReserved(_ rows: TableSnapshot, as name: String, in database: Database, appends: Bool) throws {

@@ -13,6 +13,14 @@ extension DatabaseTable {
     _ columns: [Vector], keyColumns: [String], ignoresNull: Bool, sortColumns: [String], by function: String
   ) throws -> (inserted: Int, updated: Int) {
     try check(.upsert(function))
+    var counts = (inserted: 0, updated: 0)
+    try writing { counts = try upsertWhileWriting(columns, keyColumns, ignoresNull, sortColumns, function) }
+    return counts
+  }
+
+  private func upsertWhileWriting(
+    _ columns: [Vector], _ keyColumns: [String], _ ignoresNull: Bool, _ sortColumns: [String], _ function: String
+  ) throws -> (inserted: Int, updated: Int) {
     let definition = definition
     let isUnique = database.hasPrimaryKeys
     let keyColumns = isUnique && keyColumns.isEmpty ? definition.sortColumns : keyColumns
@@ -34,7 +42,6 @@ extension DatabaseTable {
     guard !routed.pieces.isEmpty else { return (0, 0) }
     var (inserted, updated) = (0, 0)
     try write(routed.pieces.map(\.labels)) { write in
-      try write.requireColumns(of: definition)
       let view = try view()
       for piece in routed.pieces {
         let upsert = PartitionUpsert(

@@ -45,15 +45,18 @@ extension DatabaseTable: SegmentedTable {
   @discardableResult
   package func append(_ columns: [Vector]) throws -> Int {
     try check(.insert)
+    var count = 0
+    try writing { count = try appendWhileWriting(columns) }
+    return count
+  }
+
+  private func appendWhileWriting(_ columns: [Vector]) throws -> Int {
     let definition = definition
     let rows = try definition.converted(try definition.completed(columns))
     let routed = try route(rows)
     guard !routed.pieces.isEmpty else { return 0 }
     let add = { (merges: Bool) throws in
-      try self.write(routed.pieces.map(\.labels)) { write in
-        try write.requireColumns(of: definition)
-        try write.append(rows, routed, given: columns.count, merges: merges)
-      }
+      try self.write(routed.pieces.map(\.labels)) { try $0.append(rows, routed, given: columns.count, merges: merges) }
     }
     // Merging writes old rows once more, for which a disk may have no room when it has for the new ones.
     do { try add(true) } catch let error as KernelError where error.cause == .diskFull { try add(false) }
@@ -73,11 +76,41 @@ extension DatabaseTable: SegmentedTable {
   }
 
   /// Locks some partitions for writers, collects the changes that `body` makes, and publishes them together.
+  /// - Precondition: the task is `writing` the table.
   func write(_ partitions: [[String]], _ body: (inout PartitionWrite) throws -> Void) throws {
-    try change(partitions.map { $0.joined(separator: "/") }) {
+    try holding(partitions: partitions.map { $0.joined(separator: "/") }) {
       var write = PartitionWrite(self, current)
       try body(&write)
       try write.publish()
+    }
+  }
+
+  /// The same for the partitions that `choose` gives. `body` gets the view from which they were chosen last, which is
+  /// current while they are locked. It is not called when there is no such partition.
+  func write(
+    choosing choose: (DatabaseTableView) throws -> [Int],
+    _ body: (DatabaseTableView, _ chosen: [Int], inout PartitionWrite) throws -> Void
+  ) throws {
+    try writing {
+      var view = try view()
+      var chosen = try choose(view)
+      var isDone = chosen.isEmpty
+      // A second attempt locks all partitions, so that steady writers of new ones cannot starve it.
+      for locked in [chosen.map(view.path(of:)), nil] where !isDone {
+        try holding(partitions: locked) {
+          if !view.isOf(current, database.levels) {
+            view = try self.view()
+            chosen = try choose(view)
+          }
+          if let locked, !Set(locked).isSuperset(of: chosen.map(view.path(of:))) { return }
+          isDone = true
+          var write = PartitionWrite(self, current)
+          precondition(
+            chosen.allSatisfy { write.begins(with: view.partitions[$0]) }, "rows are chosen from an outdated partition")
+          if !chosen.isEmpty { try body(view, chosen, &write) }
+          try write.publish()
+        }
+      }
     }
   }
 }

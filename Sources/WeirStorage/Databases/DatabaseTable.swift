@@ -11,7 +11,6 @@ package final class DatabaseTable: HeapObject, Sendable {
   package let database: Database
   /// What its files are called by; a table keeps its number when it gets another name.
   package let number: Int
-  let locks = PartitionLocks()
   private let version: Mutex<DatabaseTableVersion>
   /// Held while a manifest is made and written.
   let publishing = Monitor()
@@ -59,6 +58,8 @@ package final class DatabaseTable: HeapObject, Sendable {
     try requireThere()
     try refresh()
     let (version, levels) = (current, database.levels)
+    // A drop closes the table, and then empties its version.
+    try requireThere()
     if let known = views.withLock({ $0 }), known.isOf(version, levels) { return known }
     let view = try DatabaseTableView(version, levels, database.call)
     views.withLock { $0 = view }

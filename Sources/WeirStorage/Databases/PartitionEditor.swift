@@ -46,12 +46,8 @@ extension DatabaseTable {
     _ body: (PartitionEditor) throws -> Void
   ) throws {
     try check(operation)
-    let before = try view()
-    let chosen = try choose(before).map { before.partitions[$0].labels }
-    guard !chosen.isEmpty else { return }
-    try write(chosen) { write in
-      let view = try view()
-      let editor = PartitionEditor(view, chosen.compactMap(view.index(of:)).sorted(), write)
+    try write(choosing: choose) { view, chosen, write in
+      let editor = PartitionEditor(view, chosen.sorted(), write)
       try body(editor)
       write = editor.write
     }

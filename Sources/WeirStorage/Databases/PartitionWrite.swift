@@ -35,6 +35,12 @@ struct PartitionWrite {
     }
   }
 
+  /// Whether the write begins with this version of a partition.
+  func begins(with partition: DatabasePartition) -> Bool {
+    before.partitions[partition.path].map { $0.version == partition.version && $0.rowCount == partition.rowCount }
+      ?? false
+  }
+
   /// The number of rows that a partition has after the changes so far.
   func rowCount(of labels: [String]) -> Int {
     let path = labels.joined(separator: "/")

@@ -13,6 +13,9 @@ package final class SchemaCatalogs: Sendable {
   /// By catalog the database of each schema; nil before the file is read.
   private let known = Mutex<[String: [String: String]]?>(nil)
 
+  /// Held while the file is read or changed.
+  private let lock = RecursiveLock()
+
   init(_ home: DatabaseHome) { self.home = home }
 
   private var path: String { FilePath.join(home.directory, "catalogs") }
@@ -21,9 +24,11 @@ package final class SchemaCatalogs: Sendable {
 
   private func read() throws -> [String: [String: String]] {
     if !home.isReadOnly, let known = known.withLock({ $0 }) { return known }
-    let catalogs = try load().mapValues { try $0.filter { try isPresent($0.value) } }
-    known.withLock { $0 = catalogs }
-    return catalogs
+    return try lock.withLock {
+      let catalogs = try load().mapValues { try $0.filter { try isPresent($0.value) } }
+      known.withLock { $0 = catalogs }
+      return catalogs
+    }
   }
 
   private func isPresent(_ directory: String) throws -> Bool {
@@ -36,7 +41,7 @@ package final class SchemaCatalogs: Sendable {
   }
 
   /// Makes the next access read the file again, after a database has come or gone.
-  func reload() { known.withLock { $0 = nil } }
+  func reload() { lock.withLock { known.withLock { $0 = nil } } }
 
   private func load() throws -> [String: [String: String]] {
     guard try onDisk({ try home.disk.exists(path) }) else { return [:] }
@@ -95,6 +100,10 @@ package final class SchemaCatalogs: Sendable {
   // MARK: Changes
 
   private func change(_ body: (inout [String: [String: String]]) throws -> Void) throws {
+    try lock.withLock { try changeAlone(body) }
+  }
+
+  private func changeAlone(_ body: (inout [String: [String: String]]) throws -> Void) throws {
     var catalogs = try read()
     try body(&catalogs)
     guard !home.isReadOnly else {

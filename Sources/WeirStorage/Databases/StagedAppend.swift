@@ -88,8 +88,10 @@ package final class StagedAppend {
       }
     }
     // Merging writes old rows once more, for which a disk may have no room when it has for the new ones.
-    do { try add(mergedRowsMax: mergedRowsMax) } catch let error as KernelError where error.cause == .diskFull {
-      try add(mergedRowsMax: 0)
+    try table.writing {
+      do { try add(mergedRowsMax: mergedRowsMax) } catch let error as KernelError where error.cause == .diskFull {
+        try add(mergedRowsMax: 0)
+      }
     }
     WrittenRows.dfs.add(count)
     return count

@@ -117,7 +117,7 @@ final class CreateDatabaseTableAction: CatalogAction {
     for (column, index) in zip(columns, indexes) where database.hasPrimaryKeys {
       if let index { try definition.checkIndex(try index.eval(frame).text, on: column.name) }
     }
-    _ = try databases.makeTable(name, definition, in: database)
+    _ = try databases.makeTable(name, definition, in: database, ifNotExists: ifNotExists)
     frame.session.site.notifyOnce(warnings + constraints.map { "a table on disk does not enforce \($0)" })
   }
 
@@ -175,11 +175,12 @@ final class DropStoredAction: CatalogAction {
       let directory = try name.directory(frame.session)
       if ifExists, try !databases.exists(directory) { continue }
       guard let table else {
-        try databases.drop(directory)
+        try databases.drop(directory, ifExists: ifExists)
         continue
       }
       let database = try databases.database(directory)
-      if !ifExists || database.tableNames.contains(table) { try databases.dropTable(table, in: database) }
+      if ifExists, !database.tableNames.contains(table) { continue }
+      try databases.dropTable(table, in: database, ifExists: ifExists)
     }
   }
 }
