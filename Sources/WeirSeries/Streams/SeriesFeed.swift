@@ -39,7 +39,7 @@ final class SeriesFeed {
       columns.append(try Vector.empty(.int))
     }
     table = Table(try TableSnapshot(names: names, columns: columns), kind: .stream)
-    table.allowConcurrentUse()
+    table.becomeFeed()
     try table.purgeCache(by: CachePurge(rowsMax: SeriesFeed.rowsMax, ageRule: nil))
   }
 
@@ -78,28 +78,58 @@ final class SeriesFeed {
 
 /// Rows on their way to the stream tables of feeds. They are handed on when no statement has the databases, because the
 /// handlers of subscriptions may run statements of their own.
+///
+/// Whichever statement ends next hands on all rows, for their writers: no cancellation stops that. Only a writer waits
+/// for the subscribers of its rows, and gets their errors.
 final class FeedDeliveries: @unchecked Sendable {
-  // Unchecked: `steps` is used under the lock of the site or `lock`, which is taken behind it.
+  // Unchecked: the monitor guards `steps`, and `order` the errors of the debts.
+  /// What is left for a task when its rows have been handed on.
+  private final class Debt {
+    var tables: [Table] = []
+    var error: (any Error)?
+  }
+
+  private struct Step {
+    let debt: Debt
+    let origin = RowOrigin.current
+    let run: () throws -> Void
+  }
+
+  private static let debt = TaskLocal<Debt>()
   private let monitor = Monitor()
   private let order = RecursiveLock()
-  private var steps: [() throws -> Void] = []
+  private var steps: [Step] = []
 
   /// - Parameter columns: an error stands for rows that the query of a topic could not compute.
   func add(_ columns: Result<[Vector], any Error>, to table: Table) {
-    monitor.withLock { steps.append { _ = try table.append(try columns.get()) } }
+    let debt = add { try table.appendCommitted(try columns.get()) }
+    if !debt.tables.contains(where: { $0 === table }) { debt.tables.append(table) }
   }
 
   func addEnd(of table: Table, at site: Site, because reason: String) {
-    monitor.withLock { steps.append { [weak site] in site?.services.didEndFeed(table, because: reason) } }
+    _ = add { [weak site] in site?.services.didEndFeed(table, because: reason) }
+  }
+
+  private func add(_ run: @escaping () throws -> Void) -> Debt {
+    let debt = FeedDeliveries.debt.value ?? Debt()
+    FeedDeliveries.debt.value = debt
+    monitor.withLock { steps.append(Step(debt: debt, run: run)) }
+    return debt
   }
 
   /// Hands on everything in its order.
   /// - Precondition: the task does not hold the lock of the site.
   func deliver() throws {
-    guard monitor.withLock({ !steps.isEmpty }) else { return }
-    try order.withLock {
-      while let step = monitor.withLock({ steps.isEmpty ? nil : steps.removeFirst() }) { try step() }
+    let debt = FeedDeliveries.debt.value
+    guard debt != nil || monitor.withLock({ !steps.isEmpty }) else { return }
+    FeedDeliveries.debt.value = nil
+    order.withLock {
+      while let step = monitor.withLock({ steps.isEmpty ? nil : steps.removeFirst() }) {
+        do { try step.origin?.acting(step.run) ?? step.run() } catch { step.debt.error = step.debt.error ?? error }
+      }
     }
+    for table in debt?.tables ?? [] { table.catchUp() }
+    if let error = debt?.error { throw error }
   }
 }
 
