@@ -1,0 +1,1 @@
+"""Histories of several sessions at once, and their check against docs/isolation.md."""
