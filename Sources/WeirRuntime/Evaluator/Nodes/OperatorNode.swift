@@ -75,8 +75,9 @@ final class LogicalNode: Node {
   private func decided(_ value: borrowing Cell, _ frame: Frame) throws -> Cell {
     guard frame.columns != nil else { return value.copy() }
     do {
-      guard let rows = try right.eval(frame).vector else { return value.copy() }
-      return .vector(try Vector.repeating(value, count: rows.count))
+      let other = try right.eval(frame)
+      guard let count = try other.vector?.count ?? ElementChain.ofValues(other)?.count else { return value.copy() }
+      return .vector(try Vector.repeating(value, count: count))
     } catch let error as ScriptError where error.kind != .interrupted && error.kind != .memory {
       // The left side was to keep it from being computed.
       return value.copy()
