@@ -42,7 +42,7 @@ extension StandardCatalog {
       let digits = try call.int(1, default: 0)
       guard digits >= 0, digits <= 10 else { throw call.invalid(1, "must lie in 0 to 10") }
       return digits == 0 ? try Rounding.toIntegers(valueToRound(call), .round) : try Rounding.toDigits(call[0], digits)
-    }.fusing,
+    }.usingScalars(.parameters).fusing,
     Builtin("signum(X)", aliases: ["sign"], rowwiseFrom: 1) { call in
       try ElementMath.signum(call[0])
     }.fusing,

@@ -24,8 +24,8 @@ extension StandardCatalog {
       let includesNull = try call.bool(1, default: false)
       return try NullTests.numbers(call) { value in value.isNull ? includesNull : !value.isFinite }
     },
-    Builtin("ifNull(X, Y)", rowwiseFrom: 1) { call in try NullTests.choose(call, fromSecondWhereNull: false) },
-    Builtin("ifValid(X, Y)", rowwiseFrom: 1) { call in try NullTests.choose(call, fromSecondWhereNull: true) },
+    Builtin("ifNull(X, Y)", rowwiseFrom: 1) { call in try NullTests.choose(call, fromSecondWhereNull: false) }.usingScalars(.own),
+    Builtin("ifValid(X, Y)", rowwiseFrom: 1) { call in try NullTests.choose(call, fromSecondWhereNull: true) }.usingScalars(.own),
   ]
 
   static let nullFilling: [Builtin] = [
@@ -72,7 +72,7 @@ extension StandardCatalog {
         }
         return .vector(column.type == .float ? try result.cast(to: .float) : result)
       }
-    },
+    }.usingScalars(.parameters),
     Builtin("fill!(mutable obj, index, value)") { call in
       try NullFilling.assign(call)
       return call[0].copy()

@@ -29,7 +29,7 @@ extension StandardCatalog {
     Builtin("zigzag(HL, [change=10], [percent=true], [retrace=false], [lastExtreme=true])") { call in
       try zigzag(call)
     },
-    Builtin("boxcox(X, [lmbda])", rowwiseFrom: 2) { call in try boxCox(call) },
+    Builtin("boxcox(X, [lmbda])", rowwiseFrom: 2) { call in try boxCox(call) }.usingScalars(.own),
     Builtin("distance(X, Y)") { call in
       let threads = call.session.host.threads
       let result = try PairAxis.apply(call) { .vector(try SphericalDistance.between($0, $1, threads)) }

@@ -11,11 +11,11 @@ extension StandardCatalog {
           ? try temporalTexts(values, try call.datePattern(1), call)
           : try decimalTexts(values, try DecimalPattern(text), call)
       }
-    }.takingWholeColumns,
+    }.usingScalars(.parameters).takingWholeColumns,
     Builtin("decimalFormat(X, format)", axis: .elementwise) { call in
       let pattern = try DecimalPattern(try call.string(1))
       return try mapping(call) { try decimalTexts($0, pattern, call) }
-    },
+    }.usingScalars(.parameters),
     Builtin("stringFormat(format, [args...])") { call in
       try naming(call.name) { try StringTemplate(call.string(0)).value(call) }
     }.takingRowByRow(1...),

@@ -24,10 +24,10 @@ extension StandardCatalog {
     },
     Builtin("substr(X, offset, [length])", rowwiseFrom: 1) { call in
       try StringArguments.parts(call, TextEdit.slice)
-    },
+    }.usingScalars(.parameters),
     Builtin("substru(X, offset, [length])", rowwiseFrom: 1) { call in
       try StringArguments.parts(call, TextEdit.characterSlice)
-    },
+    }.usingScalars(.parameters),
     Builtin("left(X, n)", rowwiseFrom: 1) { call in
       guard call[1].vector == nil else {
         return try StringArguments.parts(call) { text, count, _ in TextEdit.slice(text, 0, count) }
@@ -36,7 +36,7 @@ extension StandardCatalog {
       return try editingTexts(call, keepsType: true, direct: { try $0.parts(from: 0, length: count) }) { text, result in
         result += TextEdit.slice(text, 0, count)
       }
-    },
+    }.usingScalars(.parameters),
     Builtin("right(X, n)", rowwiseFrom: 1) { call in
       guard call[1].vector == nil else {
         return try StringArguments.parts(call) { text, count, _ in
@@ -48,7 +48,7 @@ extension StandardCatalog {
         text, result in
         result += TextEdit.slice(text, max(0, text.count - count), count)
       }
-    },
+    }.usingScalars(.parameters),
     Builtin("charAt(X, Y)", rowwiseFrom: 1) { call in
       try StringArguments.charAt(call)
     },

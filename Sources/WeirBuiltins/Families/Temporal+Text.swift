@@ -19,7 +19,7 @@ extension StandardCatalog {
     Builtin("temporalFormat(X, format)", aliases: ["datetimeFormat"], axis: .elementwise) { call in
       let pattern = try call.datePattern(1)
       return try mapping(call) { try temporalTexts($0, pattern, call) }
-    }.takingWholeColumns,
+    }.usingScalars(.parameters).takingWholeColumns,
   ]
 
   /// - Throws: `.type` when the elements are not temporal.

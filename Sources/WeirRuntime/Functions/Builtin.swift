@@ -64,7 +64,9 @@ package enum ScalarUse: Sendable {
   case condition
   /// The first scalar that is not null is the result, and keeps its type: `coalesce`.
   case firstValid
-  /// Scalars give other forms, types or values than rows do: `split`.
+  /// The arguments after the first are parameters, which take other values as scalars than as rows: `round`.
+  case parameters
+  /// Scalars give other forms, types or values than rows do: `boxcox`.
   case own
 }
 

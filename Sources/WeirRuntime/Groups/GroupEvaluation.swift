@@ -243,7 +243,7 @@ final class GroupEvaluation {
   ) throws -> ValuesByGroup {
     let hasRows = operands.contains(where: \.isRows)
     let isRowwise = operation.check.passes(query.frame) || operation.takesRows && !hasRows
-    // A function may take only a scalar where it is declared row-wise, as `round` does for the digits.
+    // Operands of different types may have no common column, as in `iif(c, "a", 1)`.
     if isRowwise, let values = try query.frame.tolerating({ try rowwise(operation, operands, widens) }) ?? nil {
       return values
     }

@@ -117,7 +117,7 @@ extension ItemAnalysis {
       if step.method != nil { return nil }
     }
     var operands: [GroupStep] = []
-    let takesAll = ScalarRule(step.rest, binder) != nil
+    let takesAll = ScalarRule(step.rest, binder)?.readsOperands == true
     let replaced = try Self.replacingOperands(of: step.rest, binder) { rest in
       let own = ExpressionProperties(rest, binder)
       let operand = try self.step(of: rest, binder)

@@ -73,13 +73,22 @@ final class ItemAnalysis {
       return placeholder(of: GroupStep(value, role: .aggregate(AggregateCall(expression, binder))), key: key)
     }
     if isOuter, !binder.isElementwiseOperation(expression),
-      try PlainCall.isGrouping(expression) || known.readsOnlyKeys(expression)
+      try PlainCall.isGrouping(expression) || known.readsOnlyKeys(expression) && !namesResult(expression, binder, known)
     {
       return placeholder(of: GroupStep(value, role: .ofKeys), key: nil)
     }
     guard !expression.hasOwnRows, binder.column(expression) == nil else { return expression }
     let staysOuter = isOuter && binder.isRowwiseOperation(expression)
     return try expression.replacingOperands { try rest(of: $0, binder, known, isOuter: staysOuter) }
+  }
+
+  /// Whether an expression names a key or a column of the result that the source does not have.
+  private func namesResult(_ expression: Expression, _ binder: QueryBinder, _ known: Known) throws -> Bool {
+    var collector = NameCollector()
+    collector.visit(expression)
+    return try collector.operandNames.contains { name in
+      try binder.columns.index(of: name) == nil && known.role(PlannedExpression(Expression(.name(Name(name))))) != nil
+    }
   }
 
   /// Whether an expression aggregates the rows. `avg([min(x), max(x)])` aggregates only other aggregates.
@@ -191,7 +200,10 @@ extension QueryBinder {
     case .binary(let operation, let left, let right):
       if case .quantified = right.kind { return false }
       return operation.isElementwise && (operation != .and || left.outsideRange(to: right) == nil)
-    default: return PlainCall(expression).flatMap { elementwiseFunction($0.name) } != nil
+    default:
+      guard let call = PlainCall(expression), let function = elementwiseFunction(call.name) else { return false }
+      return function.declaration.scalarUse == .asRows
+        || call.arguments.dropFirst().allSatisfy { $0.isLiteral || $0.isEmbeddedScalar }
     }
   }
 

@@ -4,8 +4,6 @@ import WeirTables
 /// The way in which a row-wise operation treats scalars otherwise than the rows of columns. `iif(true, 1, 2.5)` is an
 /// INT, but `iif([true], 1, 2.5)` has DOUBLEs. The rule tells from the types and nulls of the operands whether one
 /// evaluation for all groups gives the value of each group.
-///
-/// All operands of such an operation are steps, also its constants.
 enum ScalarRule {
   /// Scalar conditions give one of the operands at these indices as it is: `iif`, `?:` and `case`.
   case choice(among: [Int], nullCondition: NullCondition)
@@ -13,7 +11,7 @@ enum ScalarRule {
   case firstValid
   /// A scalar on the left may decide alone, also where the right operand is null: `and`, `or`.
   case logical
-  /// Scalars give other forms or types than columns do: `split`.
+  /// Scalars give other forms or types than columns do.
   case never
 
   /// The result for a condition that is null.
@@ -46,10 +44,14 @@ enum ScalarRule {
       case .asRows: return nil
       case .condition where call.arguments.count == 3: self = .choice(among: [1, 2], nullCondition: .typedNull)
       case .firstValid: self = .firstValid
-      case .condition, .own: self = .never
+      case .parameters where !call.arguments.dropFirst().contains(where: \.isOperand): return nil
+      case .condition, .parameters, .own: self = .never
       }
     }
   }
+
+  /// Whether the rule reads the types of all operands, which then have to be steps.
+  var readsOperands: Bool { if case .never = self { false } else { true } }
 
   /// Whether a column that was computed for all groups has the value of each group.
   /// - Parameters:
@@ -105,4 +107,9 @@ enum ScalarRule {
     }
     return isSeen.indices.filter { isSeen[$0] }.map { $0 < count ? $0 : nil }
   }
+}
+
+extension Expression {
+  /// Whether it stands for an operand of a `GroupOperation`.
+  fileprivate var isOperand: Bool { if case .quotedColumn = kind { true } else { false } }
 }
