@@ -71,7 +71,7 @@ struct GoldenScript {
     let player = Player(path: path, simulationSeed: simulationSeed, zone: zone, configuration: configuration)
     return units.compactMap { unit in
       let actual = player.play(unit.code)
-      let isRight = actual == unit.answers || ModeExceptions.allow(actual, for: unit.answers, of: unit.code)
+      let isRight = actual == unit.answers || ModeExceptions(self).allow(actual, for: unit)
       return isRight ? nil : (unit.code, unit.answers, actual)
     }
   }

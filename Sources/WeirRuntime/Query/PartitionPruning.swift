@@ -21,12 +21,8 @@ package enum PartitionPruning {
       }
       return conjunct
     }
-    // `map` gives a result for each partition that it reads.
-    let prunes = Shortcut.pruning.isOn || query.statement.isMap
     if let found = query.plan.columnConditions(query.binder).flatMap({ ColumnTests($0, query.frame) }) {
-      guard !prunes else { return choices + found.conjuncts }
-      for test in found.conjuncts.compactMap(\.test) { try requireMoment(test, view) }
-      return choices
+      return choices + found.conjuncts
     }
     // The parts of an `or` leave no partition out, but their comparisons must make sense.
     for part in query.statement.conditions.flatMap(\.logicalParts) {
@@ -34,7 +30,7 @@ package enum PartitionPruning {
         try conjunct.test.map { try requireMoment($0, view) }
       }
     }
-    return prunes ? choices + conjunctsBesideOthers(query) : choices
+    return choices + conjunctsBesideOthers(query)
   }
 
   /// The plain conditions beside those of other forms, such as `a or b`; none when one of those looks at other rows.
