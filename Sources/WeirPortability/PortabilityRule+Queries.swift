@@ -34,7 +34,8 @@ extension PortabilityRule {
         query.select.order.map(\.expression).first { key in
           guard let name = key.seriesName?.seriesText else { return false }
           let items = query.select.items.filter { ($0.aliases.first ?? $0.columnName)?.seriesText == name }
-          return Set(items.map { $0.expression.columnReference?.name ?? $0.expression.canonicalText }).count > 1
+          let bare = items.map(\.expression).map { $0.columnReference.map { Expression(.quotedColumn($0.name)) } ?? $0 }
+          return Set(bare.map(SeriesNames().key)).count > 1
         }?.span
       }),
     Self(
@@ -118,7 +119,8 @@ extension PortabilityRule {
     let computed = select.computedExpressions
     let calls = computed.flatMap(\.sqlParts).filter(\.isAggregateCall)
     let choosesRow =
-      Set(calls.map(\.canonicalText)).count == 1 && calls.allSatisfy { $0.isCall(among: FunctionSignature.selectors) }
+      Set(calls.map(SeriesNames().key)).count == 1
+      && calls.allSatisfy { $0.isCall(among: FunctionSignature.selectors) }
     guard !calls.isEmpty || !select.grouping.isEmpty, !choosesRow, query.joins.isEmpty, !select.calls("cols"),
       !select.callsSequenceFunction
     else { return nil }

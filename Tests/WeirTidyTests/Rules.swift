@@ -120,8 +120,10 @@ extension RepositoryFile {
 
   /// Different expressions may print alike, so only an `ExpressionKey` tells whether two are the same.
   private func printedKey(_ line: CodeLine) -> String? {
-    guard isSwift, module != nil, line.code.has("rinter") || line.code.has("ext") else { return nil }
-    let printers = ["TreePrinter.metacode.text", "TreePrinter().text", "printer.text", ".plainText", ".displayText"]
+    guard isSwift, module != nil, ["rinter", "ext", "Label"].contains(where: line.code.has) else { return nil }
+    let printers = [
+      "TreePrinter.metacode.text", "TreePrinter().text", "printer.text", ".plainText", ".displayText", ".seriesLabel",
+    ]
     guard printers.contains(where: line.code.has) else { return nil }
     let code = line.code.replacing(" == nil", with: "").replacing(" != nil", with: "")
     let uses = [" == ", " != ", "Set(", ".contains(", "Index(of:", "[TreePrinter", "[printer", "let key = "]

@@ -14,7 +14,10 @@ extension ExpressionBinder {
     }
     guard let caller, needsScript(expression), !readsRows(expression) else { return [try bind(expression)] }
     let code = CodeObject(.expression(expression), variables: variables)
-    let value = try caller.constant("in \(expression.canonicalText)") { try caller.session.evaluate(code) }
+    if legacy.sharesStatesBySpelling, caller.isLasting, caller.callNames.number(of: expression) > 0 {
+      caller.noteCollision(of: expression)
+    }
+    let value = try caller.constant("in \(caller.name(of: expression))") { try caller.session.evaluate(code) }
     // Single values are calculated by the rules of this dialect.
     return value.isScalar && !expression.isScript ? [try bind(expression)] : try constants(value)
   }

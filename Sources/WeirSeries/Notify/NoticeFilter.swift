@@ -20,7 +20,7 @@ struct NoticeFilter {
           .value, "the `where` of `notify` tests the result of a query, and the stream has none", at: written.span,
           hint: "`stream_options(pre_filter(…))` chooses the rows of the trigger")
       }
-      let scope = try ResultScope(query, columns, targetNames)
+      let scope = try ResultScope(query, columns, targetNames, SeriesNames { variables[$0] != nil })
       let binder = ExpressionBinder(clock: query.clock, variables: variables, scope: scope)
       return binder.condition(try binder.bind(written))
     }
@@ -44,16 +44,21 @@ private final class ResultScope: ExpressionScope {
   private let rows: RowScope
   private let targetNames: [String]
   /// The expression of each column; empty if the query has a `*`.
-  private let expressions: [String]
+  private let expressions: [ExpressionKey]
+  /// The names that the columns would have without their aliases.
+  private let labels: [String]
+  private let names: SeriesNames
 
-  init(_ query: EventQuery, _ columns: [SeriesColumn], _ targetNames: [String]) throws {
+  init(_ query: EventQuery, _ columns: [SeriesColumn], _ targetNames: [String], _ names: SeriesNames) throws {
+    self.names = names
     let source = SeriesSource(
       columns.map { SeriesSource.Column(name: $0.name, table: nil, type: $0.type) },
       try columns.map { try Vector.of([], $0.type.form) }, count: 0, query.clock.precision)
     rows = RowScope(source, hasWindow: false)
     self.targetNames = Array(targetNames.prefix(columns.count))
     let items = query.statement.items.map(\.expression)
-    expressions = items.count == columns.count && !items.contains(where: \.isStar) ? items.map(\.canonicalText) : []
+    expressions = items.count == columns.count && !items.contains(where: \.isStar) ? items.map(names.key) : []
+    labels = items.prefix(expressions.count).map(\.seriesLabel)
   }
 
   var columnNames: [String] { rows.columnNames + targetNames }
@@ -61,12 +66,12 @@ private final class ResultScope: ExpressionScope {
   func whole(_ expression: Expression) -> VectorExpression? {
     if case .constant = expression.kind { return nil }
     guard expression.seriesName == nil else { return nil }
-    return expressions.firstIndex(of: expression.canonicalText).map(rows.use)
+    return expressions.firstIndex(of: names.key(of: expression)).map(rows.use)
   }
 
   func column(_ name: Identifier, of table: String?) throws -> VectorExpression? {
     if let column = try rows.column(name, of: table) { return column }
     guard table == nil else { return nil }
-    return (targetNames.firstIndex(of: name.seriesText) ?? expressions.firstIndex(of: name.seriesText)).map(rows.use)
+    return (targetNames.firstIndex(of: name.seriesText) ?? labels.firstIndex(of: name.seriesText)).map(rows.use)
   }
 }

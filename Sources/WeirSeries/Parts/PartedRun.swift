@@ -63,13 +63,13 @@ final class PartedRun {
   func result(maySpill: Bool) throws -> SeriesResult {
     var shown = shape
     shown.dropHidden()
-    let order = OrderClause(statement, run.context)
+    let order = OrderClause(statement, source, run.context)
     let limit = limitsParts ? nil : statement.top?.limit ?? statement.limit
     let range = limit.map { limit in { try self.run.range(limit, $0) } }
     return try shown.collecting(isDistinct: statement.isDistinct, shown: range, maySpill: maySpill, budget) { all in
       try forEachPart { part in
         var result = try run.unorderedRows(statement, of: part)
-        if limitsParts { try run.finish(&result, statement, limitsEach: true) }
+        if limitsParts { try run.finish(&result, statement, of: source, limitsEach: true) }
         guard result.count > 0 else { return }
         let keys = try order.keys(result, isPart: true)
         result.dropHidden()

@@ -181,19 +181,19 @@ extension StreamInput: SavedState {
 }
 
 extension TimeOrderedRows {
-  func save(_ encoder: inout ByteEncoder) {
+  func save(_ encoder: inout ByteEncoder, _ layout: SavedRowLayout) {
     var words: [Word] = []
     words.reserveCapacity(count * width)
     forEach(from: start) { row in
       words.append(contentsOf: UnsafeBufferPointer(start: row, count: width))
       return true
     }
-    encoder.add(words: words)
+    layout.save(words, &encoder)
   }
 
   /// Adds the rows that were saved.
-  mutating func restore(_ decoder: inout ByteDecoder) throws {
-    try decoder.words().withUnsafeBufferPointer { words in
+  mutating func restore(_ decoder: inout ByteDecoder, _ layout: SavedRowLayout) throws {
+    try layout.restore(&decoder, width: width).withUnsafeBufferPointer { words in
       guard let start = words.baseAddress else { return }
       for place in stride(from: 0, to: words.count - words.count % width, by: width) { insert(start + place) }
     }

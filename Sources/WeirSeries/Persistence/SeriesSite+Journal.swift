@@ -81,6 +81,8 @@ extension SeriesSite {
   /// - Parameter childCount: the members of the target before it.
   func recordOutput(of stream: SeriesStream, _ changes: [SeriesChange], childCount: Int) {
     if reading.hasBegun, !changes.isEmpty { locallyWritten.insert(ObjectIdentifier(stream.target.store)) }
+    // The query of a trigger is bound only for an event.
+    if !isRepeating { stream.noteCollision() }
     let claims = stream.target.owners?.takeUnrecorded() ?? [:]
     func effects() -> [SeriesEffect] {
       let path = SeriesPath(stream.targetDatabase, stream.targetName)

@@ -42,6 +42,10 @@ extension SeriesSite {
     segments.endReplay(removesItsFiles: false)
     if attempts?.holdsStreams == true, !streams.isEmpty { tell("streams are held: \(RecoveryAttempts.holdReason)") }
     releaseStreams()
+    for stream in streams where stream.bindings.collision != nil {
+      stream.noteCollision()
+      network.note(stream)
+    }
     awaitsFirstOutput = network.isOwing || network.nextWake != .max
     if !awaitsFirstOutput { attempts?.end(.output) }
     segments.removeUnused(besides: segmentNumbers)

@@ -147,7 +147,7 @@ extension WindowStreamCore {
     encoder.add(UInt64(kept.count))
     for (partition, entries) in kept {
       encoder.add(UInt64(partition))
-      encoder.add(words: entries)
+      query.program.layout.save(entries, &encoder)
     }
   }
 
@@ -176,7 +176,7 @@ extension WindowStreamCore {
     for words in try decoder.records(width: 2) { horizons[selected ?? Int(words[0])]?.lowestTick = words[1] }
     for _ in 0..<(try decoder.count()) {
       let partition = try decoder.count()
-      keptEntries[selected ?? partition] = try decoder.words()
+      keptEntries[selected ?? partition] = try query.program.layout.restore(&decoder, width: book.entryWidth)
     }
   }
 

@@ -10,7 +10,7 @@ extension SequenceBook {
     encoder.add(isTrue: hasMovedRows)
     let saved = partition.map { lines[$0...$0] } ?? lines[...]
     encoder.add(UInt64(saved.count))
-    for line in saved { line.rows.save(&encoder) }
+    for line in saved { line.rows.save(&encoder, program.layout) }
   }
 
   func restore(_ decoder: inout ByteDecoder, partition: Int?) throws {
@@ -20,7 +20,7 @@ extension SequenceBook {
     for _ in 0..<count {
       try Interruption.check()
       var rows = TimeOrderedRows(inputCount: program.inputs.count, program.pool)
-      try rows.restore(&decoder)
+      try rows.restore(&decoder, program.layout)
       let line = PartitionLine(rows, program) { _ in true }
       if let partition { lines[partition] = line } else { lines.append(line) }
     }
@@ -44,7 +44,7 @@ extension IntervalBook {
           count += width
         }
       }
-      encoder.add(words: words)
+      program.layout.save(words, &encoder)
     }
   }
 
@@ -59,7 +59,7 @@ extension IntervalBook {
     }
     for number in 0..<(try decoder.count()) where number < saved.keys.count {
       try Interruption.check()
-      let words = try decoder.words()
+      let words = try program.layout.restore(&decoder, width: width)
       words.withUnsafeBufferPointer { words in
         guard let start = words.baseAddress else { return }
         for place in stride(from: 0, to: words.count - words.count % width, by: width) {
@@ -147,7 +147,7 @@ extension PointStreamCore {
     items.encoder.pool.save(&encoder)
     numbers.save(&encoder)
     encoder.add(UInt64(lines.count))
-    for line in lines { line.save(&encoder) }
+    for line in lines { line.save(&encoder, items.layout) }
     encoder.add(written)
     encoder.add(UInt64(touched.count))
     for partition in touched.keys.sorted() {
@@ -164,7 +164,7 @@ extension PointStreamCore {
     numbers = try PartitionNumbers(saved: &decoder)
     for _ in 0..<(try decoder.count()) {
       var line = items.makeRows()
-      try line.restore(&decoder)
+      try line.restore(&decoder, items.layout)
       lines.append(line)
     }
     written = try decoder.states()

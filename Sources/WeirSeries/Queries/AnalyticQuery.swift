@@ -15,22 +15,24 @@ final class AnalyticQuery {
   private let source: SeriesSource
   private let run: QueryRun
   private var context: QueryContext { run.context }
-  private var operands: [Expression] = []
+  private let names: SeriesNames
+  private var operands: [(key: ExpressionKey, expression: Expression)] = []
 
   init(_ statement: SelectStatement, _ source: SeriesSource, _ run: QueryRun) {
     self.statement = statement
     self.source = source
     self.run = run
+    names = SeriesNames(source, run.context)
   }
 
   /// The rows before `distinct`, `order by` and limits.
   func result() throws -> SeriesResult {
-    let hidden = OrderClause(statement, context).expressions
+    let hidden = OrderClause(statement, source, context).expressions
     let keys = statement.partition.map { statement.meaning(of: $0, source).expression }
     for expression in statement.items.map(\.expression).filter(isOfSecondStep) + hidden { try collect(expression) }
     for key in keys { add(key) }
     let (rows, known) = try innerResult()
-    let scope = AnalyticScope(rows.batch(now: context.now), known, columnNames: source.columns.map(\.name), context)
+    let scope = AnalyticScope(rows.batch(now: context.now), known, of: source, context)
     var result = rows
     let binder = context.binder(scope)
     scope.partitionKeys = try keys.map { try binder.bindKeepingKind($0).values(scope.batch) }
@@ -60,9 +62,9 @@ final class AnalyticQuery {
 
   private static func name(ofItem number: Int) -> String { TimeSeriesRows.computedPrefix + "item \(number)" }
 
-  /// The result of the first step, and the column of each operand by its text. Each item keeps its position, which
+  /// The result of the first step, and the column of each operand. Each item keeps its position, which
   /// `group by 1` refers to. The operands that are no items are hidden columns.
-  private func innerResult() throws -> (SeriesResult, [String: VectorExpression]) {
+  private func innerResult() throws -> (SeriesResult, [ExpressionKey: VectorExpression]) {
     var inner = statement
     inner.order = []
     inner.limit = nil
@@ -74,21 +76,21 @@ final class AnalyticQuery {
     }
     // `fill(value, …)` has one value for an aggregate that is both an item and an operand.
     let hasWildcard = statement.items.contains(where: \.expression.isWildcard)
-    let texts = hasWildcard ? [] : statement.items.map(\.expression.canonicalText)
-    let added = operands.filter { !texts.contains($0.canonicalText) }
-    inner.items += added.map { operand in
+    let items = hasWildcard ? [] : statement.items.map { names.key(of: $0.expression) }
+    let added = operands.filter { !items.contains($0.key) }
+    inner.items += added.map { _, operand in
       let name = Identifier(TimeSeriesRows.computedPrefix + "operand", span: operand.span, isQuoted: true)
       return SelectItem(expression: operand, aliases: [name], span: operand.span)
     }
     var result = try run.unorderedRows(inner, of: source)
     result.hiddenCount = added.count
-    var known: [String: VectorExpression] = [:]
+    var known: [ExpressionKey: VectorExpression] = [:]
     for operand in operands {
-      guard let index = texts.firstIndex(of: operand.canonicalText) else { continue }
-      known[operand.canonicalText] = .column(index, result.columns[index].type)
+      guard let index = items.firstIndex(of: operand.key) else { continue }
+      known[operand.key] = .column(index, result.columns[index].type)
     }
     for (index, operand) in zip(result.columns.indices.suffix(added.count), added) {
-      known[operand.canonicalText] = .column(index, result.columns[index].type)
+      known[operand.key] = .column(index, result.columns[index].type)
     }
     return (result, known)
   }
@@ -112,8 +114,8 @@ final class AnalyticQuery {
   }
 
   private func add(_ operand: Expression) {
-    let text = operand.canonicalText
-    if !operands.contains(where: { $0.canonicalText == text }) { operands.append(operand) }
+    let key = names.key(of: operand)
+    if !operands.contains(where: { $0.key == key }) { operands.append((key, operand)) }
   }
 
   private func collect(_ expression: Expression) throws {
@@ -170,28 +172,33 @@ final class AnalyticScope: ExpressionScope {
   /// The finished items by their names, for the expressions of `order by`.
   var items: [String: (values: Vector, type: DataType)] = [:]
   let columnNames: [String]
-  /// The operands and calls, by their text.
-  private var known: [String: VectorExpression]
+  /// The operands and calls.
+  private var known: [ExpressionKey: VectorExpression]
+  private let names: SeriesNames
   private let context: QueryContext
 
-  init(_ batch: RowBatch, _ operands: [String: VectorExpression], columnNames: [String], _ context: QueryContext) {
+  init(
+    _ batch: RowBatch, _ operands: [ExpressionKey: VectorExpression], of source: SeriesSource, _ context: QueryContext
+  ) {
     self.batch = batch
     known = operands
-    self.columnNames = columnNames
+    columnNames = source.columns.map(\.name)
+    names = SeriesNames(source, context)
     self.context = context
   }
 
   func whole(_ expression: Expression) throws -> VectorExpression? {
-    let text = expression.canonicalText
-    if let column = known[text] { return column }
+    let key = names.key(of: expression)
+    if let column = known[key] { return column }
     guard case .over(let call, let clause) = expression.kind else { return nil }
     let (values, type) = try AnalyticCall(call, clause, at: expression.span, self, context).values()
-    return add(values, type, as: text)
+    return add(values, type, as: key)
   }
 
   func column(_ name: Identifier, of table: String?) throws -> VectorExpression? {
-    if let table { return known["\(table).\(name.text)"] }
-    return known[name.seriesText] ?? items[name.seriesText].map { add($0.values, $0.type, as: name.seriesText) }
+    if let table { return known[names.key(of: Expression(.member(Expression(.name(Name(table))), .name(name))))] }
+    let key = names.key(of: Expression(name.isQuoted ? .quotedColumn(name.text) : .name(Name(name.text))))
+    return known[key] ?? items[name.seriesText].map { add($0.values, $0.type, as: key) }
   }
 
   func column(ofVariable values: Vector) throws -> VectorExpression? {
@@ -202,10 +209,10 @@ final class AnalyticScope: ExpressionScope {
     return .column(batch.columns.count - 1, type)
   }
 
-  private func add(_ values: Vector, _ type: DataType, as text: String) -> VectorExpression {
+  private func add(_ values: Vector, _ type: DataType, as key: ExpressionKey) -> VectorExpression {
     let column = VectorExpression.column(batch.columns.count, type)
     batch.columns.append(values)
-    known[text] = column
+    known[key] = column
     return column
   }
 }

@@ -25,6 +25,6 @@ extension SeriesSource {
     // A column that is no tag is not found among these.
     guard let binding = try? QueryBinding(statement, children, context) else { return nil }
     if statement.grouping.isEmpty { return (try? ProjectionQuery(binding)) == nil ? nil : children }
-    return (try? binding.windowed(hidden: OrderClause(statement, context).expressions)) == nil ? nil : children
+    return (try? binding.windowed(hidden: binding.order.expressions)) == nil ? nil : children
   }
 }

@@ -120,7 +120,7 @@ struct ExternalWindows {
   /// - Returns: a row for each window, the partitions one after the other.
   func result() throws -> SeriesResult {
     let joined = try joined()
-    let query = try joined.windowed(hidden: OrderClause(original, context).expressions)
+    let query = try joined.windowed(hidden: binding.order.expressions)
     let table = try joined.windows(of: query)
     let listed = try WindowList(query, table, TimeBounds(), order: [table.keys[0]])
     let numbers = listed.spread { Int(table.keys[0].integer(at: $0)) }
@@ -148,8 +148,7 @@ struct ExternalWindows {
       throw KernelError.unsupported("an external window is filled by `null`, `value`, `prev` or `next`")
     }
     let expressions =
-      original.items.map(\.expression) + [original.having].compactMap { $0 }
-      + OrderClause(original, context).expressions
+      original.items.map(\.expression) + [original.having].compactMap { $0 } + binding.order.expressions
     let filled = expressions.map { !isKnownWithoutRows($0) }
     let count = filled.prefix(original.items.count).count { $0 }
     let fill = try binding.gapFill(for: count)

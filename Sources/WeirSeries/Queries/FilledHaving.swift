@@ -11,7 +11,9 @@ struct FilledHaving {
   private let itemCount: Int
 
   init(_ having: Expression, _ statement: SelectStatement, _ source: SeriesSource, _ context: QueryContext) throws {
-    var known = statement.items.map(\.expression)
+    let names = SeriesNames(source, context)
+    var known = statement.items.map { names.key(of: $0.expression) }
+    var added: [Expression] = []
     func isOperand(_ part: Expression) throws -> Bool {
       if case .call(_, let arguments) = part.kind {
         return try context.namesAggregate(part) && !arguments.operands.contains(where: context.namesAggregate)
@@ -20,18 +22,19 @@ struct FilledHaving {
       return name.hasPrefix("_") || source.columns.contains { $0.name == name }
     }
     let rewriter = TreeRewriter(replace: { part in
-      let (name, text) = (part.seriesName?.seriesText, part.canonicalText)
+      let (name, key) = (part.seriesName?.seriesText, names.key(of: part))
       var index = statement.items.firstIndex(where: { name != nil && $0.aliases.first?.seriesText == name })
-      if index == nil, !part.isConstantValue { index = known.firstIndex(where: { $0.canonicalText == text }) }
+      if index == nil, !part.isConstantValue { index = known.firstIndex(of: key) }
       if index == nil, try isOperand(part) {
         index = known.count
-        known.append(part)
+        known.append(key)
+        added.append(part)
       }
       return index.map { Expression(.quotedColumn(Self.name($0)), span: part.span) }
     })
     condition = try rewriter.rewrite(having)
     itemCount = statement.items.count
-    operands = Array(known[statement.items.count...])
+    operands = added
   }
 
   private static func name(_ index: Int) -> String { "value \(index)" }

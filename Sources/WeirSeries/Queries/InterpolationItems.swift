@@ -25,18 +25,20 @@ struct InterpolationItems {
     clock = binding.context.clock
     legacy = binding.context.owner.legacy
     let tellsOrigin = [.previous, .next, .near].contains(binding.statement.fill?.mode)
-    scope = InterpolationScope(binding.binder, binding.keys, binding.source, tellsOrigin: tellsOrigin)
+    scope = InterpolationScope(binding.binder, binding.names, binding.keys, binding.source, tellsOrigin: tellsOrigin)
     let binder = binding.context.binder(scope)
     let listed = binding.statement.items.map { (binding.context.name(of: $0), $0.expression) }
-    let hidden = OrderClause(binding.statement, binding.context).expressions.map { ("", $0) }
+    let hidden = binding.order.expressions.map { ("", $0) }
     items = try (listed + hidden).map { WindowItem(name: $0, expression: try binder.bind($1), isFilled: false) }
     guard let time = binding.source.timeColumn else { throw KernelError.value("`interp` needs timestamps") }
     fill = try binding.gapFill(for: binding.statement.items.count { $0.expression.calledFunctions.contains("interp") })
     encoder = RowEncoder(
-      keys: binding.keys.map(\.expression), inputs: scope.inputs.map(\.expression), timeColumn: time,
+      keys: binding.keys.map(\.expression), inputs: scope.inputs, timeColumn: time,
       secondColumn: binding.source.hasSecondKey ? 1 : nil, pool: TextPool())
     if binding.source.hasSecondKey { encoder.pool.secondKeyForm = binding.source.columns[1].type.form }
   }
+
+  var layout: SavedRowLayout { scope.rowInputs.layout }
 
   func makeRows() -> TimeOrderedRows { TimeOrderedRows(inputCount: encoder.inputs.count, encoder.pool) }
 
@@ -47,7 +49,7 @@ struct InterpolationItems {
     return Point(
       partition: partition, time: time, isFilled: made.contains { $0?.isFilled ?? true },
       origin: made.lazy.compactMap { $0?.origin }.first ?? .null,
-      inputs: made.enumerated().map { $1?.word ?? scope.inputs[$0].expression.type.form.nullWord })
+      inputs: made.enumerated().map { $1?.word ?? scope.inputs[$0].type.form.nullWord })
   }
 
   private struct Value {
@@ -58,7 +60,7 @@ struct InterpolationItems {
 
   /// The value of one input; nil where it cannot be made.
   private func value(of input: Int, at time: Int64, _ rows: TimeOrderedRows) -> Value? {
-    let form = scope.inputs[input].expression.type.form
+    let form = scope.inputs[input].type.form
     let (before, after) = neighbours(time, time, rows, passingNullsOf: input..<input + 1)
     func given() -> Value { Value(word: form.word(fill.value(input, as: form, clock), encoder.pool)) }
     func stored(_ row: RowStamp?) -> Value? {
@@ -94,7 +96,7 @@ struct InterpolationItems {
   ) -> (before: RowStamp?, after: RowStamp?) {
     func isPassedOver(_ row: RowStamp) -> Bool {
       inputs.contains {
-        scope.ignoresNull[$0] && rows.word($0, of: row) == scope.inputs[$0].expression.type.form.nullWord
+        scope.ignoresNull[$0] && rows.word($0, of: row) == scope.inputs[$0].type.form.nullWord
       }
     }
     var (before, after) = rows.neighbours(of: first)
@@ -140,19 +142,24 @@ final class InterpolationScope: ExpressionScope {
   private let keys: [WindowScope.Key]
   private let source: SeriesSource
   private let tellsOrigin: Bool
-  private(set) var inputs: [WindowScope.Input] = []
+  private let names: SeriesNames
+  private(set) var rowInputs: RowInputs
+  var inputs: [VectorExpression] { rowInputs.expressions }
   /// For each input whether rows where it is null do not count.
   private(set) var ignoresNull: [Bool] = []
   private(set) var values: [(value: Value, type: DataType)] = []
 
   /// - Parameter tellsOrigin: whether the values of a point come from one row.
-  init(_ rows: ExpressionBinder, _ keys: [WindowScope.Key], _ source: SeriesSource, tellsOrigin: Bool) {
+  init(
+    _ rows: ExpressionBinder, _ names: SeriesNames, _ keys: [WindowScope.Key], _ source: SeriesSource, tellsOrigin: Bool
+  ) {
+    self.names = names
+    rowInputs = RowInputs(names, rows)
     (self.rows, self.keys, self.source, self.tellsOrigin) = (rows, keys, source, tellsOrigin)
   }
 
   func whole(_ expression: Expression) throws -> VectorExpression? {
-    let text = expression.canonicalText
-    if let key = keys.firstIndex(where: { $0.text == text }) { return value(.key(key), keys[key].expression.type) }
+    if let key = keys.index(repeatedBy: expression) { return value(.key(key), keys[key].expression.type) }
     guard case ("interp", let arguments)? = expression.call else { return nil }
     guard (1...2).contains(arguments.count), let argument = arguments[0].value else {
       throw KernelError.arguments("`interp` takes a column, and 1 to pass over nulls")
@@ -161,13 +168,9 @@ final class InterpolationScope: ExpressionScope {
     guard let option, option == 0 || option == 1 else {
       throw KernelError.value("the last argument of `interp` is 0 or 1")
     }
-    let name = "\(argument.canonicalText) \(option)"
-    let index = inputs.firstIndex { $0.text == name } ?? inputs.count
-    if index == inputs.count {
-      inputs.append(WindowScope.Input(text: name, expression: try rows.bind(argument)))
-      ignoresNull.append(option == 1)
-    }
-    return value(.input(index), inputs[index].expression.type)
+    let index = try rowInputs.index(of: argument, as: option == 1 ? .withoutNulls : .value) { try rows.bind(argument) }
+    if index == ignoresNull.count { ignoresNull.append(option == 1) }
+    return value(.input(index), inputs[index].type)
   }
 
   func column(_ name: Identifier, of table: String?) throws -> VectorExpression? {

@@ -2,7 +2,7 @@ import WeirRuntime
 import WeirSyntax
 import WeirTables
 
-/// `order by`: an item is meant by its place, name or text; anything else is computed beside the items.
+/// `order by`: an item is meant by its place, name or expression; anything else is computed beside the items.
 struct OrderClause {
   /// For each key its index among the columns that are listed, then hidden.
   private let targets: [(item: OrderItem, place: (_ listed: ArraySlice<SeriesColumn>) -> Int?)]
@@ -10,17 +10,18 @@ struct OrderClause {
   /// Whether null is the least value where a key has no `nulls first` or `nulls last`.
   private let isNullLeast: Bool
 
-  init(_ statement: SelectStatement, _ context: QueryContext) {
+  init(_ statement: SelectStatement, _ source: SeriesSource, _ context: QueryContext) {
     var hidden: [Expression] = []
     let names = statement.items.map { context.name(of: $0) }
     let hasStar = statement.items.contains { $0.expression.isStar }
+    let resolved = SeriesNames(source, context)
     targets = statement.order.map { item in
       if let place = item.expression.wholeNumber { return (item, { place > 0 && place <= $0.count ? place - 1 : nil }) }
       if let name = item.expression.seriesName?.seriesText, names.contains(name) {
         return (item, { listed in listed.firstIndex(where: { $0.name == name }) })
       }
-      let text = item.expression.canonicalText
-      if !hasStar, let place = statement.items.firstIndex(where: { $0.expression.canonicalText == text }) {
+      let key = resolved.key(of: item.expression)
+      if !hasStar, let place = statement.items.firstIndex(where: { resolved.key(of: $0.expression) == key }) {
         return (item, { _ in place })
       }
       hidden.append(item.expression)

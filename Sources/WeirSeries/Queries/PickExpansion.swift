@@ -21,7 +21,7 @@ extension SeriesSource {
       else { return [item] }
       let picked = arguments.operands.flatMap { argument -> [(name: String, value: Expression)] in
         valueColumns(of: argument)?.map { ($0.name, reference(to: $0, item.span)) }
-          ?? [(argument.canonicalText, argument)]
+          ?? [(argument.seriesLabel, argument)]
       }
       return picked.map { column, value in
         SelectItem(

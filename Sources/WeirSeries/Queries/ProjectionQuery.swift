@@ -14,7 +14,7 @@ struct ProjectionQuery {
     self.binding = binding
     scope = ItemScope(binding)
     let binder = binding.context.binder(scope)
-    let hidden = OrderClause(binding.statement, binding.context).expressions
+    let hidden = binding.order.expressions
     var items = try binding.statement.items.flatMap { item -> [(name: String, value: VectorExpression)] in
       try binding.listedColumns(item)?.map { (binding.source.columns[$0].name, binding.rows.use($0)) }
         ?? [(binding.context.name(of: item), binder.bindKeepingKind(item.expression))]
@@ -37,7 +37,7 @@ struct ProjectionQuery {
       let (batch, threads) = (rows.batch(now: binding.context.now), binding.threads(forRows: rows.count))
       return try result(pieces(rows, keys: binding.keys.map { try $0.expression.values(batch, on: threads) }))
     }
-    let order = OrderClause(binding.statement, binding.context)
+    let order = binding.order
     let first = (binding.statement.isDistinct ? nil : rowsMax).map { count in
       QueryBinding.FirstRows(
         count: count, order: columnOrder(order),
@@ -54,7 +54,7 @@ struct ProjectionQuery {
       return counts.count == sequences.count ? EdgeSearch.Goal(edge: .newest, rowCount: counts.reduce(1, max)) : nil
     }
     guard let rowsMax, rowsMax <= EdgeSearch.rowCountMax, !binding.statement.isDistinct,
-      let key = columnOrder(OrderClause(binding.statement, binding.context)), key.place == 0
+      let key = columnOrder(binding.order), key.place == 0
     else { return nil }
     return EdgeSearch.Goal(edge: key.isDescending ? .newest : .oldest, rowCount: rowsMax)
   }

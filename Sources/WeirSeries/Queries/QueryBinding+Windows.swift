@@ -6,19 +6,20 @@ extension QueryBinding {
   /// The query as one over windows; a query without a window clause has one window for each partition.
   /// - Parameter hidden: expressions to be computed beside the items, such as those of `order by`.
   func windowed(hidden: [Expression] = []) throws -> WindowedQuery {
-    let scope = WindowScope(binder, keys: keys, hasWindow: statement.window != nil)
+    let scope = WindowScope(binder, names, keys: keys, hasWindow: statement.window != nil)
     let rule = try statement.window.map { try self.rule($0, scope) } ?? .whole
     let isBare = statement.window != nil && !statement.computedExpressions.contains(where: binder.hasAggregate)
     if statement.fill != nil || isBare { scope.fixedTags = fixedTags }
     let items = givingValuesToTags(try windowItems(scope, hidden))
-    guard statement.window == nil || scope.hasAggregates || !readsRows(items) else {
+    guard statement.window == nil || scope.hasAggregates || !readsRows(items, scope) else {
       throw KernelError.value("a query over windows needs an aggregate among its items")
     }
     let pool = TextPool()
     if source.hasSecondKey { pool.secondKeyForm = source.columns[1].type.form }
-    let inputs = scope.inputs.map(\.expression)
+    let inputs = scope.inputs.expressions
     var program = PartitionProgram(
       rule: rule, inputs: inputs.map(\.type.form), aggregates: scope.aggregates, pool: pool)
+    program.layout = scope.inputs.layout
     program.minimum = try minimum(statement.trueFor?.window)
     if let streak = statement.trueFor?.start ?? statement.trueFor?.end {
       guard case .event = rule else {
@@ -46,9 +47,8 @@ extension QueryBinding {
   }
 
   /// Whether an item other than a state is one of single rows.
-  private func readsRows(_ items: [WindowItem]) -> Bool {
-    let states = if case .state(let states, _, _) = statement.window { states.map(\.canonicalText) } else { [String]() }
-    return zip(items, statement.items).contains { $0.isFilled && !states.contains($1.expression.canonicalText) }
+  private func readsRows(_ items: [WindowItem], _ scope: WindowScope) -> Bool {
+    zip(items, statement.items).contains { $0.isFilled && scope.stateKey($1.expression) == nil }
   }
 
   private func minimum(_ limit: TrueForClause.Limit?) throws -> WindowMinimum? {
@@ -105,9 +105,9 @@ extension QueryBinding {
       return try key(context.constants.bind(value).converted(to: state.type, clock)).scalar(now: context.now)
     }
     let showsAll = leftOut.allSatisfy { $0 == nil } || (legacy.writesZerothState && context.caller?.isLasting == true)
-    scope.stateKeys = states.map(\.canonicalText)
+    scope.stateKeys = states.map(names.clauseKey)
     return StateRule(
-      input: scope.add(state, of: scope.stateKeys.joined(separator: ",") + " "), keyCount: states.count, side: side,
+      input: scope.inputs.add(state), keyCount: states.count, side: side,
       zeroth: showsAll ? [] : leftOut, countsNullRows: !legacy.skipsNullStates || side != .none)
   }
 

@@ -11,6 +11,7 @@ final class QueryBinding {
   /// The names in `partition by` and `group by`.
   private let keyRows: RowScope
   let binder: ExpressionBinder
+  let names: SeriesNames
   let bounds: TimeBounds
   /// All conditions.
   let filter: VectorExpression?
@@ -49,24 +50,26 @@ final class QueryBinding {
     }
     (filter, tableFilter, rowFilter, rowFilterColumns) = (filters[0], filters[1], filters[2], columns)
     let members = statement.partition + statement.grouping.flatMap(\.keys)
-    keys = try members.map { try QueryBinding.key(statement.meaning(of: $0, source), keyBinder) }
+    names = SeriesNames(source, context)
+    keys = try members.map { [names] in try QueryBinding.key(statement.meaning(of: $0, source), keyBinder, names) }
   }
 
   /// The columns that the items, the conditions and the keys read.
   var used: Set<Int> { rows.used.union(keyRows.named) }
   var keyColumns: Set<Int> { keyRows.named }
+  var order: OrderClause { OrderClause(statement, source, context) }
 
   /// Whether all rows of a child table belong to one partition.
   var keysFollowFromChild: Bool {
     if case .family = source.kind { source.areTags(keyColumns) } else { false }
   }
 
-  private static func key(_ item: SelectItem, _ binder: ExpressionBinder) throws -> WindowScope.Key {
+  private static func key(
+    _ item: SelectItem, _ binder: ExpressionBinder, _ names: SeriesNames
+  ) throws -> WindowScope.Key {
     // Streams store their keys as plain values.
     let expression = try (binder.caller?.isLasting == true ? binder.bind : binder.bindKeepingKind)(item.expression)
-    return WindowScope.Key(
-      text: item.expression.canonicalText, alias: item.aliases.first?.seriesText, expression: expression,
-      column: item.expression.seriesName?.seriesText)
+    return WindowScope.Key(item.expression, alias: item.aliases.first?.seriesText, expression, names)
   }
 
   /// Whether the items or what follows them have an aggregate.

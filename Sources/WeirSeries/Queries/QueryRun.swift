@@ -132,7 +132,7 @@ final class QueryRun {
     }
     return try context.attempt {
       var result = try unorderedRows(statement, of: source)
-      try finish(&result, statement, limitsEach: limitsEach)
+      try finish(&result, statement, of: source, limitsEach: limitsEach)
       return result
     } inParts: {
       let result = try PartedRun(self, statement, source, limitsEach: limitsEach, $0)?.result(maySpill: maySpill)
@@ -142,7 +142,7 @@ final class QueryRun {
       // No part knows that a window join has no rows at all, which a count shows.
       let none = try source.columns.map { try $0.type.form.stored.empty() }
       var empty = try unorderedRows(statement, of: SeriesSource(source.columns, none, count: 0, source.precision))
-      try finish(&empty, statement, limitsEach: limitsEach)
+      try finish(&empty, statement, of: source, limitsEach: limitsEach)
       return empty
     }
   }
@@ -224,7 +224,7 @@ final class QueryRun {
   /// - Parameter operands: hidden columns, before those of `order by`.
   private func windows(_ binding: QueryBinding, beside operands: [Expression] = []) throws -> SeriesResult {
     let statement = binding.statement
-    let query = try binding.windowed(hidden: operands + OrderClause(statement, context).expressions)
+    let query = try binding.windowed(hidden: operands + binding.order.expressions)
     if query.fill != nil, let function = query.program.aggregates.lazy.compactMap(\.choosing).first {
       throw KernelError.value("`\(function.kind.rawValue)` does not go with `fill`")
     }
@@ -262,14 +262,16 @@ final class QueryRun {
   // MARK: Order and limits
 
   /// - Parameter limitsEach: whether `limit` counts the rows of each partition or group.
-  func finish(_ result: inout SeriesResult, _ statement: SelectStatement, limitsEach: Bool) throws {
+  func finish(
+    _ result: inout SeriesResult, _ statement: SelectStatement, of source: SeriesSource, limitsEach: Bool
+  ) throws {
     let threads = context.site.site.host.threads
     if statement.isDistinct {
       try result.keep(
         RowGrouping.make(seriesKeys: result.values.dropLast(result.hiddenCount), threads: threads).firstRows)
     }
     if !statement.order.isEmpty {
-      let keys = try OrderClause(statement, context).keys(result)
+      let keys = try OrderClause(statement, source, context).keys(result)
       let count = try rowsMax(of: statement) ?? .max
       try result.keep(
         count < result.count

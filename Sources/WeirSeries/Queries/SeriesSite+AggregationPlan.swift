@@ -22,7 +22,7 @@ extension SeriesSite {
       return members.allSatisfy(\.isConstant) ? try members.map(binding.literal) : nil
     }
     let written = (query.partition + query.grouping.flatMap(\.keys) + query.items).map(\.expression)
-    plan.keys = binding.keys.compactMap { key in written.first { $0.canonicalText == key.text } }
+    plan.keys = binding.keys.compactMap { key in written.first(where: key.isRepeated) }
     plan.items = query.items.map { (context.name(of: $0), $0.expression) }
     (plan.conditions, plan.window) = (query.conditions, try binding.describedWindow())
     var series = AggregationPlan.Series(zone: context.clock.zone, tagColumns: source.valueCount..<columns.count) {
@@ -77,8 +77,8 @@ extension QueryBinding {
   fileprivate func meaning(of expression: Expression, isOfGroup: Bool) throws -> AggregationPlan.Meaning {
     if isOfGroup, let key = keys.firstIndex(where: { $0.isNamed(by: expression) }) { return .key(key) }
     switch expression.kind {
-    case .call(let function, let arguments): return .call(function.canonicalText, arguments.operands)
-    case .infix(let left, let function, let right): return .call(function.canonicalText, [left, right])
+    case .call(let function, let arguments): return .call(function.seriesLabel, arguments.operands)
+    case .infix(let left, let function, let right): return .call(function.seriesLabel, [left, right])
     case .name(let name) where isOfGroup && statement.window != nil:
       guard let word = WindowWord(name.text) else { break }
       return word == .start ? .windowStart : word == .end ? .windowEnd : .windowDuration

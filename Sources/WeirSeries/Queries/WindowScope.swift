@@ -21,30 +21,39 @@ enum WindowValue: Hashable {
 /// Binds the items of a query over windows. Aggregates, partition expressions and plain columns become columns of a
 /// batch that has one row for each window.
 final class WindowScope: ExpressionScope {
-  /// An input of the windows' rows, and the text of the expression that gives it.
-  struct Input {
-    let text: String
-    let expression: VectorExpression
-  }
-
   /// An expression of `partition by` or `group by`.
   struct Key {
+    /// For messages, and for the name of a tag.
     let text: String
     let alias: String?
     let expression: VectorExpression
     /// The name of the column, where the expression is one.
     let column: String?
+    fileprivate let identity: ExpressionKey
+    fileprivate let names: SeriesNames
+
+    init(_ written: Expression, alias: String?, _ expression: VectorExpression, _ names: SeriesNames) {
+      text = written.seriesLabel
+      self.alias = alias
+      self.expression = expression
+      column = written.seriesName?.seriesText
+      identity = names.clauseKey(of: written)
+      self.names = names
+    }
+
+    func isRepeated(by expression: Expression) -> Bool { names.clauseKey(of: expression) == identity }
 
     func isNamed(by expression: Expression) -> Bool {
-      if expression.canonicalText == text { return true }
+      if isRepeated(by: expression) { return true }
       return expression.seriesName.map { $0.seriesText == alias || $0.seriesText == column } ?? false
     }
   }
 
+  private let names: SeriesNames
   private let rows: ExpressionBinder
   let keys: [Key]
   let hasWindow: Bool
-  private(set) var inputs: [Input] = []
+  var inputs: RowInputs
   private(set) var aggregates: [PartitionProgram.Aggregate] = []
   /// Functions of the script language for all rows of a window, and the inputs of each.
   private(set) var calls: [WindowedQuery.Call] = []
@@ -53,7 +62,7 @@ final class WindowScope: ExpressionScope {
   /// Items that `having` can name.
   var aliases: [String: Expression] = [:]
   /// The expressions of `state_window`.
-  var stateKeys: [String] = []
+  var stateKeys: [ExpressionKey] = []
   /// The tags that have one value in each partition.
   var fixedTags: Set<String> = []
   /// Whether one of them was asked for.
@@ -64,35 +73,34 @@ final class WindowScope: ExpressionScope {
   private var picking: Int?
 
   /// - Parameter rows: binds expressions to the rows of the source.
-  init(_ rows: ExpressionBinder, keys: [Key], hasWindow: Bool) {
+  init(_ rows: ExpressionBinder, _ names: SeriesNames, keys: [Key], hasWindow: Bool) {
     (self.rows, self.keys, self.hasWindow) = (rows, keys, hasWindow)
+    self.names = names
+    inputs = RowInputs(names, rows)
   }
 
   /// The input that an expression over rows is.
-  func input(_ expression: Expression) throws -> Int { try input(rows.bind(expression), of: expression.canonicalText) }
+  private func input(_ expression: Expression, isSharingOptional: Bool = false) throws -> Int {
+    try inputs.index(of: expression, isSharingOptional: isSharingOptional) { try rows.bind(expression) }
+  }
 
   /// The input that a condition over rows is.
   func condition(_ expression: Expression) throws -> Int {
-    try input(rows.condition(rows.bind(expression)), of: expression.canonicalText + " ")
+    try inputs.index(of: expression, as: .condition) { try rows.condition(rows.bind(expression)) }
   }
 
-  /// The input with a text, which is bound and added if there is none.
-  private func input(_ expression: @autoclosure () throws -> VectorExpression, of text: String) rethrows -> Int {
-    try inputs.firstIndex { $0.text == text } ?? add(expression(), of: text)
-  }
-
-  /// Adds an input, and gives its index.
-  func add(_ expression: VectorExpression, of text: String) -> Int {
-    inputs.append(Input(text: text, expression: expression))
-    return inputs.count - 1
+  /// The index of the expression of `state_window` that an expression repeats.
+  func stateKey(_ expression: Expression) -> Int? {
+    stateKeys.isEmpty ? nil : stateKeys.firstIndex(of: names.clauseKey(of: expression))
   }
 
   func whole(_ expression: Expression) throws -> VectorExpression? {
-    let text = expression.canonicalText
-    if let key = keys.firstIndex(where: { $0.text == text }) {
+    if let key = keys.index(repeatedBy: expression) {
+      // `fill(value, …)` may have a value for `t.g` beside the key `g`, as it may for a tag.
+      if (expression.seriesName == nil) != (keys[key].column == nil) { readsTag = true }
       return value(.partition(key), keys[key].expression.type)
     }
-    if picking == nil, let key = stateKeys.firstIndex(of: text) { return try state(key, expression) }
+    if picking == nil, let key = stateKey(expression) { return try state(key, expression) }
     if expression.isScript { return expression.isQuery ? nil : try scriptAggregate(expression) }
     guard let (name, arguments) = expression.call else { return nil }
     let members = arguments.operands
@@ -127,10 +135,6 @@ final class WindowScope: ExpressionScope {
     guard rows.caller != nil, !expression.isScript || !expression.hasAggregate, !readsWindows(expression) else {
       return nil
     }
-    let text = expression.canonicalText
-    if let known = calls.firstIndex(where: { $0.text == text }) {
-      return value(.script(known), calls[known].call.shape.type)
-    }
     let call = try rows.scriptCall(expression)
     let variable = call.operands.filter { !$0.isConstant }
     guard !variable.isEmpty else { return nil }
@@ -140,9 +144,12 @@ final class WindowScope: ExpressionScope {
       }
       return nil
     }
-    let inputs = variable.enumerated().map { add($1, of: "\(text) \($0)") }
-    calls.append(WindowedQuery.Call(text: text, call: call, inputs: inputs))
-    return value(.script(calls.count - 1), call.shape.type)
+    let operands = try variable.indices.map { number in
+      try inputs.index(of: expression, as: .operand(number), isSharingOptional: true) { variable[number] }
+    }
+    let index = calls.firstIndex { $0.inputs == operands } ?? calls.count
+    if index == calls.count { calls.append(WindowedQuery.Call(call: call, inputs: operands)) }
+    return value(.script(index), call.shape.type)
   }
 
   /// Whether an expression names a value of windows, such as `_wstart`.
@@ -202,9 +209,10 @@ final class WindowScope: ExpressionScope {
       throw KernelError(.name, "there is no aggregate `\(name)`")
     }
     // All rows are counted by any input.
-    if isCountOfAll, inputs.isEmpty { inputs = [Input(text: "1", expression: .constant(.integer(1), .bigint))] }
-    let input = isCountOfAll ? 0 : try self.input(first)
-    let type = inputs[input].expression.type
+    if isCountOfAll, inputs.expressions.isEmpty { _ = try self.input(.integer(1, at: .none)) }
+    // Equal calls of a selection function choose one row for the plain columns.
+    let input = isCountOfAll ? 0 : try self.input(first, isSharingOptional: !function.selects)
+    let type = inputs.expressions[input].type
     guard type.isNumeric || !function.needsNumbers || (name == "spread" && type.form == .time) else {
       throw KernelError.type("`\(name)` needs numbers, got \(type.name)")
     }
@@ -244,7 +252,7 @@ final class WindowScope: ExpressionScope {
     let input = try input(written ?? word)
     return value(
       fixedTags.contains(name.seriesText) ? .tag(input: input) : .column(input: input, pickedBy: picking),
-      inputs[input].expression.type)
+      inputs.expressions[input].type)
   }
 
   /// An item by its alias, which means no other item within.
@@ -274,9 +282,14 @@ final class WindowScope: ExpressionScope {
 }
 
 extension [WindowScope.Key] {
+  func index(repeatedBy expression: Expression) -> Int? {
+    guard let identity = first?.names.clauseKey(of: expression) else { return nil }
+    return firstIndex { $0.identity == identity }
+  }
+
   /// The key that the arguments of `_group_key` name.
   func index(ofGroupKey arguments: [Expression]) throws -> Int {
-    guard arguments.count == 1, let key = firstIndex(where: { $0.text == arguments[0].canonicalText }) else {
+    guard arguments.count == 1, let key = index(repeatedBy: arguments[0]) else {
       throw KernelError.value("`_group_key` takes an expression of `partition by`")
     }
     return key
@@ -284,6 +297,9 @@ extension [WindowScope.Key] {
 }
 
 extension AggregateFunction {
+  /// Whether it is a selection function, whose value is that of one row.
+  var selects: Bool { if case .whole(let function) = self, function.kind == .mode { true } else { picksRow } }
+
   var needsNumbers: Bool {
     switch self {
     case .sum, .average, .spread, .deviation, .sampleDeviation, .variance, .sampleVariance: true
@@ -294,23 +310,6 @@ extension AggregateFunction {
 }
 
 extension Expression {
-  /// The same text for the same expression, however it is written. Names without quotes are in small letters.
-  package var canonicalText: String {
-    switch kind {
-    case .quotedColumn(let name): name
-    case .constant(.string(let literal)) where literal.style == .closedWord || literal.style == .word: literal.text
-    case .name(let name): name.text.lowercased()
-    case .call(let function, let arguments):
-      (function.seriesName?.text.lowercased() ?? "")
-        + "(\(arguments.map { $0.value?.canonicalText ?? "" }.joined(separator: ",")))"
-    case .binary(let operation, let left, let right):
-      "(\(left.canonicalText)\(operation.rawValue)\(right.canonicalText))"
-    case .cast(let operand, let type):
-      "cast(\(operand.canonicalText),\(type.words.joined(separator: " ").lowercased())\(type.parameters))"
-    default: TreePrinter().text(self)
-    }
-  }
-
   /// A text in quotes.
   fileprivate var isConstantText: Bool {
     if case .constant(.string) = kind { seriesName == nil } else { false }

@@ -42,7 +42,6 @@ struct WindowedQuery {
 
   /// A function of the script language for all rows of a window.
   struct Call {
-    let text: String
     let call: ScriptCall
     /// What it reads of each row.
     let inputs: [Int]

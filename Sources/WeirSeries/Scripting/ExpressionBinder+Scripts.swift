@@ -21,8 +21,8 @@ extension ExpressionBinder {
       throw StreamChecks.unsupported("`\(name)` cannot be kept up to date")
     }
     return try ScriptCall(
-      expression.canonicalText, function, parts.operands, isAggregate: try caller.isAggregate(expression), caller,
-      clock)
+      expression.seriesLabel, named: caller.name(of: expression), function, parts.operands,
+      isAggregate: try caller.isAggregate(expression), caller, clock)
   }
 
   /// Whether an expression needs all rows of a window, as an aggregate does.

@@ -86,7 +86,7 @@ extension ExpressionBinder {
   private func result(of query: Expression) throws -> (value: EmbeddedValue, exact: Vector?) {
     guard let caller else { throw KernelError.unsupported("a query has no place here") }
     let code = CodeObject(.expression(query), variables: variables)
-    let result = try caller.constant(query.canonicalText) {
+    let result = try caller.constant(caller.name(of: query)) {
       try caller.run { session in
         try session.runSubquery(code) { inner, captured in
           try SeriesSite.of(session).subquery(inner, captured, in: session)
@@ -160,7 +160,7 @@ extension ExpressionBinder {
 private final class OuterColumns {
   private let scope: any ExpressionScope
   private let firstVariable: Int
-  private var texts: [String] = []
+  private var keys: [ExpressionKey] = []
   static let prefix = "outer column "
   var precision = TimePrecision.milliseconds
   private(set) var columns: [VectorExpression] = []
@@ -194,13 +194,13 @@ private final class OuterColumns {
     guard case .member(let table, let member) = part.kind, let table = table.seriesName,
       !tables.contains(table.seriesText), let name = member.identifier(at: part.span)
     else { return nil }
-    let text = part.canonicalText
-    if !texts.contains(text) {
+    let key = ExpressionKey(written: part)
+    if !keys.contains(key) {
       guard let column = try scope.column(name, of: table.text) else { return nil }
-      texts.append(text)
+      keys.append(key)
       columns.append(column.plain)
     }
-    let index = texts.firstIndex(of: text) ?? 0
+    let index = keys.firstIndex(of: key) ?? 0
     return Expression(.name(Name(variable(index))), span: part.span)
   }
 }

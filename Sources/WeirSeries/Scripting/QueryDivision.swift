@@ -94,7 +94,7 @@ final class QueryDivision {
   }
 
   private func replacement(_ part: Expression) throws -> Expression? {
-    if isOfRows(part) { return computed.column(part) }
+    if isOfRows(part) { return computed.column(part, SeriesNames(isVariable: isVariable)) }
     let rewriter = TreeRewriter(replace: replacement)
     switch part.kind {
     case .select, .exists, .quantified: return part
@@ -133,9 +133,9 @@ private final class ComputedColumns {
   private(set) var items: [SelectItem] = []
 
   /// The column that has the values of an expression.
-  func column(_ expression: Expression) -> Expression {
-    let text = expression.canonicalText
-    let known = items.firstIndex(where: { $0.expression.canonicalText == text })
+  func column(_ expression: Expression, _ names: SeriesNames) -> Expression {
+    let key = names.key(of: expression)
+    let known = items.firstIndex(where: { names.key(of: $0.expression) == key })
     let alias = "\(TimeSeriesRows.computedPrefix)\(known ?? items.count)"
     if known == nil {
       items.append(

@@ -14,13 +14,14 @@ final class ScriptCall {
   private let caller: ScriptCaller
   private let clock: SeriesClock
 
+  /// - Parameter name: see `CallNames`; nil where the text is all of the call.
   /// - Parameter isAggregate: whether the function is known to give one value; else a trial without rows tells.
   init(
-    _ text: String, _ function: Function, _ operands: [VectorExpression], isAggregate: Bool, _ caller: ScriptCaller,
-    _ clock: SeriesClock
+    _ text: String, named name: String? = nil, _ function: Function, _ operands: [VectorExpression], isAggregate: Bool,
+    _ caller: ScriptCaller, _ clock: SeriesClock
   ) throws {
     (self.text, self.function, self.operands, self.caller, self.clock) = (text, function, operands, caller, clock)
-    let key = ([text] + operands.map(\.type.name)).joined(separator: " ")
+    let key = ([name ?? text] + operands.map(\.type.name)).joined(separator: " ")
     self.key = key
     let properties = try caller.statementSession?.properties(of: function)
     if properties?.isRowwise != true || properties?.stability != .immutable { caller.needsWholeColumns = true }

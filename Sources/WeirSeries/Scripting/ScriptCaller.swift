@@ -38,16 +38,23 @@ final class ScriptCaller {
   private var bindings: BindingResults?
   /// Nil except for a query that a stream runs for an event.
   var event: EventScope?
+  /// The results of the stream that the statement belongs to, also for its query of one event.
+  private var streamResults: BindingResults?
+  private(set) lazy var callNames = bindings?.names ?? CallNames()
 
   init(_ session: SessionContext) { (home, isLasting) = (.statement(session), false) }
 
   /// For a stream, with the functions that `author` has now.
   init(streamOf author: SessionContext, _ bindings: BindingResults?) {
     (home, isLasting, self.bindings) = (.stream(StreamSession(author)), true, bindings)
+    streamResults = bindings
   }
 
   /// For a query that a stream runs: each run is a statement of its own.
-  init(queryOf stream: ScriptCaller) { (home, isLasting) = (stream.home, false) }
+  init(queryOf stream: ScriptCaller) {
+    (home, isLasting) = (stream.home, false)
+    streamResults = stream.streamResults
+  }
 
   /// For one run of a view's query, in a session of its own: several sessions may read the view at once.
   init(viewOf view: ScriptCaller) {
@@ -80,6 +87,15 @@ final class ScriptCaller {
     case .statement(let session): return try session.principal.acting { try body(session) }
     case .stream(let stream): return try stream.run { session in try session.principal.acting { try body(session) } }
     }
+  }
+
+  /// The name by which the type and the value of a call are remembered.
+  func name(of call: Expression) -> String { callNames.name(of: call) }
+
+  /// Records that the release which stored the stream took an expression for another one.
+  func noteCollision(of expression: Expression) {
+    guard let streamResults, streamResults.collision == nil else { return }
+    streamResults.collision = TreePrinter.metacode.text(expression)
   }
 
   /// Runs script code whose value becomes a part of the plan. A stream stores that value.

@@ -179,11 +179,10 @@ final class EventBuilder {
         name.map { Expression(.quotedColumn($0.seriesText), span: written.span) } ?? written)
       if let value = scope.named.min(), value < source.valueCount { throw refusal(source.columns[value].name) }
       guard !scope.named.isEmpty, written.isOwnAndStable, !StreamChecks.readsClock([written]) else {
-        throw refusal(written.canonicalText)
+        throw refusal(written.seriesLabel)
       }
       columns.formUnion(scope.named)
-      return WindowScope.Key(
-        text: name?.seriesText ?? written.canonicalText, alias: nil, expression: expression, column: name?.seriesText)
+      return WindowScope.Key(written, alias: nil, expression, SeriesNames(source, context))
     }
     return (keys, columns)
   }

@@ -19,6 +19,8 @@ final class SeriesStream {
   /// Identifies the stream in the journal.
   var number = 0
   var bindings = BindingResults()
+  /// See `noteCollision`.
+  var hasNotedCollision = false
   /// Whether its input comes from the journal.
   var isReplaying = false
   /// Whether it waits for `resume stream`: see `RecoveryAttempts`.

@@ -250,8 +250,7 @@ private final class KeyScope: ExpressionScope {
   init(_ keys: [WindowScope.Key]) { self.keys = keys }
 
   func whole(_ expression: Expression) -> VectorExpression? {
-    let text = expression.canonicalText
-    return keys.firstIndex { $0.text == text }.map { .column($0, keys[$0].expression.type) }
+    keys.index(repeatedBy: expression).map { .column($0, keys[$0].expression.type) }
   }
 
   func column(_ name: Identifier, of table: String?) -> VectorExpression? {

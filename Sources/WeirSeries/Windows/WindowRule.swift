@@ -65,6 +65,7 @@ struct PartitionProgram {
   var readsPickedRows = true
   /// Of windows that count; nil for all.
   var minimum: WindowMinimum?
+  var layout = SavedRowLayout()
 
   /// Whether a window is complete enough for a result.
   func shows(_ window: SeriesWindow) -> Bool { !window.isMissing && qualifies(window) }

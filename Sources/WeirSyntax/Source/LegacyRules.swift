@@ -88,7 +88,7 @@ extension LegacyRules {
   /// `businessMonthEnd` and similar functions keep a weekend at the border of a period in that period.
   package var keepsWeekendsInPeriod: Bool { isUpTo5 }
 
-  /// Equal parts of an engine's metrics share a state only if they are spelt alike. Its snapshots have that layout.
+  /// Equal parts of an engine or stream share a state only if they are spelt alike. Its saved state has that layout.
   package var sharesStatesBySpelling: Bool { isUpTo6 }
 }
 

@@ -1,0 +1,75 @@
+import WeirRuntime
+import WeirSyntax
+import WeirTables
+
+/// The values that the windows or points of a query keep of each row. Equal expressions share one input.
+///
+///     let index = try inputs.index(of: argument) { try rows.bind(argument) }
+struct RowInputs {
+  /// The use of an expression, where that changes the values which are kept of it.
+  enum Role: Equatable {
+    case value, condition
+    /// An argument of `interp` whose nulls do not count.
+    case withoutNulls
+    /// One of the columns that a script aggregate gets.
+    case operand(Int)
+  }
+
+  private struct Identity {
+    let key: ExpressionKey
+    let role: Role
+    /// Set for an expression that is shared with none at another source location.
+    var location: SourceSpan?
+    /// Set under `LegacyRules.sharesStatesBySpelling`.
+    var label: String?
+  }
+
+  private let names: SeriesNames
+  private let caller: ScriptCaller?
+  private let isLegacy: Bool
+  private var identities: [Identity?] = []
+  private(set) var expressions: [VectorExpression] = []
+  private(set) var layout = SavedRowLayout()
+
+  init(_ names: SeriesNames, _ binder: ExpressionBinder) {
+    self.names = names
+    caller = binder.caller
+    isLegacy = binder.legacy.sharesStatesBySpelling
+  }
+
+  /// The index of the input for an expression, which is added if there is none.
+  /// - Parameter isSharingOptional: whether sharing only saves time. The plain mode then does without it.
+  mutating func index(
+    of written: Expression, as role: Role = .value, isSharingOptional: Bool = false,
+    bind: () throws -> VectorExpression
+  ) throws -> Int {
+    var own = Identity(key: names.key(of: written), role: role)
+    let isPlain = isSharingOptional && caller?.isLasting != true && !Shortcut.sharedExpressions.isOn
+    if isLegacy {
+      own.label = written.seriesLabel
+    } else if try isPlain || names.isVolatile(written) {
+      own.location = written.span
+    }
+    let similar = identities.indices.filter { identities[$0]?.role == role && identities[$0]?.label == own.label }
+    if let known = similar.first(where: { identities[$0]?.key == own.key && identities[$0]?.location == own.location })
+    {
+      return known
+    }
+    let bound = try bind()
+    if isLegacy, let twin = similar.first {
+      caller?.noteCollision(of: written)
+      let form = bound.type.form
+      layout.add(expressions.count, expressions[twin].type.form == form ? .copy(of: twin) : .word(form.nullWord))
+    }
+    identities.append(own)
+    expressions.append(bound)
+    return expressions.count - 1
+  }
+
+  /// Adds an input that nothing shares, and returns its index.
+  mutating func add(_ expression: VectorExpression) -> Int {
+    identities.append(nil)
+    expressions.append(expression)
+    return expressions.count - 1
+  }
+}
