@@ -69,9 +69,13 @@ extension ExpressionBinder {
     var lookups: [DataType: Set<Scalar>] = [:]
     var tests: [VectorExpression] = []
     var hasNull = false
-    for member in members {
+    var longNumbers: [VectorExpression] = []
+    for written in members {
+      let member = needsAllDigits(written, beside: value) ? number(ofKnown: written) ?? written : written
       if member.isNull {
         hasNull = true
+      } else if needsAllDigits(value, beside: member) {
+        longNumbers.append(member)
       } else if let known = member.known, let type = lookupType(value.type, member.type) {
         if let wanted = try converted(known, member, to: type) { lookups[type, default: []].insert(wanted) }
       } else {
@@ -85,6 +89,7 @@ extension ExpressionBinder {
       guard isFloat, type.form == .real else { return try own.isMember(of: known) }
       return try own.roundedToFloat.isMember(of: Set(known.map(rounded)))
     }
+    if !longNumbers.isEmpty { tests.append(try testingNumber(of: value) { try isMember($0, of: longNumbers) }) }
     if hasNull { tests.append(.constant(.null, .bool)) }
     return joined(tests, by: .or)
   }

@@ -20,6 +20,12 @@ extension ExpressionBinder {
       return try comparison(operation, left, right.converted(to: left.type, clock))
     }
     if let result = try sessionComparison(operation, left, right) { return result }
+    if needsAllDigits(left, beside: right) {
+      return try testingNumber(of: left) { try comparison(operation, $0, right) }
+    }
+    if needsAllDigits(right, beside: left) {
+      return try testingNumber(of: right) { try comparison(operation, left, $0) }
+    }
     let forms = [left.isNull ? right.type.form : left.type.form, right.isNull ? left.type.form : right.type.form]
     if forms == [.text, .text] {
       // `v = '\x7f'` compares bytes, however they are written.
