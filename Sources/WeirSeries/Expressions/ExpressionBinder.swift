@@ -19,10 +19,14 @@ protocol ExpressionScope: AnyObject {
 
   /// For suggestions.
   var columnNames: [String] { get }
+
+  /// A scope with the same names, in which an expression can be bound without adding work to the query.
+  var forTrial: any ExpressionScope { get }
 }
 
 extension ExpressionScope {
   var columnNames: [String] { [] }
+  var forTrial: any ExpressionScope { self }
   func whole(_ expression: Expression) -> VectorExpression? { nil }
   func column(ofVariable values: Vector) -> VectorExpression? { nil }
 }
@@ -63,6 +67,8 @@ struct ExpressionBinder {
   var flagConditions: [SourceSpan] = []
   /// Gives a notice once in each session; nil where there is nobody to tell.
   var notify: ((String) -> Void)?
+  /// Set within a `||`.
+  var barOperands: BarOperands?
 
   func bind(_ expression: Expression) throws -> VectorExpression { try bindKeepingKind(expression).plain }
 
@@ -91,6 +97,7 @@ struct ExpressionBinder {
       guard let table = table.seriesName, let column = member.identifier(at: expression.span) else { break }
       return try bindName(column, of: table.text)
     case .unary(let operation, let operand): return try bindUnary(operation, bind(operand))
+    case .binary(.orSign, let left, let right): return try bindBars(expression, left, right)
     case .binary(let operation, let left, let right) where expression.isOwnOperation:
       return try bindBinary(operation, left, right)
     case .comparisons(let first, let links): return try bindChain(first, links)
@@ -221,7 +228,7 @@ struct ExpressionBinder {
       return try SeriesFunctions.call("concat", [first, second], clock)
     }
     switch operation {
-    case .and, .or, .orSign: return joined([condition(first), condition(second)], by: operation)
+    case .and, .or: return joined([condition(first), condition(second)], by: operation)
     case .add, .subtract, .multiply, .divide, .ratio, .modulo:
       // `1656668180503+1s` and `'2022-07-01'+1s` are moments, as `now+1s` is.
       let isMoment = right.isDuration && (first.type.form.isInteger || first.type.form == .text)

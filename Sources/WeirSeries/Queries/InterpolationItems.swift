@@ -158,6 +158,8 @@ final class InterpolationScope: ExpressionScope {
     (self.rows, self.keys, self.source, self.tellsOrigin) = (rows, keys, source, tellsOrigin)
   }
 
+  var forTrial: any ExpressionScope { InterpolationScope(rows, names, keys, source, tellsOrigin: tellsOrigin) }
+
   func whole(_ expression: Expression) throws -> VectorExpression? {
     if let key = keys.index(repeatedBy: expression) { return value(.key(key), keys[key].expression.type) }
     guard case ("interp", let arguments)? = expression.call else { return nil }

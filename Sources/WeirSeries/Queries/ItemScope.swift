@@ -15,7 +15,15 @@ final class ItemScope: ExpressionScope {
   /// The number of the source's columns. In a batch the values of `sequences` follow them.
   private let width: Int
 
-  init(_ binding: QueryBinding) { (binder, keys, width) = (binding.binder, binding.keys, binding.source.columns.count) }
+  convenience init(_ binding: QueryBinding) {
+    self.init(binding.binder, binding.keys, width: binding.source.columns.count)
+  }
+
+  private init(_ binder: ExpressionBinder, _ keys: [WindowScope.Key], width: Int) {
+    (self.binder, self.keys, self.width) = (binder, keys, width)
+  }
+
+  var forTrial: any ExpressionScope { ItemScope(binder, keys, width: width) }
 
   func whole(_ expression: Expression) throws -> VectorExpression? {
     if let early = try early(expression) { return early }

@@ -22,7 +22,10 @@ final class QueryBinding {
   let rowFilterColumns: Set<Int>
   let keys: [WindowScope.Key]
 
-  init(_ statement: SelectStatement, _ source: SeriesSource, _ context: QueryContext) throws {
+  init(_ written: SelectStatement, _ source: SeriesSource, _ context: QueryContext) throws {
+    var statement = written
+    statement.conditions = try context.binder(RowScope(source, hasWindow: false, bounds: .min ... .max))
+      .regrouped(written.conditions)
     (self.statement, self.source, self.context) = (statement, source, context)
     bounds = try TimeBounds(statement.conditions, source, context)
     rows = RowScope(source, hasWindow: statement.window != nil, bounds: bounds.range)

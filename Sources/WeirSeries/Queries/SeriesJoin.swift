@@ -53,7 +53,9 @@ struct SeriesJoin {
     filters: [Expression] = [], _ reach: JoinReach? = nil, _ context: QueryContext
   ) throws {
     self.init(kind, left, right, context)
-    let parts = conditions.flatMap(\.conjuncts)
+    // The conditions of `where` may name further tables, so they cannot be bound yet.
+    let pairs = context.binder(RowScope(source(), hasWindow: false))
+    let parts = try (isWhere ? conditions : pairs.regrouped(conditions)).flatMap(\.conjuncts)
     if kind.isByNearness, let reach {
       try bindNearness(parts, reach)
       return

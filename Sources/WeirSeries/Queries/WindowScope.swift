@@ -228,6 +228,12 @@ final class WindowScope: ExpressionScope {
 
   var columnNames: [String] { rows.scope.columnNames }
 
+  var forTrial: any ExpressionScope {
+    let scope = WindowScope(rows, names, keys: keys, hasWindow: hasWindow)
+    scope.aliases = aliases
+    return scope
+  }
+
   func column(_ name: Identifier, of table: String?) throws -> VectorExpression? {
     if table == nil {
       let wanted = name.seriesText

@@ -124,6 +124,9 @@ extension LegacyRules {
   package var evaluatesUnquotedText: Bool { isUpTo4 }
   /// `_qstart` and `_qend` are the extreme timestamps instead of null where the query has no bound.
   package var showsExtremeBounds: Bool { isUpTo4 }
+
+  /// `||` means `or` between strings too.
+  package var readsBarsAsOr: Bool { isUpTo6 }
 }
 
 // MARK: Time-series queries
