@@ -22,11 +22,15 @@ protocol ExpressionScope: AnyObject {
 
   /// A scope with the same names, in which an expression can be bound without adding work to the query.
   var forTrial: any ExpressionScope { get }
+
+  /// Nil unless an item of a query with groups or windows is being bound.
+  var bareColumns: BareColumns? { get }
 }
 
 extension ExpressionScope {
   var columnNames: [String] { [] }
   var forTrial: any ExpressionScope { self }
+  var bareColumns: BareColumns? { nil }
   func whole(_ expression: Expression) -> VectorExpression? { nil }
   func column(ofVariable values: Vector) -> VectorExpression? { nil }
 }
@@ -82,9 +86,15 @@ struct ExpressionBinder {
       binder.storesString = false
     }
     do {
+      let start = scope.bareColumns?.mark
       let bound = try binder.bound(expression)
+      if let start { scope.bareColumns?.note(bound, of: expression, since: start, isRowWise: isRowWise(expression)) }
       return flagConditions.contains(expression.span) ? try requiringFlags(bound, at: expression.span) : bound
     } catch { throw ScriptError(error, at: expression.span) }
+  }
+
+  private func isRowWise(_ expression: Expression) -> Bool {
+    !expression.callsVolatile && (expression.isOwn || caller?.needsWholeColumns == false)
   }
 
   private func bound(_ expression: Expression) throws -> VectorExpression {

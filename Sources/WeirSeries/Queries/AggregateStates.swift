@@ -25,6 +25,21 @@ final class AggregateStates {
       for state in needed where !states.contains(state) { states.append(state) }
       statesOfAggregates.append(needed.compactMap(states.firstIndex(of:)))
     }
+    // These states come last.
+    states += query.constants.map(\.input).flatMap { input -> [State] in
+      [.count(input: input), .extreme(input: input, isLeast: true), .extreme(input: input, isLeast: false)]
+    }
+  }
+
+  /// The indices of those of `WindowedQuery.constants` that have different values in a window.
+  func varyingConstants(in windows: PartialWindows) -> [Int] {
+    query.constants.indices.filter { number in
+      let own = windows.columns.suffix(3 * (query.constants.count - number)).prefix(3).map { $0[0] }
+      return (0..<windows.count).contains { row in
+        ![0, windows.rowCounts.integer(at: row)].contains(own[0].integer(at: row))
+          || Scalar(own[1], at: row) != Scalar(own[2], at: row)
+      }
+    }
   }
 
   /// Whether the states of parts of a window can be merged into its values.

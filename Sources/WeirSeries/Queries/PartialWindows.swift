@@ -69,7 +69,9 @@ struct PartialWindows {
       let units = values.pointer(Int128.self)
       return try decimalSums(ranges) { units[$0].isNull ? 0 : units[$0] } + [RangeReduction.counts(values, ranges)]
     case .extreme(let input, let isLeast):
-      return [try rows.inputs[input].gather(RangeReduction.extremeRows(rows.inputs[input], isLeast: isLeast, ranges))]
+      let values = rows.inputs[input]
+      let searched = values.storage == .string ? withoutRepeats(ranges, of: values) : ranges
+      return [try values.gather(RangeReduction.extremeRows(values, isLeast: isLeast, searched))]
     case .row(let choice, let inputs):
       let chosen =
         switch choice {
@@ -82,6 +84,17 @@ struct PartialWindows {
       let seconds = try rows.seconds?.gather(chosen) ?? Vector.empty(.long)
       return try [rows.times.gather(chosen), FixedVector(words: tables), seconds]
         + inputs.map { try rows.inputs[$0].gather(chosen) }
+    }
+  }
+
+  /// The ranges without the rows at their end that refer to the string of their first row, as those of a tag do.
+  private static func withoutRepeats(_ ranges: [Range<Int>], of strings: Vector) -> [Range<Int>] {
+    let references = strings.pointer(Word.self)
+    defer { withExtendedLifetime(strings) {} }
+    return ranges.map { range in
+      var end = range.upperBound
+      while end > range.lowerBound + 1, references[end - 1] == references[range.lowerBound] { end -= 1 }
+      return range.lowerBound..<end
     }
   }
 

@@ -10,10 +10,13 @@ extension QueryBinding {
     let rule = try statement.window.map { try self.rule($0, scope) } ?? .whole
     let isBare = statement.window != nil && !statement.computedExpressions.contains(where: binder.hasAggregate)
     if statement.fill != nil || isBare { scope.fixedTags = fixedTags }
-    let items = givingValuesToTags(try windowItems(scope, hidden))
+    scope.constantColumns = Set(tagsOfOneTable).union(keys.compactMap(\.expression.column))
+    let (bound, bareColumns) = try windowItems(scope, hidden)
+    let items = givingValuesToTags(bound)
     guard statement.window == nil || scope.hasAggregates || !readsRows(items, scope) else {
       throw KernelError.value("a query over windows needs an aggregate among its items")
     }
+    let constants = constants(among: bareColumns, scope)
     let pool = TextPool()
     if source.hasSecondKey { pool.secondKeyForm = source.columns[1].type.form }
     let inputs = scope.inputs.expressions
@@ -43,6 +46,7 @@ extension QueryBinding {
       values: scope.values, items: items,
       fill: try fill(items.prefix(statement.items.count), isInterval: rule.isInterval))
     query.calls = scope.calls
+    query.constants = constants
     return query
   }
 
@@ -61,13 +65,17 @@ extension QueryBinding {
   // MARK: Tags
 
   /// The tags and `tbname`, if each partition has the rows of one table.
-  private var fixedTags: Set<String> {
+  private var tagsOfOneTable: Range<Int> {
     switch source.kind {
-    case .rows: return []
-    case .family: guard keys.contains(where: { $0.column == SeriesSource.tableName }) else { return [] }
+    case .rows: return 0..<0
+    case .family: guard keys.contains(where: { $0.column == SeriesSource.tableName }) else { return 0..<0 }
     case .table: break
     }
-    return context.owner.legacy.lacksFixedTags ? [] : Set(source.columns[source.valueCount...].map(\.name))
+    return source.valueCount..<source.columns.count
+  }
+
+  private var fixedTags: Set<String> {
+    context.owner.legacy.lacksFixedTags ? [] : Set(source.columns[tagsOfOneTable].map(\.name))
   }
 
   /// Tags are filled like other items if `fill(value, …)` has a value for each of them too.
@@ -135,10 +143,13 @@ extension QueryBinding {
 
   // MARK: Items and rules
 
-  private func windowItems(_ scope: WindowScope, _ hidden: [Expression]) throws -> [WindowItem] {
+  private func windowItems(_ scope: WindowScope, _ hidden: [Expression]) throws -> ([WindowItem], [BareColumns]) {
+    var found: [BareColumns] = []
     let binder = context.binder(scope)
     func bind(_ expression: Expression, _ name: String) throws -> WindowItem {
       (scope.readsRows, scope.readsTag) = (false, false)
+      found.append(BareColumns())
+      scope.bareColumns = found.last
       var bound = try binder.bindKeepingKind(expression)
       if context.caller?.isLasting == true { bound = bound.storable(context.clock) }
       return WindowItem(name: name, expression: bound, isFilled: scope.readsRows, readsTag: scope.readsTag)
@@ -155,7 +166,9 @@ extension QueryBinding {
       defer { scope.aliases = [:] }
       items.append(try bind(having, ""))
     }
-    return items + (try hidden.map { try bind($0, "") })
+    items += try hidden.map { try bind($0, "") }
+    // An order by any row of each group loses nothing.
+    return (items, found.dropLast(hidden.count))
   }
 
   /// `interval(1m, auto)`: windows begin with the lower bound of the time.

@@ -193,6 +193,7 @@ final class ScanAggregation {
       }
       table.ends = table.starts.map(rule.end)
     }
+    table.varyingConstants = states.varyingConstants(in: windows)
     table.values = try query.values.map { try states.column($0.value, $0.type, of: windows) }
     return table
   }

@@ -59,6 +59,7 @@ final class SortedAggregation {
     var table = WindowTable(
       keys: sorted.keys, firstRows: [try rows.times.gather(firsts), tables], offsets: windows.offsets,
       starts: windows.starts, ends: windows.ends, values: [])
+    table.varyingConstants = states.varyingConstants(in: partial)
     if isCountOfNothing { table.keys = try table.keys.map { try $0.gather(firsts) } }
     if let seconds = rows.seconds { table.firstRows.append(try seconds.gather(firsts)) }
     table.values = try query.values.map { value, type in
@@ -179,7 +180,9 @@ extension QueryBinding {
   /// Finds the windows of a query, with the values of their aggregates.
   func windows(of query: WindowedQuery) throws -> WindowTable {
     let sorted = SortedAggregation(states: AggregateStates(query), now: context.now, legacy: context.owner.legacy)
-    guard let scan = ScanAggregation(self, sorted.states) else { return try sorted.run(self) }
-    return try scan.run() ?? sorted.withoutRows()
+    let table =
+      try ScanAggregation(self, sorted.states).map { try $0.run() ?? sorted.withoutRows() } ?? sorted.run(self)
+    for number in table.varyingConstants { try query.constants[number].report() }
+    return table
   }
 }

@@ -69,6 +69,9 @@ final class WindowScope: ExpressionScope {
   var readsTag = false
   /// Whether a value was asked for that only the rows of a window give.
   var readsRows = false
+  var bareColumns: BareColumns?
+  /// The columns of the source that are known to have one value in each partition.
+  var constantColumns: Set<Int> = []
   /// Inside `cols(f(x), …)` the aggregate whose row plain columns are taken from.
   private var picking: Int?
 
@@ -126,7 +129,9 @@ final class WindowScope: ExpressionScope {
     stateKeys = []
     defer { stateKeys = keys }
     // Saved rows of streams have the inputs of the expression.
+    let start = bareColumns?.mark
     let ofRow = try bound(expression)
+    if let start { bareColumns?.forget(since: start) }
     return ofRow.type.sessionElement == nil ? value(.state(key), ofRow.type) : ofRow
   }
 
@@ -256,9 +261,13 @@ final class WindowScope: ExpressionScope {
       Expression(.member(Expression(.name(Name($0)), span: name.span), .string(name.seriesText)), span: name.span)
     }
     let input = try input(written ?? word)
-    return value(
+    let result = value(
       fixedTags.contains(name.seriesText) ? .tag(input: input) : .column(input: input, pickedBy: picking),
       inputs.expressions[input].type)
+    if picking == nil, column.column.map(constantColumns.contains) != true {
+      bareColumns?.add(result, of: Expression(.name(Name(name.text)), span: name.span))
+    }
+    return result
   }
 
   /// An item by its alias, which means no other item within.
@@ -278,6 +287,7 @@ final class WindowScope: ExpressionScope {
     case .tag: readsTag = true
     case .start, .end, .duration, .partition: break
     }
+    bareColumns?.values.append(value)
     if let known = values.firstIndex(where: { $0.value == value }) { return .column(known, type) }
     values.append((value, type))
     return .column(values.count - 1, type)

@@ -12,6 +12,8 @@ struct WindowTable {
   var ends: [Int64]
   /// One row for each window, by the index in `WindowedQuery.values`; nil for what follows from the fields above.
   var values: [Vector?]
+  /// See `AggregateStates.varyingConstants`.
+  var varyingConstants: [Int] = []
 
   var partitionCount: Int { offsets.count - 1 }
 
@@ -27,7 +29,7 @@ struct WindowTable {
       starts: tables.flatMap(\.starts), ends: tables.flatMap(\.ends),
       values: try tables[0].values.indices.map { index in
         try tables[0].values[index].map { _ in try Vector.concatenated(tables.compactMap { $0.values[index] }) }
-      })
+      }, varyingConstants: Set(tables.flatMap(\.varyingConstants)).sorted())
   }
 
   /// Gives each window a number of rows, as `top` needs it.

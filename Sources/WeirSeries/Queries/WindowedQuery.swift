@@ -25,6 +25,7 @@ struct WindowedQuery {
   let encoder: RowEncoder
   let values: [(value: WindowValue, type: DataType)]
   var calls: [Call] = []
+  var constants: [Constant] = []
   let items: [WindowItem]
   let fill: GapFill?
   /// Ticks behind the last row of a session that its `_wend` lies in a stream; 0 in a query.
@@ -45,6 +46,13 @@ struct WindowedQuery {
     let call: ScriptCall
     /// What it reads of each row.
     let inputs: [Int]
+  }
+
+  /// An input that must have one value in each window: see `BareColumns`.
+  struct Constant {
+    let input: Int
+    /// Called, on the thread of the statement, if it has several.
+    let report: () throws -> Void
   }
 
   /// A window with rows, or one between others that has none.

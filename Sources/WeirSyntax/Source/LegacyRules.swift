@@ -127,6 +127,8 @@ extension LegacyRules {
 
   /// `||` means `or` between strings too.
   package var readsBarsAsOr: Bool { isUpTo6 }
+  /// A column beside an aggregate shows the first row of its group, also where the other rows differ.
+  package var takesBareColumnsUnchecked: Bool { isUpTo6 }
 }
 
 // MARK: Time-series queries
