@@ -63,7 +63,7 @@ extension ExpressionBinder {
     for member in members where refusesTicks && !member.isNull {
       try requireNoTicks(between: [value.type, member.type])
     }
-    guard members.count > 8, value.type != .jsonMember else {
+    guard Shortcut.keyLookups.pays(members.count, from: 9), value.type != .jsonMember else {
       return joined(try members.map { try comparison(.equal, value, $0) }, by: .or)
     }
     var lookups: [DataType: Set<Scalar>] = [:]

@@ -126,7 +126,7 @@ extension VectorExpression {
       let sources = try operands.map { try $0.compact(batch) }
       let varying = sources.indices.filter { sources[$0].count == batch.count }
       let grouping =
-        hasStrings && batch.count > 16 && !varying.isEmpty
+        hasStrings && Shortcut.blocks.pays(batch.count, from: 17) && !varying.isEmpty
         ? try RowGrouping.make(seriesKeys: varying.map { sources[$0] }) : nil
       let count = grouping?.groupCount ?? (varying.isEmpty ? 1 : batch.count)
       var arguments = sources.map { $0.count == batch.count ? .null : Scalar($0, at: 0) }

@@ -43,7 +43,8 @@ final class EdgeSearch {
   /// - Parameter tables: ascending ordinals.
   /// - Returns: nil for a source that is not a stored table, and for a query that needs all rows at once.
   init?(_ binding: QueryBinding, tables: [Int]) {
-    guard let snapshot = binding.source.snapshot, snapshot.virtual == nil, binding.source.part == nil, binding.isRowWise
+    guard let snapshot = binding.source.snapshot, snapshot.virtual == nil, binding.source.part == nil,
+      binding.isRowWise, Shortcut.topRows.isOn
     else { return nil }
     self.binding = binding
     self.snapshot = snapshot

@@ -15,6 +15,8 @@ extension QueryBinding {
     context.caller?.needsWholeColumns != true && !statement.rowExpressions.contains(where: \.callsVolatile)
   }
 
+  private var scannedTicks: ClosedRange<Int64> { Shortcut.pruning.isOn ? bounds.range : TimeBounds().range }
+
   /// The ordinals of the tables for which `tableFilter` holds.
   func tables() throws -> [Int] {
     guard let snapshot = source.snapshot, let tableFilter else { return source.snapshot?.tables ?? [] }
@@ -41,7 +43,7 @@ extension QueryBinding {
 
   /// The threads that may compute the expressions. Functions of this dialect share no state.
   func threads(forRows count: Int) -> any Threads {
-    count >= Self.sharedRowsMin && isRowWise && statement.rowExpressions.allSatisfy(\.isOwn)
+    Shortcut.blocks.pays(count, from: Self.sharedRowsMin) && isRowWise && statement.rowExpressions.allSatisfy(\.isOwn)
       ? context.site.site.host.threads : SerialThreads()
   }
 
@@ -53,7 +55,7 @@ extension QueryBinding {
   ) throws -> SourceReader {
     let threads: any Threads = isInWorker ? SerialThreads() : context.site.site.host.threads
     var parts = try source.parts(
-      used.union(rowFilterColumns), ticks: ticks ?? bounds.range, tables: tables, threads: threads)
+      used.union(rowFilterColumns), ticks: ticks ?? scannedTicks, tables: tables, threads: threads)
     if rowFilter == nil, let first, let order = first.order, var scan = parts as? TableScan {
       scan.keepFirstRows(first.count, by: order)
       parts = scan
@@ -67,7 +69,7 @@ extension QueryBinding {
   }
 
   /// About so many rows are in memory for each thread, unless one partition has more.
-  private static let chunkRows = 1 << 17
+  private static var chunkRows: Int { Shortcut.blocks.threshold(1 << 17) }
 
   /// Computes a value for the rows of a few whole partitions at a time.
   /// - Returns: at least one value; nil unless partitions consist of whole tables.
@@ -107,7 +109,7 @@ extension QueryBinding {
       let reader = try reader(used, tables: try tables(), first: first)
       return try reader.rows(threads: threads(forRows: reader.parts.rowCount), first: first)
     }
-    var rows = try source.read(used, bounds.range)
+    var rows = try source.read(used, scannedTicks)
     guard let filter else { return rows }
     let kept = try filter.trueRows(in: rows.batch(now: context.now))
     if kept.count < rows.count { try rows.keep(kept) }

@@ -41,7 +41,9 @@ final class QueryBinding {
       rows.require(scope.named)
       if source.store != nil, condition.isOwnAndStable, source.areTags(scope.named) {
         ofTables.append(bound)
-      } else if source.store != nil, scope.named == [0], try TimeBounds.areExact(for: condition, source, context) {
+      } else if source.store != nil, scope.named == [0], Shortcut.pruning.isOn,
+        try TimeBounds.areExact(for: condition, source, context)
+      {
         ofTimes.append(bound)
       } else {
         ofRows.append(bound)

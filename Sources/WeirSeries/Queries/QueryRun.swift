@@ -301,7 +301,7 @@ final class QueryRun {
   /// The number of rows in the order of the query after which it shows none; nil without such a limit.
   private func rowsMax(of statement: SelectStatement) throws -> Int? {
     guard statement.partitionLimit == nil, let limit = statement.top?.limit ?? statement.limit,
-      statement.partition.isEmpty || !statement.order.isEmpty
+      statement.partition.isEmpty || !statement.order.isEmpty, Shortcut.topRows.isOn
     else { return nil }
     return max(1, try range(limit, .max).upperBound)
   }

@@ -12,13 +12,13 @@ final class ScanAggregation {
   /// The partial aggregates so far, their number of rows, and the number at which they are merged.
   private var partials: [PartialWindows] = []
   private var partialCount = 0
-  private var partialCountMax = 1 << 21
+  private var partialCountMax = ExecutionMode.size(1 << 21, eager: 4)
 
   /// - Returns: nil for a query that needs all rows of a window at once.
   init?(_ binding: QueryBinding, _ states: AggregateStates) {
     (self.binding, self.states) = (binding, states)
     guard binding.isRowWise, binding.source.part == nil, states.areMergeable, query.program.minimum == nil,
-      query.program.rule.isWhole || query.program.rule.isInterval
+      query.program.rule.isWhole || query.program.rule.isInterval, Shortcut.mergedAggregates.isOn
     else { return nil }
   }
 
@@ -68,7 +68,9 @@ final class ScanAggregation {
   // MARK: First and last rows
 
   /// Whether each state is the first or last row of a partition, or the first or last one with a value.
-  private var choosesOnlyEnds: Bool { query.program.rule.isWhole && states.states.allSatisfy { $0.edge != nil } }
+  private var choosesOnlyEnds: Bool {
+    query.program.rule.isWhole && states.states.allSatisfy { $0.edge != nil } && Shortcut.topRows.isOn
+  }
 
   /// Up to so many segments, a visit to each costs less than a search from both ends.
   private static let visitedSegmentsMax = 4

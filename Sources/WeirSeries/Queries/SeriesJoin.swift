@@ -227,7 +227,7 @@ struct SeriesJoin {
     query.conditions = conditions.flatMap(\.conjuncts).filter { condition in
       let scope = RowScope(source(), hasWindow: true)
       // The query itself reports a condition that does not bind.
-      return condition.isOwnAndStable
+      return condition.isOwnAndStable && Shortcut.planner.isOn
         && (try? context.binder(scope).bind(condition)) != nil && scope.named.allSatisfy(place.contains)
     }
     let binding = try QueryBinding(query, side.source, context)

@@ -68,7 +68,7 @@ private final class DeletionSearch {
     let isFiner = context.clock.precision > source.precision
     ticks = try (isFiner ? TimeBounds() : TimeBounds(written, source, context)).range
     isRowWise = !isFiner && context.caller?.isUsed != true && written.allSatisfy(\.isOwnAndStable)
-    isExact = isRowWise && !source.hasSecondKey
+    isExact = isRowWise && !source.hasSecondKey && Shortcut.pruning.isOn
     for part in isRowWise ? written.flatMap(\.conjuncts) : [] {
       let scope = DeletionScope(source)
       let condition = binder.condition(try context.binder(scope).bind(part))

@@ -44,6 +44,7 @@ final class BatchedEventQuery {
   /// - Throws: `.memory` and `.interrupted`.
   static func way(of plan: EventPlan) throws -> Way {
     guard let query = plan.query else { return .separately(reason: "there is no query") }
+    guard Shortcut.groupedEvaluation.isOn else { return .separately(reason: "`groupedEvaluation` is off") }
     if let reason = obstacle(in: query.statement, plan) { return .separately(reason: reason) }
     let named = query.statement.operandNames
     let placeholders = plan.placeholders.filter { named.contains($0.key) }.sorted { $0.key < $1.key }
