@@ -150,6 +150,45 @@ def test_a_damaged_home_leaves_the_earlier_copy(home: Path, tmp_path: Path) -> N
     assert counts(tmp_path / "copy") == [3, 3, 3, 3]
 
 
+def flip(path: Path) -> None:
+    with path.open("r+b") as file:
+        byte = file.read(2)[1]
+        file.seek(1)
+        file.write(bytes([byte ^ 1]))
+
+
+def zero(path: Path) -> None:
+    with path.open("r+b") as file:
+        file.write(bytes(32))
+
+
+@pytest.mark.parametrize("harm", [flip, zero, Path.unlink])
+@pytest.mark.parametrize(
+    "pattern",
+    ["series/*.log", "series/*.segment", "dfs/**/c*.*", "dfs/*/*.manifest", "wide/**/*.log", "persistence/*/schema"],
+)
+def test_damage_under_a_server_leaves_the_earlier_copy(server, home, tmp_path, pattern, harm) -> None:
+    server.start()
+    succeed("backup", tmp_path / "copy", "--home", home)
+    path = sorted(home.glob(pattern))[0]
+    harm(path)
+    done = weir("backup", tmp_path / "copy", "--home", home)
+    assert done.returncode == 3 and str(path.parent) in done.stderr, done
+    assert counts(tmp_path / "copy") == [3, 3, 3, 3]
+
+
+@pytest.mark.parametrize("is_served", [False, True])
+def test_a_backup_repairs_its_copy_on_request(server, home, tmp_path, is_served) -> None:
+    if is_served:
+        server.start()
+    succeed("backup", tmp_path / "copy", "--home", home)
+    flip(next(tmp_path.glob("copy/series/*.segment")))
+    succeed("backup", tmp_path / "copy", "--home", home)
+    assert weir("verify", tmp_path / "copy").returncode == 1
+    assert succeed("backup", tmp_path / "copy", "--home", home, "--repair").startswith("copied 1 of")
+    assert counts(tmp_path / "copy") == [3, 3, 3, 3]
+
+
 def test_verify_names_each_damaged_or_missing_file(home: Path, tmp_path: Path) -> None:
     succeed("backup", tmp_path / "copy", "--home", home)
     patterns = [

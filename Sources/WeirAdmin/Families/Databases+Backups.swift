@@ -10,13 +10,13 @@ extension AdminCatalog {
     Builtin(
       "backup(backupDir, dbPath|sqlObj, [force=false], [parallel=false], [snapshot=true], [tableName], [partition], [keyPath])"
     ) { call in .int(try BackupCall.backup(call)) }.givingWay,
-    Builtin("backupHome(dir)") { call in
+    Builtin("backupHome(dir, [repair=false])") { call in
       let session = call.session
       try session.requireAdministrator("backupHome")
       let name = try call.string(0)
       // A backup removes files from its folder.
       let target = try onDisk { try session.host.disk.allowedPath(name, for: .move) }
-      let report = try session.site.backUpHome(to: target)
+      let report = try session.site.backUpHome(to: target, rereads: try call.bool(1, default: false), session.catalog)
       let values = AnyVector(capacity: 4)
       for number in [report.files, report.bytes, report.copiedFiles, report.copiedBytes] { values.push(.long(number)) }
       let keys = try StringVector(["files", "bytes", "copiedFiles", "copiedBytes"])

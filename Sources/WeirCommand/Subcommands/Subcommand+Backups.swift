@@ -1,11 +1,8 @@
-import WeirCluster
+import Weir
 import WeirHost
 import WeirRuntime
-import WeirSearch
 import WeirSeries
 import WeirStorage
-import WeirStreams
-import WeirWide
 
 extension Subcommand {
   static let backups = [
@@ -21,7 +18,7 @@ extension Subcommand {
         """,
       options: [SubcommandOption("--home DIR", "the home to copy")]
     ) { tool, arguments throws(UsageError) in
-      tool.backUp(arguments["--home"], to: try arguments.folder(of: "backup"))
+      tool.backUp(arguments["--home"], to: try arguments.folder(of: "backup"), rereads: arguments["--repair"] != nil)
     },
     Subcommand(
       word: "verify", usage: "weir verify DIR", summary: "checks every checksum of a home or a backup.",
@@ -44,14 +41,14 @@ extension SubcommandArguments {
 }
 
 extension CommandLineTool {
-  fileprivate func backUp(_ directory: String?, to folder: String) -> ExitCode {
+  fileprivate func backUp(_ directory: String?, to folder: String, rereads: Bool) -> ExitCode {
     carryOut {
       let home = DatabaseHome(FilePath.normalized(directory ?? site.directory), on: host.disk, isReadOnly: true)
       if try BackupRequest.isFree(home), try !reportDamage(in: home.directory).failures.isEmpty {
         streams.report("weir: the home is damaged, so no backup is made; '\(folder)' is unchanged")
         return .scriptError
       }
-      let report = try BackupRequest.backUp(home, to: folder, identity: .random(in: 0...UInt64.max))
+      let report = try BackupRequest.backUp(home, to: folder, rereads: rereads, identity: .random(in: 0...UInt64.max))
       streams.output.writeLine(
         "copied \(report.copiedFiles) of \(report.files) files, \(report.copiedBytes) of \(report.bytes) bytes")
       return .success
@@ -69,26 +66,14 @@ extension CommandLineTool {
 
   /// Checks a home or a copy, and prints each failure.
   private func reportDamage(in folder: String) throws -> HomeCheck {
-    let check = try damage(in: folder)
-    // The folder of each node is a home of its own.
-    for node in try ClusterHome(in: check.directory, on: host.disk).verifyFiles(check) {
-      try check.attempt {
-        for failure in try damage(in: node).failures { try check.attempt { throw KernelError(.io, failure) } }
-      }
+    let check = HomeCheck(FilePath.normalized(folder), on: host.disk)
+    try StoreChecks.run(check) { home in
+      var reader = self
+      reader.site.home = home.directory
+      reader.site.isReadOnly = true
+      if let engine = reader.engine() as? SessionEngine { try SeriesSite.of(engine.session).verifyFiles(home) }
     }
     for failure in check.failures { streams.report("weir: \(failure)") }
-    return check
-  }
-
-  private func damage(in folder: String) throws -> HomeCheck {
-    let check = HomeCheck(FilePath.normalized(folder), on: host.disk)
-    try check.checkFiles { [host] in try StreamHub.verifyOffset(in: $0, on: host.disk) }
-    try WideCheck.verifyFiles(check)
-    try SearchCheck.verifyFiles(check)
-    var reader = self
-    reader.site.home = folder
-    reader.site.isReadOnly = true
-    if let engine = reader.engine() as? SessionEngine { try SeriesSite.of(engine.session).verifyFiles(check) }
     return check
   }
 

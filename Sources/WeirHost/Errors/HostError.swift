@@ -25,6 +25,12 @@ package struct HostError: CausedError, Equatable, CustomStringConvertible {
     HostError(operation, path: path, code: errno)
   }
 
+  package static func missing(_ operation: String, _ path: String) -> HostError {
+    HostError(operation, path: path, code: ENOENT)
+  }
+
+  package static func readOnly(_ path: String) -> HostError { HostError("write", path: path, code: EROFS) }
+
   /// The system's message for the code, such as `No such file or directory`.
   package var reason: String {
     if code == HostError.notAllowed { return "this session may use files only below a directory of --allow-files" }

@@ -1,4 +1,5 @@
 import Synchronization
+import WeirStorage
 import WeirSyntax
 import WeirTables
 
@@ -15,6 +16,7 @@ package final class FunctionCatalog: Sendable {
   package let timeSeries: (@Sendable (SessionContext) -> any TimeSeriesStatements)?
   package let wideFeed: (@Sendable (String, SessionContext) throws -> Table?)?
   package let refusals: (@Sendable (Statement, SessionContext, _ readsTables: Bool) -> [ScriptError])?
+  let copyCheck: (@Sendable (Site) throws -> HomeBackup.Verifier)?
   let serverRules: (any ServerRules)?
   let files: (@Sendable (String, SessionContext) throws -> Cell)?
   /// Returns the text of `help` for a declaration; nil where the catalog has no texts.
@@ -46,6 +48,7 @@ package final class FunctionCatalog: Sendable {
     timeSeries = hooks.compactMap { if case .timeSeries(let site) = $0 { site } else { nil } }.first
     wideFeed = hooks.compactMap { if case .wideFeed(let find) = $0 { find } else { nil } }.first
     refusals = hooks.compactMap { if case .refusals(let check) = $0 { check } else { nil } }.first
+    copyCheck = hooks.compactMap { if case .copyCheck(let make) = $0 { make } else { nil } }.first
     serverRules = hooks.compactMap { if case .serverRules(let rules) = $0 { rules } else { nil } }.first
     self.helpText = helpText
     self.isUnlisted = isUnlisted

@@ -6,16 +6,20 @@ extension Site {
   /// home of its controller, of which its own is a part.
   /// - Parameter check: called between two steps; its error stops the backup.
   package func backUpHome(
-    to target: String, check: @escaping () throws -> Void = { try Interruption.check() }
+    to target: String, rereads: Bool, _ catalog: FunctionCatalog,
+    check: @escaping () throws -> Void = { try Interruption.check() }
   ) throws -> HomeBackup.Report {
-    if let controller = settings.controller?() { return try controller.backUpHome(to: target, check: check) }
+    if let controller = settings.controller?() {
+      return try controller.backUpHome(to: target, rereads: rereads, catalog, check: check)
+    }
     try services.writeQueuedRows()
     let home = FilePath.join(settings.directory, "")
     for case let folder? in Set([settings.persistenceDirectory, settings.offsetDirectory])
     where !FilePath.normalized(folder).hasPrefix(home) && settings.directory != "." {
       settings.notify("weir: '\(folder)' lies outside of the home, so the backup leaves it out")
     }
-    return try HomeBackup.run(databases.home, to: target, check: check)
+    let options = HomeBackup.Options(rereads: rereads, verify: try catalog.copyCheck?(self), check: check)
+    return try HomeBackup.run(databases.home, to: target, options)
   }
 
   /// Lets a copy serve as the home. A failure is reported again by the first write.

@@ -51,7 +51,7 @@ final class SegmentDirectory {
   }
 
   private func path(_ name: String) -> String { FilePath.join(home?.directory ?? "", name) }
-  private func path(_ number: Int) -> String { path("\(number)\(Self.suffix)") }
+  func path(_ number: Int) -> String { path("\(number)\(Self.suffix)") }
 
   /// The number in the name of a segment file; nil for other names.
   static func number(_ name: String) -> Int? { number(name, before: suffix) }

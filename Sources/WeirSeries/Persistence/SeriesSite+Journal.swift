@@ -11,7 +11,8 @@ extension SeriesSite {
   var hasHome: Bool { site.settings.home != nil }
   var home: DatabaseHome? { site.settings.home == nil ? nil : site.databases.home }
 
-  func directory(_ home: DatabaseHome) -> String { FilePath.join(home.directory, "series") }
+  func directory(_ home: DatabaseHome) -> String { Self.directory(in: home.directory) }
+  static func directory(in home: String) -> String { FilePath.join(home, "series") }
 
   /// The bytes of the journal's tail, and those of all heads together, at which a flush is due.
   func headBytesMax() throws -> Int {

@@ -1,3 +1,4 @@
+import Weir
 import WeirHost
 import WeirRuntime
 import WeirStorage
@@ -9,7 +10,7 @@ extension WorkspaceServer {
     try resources.run { [self] in
       do {
         try request.answer {
-          try site.backUpHome(to: request.target) { [resources] in
+          try site.backUpHome(to: request.target, rereads: request.rereads, LanguageCatalog.functions) { [resources] in
             guard !resources.isStopping else { throw ServerRefusal.stopping }
             try request.requireCommand()
           }

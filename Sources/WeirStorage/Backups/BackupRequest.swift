@@ -12,6 +12,8 @@ package struct BackupRequest: Sendable {
   private let identity: UInt64
   /// An absolute path.
   package let target: String
+  /// See `HomeBackup.Options`.
+  package let rereads: Bool
 
   static let prefix = "backup.request"
   private static let kind: FormatMark = "weirbrq1"
@@ -26,13 +28,15 @@ package struct BackupRequest: Sendable {
   // MARK: The command
 
   /// Makes a backup in this process if the home is free, and otherwise in the server that has it.
-  package static func backUp(_ home: DatabaseHome, to target: String, identity: UInt64) throws -> HomeBackup.Report {
+  package static func backUp(
+    _ home: DatabaseHome, to target: String, rereads: Bool, identity: UInt64
+  ) throws -> HomeBackup.Report {
     try onDisk {
       guard try home.exists(), let holder = try holder(of: FilePath.join(home.directory, "lock"), home) else {
-        return try HomeBackup.run(home, to: target)
+        return try HomeBackup.run(home, to: target, .init(rereads: rereads))
       }
       let absolute = target.isEmpty ? "" : FilePath.join(try home.disk.canonical("."), target)
-      return try BackupRequest(home: home, identity: identity, target: absolute).send(to: holder)
+      return try BackupRequest(home: home, identity: identity, target: absolute, rereads: rereads).send(to: holder)
     }
   }
 
@@ -54,6 +58,8 @@ package struct BackupRequest: Sendable {
     var encoder = ByteEncoder()
     encoder.add(identity)
     encoder.add(target)
+    // A server of an earlier release refuses a request with this field.
+    if rereads { encoder.add(UInt8(1)) }
     try ManifestFile.replace(request, kind: Self.kind, with: encoder.bytes, on: disk)
     var steps = 0
     while true {
@@ -63,7 +69,7 @@ package struct BackupRequest: Sendable {
       steps += 1
       if isGone || steps >= Self.patienceSteps, try disk.exists(request) {
         try disk.remove(request)
-        if isGone { return try HomeBackup.run(home, to: target) }
+        if isGone { return try HomeBackup.run(home, to: target, .init(rereads: rereads)) }
         throw KernelError(
           .io, "the process \(holder) has the home '\(home.directory)', and takes no requests as `weir serve` does",
           hint: "call backupHome in that process, or end it")
@@ -107,7 +113,9 @@ package struct BackupRequest: Sendable {
     guard home.isLocked, try home.disk.exists(path) else { return nil }
     let request = Result {
       try ManifestFile.read(path, kind: kind, on: home.disk) {
-        BackupRequest(home: home, identity: try $0.number(), target: try $0.text())
+        BackupRequest(
+          home: home, identity: try $0.number(), target: try $0.text(),
+          rereads: try $0.isAtEnd ? false : $0.number(UInt8.self) == 1)
       }
     }
     try home.disk.remove(path)

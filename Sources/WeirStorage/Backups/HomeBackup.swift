@@ -2,6 +2,7 @@ import WeirHost
 import WeirLog
 
 /// Copies a home into a `BackupFolder`, from a snapshot of the disk. Writers of this process go on meanwhile.
+/// The new copy replaces the earlier one only if it passes a `HomeCheck`.
 ///
 ///     let report = try HomeBackup.run(home, to: "/backups/weir")
 package final class HomeBackup {
@@ -13,6 +14,24 @@ package final class HomeBackup {
     package var copiedBytes = 0
   }
 
+  package typealias Verifier = (HomeCheck) throws -> Void
+
+  package struct Options {
+    /// Whether unchanged files are compared with the earlier copy too, which repairs that copy.
+    let rereads: Bool
+    let verify: Verifier
+    /// Called between two steps; its error stops the backup.
+    let check: () throws -> Void
+
+    package init(
+      rereads: Bool = false, verify: Verifier? = nil, check: @escaping () throws -> Void = { try Interruption.check() }
+    ) {
+      self.rereads = rereads
+      self.verify = verify ?? { try $0.checkFiles { _ in } }
+      self.check = check
+    }
+  }
+
   private let home: String
   private let folder: BackupFolder
   private let disk: any Disk
@@ -21,6 +40,10 @@ package final class HomeBackup {
   private var entries: [BackupFolder.Entry] = []
   private var report = Report()
   private var stagedDirectories: Set<String> = []
+  /// The relative paths of the files and directories in the staging folder.
+  private var stagedPaths: Set<String> = []
+  /// The files that have been taken from the earlier copy unread.
+  private var unreadFiles: Set<String> = []
   private var unsynced: [String] = []
   private var unsyncedBytes = 0
   private let chunk = UnsafeMutableRawBufferPointer.allocate(byteCount: chunkBytes, alignment: 16)
@@ -34,13 +57,13 @@ package final class HomeBackup {
   /// The folders that only the holder of the home's lock changes.
   private static let lockedFolders = ["dfs", "series", "wide"]
 
-  private init(_ home: String, _ folder: BackupFolder, check: @escaping () throws -> Void) {
+  private init(_ home: String, _ folder: BackupFolder, _ options: Options) {
     self.home = home
     self.folder = folder
-    self.check = check
+    check = options.check
     disk = folder.disk
     // Without a readable list, all files are compared by their contents.
-    let listed = (try? folder.entries()) ?? []
+    let listed = options.rereads ? [] : (try? folder.entries()) ?? []
     earlier = Dictionary(listed.map { ($0.path, $0) }) { first, _ in first }
   }
 
@@ -49,19 +72,14 @@ package final class HomeBackup {
     oldChunk.deallocate()
   }
 
-  /// - Parameter check: called between two steps; its error stops the backup.
   /// - Throws: `.value` for a folder that cannot take the copy, `.io`. The folder then has its earlier copy.
-  package static func run(
-    _ home: DatabaseHome, to target: String, check: @escaping () throws -> Void = { try Interruption.check() }
-  ) throws -> Report {
+  package static func run(_ home: DatabaseHome, to target: String, _ options: Options = Options()) throws -> Report {
     // Sessions queue here. The lock of the folder keeps other processes out.
     let claims = LockClaims(exclusive: [.directory(FilePath.join(home.directory, BackupFolder.ownName))])
-    return try home.locks.hold(claims, .unlimited, in: target) { try runAlone(home, to: target, check: check) }
+    return try home.locks.hold(claims, .unlimited, in: target) { try runAlone(home, to: target, options) }
   }
 
-  private static func runAlone(
-    _ home: DatabaseHome, to target: String, check: @escaping () throws -> Void
-  ) throws -> Report {
+  private static func runAlone(_ home: DatabaseHome, to target: String, _ options: Options) throws -> Report {
     try onDisk {
       let disk = home.disk
       guard try home.exists() else { throw KernelError(.io, "there is no home directory '\(home.directory)'") }
@@ -69,7 +87,7 @@ package final class HomeBackup {
       let source = try disk.canonical(home.directory)
       let folder = BackupFolder(try resolved(target, beside: source, on: disk), on: disk)
       return try withExtendedLifetime((lock, try folder.open(for: source))) {
-        do { return try copy(source, to: folder, check: check) } catch {
+        do { return try copy(source, to: folder, options) } catch {
           // The first error is the one to report. The next backup removes files that stay.
           try? folder.abandon()
           throw error
@@ -94,19 +112,19 @@ package final class HomeBackup {
     return path
   }
 
-  private static func copy(_ home: String, to folder: BackupFolder, check: @escaping () throws -> Void) throws -> Report
-  {
+  private static func copy(_ home: String, to folder: BackupFolder, _ options: Options) throws -> Report {
     var changed = ""
     for _ in 0..<attemptsMax {
-      let backup = HomeBackup(home, folder, check: check)
+      let backup = HomeBackup(home, folder, options)
       let difference = try folder.disk.withSnapshot { tree in
         try backup.stage(tree)
         return try backup.firstForeignChange(in: tree)
       }
       guard let difference else {
+        try backup.requireIntact(options.verify)
         try backup.sync()
         try folder.disk.sync(backup.stagedDirectories.sorted() + [folder.staging])
-        try check()
+        try options.check()
         try folder.commit(backup.entries)
         return backup.report
       }
@@ -117,6 +135,18 @@ package final class HomeBackup {
     throw KernelError(
       .io, "another process keeps changing '\(FilePath.join(home, changed))', so there is no consistent copy",
       hint: "pause its writers")
+  }
+
+  /// - Throws: `.io` with the first damaged or missing files of the copy that a commit would make.
+  private func requireIntact(_ verify: Verifier) throws {
+    let found = HomeCheck(home, on: StagedCopy(of: home, in: folder, entries, staged: stagedPaths))
+    found.checkedFiles = unreadFiles
+    try verify(found)
+    guard !found.failures.isEmpty else { return }
+    let failures = found.failures.prefix(3).joined(separator: "; ")
+    throw KernelError(
+      .io, "the data directory is damaged, so the backup in '\(folder.directory)' is unchanged: \(failures)",
+      hint: "`weir verify` lists all damaged files")
   }
 
   /// Whether a path is left out: locks, requests for backups, and the records of a home that is a copy itself.
@@ -148,6 +178,7 @@ package final class HomeBackup {
     let staged = FilePath.join(folder.staging, path)
     guard path != ".", stagedDirectories.insert(staged).inserted else { return }
     try stage(directory: FilePath.parent(of: path))
+    stagedPaths.insert(path)
     try disk.makeDirectory(staged)
   }
 
@@ -160,6 +191,7 @@ package final class HomeBackup {
     if isWrittenOnce, let known = earlier[path], known.size == file.size, known.modified == file.modified,
       file.modified != 0
     {
+      unreadFiles.insert(FilePath.join(home, path))
       return known.checksum
     }
     let copy = try disk.open(old, .read)
@@ -172,6 +204,7 @@ package final class HomeBackup {
   /// - Returns: the checksum.
   private func stage(_ file: TreeFile, _ path: String) throws -> UInt32 {
     try stage(directory: FilePath.parent(of: path))
+    stagedPaths.insert(path)
     // A copy has every table and the keys of all accounts.
     let copy = try disk.open(FilePath.join(folder.staging, path), .ownerOnly)
     let checksum = try read(file) { bytes, offset in

@@ -9,6 +9,8 @@ package final class HomeCheck {
   package private(set) var failures: [String] = []
   package private(set) var fileCount = 0
   package private(set) var byteCount = 0
+  /// The files that an earlier backup has checked. Of column files and segments among them, no byte is read.
+  package internal(set) var checkedFiles: Set<String> = []
 
   /// A server may replace a file while it is read. Damage gives an error each time.
   private static let attemptsMax = 3
@@ -27,6 +29,14 @@ package final class HomeCheck {
         if attempt == Self.attemptsMax, !failures.contains("\(error)") { failures.append("\(error)") }
       }
     }
+  }
+
+  /// Checks a folder that is a home of its own, and records its failures.
+  package func checkPart(_ folder: String, _ body: (HomeCheck) throws -> Void) throws {
+    let part = HomeCheck(folder, on: disk)
+    part.checkedFiles = checkedFiles
+    try attempt { try body(part) }
+    failures += part.failures.filter { !failures.contains($0) }
   }
 
   /// Checks the list of a copy, `dfs://` databases, and all manifests, logs and column files.
@@ -92,7 +102,7 @@ package final class HomeCheck {
     for table in tables {
       var files: [String: ColumnFile.Identity] = [:]
       try attempt { files = try columnFiles(of: table, in: path) }
-      for (file, identity) in files.sorted(by: { $0.key < $1.key }) {
+      for (file, identity) in files.sorted(by: { $0.key < $1.key }) where !checkedFiles.contains(file) {
         try attempt {
           do { try ColumnFile.verify(file, on: disk, identity: identity) } catch {
             // A writer may have merged the file into another one since.
