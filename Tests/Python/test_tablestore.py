@@ -521,7 +521,7 @@ def test_parents_are_read_before_their_children(tmp_path, mock):
 def test_expiry_retries_and_signatures_of_a_remote_job(tmp_path, mock):
     first = now() - 3_600_000
     mock.shards = {"s": ([], [(str(n), first + n) for n in range(6)])}
-    faults = [(503, "OTSServerBusy"), (404, "OTSTableNotReady")]
+    faults = [(503, "OTSServerBusy"), (404, "OTSTableNotReady"), (403, "OTSCapacityUnitExhausted")]
 
     def expire(operation, request):
         if operation == "GetStreamRecord" and request.shard_iterator == "s 2 full":
@@ -529,7 +529,7 @@ def test_expiry_retries_and_signatures_of_a_remote_job(tmp_path, mock):
         return faults.pop() if faults else None
 
     mock.before = expire
-    lines, errors = mock_job(tmp_path, mock, first, first + 9, maxRetries=2)
+    lines, errors = mock_job(tmp_path, mock, first, first + 9, maxRetries=3)
     assert lines == ["0", "1", "3", "4", "5"] and "ChangesExpired" in errors
     mock.trimmed.clear()
     mock.status.clear()

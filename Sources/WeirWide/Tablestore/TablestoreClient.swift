@@ -19,10 +19,11 @@ struct TablestoreClient {
   private let transport: any TablestoreTransport
   private let clock: any Clock
 
-  /// Errors after which Tablestore's reference advises a retry, beside those with a status from 500 on.
-  private static let passingCodes = [
-    "OTSTableNotReady", "OTSNotEnoughCapacityUnit", "OTSOperationThrottled", "OTSRowOperationConflict",
-    "OTSOperationConflict", "OTSQuotaExhausted", "OTSRequestTimeout",
+  /// The errors that DataX's reader does not repeat. It repeats all others.
+  private static let finalCodes = [
+    "OTSAuthFailed", "OTSConditionCheckFail", "OTSInvalidPK", "OTSObjectAlreadyExist", "OTSObjectNotExist",
+    "OTSOutOfColumnCountLimit", "OTSOutOfRowSizeLimit", "OTSParameterInvalid", "OTSRequestBodyTooLarge",
+    "OTSTrimmedDataAccess",
   ]
 
   /// - Throws: `DataxError` for an invalid parameter, and for a host that the session may not reach.
@@ -76,7 +77,7 @@ struct TablestoreClient {
 
   private static func isPassing(_ error: any Error) -> Bool {
     guard let refusal = error as? TablestoreError else { return (error as? KernelError)?.kind == .io }
-    return refusal.status >= 500 || passingCodes.contains(refusal.code)
+    return refusal.status >= 500 || (refusal.code.hasPrefix("OTS") && !finalCodes.contains(refusal.code))
   }
 
   private func exchange(_ operation: TablestoreOperation, _ body: [UInt8]) throws -> [UInt8] {
