@@ -53,9 +53,9 @@ def test_a_query_keeps_its_escapes(web, tmp_path):
 
 
 def test_a_proxy_gets_its_login(web, other, tmp_path):
-    config = f'{{proxy: "{other.url}", proxy_username: "ann", proxy_password: "s3:cret"}}'
+    config = f'{{proxy: "{other.url}", proxy_username: "ann", proxy_password: "s3:cret%41"}}'
     printed(tmp_path, f'r = httpClient::httpGet("{web.url}/a", config={config})')
-    assert other.requests[0][2]["Proxy-Authorization"] == "Basic " + base64.b64encode(b"ann:s3:cret").decode()
+    assert other.requests[0][2]["Proxy-Authorization"] == "Basic " + base64.b64encode(b"ann:s3:cret%41").decode()
 
 
 def test_a_download_keeps_its_bytes(web, tmp_path):

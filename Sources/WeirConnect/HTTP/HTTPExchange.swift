@@ -111,8 +111,9 @@ struct HTTPExchange {
     try set(.headers, Int(bitPattern: list))
     try set(.userAgent, text: "weir")
     try set(.proxy, text: try allowedProxy())
-    try set(.proxyUser, text: proxyUser)
-    try set(.proxyPassword, text: proxyPassword)
+    // libcurl decodes the escapes of a URL in these two options.
+    try set(.proxyUser, text: proxyUser?.replacing("%", with: "%25"))
+    try set(.proxyPassword, text: proxyPassword?.replacing("%", with: "%25"))
     try set(.noProxy, text: proxy == nil ? nil : "")
     try set(.authorityFile, text: authorityFile)
     try set(.noSignal, 1)
