@@ -59,6 +59,12 @@ extension SeriesSite {
       guard let (access, object) = requirement(of: effect), !created.contains(object.database ?? "") else { continue }
       try require(access, to: object)
       if case .alter(let path, _) = effect, let table = found(path) { try require(access, toAllOf: table) }
+      // A `ttl` drops its table.
+      if case .setOptions(let path, let options) = effect, case .table(let table)? = found(path), options.ttlDays > 0,
+        table.options.ttlDays == 0 || options.ttlDays < table.options.ttlDays
+      {
+        try require(.drop, to: object)
+      }
       switch effect {
       // Columns and comment tie a mirror to its source, so a change of them could open it.
       case .alter(let path, _), .setOptions(let path, _): try requireMirroredSources(of: found(path))
