@@ -12,8 +12,8 @@ package struct SeriesNames {
   private var source: SeriesSource?
   private let isVariable: (String) -> Bool
   private var session: SessionContext?
-  /// Whether the expressions belong to a stream whose saved state follows their spelling.
-  private(set) var followsSpelling = false
+  /// Set for a stream whose saved state follows the spelling of its expressions.
+  private var formerStream: ScriptCaller?
 
   package init(isVariable: @escaping (String) -> Bool = { _ in false }) { self.isVariable = isVariable }
 
@@ -21,7 +21,7 @@ package struct SeriesNames {
     self.source = source
     isVariable = { [variables = context.variables] in variables[$0] != nil }
     session = context.caller?.statementSession
-    followsSpelling = context.owner.legacy.sharesStatesBySpelling && context.caller?.isLasting == true
+    if context.owner.legacy.sharesStatesBySpelling, context.caller?.isLasting == true { formerStream = context.caller }
   }
 
   package func key(of expression: Expression) -> ExpressionKey {
@@ -29,9 +29,23 @@ package struct SeriesNames {
     return ExpressionKey(expression) { part, isCalled in isCalled ? function(part) : operand(part, rows) }
   }
 
-  /// The identity by which an item repeats an expression of `partition by` or `state_window`.
-  func clauseKey(of expression: Expression) -> ExpressionKey {
-    followsSpelling ? ExpressionKey(expression) { part, _ in .word(part.seriesLabel) } : key(of: expression)
+  /// An expression of `partition by` or `state_window`, which items may repeat.
+  struct Clause {
+    let key: ExpressionKey
+    let label: String
+  }
+
+  func clause(_ expression: Expression) -> Clause { Clause(key: key(of: expression), label: expression.seriesLabel) }
+
+  /// The index of the clause that an expression repeats.
+  func index(of expression: Expression, among clauses: [Clause]) -> Int? {
+    guard !clauses.isEmpty else { return nil }
+    let key = key(of: expression)
+    guard let formerStream else { return clauses.firstIndex { $0.key == key } }
+    let label = expression.seriesLabel
+    let index = clauses.firstIndex { $0.label == label }
+    if let index, clauses[index].key != key { formerStream.noteCollision(of: expression) }
+    return index
   }
 
   /// Whether two evaluations of an expression may differ.

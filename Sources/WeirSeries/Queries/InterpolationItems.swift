@@ -170,7 +170,9 @@ final class InterpolationScope: ExpressionScope {
     guard let option, option == 0 || option == 1 else {
       throw KernelError.value("the last argument of `interp` is 0 or 1")
     }
-    let index = try rowInputs.index(of: argument, as: option == 1 ? .withoutNulls : .value) { try rows.bind(argument) }
+    let label = argument.seriesLabel
+    let role = RowInputs.Role.point(ignoresNulls: option == 1, label: label)
+    let index = try rowInputs.index(of: argument, as: role) { try rows.bind(argument) }
     if index == ignoresNull.count { ignoresNull.append(option == 1) }
     return value(.input(index), inputs[index].type)
   }

@@ -113,7 +113,7 @@ extension QueryBinding {
       return try key(context.constants.bind(value).converted(to: state.type, clock)).scalar(now: context.now)
     }
     let showsAll = leftOut.allSatisfy { $0 == nil } || (legacy.writesZerothState && context.caller?.isLasting == true)
-    scope.stateKeys = states.map(names.clauseKey)
+    scope.stateKeys = states.map(names.clause)
     return StateRule(
       input: scope.inputs.add(state), keyCount: states.count, side: side,
       zeroth: showsAll ? [] : leftOut, countsNullRows: !legacy.skipsNullStates || side != .none)

@@ -9,8 +9,8 @@ struct RowInputs {
   /// The use of an expression, where that changes the values which are kept of it.
   enum Role: Equatable {
     case value, condition
-    /// An argument of `interp` whose nulls do not count.
-    case withoutNulls
+    /// An argument of `interp`. Each spelling of it has its own value of `fill`.
+    case point(ignoresNulls: Bool, label: String)
     /// One of the columns that a script aggregate gets.
     case operand(Int)
   }
@@ -60,6 +60,12 @@ struct RowInputs {
       caller?.noteCollision(of: written)
       let form = bound.type.form
       layout.add(expressions.count, expressions[twin].type.form == form ? .copy(of: twin) : .word(form.nullWord))
+    }
+    // A call that was taken for an earlier one may have more operands than that.
+    if isLegacy, similar.isEmpty, case .operand = role,
+      identities.contains(where: { $0?.role == .operand(0) && $0?.label == own.label && $0?.key != own.key })
+    {
+      layout.add(expressions.count, .word(bound.type.form.nullWord))
     }
     identities.append(own)
     expressions.append(bound)

@@ -24,24 +24,23 @@ final class WindowScope: ExpressionScope {
   /// An expression of `partition by` or `group by`.
   struct Key {
     /// For messages, and for the name of a tag.
-    let text: String
+    var text: String { clause.label }
     let alias: String?
     let expression: VectorExpression
     /// The name of the column, where the expression is one.
     let column: String?
-    fileprivate let identity: ExpressionKey
+    fileprivate let clause: SeriesNames.Clause
     fileprivate let names: SeriesNames
 
     init(_ written: Expression, alias: String?, _ expression: VectorExpression, _ names: SeriesNames) {
-      text = written.seriesLabel
       self.alias = alias
       self.expression = expression
       column = written.seriesName?.seriesText
-      identity = names.clauseKey(of: written)
+      clause = names.clause(written)
       self.names = names
     }
 
-    func isRepeated(by expression: Expression) -> Bool { names.clauseKey(of: expression) == identity }
+    func isRepeated(by expression: Expression) -> Bool { names.index(of: expression, among: [clause]) != nil }
 
     func isNamed(by expression: Expression) -> Bool {
       if isRepeated(by: expression) { return true }
@@ -62,7 +61,7 @@ final class WindowScope: ExpressionScope {
   /// Items that `having` can name.
   var aliases: [String: Expression] = [:]
   /// The expressions of `state_window`.
-  var stateKeys: [ExpressionKey] = []
+  var stateKeys: [SeriesNames.Clause] = []
   /// The tags that have one value in each partition.
   var fixedTags: Set<String> = []
   /// Whether one of them was asked for.
@@ -94,13 +93,14 @@ final class WindowScope: ExpressionScope {
 
   /// The index of the expression of `state_window` that an expression repeats.
   func stateKey(_ expression: Expression) -> Int? {
-    stateKeys.isEmpty ? nil : stateKeys.firstIndex(of: names.clauseKey(of: expression))
+    names.index(of: expression, among: stateKeys)
   }
 
   func whole(_ expression: Expression) throws -> VectorExpression? {
     if let key = keys.index(repeatedBy: expression) {
       // `fill(value, …)` may have a value for `t.g` beside the key `g`, as it may for a tag.
-      if (expression.seriesName == nil) != (keys[key].column == nil) { readsTag = true }
+      let spelling = expression.seriesLabel
+      if spelling != keys[key].text { readsTag = true }
       return value(.partition(key), keys[key].expression.type)
     }
     if picking == nil, let key = stateKey(expression) { return try state(key, expression) }
@@ -299,8 +299,7 @@ final class WindowScope: ExpressionScope {
 
 extension [WindowScope.Key] {
   func index(repeatedBy expression: Expression) -> Int? {
-    guard let identity = first?.names.clauseKey(of: expression) else { return nil }
-    return firstIndex { $0.identity == identity }
+    first?.names.index(of: expression, among: map(\.clause))
   }
 
   /// The key that the arguments of `_group_key` name.

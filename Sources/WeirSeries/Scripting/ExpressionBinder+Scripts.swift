@@ -20,9 +20,20 @@ extension ExpressionBinder {
     if caller.isLasting, let name = try caller.functionAlongRows(expression) {
       throw StreamChecks.unsupported("`\(name)` cannot be kept up to date")
     }
-    return try ScriptCall(
-      expression.seriesLabel, named: caller.name(of: expression), function, parts.operands,
-      isAggregate: try caller.isAggregate(expression), caller, clock)
+    func call(named name: String?) throws -> ScriptCall {
+      try ScriptCall(
+        expression.seriesLabel, named: name, function, parts.operands, isAggregate: try caller.isAggregate(expression),
+        caller, clock)
+    }
+    let own = try call(named: caller.name(of: expression))
+    guard legacy.sharesStatesBySpelling, caller.isLasting, caller.callNames.number(of: expression) > 0 else {
+      return own
+    }
+    // The saved rows have the type of the first call with this label.
+    let former = try call(named: nil)
+    if own.shape == former.shape { return own }
+    caller.noteCollision(of: expression)
+    return former
   }
 
   /// Whether an expression needs all rows of a window, as an aggregate does.
