@@ -13,7 +13,7 @@ struct BarChain {
   enum OperandKind {
     case string
     case condition
-    /// An integer that depends on the row, which may be meant as a condition.
+    /// An integer that depends on the row, or a member of a JSON tag, which may be meant as a condition.
     case flag
     /// Any other number, a time or `NULL`.
     case value
@@ -30,7 +30,7 @@ struct BarChain {
   private var terms: [Term] = []
   private let kindOf: (Expression) throws -> OperandKind
   private(set) var joinsStrings = false
-  /// Whether a `||` beside a string has been taken for `or`, although its operands are not both conditions.
+  /// Whether a `||` beside a string stands between a condition and a value, so that it may mean either.
   private(set) var isDoubtful = false
 
   /// - Precondition: the expression is a `||`.
@@ -93,12 +93,24 @@ struct BarChain {
     guard left.kind == .condition || right.kind == .condition else {
       return Term(link: left.link, expression: left.expression.followed(by: right.expression), kind: .string)
     }
-    guard left.kind != .flag, right.kind != .flag else { return nil }
+    if !endsWithConcatenation(left), ![left.kind, right.kind].contains(.string) {
+      guard left.kind != .flag, right.kind != .flag else { return nil }
+      isDoubtful = true
+    }
     let (first, second) = (left.expression, right.expression)
     let comparison =
       left.kind == .condition
       ? first.replacingLastOperand { $0.followed(by: second) } : second.replacingFirstOperand(first.followed)
     return Term(link: left.link, expression: comparison, kind: .condition)
+  }
+
+  private func endsWithConcatenation(_ term: Term) -> Bool {
+    var isFound = false
+    _ = term.expression.replacingLastOperand { operand in
+      if case .binary(.orSign, let first, _) = operand.kind { isFound = operand.begins(with: first) }
+      return operand
+    }
+    return isFound
   }
 
   /// The kinds of the two operands that stand next to the `||` between two terms.

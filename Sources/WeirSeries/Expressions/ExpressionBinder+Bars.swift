@@ -39,7 +39,9 @@ extension ExpressionBinder {
   private func chain(_ expression: Expression) throws -> BarChain {
     let chain = try BarChain(expression, kind: operandKind)
     if chain.isDoubtful {
-      notify?("a `||` beside a string means `or` in `\(expression.seriesLabel)`; write `or`, or `concat(a, b)`")
+      notify?(
+        "a `||` between a comparison and a value is read as in `\(chain.regrouped.seriesLabel)`; write `or`, or put "
+          + "the concatenation in parentheses")
     }
     return chain
   }
@@ -49,10 +51,11 @@ extension ExpressionBinder {
     if let known = barOperands?.kinds[key] { return known }
     var trial = self
     trial.scope = scope.forTrial
-    let bound = try trial.bind(operand)
+    let bound = try trial.bindKeepingKind(operand)
     let form = bound.type.form
+    let isFlag = bound.type == .jsonMember || (form.isInteger && !bound.isConstant)
     let kind: BarChain.OperandKind =
-      form == .text ? .string : form == .boolean ? .condition : form.isInteger && !bound.isConstant ? .flag : .value
+      isFlag ? .flag : form == .text ? .string : form == .boolean ? .condition : .value
     barOperands?.kinds[key] = kind
     return kind
   }
