@@ -14,7 +14,7 @@ final class BareColumns {
     let written: Expression
     /// Bound to the columns of `WindowScope.values`.
     let bound: VectorExpression
-    /// False within a call that cannot be computed for each row, and whose result may be constant all the same.
+    /// False within a call that cannot be computed for each row, and within a choice, which may not use the part.
     var isCheckable = true
   }
 
@@ -34,8 +34,10 @@ final class BareColumns {
 
   /// Replaces the parts within an expression by the expression, if a single row gives its value.
   func note(_ bound: VectorExpression, of written: Expression, since start: Mark, isRowWise: @autoclosure () -> Bool) {
-    guard parts.count > start.parts, values[start.values...].allSatisfy(\.followsFromRow) else { return }
-    guard isRowWise() else {
+    guard parts.count > start.parts else { return }
+    let followsFromRow = values[start.values...].allSatisfy(\.followsFromRow)
+    guard followsFromRow || written.isChoice else { return }
+    guard followsFromRow, isRowWise() else {
       for index in start.parts..<parts.count { parts[index].isCheckable = false }
       return
     }
@@ -44,6 +46,10 @@ final class BareColumns {
   }
 
   func forget(since start: Mark) { parts.removeSubrange(start.parts...) }
+}
+
+extension Expression {
+  fileprivate var isChoice: Bool { if case .caseWhen = kind { true } else { ["if", "iif"].contains(call?.name) } }
 }
 
 extension WindowValue {
@@ -76,7 +82,7 @@ extension QueryBinding {
         default: false
         }
       }
-      if selectors.count == 1, !isMixed { continue }
+      if selectors.count == 1, !isMixed, !item.values.contains(.aggregate(selectors[0])) { continue }
       for part in item.parts {
         let text = TreePrinter.metacode.text(part.written)
         let warn: () -> Void = { [notify = binder.notify] in
@@ -95,8 +101,12 @@ extension QueryBinding {
             ? "to get a result for each row, write `over ()` after the aggregate, as in `v - avg(v) over ()`"
             : "add it to `partition by` or `group by`, or choose one value with `first(\(text))`")
         let input = scope.inputs.add(overRows(part.bound, reading: item.values, scope))
-        let labelsRow = isMixed ? selectors.count == 1 : statement.window != nil
-        constants.append(WindowedQuery.Constant(input: input) { if labelsRow { warn() } else { throw error } })
+        let labelsRow =
+          isMixed
+          ? selectors.count == 1 : statement.window != nil || scope.aggregates.contains(where: \.function.selects)
+        // `having` may drop the groups in which the part varies.
+        let isAllowed = labelsRow || (statement.having != nil && !isMixed)
+        constants.append(WindowedQuery.Constant(input: input) { if isAllowed { warn() } else { throw error } })
       }
     }
     return constants
