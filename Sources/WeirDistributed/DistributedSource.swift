@@ -198,6 +198,11 @@ private struct SourceSteps {
       step = try DistributedStep(.map, text, [], shape: empty, frame) { _ in
         PartitionTable(columns: try choice.kept.map { try rows.column($0) })
       }
+    case (nil, .unread(let table)):
+      step = try DistributedStep(.map, text, [], shape: empty, frame) { _ in
+        let columns = try table.rows(within: [], first: nil).columns
+        return PartitionTable(columns: choice.kept.map { columns[$0] })
+      }
     default: preconditionFailure("subqueries and joins are not opened as tables")
     }
     return Input(step: step) { choice.rows($0.columns) }

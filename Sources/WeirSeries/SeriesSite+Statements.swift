@@ -26,6 +26,8 @@ extension SeriesSite: TimeSeriesStatements {
     }
   }
 
+  package func hasOwnClause(_ query: SelectStatement) -> Bool { QueryClauses.isOwn(query) }
+
   package func divided(
     _ query: SelectStatement, in session: SessionContext, isVariable: @escaping (String) -> Bool
   ) throws -> SelectStatement {
@@ -132,21 +134,31 @@ extension SeriesSite: TimeSeriesStatements {
     _ query: SelectStatement, _ variables: CapturedVariables, maySpill: Bool = false, isInserted: Bool = false,
     in session: SessionContext
   ) throws -> (rows: SeriesResult, clock: SeriesClock) {
-    let context = try withLock(on: scope(of: query.sourceNames, in: session).forReading) {
+    let context = try open(query, variables, isInserted: isInserted, in: session)
+    let run = { try QueryRun(context: context).run(query, maySpill: maySpill) }
+    let result = try context.caller?.whileLearning(run) ?? run()
+    return (result, SeriesClock(precision: result.precision, zone: context.clock.zone))
+  }
+
+  /// The context of a query, with the snapshots of its tables.
+  private func open(
+    _ query: SelectStatement, _ variables: CapturedVariables, isInserted: Bool = false, in session: SessionContext
+  ) throws -> QueryContext {
+    let origin = query.hints.contains(SelectStatement.commonTableHint) ? query.commonTables.first?.query : nil
+    let inherited = try origin.map { try readPrecision(of: $0, in: session) }
+    return try withLock(on: scope(of: query.sourceNames, in: session).forReading) {
       try awaitSourcesOfVirtualTables()
       return try lock.reading {
         if session.isPortable { try requirePortable(query.statement, in: session) }
         let isFine = (isInserted || !query.setOperations.isEmpty) && query.selectsFineTime(among: variables)
-        var context = QueryContext(self, session, variables, isFine ? .nanoseconds : precision(of: query, in: session))
+        let own = max(precision(of: query, in: session), inherited ?? .milliseconds)
+        var context = QueryContext(self, session, variables, isFine ? .nanoseconds : own)
         context.sources = QuerySources(query, context, after: session.statement?.seriesVersions as? QuerySources)
         session.statement?.seriesVersions = context.sources
         context.spillingSession = session
         return context
       }
     }
-    let run = { try QueryRun(context: context).run(query, maySpill: maySpill) }
-    let result = try context.caller?.whileLearning(run) ?? run()
-    return (result, SeriesClock(precision: result.precision, zone: context.clock.zone))
   }
 
   /// `select sleep(0.5)`: other sessions go on meanwhile.
@@ -229,14 +241,38 @@ extension SeriesSite: TimeSeriesStatements {
 
   /// The query for all columns of a table, and for the names of children.
   private func everything(of name: QualifiedName, in session: SessionContext) throws -> SelectStatement {
-    var query = SelectStatement()
-    query.items = [SelectItem(expression: Expression(.star))]
+    var query = query(of: name)
     let scope = scope(of: [name], in: session).forReading
     if case .family = try withLock(on: scope, { try lock.reading { try tableOrFamily(name, in: session) } }) {
       query.items.append(SelectItem(expression: Expression(.quotedColumn(SeriesSource.tableName))))
     }
+    return query
+  }
+
+  package func query(of name: QualifiedName) -> SelectStatement {
+    var query = SelectStatement()
+    query.items = [SelectItem(expression: Expression(.star))]
     query.source = TableSource(.table(name.expression), span: name.span)
     return query
+  }
+
+  package func unreadRows(of name: QualifiedName, in session: SessionContext) throws -> (any UnreadRows)? {
+    try unreadRows(of: try everything(of: name, in: session), [:], in: session) { $0 }
+  }
+
+  package func unreadRows(
+    of query: SelectStatement, _ variables: CapturedVariables, in session: SessionContext,
+    naming: ([String]) throws -> [String]
+  ) throws -> (any UnreadRows)? {
+    guard Shortcut.pruning.isOn, TableProjection.hasForm(query) else { return nil }
+    return try ProjectedRows(query, try open(query, variables, in: session), naming: naming)
+  }
+
+  /// `precision(of:in:)` for a caller without the lock.
+  func readPrecision(of query: SelectStatement, in session: SessionContext) throws -> TimePrecision {
+    try withLock(on: scope(of: query.sourceNames, in: session).forReading, reads: false) {
+      lock.reading { precision(of: query, in: session) }
+    }
   }
 
   package func table(_ name: QualifiedName, in session: SessionContext) throws -> Table {

@@ -57,3 +57,13 @@ def test_the_function_of_a_new_stream_keeps_its_annotation(run):
         create stream s trigger at_once into o as select _wstart ts, max(formOf(v)) v from m interval(1s);
         insert into m values (1700000001000, 1);""")
     assert run("use forms; insert into m values (1700000002000, 1); exec v from o")[-1] == "[2,2]"
+
+
+@pytest.mark.parametrize(("stored_format", "halves"), [(6, "[1,]"), (7, "[1.5]")])
+def test_a_view_keeps_the_rules_of_with(run, tmp_path, stored_format, halves):
+    run("""create database p; create table p.t (ts timestamp, v int); insert into p.t values (1, 3) (2, null);
+        def halves() { return with x as (select * from p.t) exec v / 2 from x where v < 5 }
+        addFunctionView(halves)""")
+    view = tmp_path / "functionViews/halves.dos"
+    view.write_text(f"{view.read_text().rpartition(' ')[0]} {stored_format}\n")
+    assert run("halves()") == [halves]

@@ -40,8 +40,8 @@ DIFFERENCES = {
     "integers divide to an integer in scripts": ("select v / 2 from m", 3, "select v / 2 from d.s", 3.5),
     "null is the smallest value in scripts": ("select NULL < v from m", True, "select NULL < v from d.s", None),
     "the case of a variable matters": ("x = 1; X = 2; x", 1, "select V from D.S", 7),
-    "a `with` table is an ordinary table": (
-        "with c as (select v from d.s) select v / 2 from c",
+    "`seriesTable` gives an ordinary table": (
+        "select v / 2 from seriesTable('d.s')",
         3,
         "select v / 2 from (select v from d.s)",
         3.5,

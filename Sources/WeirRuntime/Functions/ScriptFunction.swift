@@ -41,6 +41,8 @@ final class FunctionCode {
   var slots: [String: Int] = [:]
   /// The other functions that the body names, as they were when it was defined.
   var functions: [String: Function] = [:]
+  /// See `TableParameters`.
+  var tableParameters: Set<String> = []
   /// The name of the class of a method, else that of the module.
   var owner: String?
   var definition: FunctionDefinition

@@ -14,6 +14,9 @@ extension Lowerer {
       }
     case .prefix(let function, let operand):
       return guardingMinus(call(function, [Argument(value: operand)], scope, at: span), of: function, scope)
+    case .call(let callee, let arguments) where expression.seriesCall != nil:
+      let operands = arguments.map { ArgumentNode(keyword: nil, node: $0.value.map { lowerOperand($0, scope) }) }
+      return DynamicCallNode(lower(callee, scope), operands, fallback: nil, span: span)
     case .call(let callee, let arguments): return call(callee, arguments, scope, at: span)
     case .methodCall(let target, let method, let arguments):
       return methodCall(target, method, arguments, scope, at: span)
@@ -55,11 +58,13 @@ extension Lowerer {
   }
 
   func argumentNodes(_ arguments: [Argument], _ scope: Scope) -> [ArgumentNode] {
-    arguments.enumerated().map { index, argument in
-      let node = argument.value.map { index > 0 ? lowerOption($0, scope) : lower($0, scope) }
-      if let element = node as? ElementNode { element.isReadOnly = isReadOnly(element.target.node, scope) }
-      return ArgumentNode(keyword: argument.keyword?.text, node: node)
-    }
+    arguments.enumerated().map { argumentNode($1, at: $0, scope) }
+  }
+
+  func argumentNode(_ argument: Argument, at index: Int, _ scope: Scope) -> ArgumentNode {
+    let node = argument.value.map { index > 0 ? lowerOption($0, scope) : lower($0, scope) }
+    if let element = node as? ElementNode { element.isReadOnly = isReadOnly(element.target.node, scope) }
+    return ArgumentNode(keyword: argument.keyword?.text, node: node)
   }
 
   private func isReadOnly(_ variable: Node, _ scope: Scope) -> Bool {
@@ -81,7 +86,9 @@ extension Lowerer {
     if (function as? BuiltinFunction)?.declaration.explainsQueries == true {
       return argumentNodes(arguments.map(explained), scope)
     }
-    var nodes = argumentNodes(arguments, scope)
+    var nodes =
+      (function as? ScriptFunction).map { argumentNodes(arguments, forTablesOf: $0, scope) }
+      ?? argumentNodes(arguments, scope)
     if let index = (function as? BuiltinFunction)?.declaration.partedArgument {
       let name = function.parameters.list[index].name
       for (position, argument) in nodes.enumerated() where argument.keyword.map({ $0 == name }) ?? (position == index) {

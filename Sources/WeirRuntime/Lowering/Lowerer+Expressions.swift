@@ -66,7 +66,7 @@ extension Lowerer {
   }
 
   /// A query that an operator computes with is a null when it finds nothing.
-  private func lowerOperand(_ expression: Expression, _ scope: Scope) -> Node {
+  func lowerOperand(_ expression: Expression, _ scope: Scope) -> Node {
     let node = lower(expression, scope)
     return (node as? SubqueryValueNode)?.as(.single) ?? node
   }

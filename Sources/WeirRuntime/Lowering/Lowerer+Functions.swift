@@ -101,6 +101,8 @@ extension Lowerer {
     code.captureSlots = scope.captures.map(\.slot)
     code.captureNames = scope.captures.map(\.name)
     code.slots = scope.slots
+    code.tableParameters = scope.readOnly.filter { scope.tableParameters.contains($0) && !scope.isCaptured($0) }
+    scope.tableParameters.unread = code.tableParameters
     if !isEditing { code.functions = scope.namedFunctions.filter { ($1 as? ScriptFunction)?.code !== code } }
     code.owner = scope.classContext?.classObject.name ?? code.module
     // Coverage also needs the statements of functions that are never called.

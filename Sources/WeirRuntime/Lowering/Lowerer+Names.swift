@@ -84,7 +84,9 @@ extension Lowerer {
   func variable(_ name: String, _ scope: Scope, at span: SourceSpan) -> Node? {
     if let slot = scope.slot(of: name) {
       scope.noteUse(of: name, at: span)
-      return LocalNode(slot: slot, name: name, isConstant: scope.constants.contains(name), span: span)
+      if !scope.isSealed { scope.tableParameters.values.insert(name) }
+      let local = LocalNode(slot: slot, name: name, isConstant: scope.constants.contains(name), span: span)
+      return scope.tableParameters.unread.contains(name) ? WholeTableNode(local) : local
     }
     if let field = field(name, scope, at: span) { return FieldNode(field, name: name, span: span) }
     if scope.isTopLevel {

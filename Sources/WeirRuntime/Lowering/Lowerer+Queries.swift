@@ -266,6 +266,7 @@ extension Lowerer {
     var collector = NameCollector()
     collector.visit(written)
     if !isCorrelated(written, collector, outer), written.source?.renamesColumns != true {
+      if let node = lowerWindowsOfCommonTables(written, scope, at: span) { return node }
       if let node = lowerTimeSeries(written, scope, at: span) { return node }
       if let node = lowerDivided(written, scope, at: span) { return node }
     }
@@ -275,7 +276,8 @@ extension Lowerer {
     }
     var statement: SelectStatement
     do {
-      statement = try FunctionSpelling(collector.names, self, scope)?.rewriter.rewrite(written) ?? written
+      let spelling = withoutReading(scope) { FunctionSpelling(collector.names, self, scope) }
+      statement = try spelling?.rewriter.rewrite(written) ?? written
       statement = try NamedWindows.resolved(statement)
       if collector.hasColumnRange || statement.operatesOnTuples {
         statement = try columnLists.rewriter.rewrite(statement)
@@ -297,20 +299,16 @@ extension Lowerer {
     let checked = checkedStatement
     if isPortable { checkedStatement = Statement(.expression(Expression(.select(statement))), span: span) }
     defer { checkedStatement = checked }
-    var commonTables: [CommonTableNode] = []
-    for table in statement.commonTables {
-      let query = lowerSelect(table.query, scope, outer: nil, at: table.query.span)
-      let node = CommonTableNode(table.name.text, query, columns: table.columns.map(\.text), span: table.name.span)
-      commonTables.append(node)
-      scope.commonTables[table.name.text] = node
-    }
-    capture(collector, scope, at: span)
+    let commonTables = lowerCommonTables(of: statement, scope)
+    withoutReading(scope) { capture(collector, scope, at: span) }
     let source = statement.source.map { lowerSource($0, scope) }
     let others = statement.setOperations.map { lowerSelect($0.query, scope, outer: outer, at: $0.query.span) }
-    for table in commonTables where table.uses == 1 { table.isInline = statement.mentions(of: table.name) == 1 }
-    return QueryNode(
+    statement.inline(commonTables)
+    let query = QueryNode(
       statement, source: source, scope: scope, words: collector, commonTables: commonTables, others: others,
       outer: outer)
+    chooseOperators(of: query)
+    return query
   }
 
   private var columnLists: ColumnLists { ColumnLists(function: { self.function(named: $0) }) }
@@ -467,6 +465,11 @@ extension Expression {
 }
 
 extension SelectStatement {
+  /// Sets `isInline` for those of its tables that it reads in one place.
+  func inline(_ tables: [CommonTableNode]) {
+    for table in tables where table.uses == 1 { table.isInline = mentions(of: table.name) == 1 }
+  }
+
   /// How often a name occurs, not counting where it stands before a column; nil when that cannot be told.
   fileprivate func mentions(of name: String) -> Int? {
     var count: Int? = 0

@@ -10,8 +10,11 @@ extension Lowerer {
       let known = errors.count
       if let join = lowerJoinCall(expression, alias: source.alias?.text, scope) { return .join(join) }
       if errors.count > known { return .table(ConstantNode(.void, span: expression.span), name: nil) }
-      let (table, name) = (lowerTable(expression, scope), source.alias?.text ?? tableName(expression))
-      guard !source.columnNames.isEmpty else { return .table(table, name: name) }
+      let name = source.alias?.text ?? tableName(expression)
+      guard !source.columnNames.isEmpty else {
+        return .table(takingUnreadRows(expression, scope) { lowerTable(expression, scope) }, name: name)
+      }
+      let table = lowerTable(expression, scope)
       let renamed = CommonTableNode(name ?? "", table, columns: source.columnNames.map(\.text), span: source.span)
       renamed.isInline = true
       return .table(renamed, name: name)

@@ -38,6 +38,7 @@ extension Lowerer {
     case .drop(let drop):
       if let action = lowerDropStored(drop, at: span) { return action }
       guard drop.kind == .table, drop.names.allSatisfy({ $0.parts.count == 1 }) else { return nil }
+      scope.tableParameters.values.formUnion(drop.names.map(\.last.text))
       return DropTableAction(drop.names.map(\.last.text), ifExists: drop.ifExists, scope: scope, span: span)
     default: return nil
     }

@@ -39,8 +39,16 @@ extension Lowerer {
   /// Nil for a query on other tables.
   func lowerTimeSeries(_ query: SelectStatement, _ scope: Scope, at span: SourceSpan) -> Node? {
     guard isTimeSeries(query, scope), let series = session.timeSeries, series.understands(query) else { return nil }
+    return lowerInDialect(query, series, scope, at: span)
+  }
+
+  func lowerInDialect(
+    _ query: SelectStatement, _ series: any TimeSeriesStatements, _ scope: Scope, at span: SourceSpan
+  ) -> Node {
     recorder?.seriesStatements[span] = query.statement
     var tables: [(name: String, node: Node)] = []
+    let outer = exchange(&expandsCommonTables, with: query.hints.contains(SelectStatement.commonTableHint))
+    defer { expandsCommonTables = outer }
     let rest = takingOrdinaryTables(of: query, scope, into: &tables)
     let variables = capturedNodes(scope) { $0.visit(rest) }
     return TimeSeriesQueryNode(rest, series, CapturedNodes(nodes: variables.nodes + tables), span: span)
@@ -111,7 +119,12 @@ extension Lowerer {
       source.kind = .product(
         takingOrdinaryTables(of: left, scope, into: &tables), takingOrdinaryTables(of: right, scope, into: &tables))
     case .table(let expression):
-      if case .select(let query) = expression.kind, isTimeSeries(query, scope),
+      if expandsCommonTables, let table = expression.plainName.flatMap(scope.commonTable), let query = table.seriesQuery
+      {
+        table.uses += 1
+        source.alias = source.alias ?? Identifier(table.name, span: expression.span)
+        source.kind = .table(Expression(.select(query), span: expression.span))
+      } else if case .select(let query) = expression.kind, query.commonTables.isEmpty, isTimeSeries(query, scope),
         session.timeSeries?.understands(query) == true
       {
         let rest = takingOrdinaryTables(of: query, scope, into: &tables)
@@ -147,7 +160,10 @@ extension Lowerer {
 
   /// A word that names nothing else, and a table of the database in use.
   func lowerKnownTimeSeriesTable(_ name: String, _ scope: Scope, at span: SourceSpan) -> Node? {
-    knowsTimeSeriesTable(name) ? lowerTimeSeriesTable(Expression(.name(Name(name)), span: span), scope) : nil
+    let isKnown =
+      knowsTimeSeriesTable(name)
+      || usedDatabase.flatMap { session.timeSeries?.databases(withTable: name).contains($0) } == true
+    return isKnown ? lowerTimeSeriesTable(Expression(.name(Name(name)), span: span), scope) : nil
   }
 
   /// Whether the database in use has a table of this name, or an earlier statement of the unit makes it.
@@ -328,7 +344,9 @@ extension Lowerer {
   private func noteDatabases(of statement: Statement) {
     switch statement.kind {
     case .createDatabase(let create): unitDatabases.insert(create.name.last.text.lowercased())
-    case .use: unitUsesDatabase = true
+    case .use(let use):
+      unitUsesDatabase = true
+      if case .moduleOrDatabase(let words) = use.target { usedDatabase = words.first?.text.lowercased() }
     case .createTable(let create): unitTables.insert(create.name.last.text.lowercased())
     case .createNamed(let create) where create.kind == "view": unitTables.insert(create.name.last.text.lowercased())
     case .createSubtables(let tables): unitTables.formUnion(tables.map { $0.name.last.text.lowercased() })
@@ -549,6 +567,19 @@ final class TimeSeriesQueryNode: Node, SpillingNode {
 
   func allowSpilledResult() { maySpill = !query.isExec }
 
+  var readsOrdinaryTables: Bool { variables.nodes.contains { $0.node is SnapshotNode } }
+
+  /// Nil where the query has to run as it is.
+  /// - Parameter naming: gives the names of the columns for those of the query.
+  func unreadRows(_ frame: Frame, naming: ([String]) throws -> [String]) throws -> (any UnreadRows)? {
+    guard !readsOrdinaryTables else { return nil }
+    do {
+      return try frame.session.followingRules(at: span) {
+        try series.unreadRows(of: query, try variables.values(frame), in: frame.session, naming: naming)
+      }
+    } catch { throw placed(error) }
+  }
+
   /// Tells the query that its rows go straight into a text file.
   func noteExport() { query.hints.append(SelectStatement.exportHint) }
 
@@ -598,6 +629,8 @@ final class MissingDatabaseNode: Node {
 final class TimeSeriesTableNode: Node {
   let name: QualifiedName
   let series: any TimeSeriesStatements
+  /// Whether it is the argument for one of the `TableParameters`.
+  var mayStayUnread = false
 
   init(_ name: QualifiedName, _ series: any TimeSeriesStatements, span: SourceSpan) {
     self.name = name
@@ -605,7 +638,14 @@ final class TimeSeriesTableNode: Node {
     super.init(span: span)
   }
 
+  func unreadRows(_ frame: Frame) throws -> (any UnreadRows)? {
+    do { return try frame.inStatement { try series.unreadRows(of: name, in: frame.session) } } catch {
+      throw placed(error)
+    }
+  }
+
   override func eval(_ frame: Frame) throws -> Cell {
+    if mayStayUnread, let rows = try unreadRows(frame) { return Cell(object: rows, kind: .resource) }
     do { return .table(try frame.inStatement { try series.table(name, in: frame.session) }) } catch {
       throw placed(error)
     }

@@ -30,6 +30,8 @@ package final class Lowerer {
   var unitTables: Set<String> = []
   /// Whether an earlier statement of this unit uses a time-series database.
   var unitUsesDatabase = false
+  /// The name of that database, in small letters.
+  var usedDatabase: String?
   /// Catalogs of databases on disk that earlier statements of this unit make, and names in them.
   var unitCatalogs: Set<String> = []
   var unitSchemas: Set<String> = []
@@ -45,6 +47,8 @@ package final class Lowerer {
   var allowsLateNames = false
   /// Whether a join function among the sources of a query is left to the script language.
   var joinsOrdinarily = false
+  /// Whether a query on time-series tables takes the tables of `with` as subqueries.
+  var expandsCommonTables = false
   /// The row of the query around a subquery whose sources are being lowered: queries among them may name its columns.
   var rowAround: OuterRow?
   /// See `besideText`.

@@ -21,6 +21,7 @@ package final class Scope {
   private(set) var frameSize = 1
   /// Local variables that `const` gave their values.
   var constants: Set<String> = []
+  var tableParameters = TableParameters()
   /// Loops around what is being lowered.
   var loops = 0
   /// Whether several returned scalars stay a tuple, as they do in a function with `@jit`.

@@ -9,6 +9,8 @@ package final class EmbeddedValue: @unchecked Sendable {
   package let name: String?
   /// The captured variable that it stands for. A column of that name hides it, as it hides the variable.
   let variable: String?
+  /// Set for the function of a call that stands for an operator of time-series tables.
+  var seriesCall: SeriesCall?
 
   package init(_ cell: consuming Cell, name: String? = nil, variable: String? = nil) {
     self.variable = variable

@@ -51,6 +51,7 @@ package struct PlanParts {
     let first = plan.columns.lowerBound
     switch source.kind {
     case .rows(let all): try filter(all)
+    case .unread(let table): try filter(table.rows(where: plan.filters, firstColumn: first, name: source.name, frame))
     case .segments(let view):
       let tests = try PartitionPruning.tests(plan.filters, view, firstColumn: first, frame)
       let segments = try SegmentSource(view, name: source.name, tests, frame.session)

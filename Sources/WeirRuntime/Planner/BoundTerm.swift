@@ -47,7 +47,7 @@ package final class BoundTerm {
     return (try BoundTerm(left, binder, splitsBranches: false), try BoundTerm(right, binder, splitsBranches: false))
   }
 
-  var text: String { TreePrinter.metacode.text(expression) }
+  var text: String { TreePrinter.metacode.text(expression.withScriptOperator ?? expression) }
 
   /// The reason why the term looks at other rows in this run; nil when it does not. Runs its uncorrelated subqueries.
   package func obstacle(_ frame: Frame) throws -> String? { try check.obstacle(frame)?.text }

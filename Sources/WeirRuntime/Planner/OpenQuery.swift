@@ -40,6 +40,8 @@ final class OpenQuery {
       let query = try execution(over: rows, conditionsFrom: 0, items)
       if node.plans.outer?.isActive == true { return try query.run() }
       return try QueryExecution.result(query.plan, rows, frame, for: reader)
+    case .unread(let table) where shape.firstRowsShown != nil:
+      return try execution(over: try table.rows(for: shape, name: source.name), conditionsFrom: 0, items).run()
     default:
       if try !source.hasLargeSubquery || !canGoInParts(),
         let result = try QueryAttempt.run(
@@ -149,7 +151,7 @@ extension OpenSource {
   /// Whether one of its subqueries is known not to run in memory.
   var hasLargeSubquery: Bool {
     switch kind {
-    case .rows, .segments: false
+    case .rows, .unread, .segments: false
     case .subquery(let table): table.readsLargeRows
     case .join(_, _, let left, let right): left.hasLargeSubquery || right.hasLargeSubquery
     }
@@ -157,7 +159,7 @@ extension OpenSource {
 
   fileprivate var hasSubquery: Bool {
     switch kind {
-    case .rows, .segments: false
+    case .rows, .unread, .segments: false
     case .subquery: true
     case .join(_, _, let left, let right): left.hasSubquery || right.hasSubquery
     }

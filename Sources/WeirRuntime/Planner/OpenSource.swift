@@ -5,6 +5,7 @@ import WeirTables
 package final class OpenSource {
   package enum Kind {
     case rows(SourceRows)
+    case unread(any UnreadRows)
     case segments(any PartitionView)
     case subquery(DerivedTable)
     case join(JoinSource, JoinTerms, OpenSource, OpenSource)
@@ -45,7 +46,7 @@ package final class OpenSource {
         if defersSubqueries, frame.session.plansQueries, let table = try DerivedTable.open(node, name: name, frame) {
           return table
         }
-        return try open(try frame.table(node), name: name, at: node.span, frame)
+        return try open(try frame.unreadTable(node), name: name, at: node.span, frame)
       } catch { throw ScriptError(error, at: node.span) }
     case .join(let join):
       // The columns of these joins are found by running them without rows, which needs the types of both sides.
@@ -65,6 +66,9 @@ package final class OpenSource {
   ) throws -> OpenSource {
     if let files = try TextAsTable.files(value, frame.session) { return try open(files, name: name, at: span, frame) }
     guard let view = try frame.partitions(of: value) else {
+      if let table = try frame.unreadRows(of: value) {
+        return OpenSource(.unread(table), layout: SourceRows(table.shape, name: name), name: name, span: span)
+      }
       return OpenSource(try QuerySource.rows(value, name, at: span, frame), name: name, span: span)
     }
     return OpenSource(.segments(view), layout: SourceRows(view.shape, name: name), name: name, span: span)
@@ -74,6 +78,7 @@ package final class OpenSource {
   var tableRowsMax: Int {
     switch kind {
     case .rows(let rows): rows.rowCount
+    case .unread(let table): table.rowsMax
     case .segments(let view): view.rowCount
     case .subquery(let table): table.tableRowsMax
     case .join(_, _, let left, let right): max(left.tableRowsMax, right.tableRowsMax)

@@ -77,6 +77,23 @@ package struct Predicate {
 
   func reads(only range: Range<Int>) -> Bool { columns.allSatisfy(range.contains) }
 
+  /// The predicate as a test of one column of a table; nil for another form.
+  /// - Parameter firstColumn: the index in the plan of the table's first column.
+  func test(of shape: TableSnapshot, firstColumn: Int, _ frame: Frame) throws -> PartitionPruning.Test? {
+    guard !failure.isRaised else { return nil }
+    if let keys {
+      guard let column = value.column.map({ $0 - firstColumn }) else { return nil }
+      return try keys.listed(for: shape.columns[column].type).map { (.init(column: column), .isIn($0)) }
+    }
+    guard let comparison = term?.comparison, case .computed(_, let inputs) = value,
+      let column = inputs.first(where: { $0.cell == comparison.target.column })?.value.column,
+      let values = comparison.test(frame)
+    else { return nil }
+    var test: PartitionPruning.Test = (comparison.target, values)
+    test.target.column = column - firstColumn
+    return test
+  }
+
   /// An implied copy over other columns; nil when one has no replacement.
   func implied(_ replacement: (Int) -> PlanValue? = { .column($0) }) -> Predicate? {
     guard !isCorrelated, !failure.isRaised, let value = value.replacingColumns(replacement) else { return nil }

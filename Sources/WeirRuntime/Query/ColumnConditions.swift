@@ -71,6 +71,8 @@ package struct ColumnComparison {
     var function: BuiltinFunction?
     /// Whether a number is accepted for a time: one that the script computes, as in `day = int(d)`.
     var acceptsNumbers = false
+    /// Whether the comparison is a `SeriesCall`.
+    var followsSeries = false
   }
 
   enum Form {
@@ -91,12 +93,14 @@ package struct ColumnComparison {
   let target: Target
   let form: Form
 
-  init?(_ expression: Expression, _ binder: QueryBinder) {
+  init?(_ written: Expression, _ binder: QueryBinder) {
+    let expression = written.withScriptOperator ?? written
     guard case (var target, let form)? = ColumnComparison.read(expression, binder) else { return nil }
     target.acceptsNumbers = ColumnComparison.operands(of: expression).contains {
       let properties = ExpressionProperties($0, binder)
       return properties.isFixed && properties.cost != .plain
     }
+    target.followsSeries = written.seriesCall != nil
     self.target = target
     self.form = form
   }

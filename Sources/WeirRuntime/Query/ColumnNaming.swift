@@ -11,6 +11,7 @@ struct ColumnNaming {
   /// The default name of a result column: the column itself; `f_column` for a call (with the first plain column among
   /// its arguments, `f` without one); an operator by its function's name; a constant by its text.
   func name(_ expression: Expression) -> String {
+    if let written = expression.seriesCall?.written { return name(written) }
     switch expression.kind {
     case .name(let name): return ScriptParameters.columnName(of: name.text)
     case .quotedColumn(let name): return name
@@ -47,7 +48,7 @@ struct ColumnNaming {
   private func operatorName(_ function: String, _ operands: [Expression]) -> String {
     for operand in operands {
       if let column = firstColumn(operand) { return "\(column)_\(function)" }
-      switch operand.kind {
+      switch (operand.seriesCall?.written ?? operand).kind {
       case .binary:
         let inner = name(operand)
         if inner.contains("_") { return inner }

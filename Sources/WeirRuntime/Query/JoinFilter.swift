@@ -26,6 +26,13 @@ final class JoinFilter {
     plans = QueryPlans(query, scope, names: words.names, outer: outer)
   }
 
+  /// - Precondition: the condition has not run yet.
+  func use(_ operators: SeriesOperators) {
+    plans.operators = operators
+    sides?.first.use(operators)
+    sides?.second.use(operators)
+  }
+
   private func query(on source: SourceRows, _ frame: Frame) throws -> QueryExecution {
     QueryExecution(try plans.plan(for: source, frame.session), source, frame)
   }
@@ -33,7 +40,7 @@ final class JoinFilter {
   /// The condition for the planner.
   func term(on source: SourceRows, _ frame: Frame) throws -> BoundTerm {
     let query = try query(on: source, frame)
-    let term = try query.plan.joinTerm ?? BoundTerm(expression, query.binder)
+    let term = try query.plan.joinTerm ?? BoundTerm(query.statement.conditions[0], query.binder)
     query.plan.joinTerm = term
     return term
   }

@@ -133,21 +133,22 @@ package final class QueryNode: Node {
 
   private func runClauses(_ frame: Frame, from table: borrowing Cell) throws -> Cell {
     try running {
-      for table in commonTables {
-        try table.fill(frame, seeing: scope.commonTables)
-        scope.commonTables[table.name] = table
-      }
-      var (result, plan) = try result(frame, from: table)
-      if statement.isDistinct { result.isScalar = false }
-      try frame.session.checkCancellation()
-      let names = plan.uniqueNames(result.names)
-      if let rows = result.spilled { return Cell(object: SpilledResult(names: names, rows), kind: .resource) }
-      guard !others.isEmpty else { return QueryNode.value(result, names, isExec: statement.isExec) }
-      let combined = result.table(names)
-      try combine(combined, frame)
-      let columns = combined.snapshot.columns
-      return statement.isExec && columns.count == 1 ? .vector(columns[0]) : .table(combined)
+      if commonTables.isEmpty { return try runOwnClauses(frame, from: table) }
+      return try CommonTableNode.filling(commonTables, scope, frame) { try runOwnClauses(frame, from: table) }
     }
+  }
+
+  private func runOwnClauses(_ frame: Frame, from table: borrowing Cell) throws -> Cell {
+    var (result, plan) = try result(frame, from: table)
+    if statement.isDistinct { result.isScalar = false }
+    try frame.session.checkCancellation()
+    let names = plan.uniqueNames(result.names)
+    if let rows = result.spilled { return Cell(object: SpilledResult(names: names, rows), kind: .resource) }
+    guard !others.isEmpty else { return QueryNode.value(result, names, isExec: statement.isExec) }
+    let combined = result.table(names)
+    try combine(combined, frame)
+    let columns = combined.snapshot.columns
+    return statement.isExec && columns.count == 1 ? .vector(columns[0]) : .table(combined)
   }
 
   private func result(_ frame: Frame, from table: borrowing Cell) throws -> (QueryResult, QueryPlan) {
@@ -241,6 +242,18 @@ package final class CommonTableNode: Node {
   private(set) var visibleTables: [String: CommonTableNode]?
   private let columns: [String]
   private var table: TableSnapshot?
+  /// The time-series rows of the running statement, where they wait for the conditions of their readers.
+  private(set) var unread: (any UnreadRows)?
+  /// The tables of `with` up to this one, as they are written; empty for a subquery.
+  var definitions: [CommonTable] = []
+  /// The first query on time-series tables from which its rows come; nil for none.
+  var seriesOrigin: SelectStatement?
+
+  /// Its query, if that reads only time-series tables and names the columns.
+  var seriesQuery: SelectStatement? {
+    guard columns.isEmpty, seriesOrigin != nil, let node = query as? TimeSeriesQueryNode else { return nil }
+    return node.readsOrdinaryTables || node.query.isExec ? nil : node.query
+  }
 
   init(_ name: String, _ query: Node, columns: [String], span: SourceSpan) {
     self.name = name
@@ -249,8 +262,23 @@ package final class CommonTableNode: Node {
     super.init(span: span)
   }
 
-  func fill(_ frame: Frame, seeing tables: [String: CommonTableNode]) throws {
-    if isInline { visibleTables = tables } else { table = try rows(frame) }
+  /// Gives the tables their rows, adds them to the scope, and runs the query that reads them.
+  static func filling(
+    _ tables: [CommonTableNode], _ scope: Scope, _ frame: Frame, _ body: () throws -> Cell
+  ) throws -> Cell {
+    // A snapshot keeps files on disk, so it ends with its statement.
+    let earlier = tables.map(\.unread)
+    defer { for (table, rows) in zip(tables, earlier) { table.unread = rows } }
+    for table in tables {
+      try table.fill(frame, seeing: scope.commonTables)
+      scope.commonTables[table.name] = table
+    }
+    return try body()
+  }
+
+  private func fill(_ frame: Frame, seeing tables: [String: CommonTableNode]) throws {
+    unread = try (query as? TimeSeriesQueryNode)?.unreadRows(frame, naming: names)
+    if isInline { visibleTables = tables } else { table = unread == nil ? try rows(frame) : nil }
   }
 
   /// The names of the columns, given those of the query.
@@ -276,6 +304,7 @@ package final class CommonTableNode: Node {
   }
 
   override func eval(_ frame: Frame) throws -> Cell {
+    if let rows = try unread?.readableRows() { return .table(Table(rows)) }
     if isInline { return .table(Table(try rows(frame))) }
     guard let table else { throw ScriptError(.name, "the table `\(name)` is not there yet", at: span) }
     return .table(Table(table))

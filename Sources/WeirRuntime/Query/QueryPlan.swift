@@ -216,6 +216,8 @@ package final class QueryPlans {
   var changeGuard: ChangeGuard?
   /// Whether the items are results that the statement may name: those of `select` and `exec`.
   var namesResults = false
+  /// Nil unless the statement reads time-series tables through `with`.
+  var operators: SeriesOperators?
 
   /// A function that is called with tables of several shapes in turn keeps a plan for each.
   private static let countMax = 4
@@ -233,6 +235,7 @@ package final class QueryPlans {
     change(&other)
     let plans = QueryPlans(other, scope, names: names, outer: outer)
     plans.namesResults = namesResults
+    plans.operators = operators
     return plans
   }
 
@@ -249,6 +252,11 @@ package final class QueryPlans {
     if namesResults {
       let binder = QueryBinder(session: session, scope: scope, columns: source.queryColumns)
       statement = try ResultNames(binder, outer: outer).resolve(statement)
+    }
+    if let operators {
+      let binder = QueryBinder(session: session, scope: scope, columns: source.queryColumns)
+      statement = try SeriesOperatorRewrite.apply(
+        operators, to: statement.withFinerParameters(for: source, scope), binder, isCorrelated: outer != nil)
     }
     let plan = try QueryPlan(statement, for: source, scope, isPartitioned: isPartitioned, meanings: meanings)
     try changeGuard?.checkNames(plan.columns, scope, session)

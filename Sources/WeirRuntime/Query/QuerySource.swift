@@ -58,6 +58,11 @@ package indirect enum QuerySource {
           try table.prepare(for: frame.session)
           return .tracked(table, try frame.unnotedSnapshot(of: table), name: name)
         }
+        if let table = try frame.unreadRows(of: value) {
+          let shape = SourceRows(table.shape, name: name)
+          let query = QueryExecution(try plans.plan(for: shape, frame.session), shape, frame)
+          return .rows(try table.rows(for: query, name: name))
+        }
         return .rows(try rows(value, name, at: node.span, frame))
       }
       let shape = SourceRows(view.shape, name: name)

@@ -21,6 +21,8 @@ package final class StatementScope {
   let rereads: Bool
   /// The snapshots of time-series tables, which a module above takes.
   package var seriesVersions: AnyObject?
+  /// See `Frame.unreadRows`.
+  var unreadRows: [(source: any UnreadRowsSource, rows: (any UnreadRows)?)] = []
 
   fileprivate init(_ owner: UnsafeMutablePointer<Cell>, rereads: Bool) {
     self.owner = owner

@@ -23,6 +23,9 @@ package protocol TimeSeriesStatements: AnyObject, Sendable {
   /// Whether a query has no clauses that only ordinary queries know. Any other query reads the tables as ordinary ones.
   func understands(_ query: SelectStatement) -> Bool
 
+  /// Whether a query has a clause that only time-series tables have, such as `interval`.
+  func hasOwnClause(_ query: SelectStatement) -> Bool
+
   /// A query that is not understood as two: its source is a query on time-series tables, which filters the rows and
   /// computes with single ones.
   /// - Parameter isVariable: whether the script has a variable of a name.
@@ -55,6 +58,26 @@ package protocol TimeSeriesStatements: AnyObject, Sendable {
 
   /// The rows of a table for an ordinary query, in a table that cannot be changed.
   func table(_ name: QualifiedName, in session: SessionContext) throws -> Table
+
+  /// The rows of `table`, before they are read; nil where reading them all costs no more.
+  func unreadRows(of name: QualifiedName, in session: SessionContext) throws -> (any UnreadRows)?
+
+  /// The result of a query, before it is computed; nil where conditions on it would save nothing.
+  /// - Parameter naming: gives the names of the columns for those of the query.
+  func unreadRows(
+    of query: SelectStatement, _ variables: CapturedVariables, in session: SessionContext,
+    naming: ([String]) throws -> [String]
+  ) throws -> (any UnreadRows)?
+
+  /// `select * from name`
+  func query(of name: QualifiedName) -> SelectStatement
+
+  /// Applies an operator of time-series tables to values of the script language.
+  /// - Parameter origin: the query from whose tables the values come.
+  func compute(
+    _ operation: SeriesOperation, _ left: borrowing Cell, _ right: borrowing Cell, from origin: SelectStatement,
+    in session: SessionContext
+  ) throws -> Cell
 
   /// All databases with their tables, in the order of their creation.
   func outlines() throws -> [TimeSeriesOutline]

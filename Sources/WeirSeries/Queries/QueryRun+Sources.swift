@@ -10,7 +10,8 @@ extension QueryRun {
     let alias = written.alias?.seriesText
     switch written.kind {
     case .table(let expression):
-      if case .select(let query) = expression.kind {
+      if case .select(let subquery) = expression.kind {
+        let query = try TableProjection.narrowing(subquery, by: statement, conditions, context)
         return try statement.callsSequenceFunction ? timedRows(of: query, alias) : derived(query, alias)
       }
       if case .inlineTable(let table) = expression.kind {

@@ -156,9 +156,11 @@ private final class StreamSession {
     site = SeriesSite.of(author)
     let (factory, output) = (SessionFactory(forCodeStoredBy: author), author.output)
     let zone = site.zone(of: author)
+    let legacy = author.legacy.ofSubqueries
     make = { [unowned site = author.site] in
       let session = factory.makeSession(at: site, output: output)
       session.timeSeriesZone = zone
+      session.legacy = legacy
       session.ignoresPortability = true
       return session
     }

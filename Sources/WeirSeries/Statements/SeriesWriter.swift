@@ -136,6 +136,10 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
 
 extension SeriesWriter: StreamEndpoint {}
 
+extension SeriesWriter: UnreadRowsSource {
+  package func unreadRows() throws -> (any UnreadRows)? { try site.unreadRows(of: name, in: session) }
+}
+
 extension SeriesWriter: InstantTarget {
   package var zone: TimeZone { session.timeSeriesZone ?? session.host.clock.localZone }
 

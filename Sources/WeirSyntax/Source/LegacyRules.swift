@@ -30,6 +30,8 @@ package struct LegacyRules: Sendable, Equatable {
   package var ofSession: LegacyRules { isUpTo2 ? .unmarkedFunctions : self }
   /// The rules that a syntax tree records for its statement, and for the stream or view that the statement makes.
   package var ofStatement: LegacyRules { isUpTo2 ? self : .current }
+  /// The rules of the subqueries among the values of a stream or view. Up to format 6, they followed each new release.
+  package var ofSubqueries: LegacyRules { isUpTo6 ? LegacyRules(format: 6) : self }
 
   private var isUpTo2: Bool { format <= 2 }
   private var isUpTo4: Bool { format <= 4 }
@@ -182,6 +184,9 @@ extension LegacyRules {
 
   /// `interp` uses the last row of a subquery with one timestamp, instead of the first.
   package var interpolatesLastDuplicate: Bool { isUpTo5 }
+
+  /// A query that reads time-series tables through `with` compares and divides as the script language does.
+  package var readsCommonTablesAsOrdinary: Bool { isUpTo6 }
 }
 
 // MARK: Streams

@@ -71,6 +71,7 @@ package struct PlanExecution {
     let rows: SourceRows
     switch source.kind {
     case .rows(let all): rows = all
+    case .unread(let table): rows = try table.rows(where: plan.filters, firstColumn: first, name: source.name, frame)
     case .segments(let view):
       let tests = try PartitionPruning.tests(plan.filters, view, firstColumn: first, frame)
       let segments = try SegmentSource(view, name: source.name, tests, session)
@@ -117,18 +118,16 @@ extension PartitionPruning {
   package static func tests(
     _ predicates: [Predicate], _ view: any PartitionView, firstColumn: Int, _ frame: Frame
   ) throws -> [Test] {
-    try predicates.filter { !$0.failure.isRaised }.compactMap { predicate -> Test? in
-      if let keys = predicate.keys {
-        guard let column = predicate.value.column.map({ $0 - firstColumn }), view.takesBounds || isLevel(column, view)
-        else { return nil }
-        return try keys.listed(for: view.shape.columns[column].type).map { (.init(column: column), .isIn($0)) }
+    try predicates.compactMap { predicate -> Test? in
+      if predicate.keys != nil {
+        guard let column = predicate.value.column, view.takesBounds || isLevel(column - firstColumn, view) else {
+          return nil
+        }
+        return try predicate.test(of: view.shape, firstColumn: firstColumn, frame)
       }
-      guard let comparison = predicate.term?.comparison, case .computed(_, let inputs) = predicate.value,
-        let column = inputs.first(where: { $0.cell == comparison.target.column })?.value.column,
-        let values = comparison.test(frame)
-      else { return nil }
-      var test: Test = (comparison.target, values)
-      test.target.column = column - firstColumn
+      guard let test = try predicate.test(of: view.shape, firstColumn: firstColumn, frame) else { return nil }
+      // Time-series tables round a number that they compare with a FLOAT.
+      if test.target.followsSeries, view.shape.columns[test.target.column].type == .float { return nil }
       // Only `where` itself has to be a test that the partitions understand.
       if predicate.role == .filter { return test }
       return try frame.tolerating { try partitions(view, [test], frame.session) }.map { _ in test }

@@ -208,7 +208,7 @@ package final class DerivedTable {
       }
       return try table.result(implied: implied.filter { $0.columns.allSatisfy(agrees) }, items: nil)
     case .rows(let rows): return try rows.table().snapshot
-    case .segments, .join: preconditionFailure("a query is neither")
+    case .unread, .segments, .join: preconditionFailure("a query is none of these")
     }
   }
 }

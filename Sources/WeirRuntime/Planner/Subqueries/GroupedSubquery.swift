@@ -60,6 +60,7 @@ final class GroupedSubquery {
     words.visit(statement)
     let grouped = QueryNode(
       statement, source: source, scope: node.scope, words: words, commonTables: [], others: [], outer: outer)
+    grouped.plans.operators = node.plans.operators
     let columns = try grouped.rows(frame).columns
     guard columns.count == clause.keys.count + 1,
       !columns.contains(where: \.storage.isNested),

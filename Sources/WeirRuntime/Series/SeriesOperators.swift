@@ -1,0 +1,84 @@
+import WeirSyntax
+import WeirTables
+
+/// An operator as time-series tables have it.
+package enum SeriesOperation: Hashable, Sendable {
+  case binary(BinaryOperator)
+  /// `x in list`
+  case membership
+  /// The truth values of the first operand, with null where the second operand is null.
+  case nullWhereNull
+  /// Nulls in the form and the type of the first operand.
+  case nulls
+}
+
+/// The operators of time-series tables as functions, for one query of the script language. See `SeriesOperatorRewrite`.
+final class SeriesOperators {
+  /// A query on time-series tables from which the rows come. It tells the precision of their timestamps.
+  let origin: SelectStatement
+  private let series: any TimeSeriesStatements
+  /// Equal expressions have to call the same function.
+  private var functions: [SeriesOperation: BuiltinFunction] = [:]
+
+  init(of origin: SelectStatement, _ series: any TimeSeriesStatements) {
+    self.origin = origin
+    self.series = series
+  }
+
+  /// - Parameter written: the expression of the query that the call computes, or computes a part of.
+  func call(
+    _ operation: SeriesOperation, _ left: Expression, _ right: Expression, for written: Expression
+  ) -> Expression {
+    let callee = EmbeddedValue(.function(function(operation)))
+    callee.seriesCall = SeriesCall(operation, written: written)
+    return Expression(
+      .call(Expression(.embedded(callee), span: written.span), [Argument(value: left), Argument(value: right)]),
+      span: written.span)
+  }
+
+  private func function(_ operation: SeriesOperation) -> BuiltinFunction {
+    if let known = functions[operation] { return known }
+    let name: String =
+      switch operation {
+      case .binary(let own): own.functionName
+      case .membership: "in"
+      case .nullWhereNull, .nulls: "mask"
+      }
+    let declaration = Builtin("\(name)(X, Y)") { [series, origin] call in
+      try series.compute(operation, call[0], call[1], from: origin, in: call.session)
+    }
+    let function = BuiltinFunction(declaration.takingRowByRow(0..<(operation == .membership ? 1 : 2)))
+    functions[operation] = function
+    return function
+  }
+}
+
+/// Marks a call of one of the `SeriesOperators`.
+final class SeriesCall {
+  let operation: SeriesOperation
+  /// The expression of the query, which gives a result column its name.
+  let written: Expression
+
+  fileprivate init(_ operation: SeriesOperation, written: Expression) {
+    self.operation = operation
+    self.written = written
+  }
+}
+
+extension Expression {
+  var seriesCall: SeriesCall? {
+    guard case .call(let callee, _) = kind, case .embedded(let value as EmbeddedValue) = callee.kind else { return nil }
+    return value.seriesCall
+  }
+
+  /// The operator of the script language with the operands of a `SeriesCall`; nil for other expressions.
+  var withScriptOperator: Expression? {
+    guard let operation = seriesCall?.operation, let operands = WrittenCall(self)?.positional else { return nil }
+    switch operation {
+    case .binary(let own): return Expression(.binary(own, operands[0], operands[1]), span: span)
+    case .membership:
+      return Expression(.infix(operands[0], function: Expression(.name(Name("in"))), operands[1]), span: span)
+    case .nullWhereNull, .nulls: return nil
+    }
+  }
+}
