@@ -2,7 +2,16 @@
 
 from dataclasses import dataclass
 
-from spellings.spellings import OF_SCRIPTS, as_functions, as_literals, as_parameters, as_row_functions, as_variables
+from spellings.spellings import (
+    OF_SCRIPTS,
+    as_functions,
+    as_literals,
+    as_parameters,
+    as_row_functions,
+    as_series_functions,
+    as_variables,
+    in_any_case,
+)
 
 # Quarters add up exactly in any order. One group has a single row, and one only nulls.
 SETUP = """def adjusted(x, gain=1, bias=0) { return x * gain + bias }
@@ -54,9 +63,13 @@ class Query:
         return f"{self.terms} from {self.table} {self.clauses}".strip()
 
     @property
+    def has_series_clause(self):
+        return self.clauses.startswith(("interval", "session", "partition"))
+
+    @property
     def spellings(self):
         if self.is_series:
-            return [as_literals, as_variables, as_parameters, as_row_functions]
+            return [as_literals, as_variables, as_parameters, in_any_case, as_series_functions]
         return [*(OF_SCRIPTS if self.options is not None else OF_SCRIPTS[:3]), as_functions]
 
     def script(self, spelled, count, suffix, source):
@@ -227,7 +240,8 @@ class Stream:
     name = "create stream"
     terms = "group"
     is_series = True
-    spellings = (as_literals, as_row_functions)
+    has_series_clause = True
+    spellings = (as_literals, in_any_case, as_series_functions)
 
     def script(self, spelled, count, suffix, _source):
         query = f"select _wstart, {item_list(spelled)} from tank interval(1m)"

@@ -1,8 +1,9 @@
 """The ways in which a program may spell the items of a query, or the metrics of an engine."""
 
+import re
 from dataclasses import dataclass, field
 
-from spellings.terms import COLUMNS, Call, Literal, has_kind, literals, nodes, replaced, text
+from spellings.terms import COLUMNS, Call, Literal, calls, has_kind, literals, nodes, replaced, text
 
 
 @dataclass
@@ -16,6 +17,7 @@ class Spelled:
     texts: list | None = None
     codes: list | None = None
     parameters: dict = field(default_factory=dict)
+    keeps_types: bool = True
 
 
 def with_names(term, names):
@@ -43,6 +45,12 @@ def named(terms, prefix):
 
 def as_literals(terms, _random, _suffix):
     return Spelled(texts=[text(term) for term in terms])
+
+
+def in_any_case(terms, random, _suffix):
+    """TDengine ignores the case of its columns, functions and keywords."""
+    words = re.compile(r"\b(x|k|s|abs|sum|max|min|avg|last|case|when|then|else|end)\b")
+    return Spelled(texts=[words.sub(lambda word: random.choice([word[0], word[0].upper()]), text(t)) for t in terms])
 
 
 def as_variables(terms, _random, _suffix):
@@ -93,12 +101,13 @@ def as_calls(terms, _random, _suffix):
     return Spelled(codes=[f'sqlColAlias({built(term)}, "r{index}")' for index, term in enumerate(terms)])
 
 
-def as_functions(terms, random, suffix, kinds=("row", "running", "aggregate")):
+def as_functions(terms, random, suffix, kinds=("row", "running", "aggregate"), without=()):
     """A script function computes a part of each item, with the columns and the literals as its arguments."""
     spelled = Spelled(texts=[])
     for index, term in enumerate(terms):
-        calls = [(path, node) for path, node in nodes(term) if isinstance(node, Call)]
-        allowed = [(path, node) for path, node in calls if all(k in kinds for k in kinds_of(node))]
+        parts = [(path, node) for path, node in nodes(term) if isinstance(node, Call)]
+        parts = [(path, node) for path, node in parts if not any(calls(node, name) for name in without)]
+        allowed = [(path, node) for path, node in parts if all(k in kinds for k in kinds_of(node))]
         if allowed:
             path, part = random.choice(allowed)
             body, values = with_names(part, (f"a{number}" for number in range(99)))
@@ -124,6 +133,13 @@ def is_of_group(term):
 
 def as_row_functions(terms, random, suffix):
     return as_functions(terms, random, suffix, kinds=("row",))
+
+
+def as_series_functions(terms, random, suffix):
+    """The body of a function divides and compares as scripts do, and its integers stay integers."""
+    spelled = as_functions(terms, random, suffix, kinds=("row",), without=("/", "case", "<", ">", "!="))
+    spelled.keeps_types = False
+    return spelled
 
 
 OF_SCRIPTS = [as_literals, as_variables, as_parameters, as_captured, as_captured_beside_variables, as_calls]

@@ -50,12 +50,18 @@ def has_kind(term, kind):
     return any(isinstance(node, Call) and node.kind == kind for _, node in nodes(term))
 
 
+def calls(term, name):
+    return any(isinstance(node, Call) and node.name == name for _, node in nodes(term))
+
+
 def text(term):
     if not isinstance(term, Call):
         return term if isinstance(term, str) else term.text
     arguments = [text(argument) for argument in term.arguments]
     if term.is_operator:
         return f"({arguments[0]} {term.name} {arguments[1]})"
+    if term.name == "case":
+        return "(case when {} then {} else {} end)".format(*arguments)
     if term.keyword:
         arguments[-1] = f"{term.keyword}={arguments[-1]}"
     return f"{term.name}({', '.join(arguments)})"
@@ -101,7 +107,9 @@ class Terms:
             lambda: Call("abs", (Call("-", (inner, self.number())),)),
             lambda: Call("adjusted", (inner, self.number()), keyword=self.random.choice(["gain", "bias"])),
         ]
-        if not self.is_series:
+        if self.is_series:
+            choices.append(lambda: Call("case", (self.condition(), inner, self.number())))
+        else:
             choices.append(lambda: Call("iif", (self.condition(), inner, self.number())))
             choices.append(lambda: Call("nullFill", (inner, self.number())))
         return self.random.choice(choices)()
