@@ -61,7 +61,8 @@ extension StandardCatalog {
       let valueType = TypeDesignator.isArray(call[1]) ? ElementType.any : value.type
       guard key.type.storage != .any else { throw call.invalid(0, "must be a type of scalars") }
       return try DictionaryObject(
-        keyType: key.type, valueType: valueType, isOrdered: isOrdered, isSynchronized: isSynchronized)
+        keyType: key.type, keyScale: key.scale, valueType: valueType, valueScale: value.scale, isOrdered: isOrdered,
+        isSynchronized: isSynchronized)
     }
     let keys = try plain(call.vectorOrScalar(0))
     guard keys.storage != .any, keys.storage != .array else {

@@ -125,6 +125,8 @@ extension Cell {
     case .vector: unsafeObject(as: Vector.self).scale
     case .pair: unsafeObject(as: PairObject.self).elements.scale
     case .matrix: unsafeObject(as: MatrixObject.self).values.scale
+    case .set: unsafeObject(as: SetObject.self).elements.scale
+    case .dictionary: unsafeObject(as: DictionaryObject.self).valueScale
     default: 0
     }
   }

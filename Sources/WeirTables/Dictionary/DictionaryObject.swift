@@ -44,11 +44,12 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
 
   /// An empty dictionary.
   package init(
-    keyType: ElementType, valueType: ElementType, isOrdered: Bool = false, isSynchronized: Bool = false
+    keyType: ElementType, keyScale: Int = 0, valueType: ElementType, valueScale: Int = 0, isOrdered: Bool = false,
+    isSynchronized: Bool = false
   ) throws {
     self.isSynchronized = isSynchronized
-    keyVector = try Vector.empty(keyType)
-    valueVector = try Vector.empty(valueType)
+    keyVector = try Vector.empty(keyType, scale: keyScale)
+    valueVector = try Vector.empty(valueType, scale: valueType.isDecimal ? valueScale : 0)
     index = KeyIndex()
     self.isOrdered = isOrdered
   }
@@ -62,9 +63,8 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
       throw KernelError.type("the keys of a dictionary must be scalars of one type")
     }
     try self.init(
-      keyType: keys.type, valueType: values.storage == .array ? .any : values.type, isOrdered: isOrdered,
-      isSynchronized: isSynchronized)
-    if values.type.isDecimal, values.storage != .array { valueVector = try values.emptyLike(capacity: values.count) }
+      keyType: keys.type, keyScale: keys.scale, valueType: values.storage == .array ? .any : values.type,
+      valueScale: values.scale, isOrdered: isOrdered, isSynchronized: isSynchronized)
     for row in 0..<keys.count {
       try Interruption.check(atRow: row)
       try set(keys.cell(at: row), values.cell(at: row))
@@ -110,6 +110,10 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
   package var count: Int { guarded { keyVector.count - erased.count } }
   package var keyType: ElementType { keyVector.type }
   package var valueType: ElementType { valueVector.type }
+  package var keyScale: Int { keyVector.scale }
+  package var valueScale: Int { valueVector.scale }
+  /// The result of reading an absent key.
+  package var nullValue: Cell { .null(valueType, scale: valueScale) }
 
   /// The keys in order of insertion.
   package var keys: Vector {
@@ -149,7 +153,7 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
   package func value(_ key: borrowing Cell) throws -> Cell? {
     guard lock == nil else { return try sharedValue(key) }
     // The common case, without a conversion.
-    if key.kindByte == keyVector.type.rawValue { return position(key).map { valueVector.cell(at: $0) } }
+    if key.tag == keyVector.scalarTag { return position(key).map { valueVector.cell(at: $0) } }
     return position(try self.key(key)).map { valueVector.cell(at: $0) }
   }
 

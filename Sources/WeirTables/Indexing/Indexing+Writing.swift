@@ -92,7 +92,7 @@ extension Indexing {
       return snapshot.columnIndex(name).map { .vector(snapshot.columns[$0].sharingHeader()) }
     case .dictionary:
       let dictionary = value.unsafeObject(as: DictionaryObject.self)
-      return try dictionary.value(try key(name, of: dictionary)) ?? .null(dictionary.valueType)
+      return try dictionary.value(try key(name, of: dictionary)) ?? dictionary.nullValue
     case .resource:
       if value.segmentedTable != nil { throw KernelError.segmentedAccess }
       return try value.readableTable().flatMap { try member(.table($0), name) }
@@ -102,7 +102,7 @@ extension Indexing {
 
   /// A member's name as a key: the word itself, or for other keys the value it spells (`d.3`).
   private static func key(_ name: String, of dictionary: DictionaryObject) throws -> Cell {
-    try Cell.string(name).castScalar(to: dictionary.keyType)
+    try Cell.string(name).castScalar(to: dictionary.keyType, scale: dictionary.keyScale)
   }
 
   private static func writeVector(_ vector: Vector, _ index: borrowing Cell, _ value: borrowing Cell) throws {
@@ -156,11 +156,11 @@ extension Indexing {
     if let given = values {
       guard given.count == keys.count else { throw KernelError.shape("\(given.count) values for \(keys.count) keys") }
       // Converted before the first is stored: on an error the dictionary stays unchanged.
-      if dictionary.valueType.storage != .any, !dictionary.valueType.isDecimal {
-        values = try given.converted(to: dictionary.valueType, scale: given.scale)
+      if dictionary.valueType.storage != .any {
+        values = try given.converted(to: dictionary.valueType, scale: dictionary.valueScale)
       }
     }
-    let typedKeys = try keys.converted(to: dictionary.keyType, scale: 0)
+    let typedKeys = try keys.converted(to: dictionary.keyType, scale: dictionary.keyScale)
     try dictionary.set(typedKeys) { values?.cell(at: $0) ?? value.copy() }
   }
 }

@@ -181,11 +181,11 @@ package enum Indexing {
   private static func readDictionary(_ dictionary: DictionaryObject, _ index: borrowing Cell) throws -> Cell {
     guard let keys = index.vector else {
       guard index.isScalar else { throw ResolvedIndex.notAnIndex(index) }
-      return try dictionary.value(index) ?? .null(dictionary.valueType)
+      return try dictionary.value(index) ?? dictionary.nullValue
     }
-    let result = try Vector.empty(dictionary.valueType, capacity: keys.count)
+    let result = try Vector.empty(dictionary.valueType, capacity: keys.count, scale: dictionary.valueScale)
     for row in 0..<keys.count {
-      try result.append(try dictionary.value(keys.cell(at: row)) ?? .null(dictionary.valueType))
+      try result.append(try dictionary.value(keys.cell(at: row)) ?? dictionary.nullValue)
     }
     return .vector(result)
   }

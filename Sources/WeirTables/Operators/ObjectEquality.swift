@@ -103,13 +103,16 @@ package enum ObjectEquality {
 
   private static func sets(_ left: SetObject, _ right: SetObject) -> Bool {
     left.count == right.count && left.elements.type == right.elements.type
+      && left.elements.scale == right.elements.scale
       && (0..<left.count).allSatisfy { right.contains(left.elements.cell(at: $0)) }
   }
 
   private static func dictionaries(
     _ left: DictionaryObject, _ right: DictionaryObject, _ tolerance: Double
   ) throws -> Bool {
-    guard left.count == right.count, left.keyType == right.keyType else { return false }
+    guard left.count == right.count, left.keyType == right.keyType, left.keyScale == right.keyScale else {
+      return false
+    }
     let (keys, values) = (try left.keys, try left.values)
     for row in 0..<keys.count {
       try Interruption.check(atRow: row)

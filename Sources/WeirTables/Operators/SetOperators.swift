@@ -30,7 +30,10 @@ enum SetOperators {
   /// Both with elements of one type.
   private static func aligned(_ left: SetObject, _ right: SetObject) throws -> (SetObject, SetObject) {
     let types = (left.elements.type, right.elements.type)
-    if types.0 == types.1 { return (left, right) }
+    if types.0 == types.1, left.elements.scale == right.elements.scale { return (left, right) }
+    if let (first, second) = try DecimalScale.aligned(left.elements, right.elements) {
+      return (try SetObject(first), try SetObject(second))
+    }
     if types.0.isNumeric, types.1.isNumeric {
       let common = NumericOperators.promoted(types.0, types.1)
       return (try SetObject(try left.elements.cast(to: common)), try SetObject(try right.elements.cast(to: common)))

@@ -56,6 +56,11 @@ enum DictionaryOperators {
   private static func applyToTwo(
     _ operation: BinaryOperation, _ left: DictionaryObject, _ right: DictionaryObject
   ) throws -> Cell {
+    if left.keyScale != right.keyScale, let (first, second) = try DecimalScale.aligned(left.keys, right.keys) {
+      return try applyToTwo(
+        operation, DictionaryObject(keys: first, values: left.values, isOrdered: left.isOrdered),
+        DictionaryObject(keys: second, values: right.values, isOrdered: right.isOrdered))
+    }
     let keys = try left.keys.emptyLike(capacity: left.count)
     try keys.append(contentsOf: try left.keys)
     let others = try right.keys
@@ -64,8 +69,8 @@ enum DictionaryOperators {
     for row in 0..<keys.count {
       try Interruption.check(atRow: row)
       let key = keys.cell(at: row)
-      let first = try left.value(key) ?? .null(left.valueType)
-      values.push(try OperatorKernel.apply(operation, first, try right.value(key) ?? .null(right.valueType)))
+      let first = try left.value(key) ?? left.nullValue
+      values.push(try OperatorKernel.apply(operation, first, try right.value(key) ?? right.nullValue))
     }
     let result = try DictionaryObject(
       keys: keys, values: try typedValues(operation, values, left, right), isOrdered: left.isOrdered && right.isOrdered)

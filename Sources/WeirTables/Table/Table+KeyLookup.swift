@@ -31,7 +31,7 @@ extension Table {
   /// - Throws: `.type` that names the column, when they are of another category.
   static func key(_ values: Vector, as column: Vector, named name: String) throws -> Vector {
     if column.type.isLiteral, values.type.isLiteral { return values }
-    do { return try values.converted(to: column.type, scale: 0) } catch let error as KernelError
+    do { return try values.converted(to: column.type, scale: column.scale) } catch let error as KernelError
       where error.kind == .type
     {
       throw KernelError.type("a \(values.type.name) is no key of the \(column.type.name) column `\(name)`")

@@ -373,7 +373,8 @@ final class MemberNode: PartNode {
   override func locate(_ frame: Frame, _ path: MemberPath) throws -> Cell {
     let container = try locate(container: target, frame, path)
     let member = try member(of: container, frame)
-    let key = try Cell.string(name).castScalar(to: container.dictionary?.keyType ?? .string)
+    let key = try Cell.string(name).castScalar(
+      to: container.dictionary?.keyType ?? .string, scale: container.dictionary?.keyScale ?? 0)
     path.add(member, of: container, at: key)
     return member
   }

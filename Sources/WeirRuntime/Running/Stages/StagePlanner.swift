@@ -192,7 +192,7 @@ package final class FunctionAcrossRows: Function, @unchecked Sendable {
     let values = result.matrix?.values ?? result.vector
     // Without rows there is no value for the whole row either, only its type.
     if isEmpty, values != nil || result.isScalar {
-      return .vector(try values?.emptyLike(capacity: 0) ?? Vector.empty(result.elementType, capacity: 0))
+      return .vector(try values?.emptyLike(capacity: 0) ?? Vector.empty(result.elementType, scale: result.scale))
     }
     guard let values else { return result }
     // One value for the whole row stands for each column.
