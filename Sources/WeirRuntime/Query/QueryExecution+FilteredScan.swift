@@ -22,7 +22,7 @@ extension QueryExecution {
         columns.append(chain)
       }
       let own = Array(first..<columns.count)
-      values += own.isEmpty ? [.rowCount] : form.parts.map { .aggregate($0, columns: own) }
+      values.append(own.isEmpty ? .rowCount : .state(form.state, columns: own))
     }
     return try aggregates(merging, values, of: columns, try reader.lastChains(plan.conditions))
   }

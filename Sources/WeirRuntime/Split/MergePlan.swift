@@ -23,7 +23,7 @@ package final class MergePlan {
     /// The number of partial aggregates.
     var width: Int {
       switch method {
-      case .form(let form): form.parts.count + (condition == nil ? 0 : 1)
+      case .form(let form): form.state.columnCount + (condition == nil ? 0 : 1)
       case .formula(let formula): formula.width + (condition == nil ? 0 : 1)
       }
     }
@@ -261,7 +261,7 @@ package final class MergePlan {
       if let merged = try form.merged(values, groups) { return merged }
       // Sums of decimals and the extremes of symbols have no kernel for groups.
       guard isOfParts, values.count == 1, form.pick != nil || form.readsSums else { return nil }
-      return try form.parts[0].groupByGroup(values, groups)
+      return try form.state.aggregate?.groupByGroup(values, groups)
     }
   }
 

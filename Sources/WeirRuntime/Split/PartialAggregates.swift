@@ -89,12 +89,12 @@ package final class PartialAggregates {
   private func pickedValues(
     of aggregation: MergePlan.Aggregation, _ form: MergeForm, _ grouping: RowGrouping?, _ query: QueryExecution
   ) throws -> Vector? {
-    guard let pick = form.pick,
+    guard let pick = form.pick, let aggregate = form.state.aggregate,
       let index = (try aggregation.arguments[0].bound(query).node as? ColumnNode)?.index,
       let stored = query.source.columns[index].stored, !stored.rows.shape.columns[stored.index].storage.isNested,
       stored.rows.hasBlocks
     else { return nil }
-    let (aggregate, rowCount) = (form.parts[0], query.rows.rowCount)
+    let rowCount = query.rows.rowCount
     let values: Vector
     switch pick {
     case .first, .last:
@@ -119,16 +119,14 @@ package final class PartialAggregates {
     if aggregation.arguments.isEmpty {
       return [try Vector.repeating(.int(Int32(clamping: query.rows.rowCount)), count: 1)]
     }
-    if form.parts.count == 1 {
+    if form.state.aggregate != nil {
       let value = try query.value(of: aggregation.call)
       return value.isScalar ? [try Vector.repeating(value, count: 1)] : nil
     }
     guard let columns = try columns(aggregation, query), !columns.contains(where: \.storage.isNested) else {
       return nil
     }
-    return try form.parts.map { part in
-      try Vector.repeating(try placed(aggregation) { try part.whole(columns, query.session.host.threads) }, count: 1)
-    }
+    return try placed(aggregation) { try form.state.whole(columns, query.session.host.threads) }
   }
 
   /// One value per group. Only a plan `isOfParts` takes types without a kernel for groups.
@@ -144,20 +142,18 @@ package final class PartialAggregates {
         columns = try columns.map { try $0.gather(rows) }
         groups = try groups.keeping(rows)
       }
-      var values: [Vector] = []
+      let values: [Vector]
       switch aggregation.method {
       case .formula(let formula):
         guard !columns.contains(where: \.storage.isNested) else { return nil }
         try requireValid(aggregation, columns, query)
         values = try formula.partials(columns, groups, query.frame)
       case .form(let form):
-        for part in form.parts {
-          guard
-            let column = try part.byGroup(columns, groups)
-              ?? (plan.isOfParts ? part.groupByGroup(columns, groups) : nil)
-          else { return nil }
-          values.append(column)
+        let state = try form.state.byGroup(columns, groups) {
+          try plan.isOfParts ? $0.groupByGroup(columns, groups) : nil
         }
+        guard let state else { return nil }
+        values = state
       }
       return try aggregation.condition == nil ? values : values + [QueryGroups(query, groups).rowCounts()]
     }

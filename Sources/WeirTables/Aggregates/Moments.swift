@@ -34,15 +34,16 @@ package struct SecondMoment: AggregateState {
     count += later.count
   }
 
-  /// The sum of squared distances from the mean; infinite when that of the squares is too large for a DOUBLE.
-  private var scatter: Double { squares.isFinite ? max(0, squares - sum * sum / count) : squares }
+  /// The sum of squared distances from the mean; infinite when that of the squares is too large for a DOUBLE, and
+  /// NaN when a value is infinite.
+  var scatter: Double { squares.isFinite ? max(0, squares - sum * sum / count) : sum.isFinite ? squares : .nan }
 
-  var variance: Double { count < 2 ? .null : scatter / (count - 1) }
-  package var populationVariance: Double { count < 1 ? .null : scatter / count }
-  var standardDeviation: Double { count < 2 ? .null : variance.squareRoot() }
-  var populationDeviation: Double { count < 1 ? .null : populationVariance.squareRoot() }
+  var variance: Double { count < 2 || scatter.isNaN ? .null : scatter / (count - 1) }
+  package var populationVariance: Double { count < 1 || scatter.isNaN ? .null : scatter / count }
+  var standardDeviation: Double { count < 2 || scatter.isNaN ? .null : variance.squareRoot() }
+  var populationDeviation: Double { count < 1 || scatter.isNaN ? .null : populationVariance.squareRoot() }
   /// The standard error of the mean.
-  var standardError: Double { count < 2 ? .null : (variance / count).squareRoot() }
+  var standardError: Double { count < 2 || scatter.isNaN ? .null : (variance / count).squareRoot() }
 }
 
 /// The sum of a power of the values.

@@ -1,5 +1,8 @@
-/// The count, mean and squared distances from the mean of ranges of rows. They can be merged, and keep their digits
-/// where the values are large and close (Chan, Golub and LeVeque, "Algorithms for computing the sample variance").
+import WeirHost
+
+/// The mergeable state of a variance, for each of several ranges or groups of rows. Partitions, scans and time-series
+/// windows all merge these. They keep their digits where the values are large and close (Chan, Golub and LeVeque,
+/// "Algorithms for computing the sample variance").
 package struct RangeMoments {
   /// LONG: the number of values that are not null.
   package let counts: Vector
@@ -9,6 +12,7 @@ package struct RangeMoments {
   /// DOUBLE: the sum of the squared distances from the mean.
   package let squares: Vector
 
+  static let columnCount: Int = 4
   package var columns: [Vector] { [counts, origins, offsets, squares] }
 
   /// - Parameter columns: as `columns` gives them.
@@ -22,13 +26,13 @@ package struct RangeMoments {
   private typealias Moments = (count: Int64, origin: Double, offset: Double, squares: Double)
 
   @inline(__always)
-  private static func make(_ ranges: [Range<Int>], _ moments: (Range<Int>) -> Moments) throws -> RangeMoments {
+  private static func make<Part>(_ parts: [Part], _ moments: (Part) -> Moments) throws -> RangeMoments {
     let result = RangeMoments(
-      columns: try [ElementType.long, .double, .double, .double].map { try FixedVector($0, count: ranges.count) })
+      columns: try [ElementType.long, .double, .double, .double].map { try FixedVector($0, count: parts.count) })
     let (counts, origins) = (result.counts.pointer(Int64.self), result.origins.pointer(Double.self))
     let (offsets, squares) = (result.offsets.pointer(Double.self), result.squares.pointer(Double.self))
-    for (index, range) in ranges.enumerated() {
-      (counts[index], origins[index], offsets[index], squares[index]) = moments(range)
+    for (index, part) in parts.enumerated() {
+      (counts[index], origins[index], offsets[index], squares[index]) = moments(part)
     }
     return result
   }
@@ -43,6 +47,20 @@ package struct RangeMoments {
       let (distances, count) = sum(values, range) { $0 - origin }
       let offset = distances / Double(count)
       return (count, origin, offset, sum(values, range) { ($0 - origin - offset) * ($0 - origin - offset) }.sum)
+    }
+  }
+
+  /// The moments of each group of numbers, or of all rows without `grouping`, in one pass.
+  static func of(_ column: Vector, by grouping: RowGrouping?, _ threads: any Threads) throws -> RangeMoments {
+    let values: FixedVector = try Numbers.doubles(column)
+    defer { withExtendedLifetime(values) {} }
+    let rows = DoubleRows(values: values.pointer(Double.self))
+    let sums: [SecondMoment] =
+      grouping.map { Reduction.byGroup(rows, $0, SecondMoment.self) }
+      ?? [Reduction.whole(rows, count: values.count, threads: threads, SecondMoment.self)]
+    return try make(sums) { (own: SecondMoment) -> Moments in
+      guard own.count > 0 else { return (0, 0, 0, 0) }
+      return (Int64(own.count), own.origin, own.sum / own.count, own.scatter)
     }
   }
 
@@ -61,20 +79,42 @@ package struct RangeMoments {
 
   /// Merges the moments in each range of these rows.
   package func merged(_ ranges: [Range<Int>]) throws -> RangeMoments {
-    let (counts, origins) = (counts.pointer(Int64.self), origins.pointer(Double.self))
-    let (offsets, squares) = (offsets.pointer(Double.self), squares.pointer(Double.self))
-    defer { withExtendedLifetime(self) {} }
-    return try Self.make(ranges) { range in
-      guard let first = range.first(where: { counts[$0] > 0 }) else { return (0, 0, 0, 0) }
-      var all: Moments = (counts[first], origins[first], offsets[first], squares[first])
-      for row in first + 1..<range.upperBound where counts[row] > 0 {
-        let distance = (origins[row] - all.origin) + (offsets[row] - all.offset)
-        let share = Double(counts[row]) / Double(all.count + counts[row])
-        all.squares += squares[row] + distance * distance * Double(all.count) * share
-        all.offset += distance * share
-        all.count += counts[row]
-      }
+    try Self.make(ranges) { range in
+      var all: Moments = (0, 0, 0, 0)
+      for row in range { merge(row, into: &all) }
       return all
     }
+  }
+
+  /// Merges the moments in each group of these rows, and returns a statistic of each group.
+  func merged(by grouping: RowGrouping, _ statistic: (SecondMoment) -> Double) throws -> Vector {
+    var groups = [Moments](repeating: (0, 0, 0, 0), count: grouping.groupCount)
+    let ids = grouping.ids.pointer(Int32.self)
+    for row in 0..<grouping.rowCount { merge(row, into: &groups[Int(ids[row])]) }
+    return try Aggregate.finished(groups) { all in
+      var aroundMean = SecondMoment()
+      aroundMean.count = Double(all.count)
+      aroundMean.squares = all.squares
+      return statistic(aroundMean)
+    }
+  }
+
+  @inline(__always)
+  private func merge(_ row: Int, into all: inout Moments) {
+    let count: Int64 = counts.pointer(Int64.self)[row]
+    guard count > 0 else { return }
+    let (origin, offset) = (origins.pointer(Double.self)[row], offsets.pointer(Double.self)[row])
+    // The NaN of an infinite value becomes null on its way between processes.
+    let stored: Double = squares.pointer(Double.self)[row]
+    let own: Double = stored.isNull ? .nan : stored
+    guard all.count > 0 else {
+      all = (count, origin, offset, own)
+      return
+    }
+    let distance: Double = (origin - all.origin) + (offset - all.offset)
+    let share: Double = Double(count) / Double(all.count + count)
+    all.squares += own + distance * distance * Double(all.count) * share
+    all.offset += distance * share
+    all.count += count
   }
 }

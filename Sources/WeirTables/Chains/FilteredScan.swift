@@ -8,8 +8,10 @@ package struct FilteredScan {
   package enum Value: Sendable {
     /// The number of selected rows, an INT.
     case rowCount
-    /// An aggregate over some of the columns, given by their indices.
-    case aggregate(Aggregate, columns: [Int])
+    /// The state of an aggregate over some of the columns, given by their indices.
+    case state(PartialState, columns: [Int])
+
+    fileprivate var columnCount: Int { if case .state(let state, _) = self { state.columnCount } else { 1 } }
   }
 
   private let conditions: [ElementChain]
@@ -35,8 +37,8 @@ package struct FilteredScan {
   }
 
   /// Runs the scan.
-  /// - Returns: partial aggregates, for each of `values` one per piece that has selected rows, in the order of the
-  ///   pieces; and the number of selected rows.
+  /// - Returns: partial aggregates, for each column of `values` one per piece that has selected rows, in the order of
+  ///   the pieces; and the number of selected rows.
   package func run(_ threads: any Threads) throws -> (values: [[Vector]], rowCount: Int) {
     let pieces = (rowCount + FilteredScan.pieceRows - 1) / FilteredScan.pieceRows
     var found = [Piece](repeating: Piece(), count: pieces)
@@ -50,7 +52,8 @@ package struct FilteredScan {
       }
     }
     let present = found.filter { $0.rowCount > 0 }
-    return (values.indices.map { value in present.map { $0.values[value] } }, present.reduce(0) { $0 + $1.rowCount })
+    let indices: Range<Int> = 0..<values.reduce(0) { $0 + $1.columnCount }
+    return (indices.map { value in present.map { $0.values[value] } }, present.reduce(0) { $0 + $1.rowCount })
   }
 
   private struct Piece {
@@ -64,15 +67,14 @@ package struct FilteredScan {
       let left = UnsafeBufferPointer(start: room, count: try filter(rows, into: room))
       guard !left.isEmpty else { return Piece() }
       let columns = try columns.map { try $0.values(rows.lowerBound, left) }
-      return try Piece(
-        rowCount: left.count, values: values.map { try Vector.repeating(try value($0, columns, left.count), count: 1) })
+      return try Piece(rowCount: left.count, values: values.flatMap { try value($0, columns, left.count) })
     }
   }
 
-  private func value(_ value: Value, _ columns: [Vector], _ rowCount: Int) throws -> Cell {
+  private func value(_ value: Value, _ columns: [Vector], _ rowCount: Int) throws -> [Vector] {
     switch value {
-    case .rowCount: .int(rowCount)
-    case .aggregate(let aggregate, let places): try aggregate.whole(places.map { columns[$0] }, SerialThreads())
+    case .rowCount: [try Vector.repeating(.int(rowCount), count: 1)]
+    case .state(let state, let places): try state.whole(places.map { columns[$0] }, SerialThreads())
     }
   }
 
