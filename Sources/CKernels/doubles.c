@@ -1,9 +1,7 @@
 #include "CKernels.h"
 #include "clones.h"
-#include <float.h>
+#include "nulls.h"
 #include <string.h>
-
-#define NULL_DOUBLE (-DBL_MAX)
 
 WEIR_CLONES
 void weir_mask(const double *values, const int8_t *flags, double *restrict results, size_t count) {
@@ -14,7 +12,7 @@ WEIR_CLONES
 void weir_signs(const double *values, int32_t *restrict results, size_t count) {
   for (size_t row = 0; row < count; row++) {
     double value = values[row];
-    results[row] = ((value == NULL_DOUBLE) | (value != value)) ? INT32_MIN : (value > 0) - (value < 0);
+    results[row] = !HAS_VALUE(value) ? INT32_MIN : (value > 0) - (value < 0);
   }
 }
 

@@ -3,9 +3,8 @@
 #include "CKernels.h"
 #include "clones.h"
 #include "lanes.h"
-#include <float.h>
+#include "nulls.h"
 
-#define NULL_DOUBLE (-DBL_MAX)
 #define CHOOSE(mask, chosen, other) ((double4)(((mask4)(mask) & (mask4)(chosen)) | (~(mask4)(mask) & (mask4)(other))))
 #define ALL(value) ((double4){value, value, value, value})
 #define OR_NULL(value) CHOOSE((double4)((mask4)(value) & INT64_MAX) <= DBL_MAX, value, ALL(NULL_DOUBLE))
@@ -21,7 +20,7 @@ typedef struct {
 
 WEIR_INLINE void add(moments *sums, const double *x, const double *y, const size_t *turns, size_t offset) {
   double4 own_x = GATHER(x, turns, offset), own_y = GATHER(y, turns, offset);
-  mask4 is_present = (mask4)(own_x > NULL_DOUBLE) & (mask4)(own_y > NULL_DOUBLE);
+  mask4 is_present = (mask4)HAS_VALUE(own_x) & (mask4)HAS_VALUE(own_y);
   double4 dx = (double4)((mask4)(own_x - GATHER(x, turns, 0)) & is_present);
   double4 dy = (double4)((mask4)(own_y - GATHER(y, turns, 0)) & is_present);
   sums->count += (double4)((mask4)ALL(1) & is_present);

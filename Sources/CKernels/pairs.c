@@ -1,6 +1,6 @@
 #include "CKernels.h"
 #include "clones.h"
-#include <float.h>
+#include "nulls.h"
 
 // One loop for each side that can stand for all rows: a test inside of the loop would keep the compiler from computing
 // several rows at a time. Conditions are joined by `|` instead of `||` for the same reason.
@@ -37,13 +37,45 @@
   PAIRS(place, greater_or_equal_##type, element, int8_t, x >= y) \
   PAIRS(place, not_equal_##type, element, int8_t, x != y)
 
+// Null and NaN are equal, and less than minus infinity. Beside a single number above null, as in most filters, `usual`
+// gives the same answers with one comparison.
+#define FLOAT_COMPARISON(place, name, element, null, usual, expression) \
+  place static void name( \
+      const void *left_rows, bool left_is_one, const void *right_rows, bool right_is_one, void *result_rows, \
+      size_t count) { \
+    const element *left = left_rows, *right = right_rows; \
+    int8_t *restrict results = result_rows; \
+    if (right_is_one) { \
+      const element one = *right; \
+      if (one > null) { \
+        ROWS(element, left[row], one, usual) \
+      } else { \
+        ROWS(element, left[row], one, expression) \
+      } \
+    } else if (left_is_one) { \
+      const element one = *left; \
+      ROWS(element, one, right[row], expression) \
+    } else { \
+      ROWS(element, left[row], right[row], expression) \
+    } \
+  }
+
+#define LESS(x, y, null) (IS_PRESENT(y, null) & ((!IS_PRESENT(x, null)) | (x < y)))
+#define DIFFERENT(null) ((x != y) & (IS_PRESENT(x, null) | IS_PRESENT(y, null)))
+
+#define FLOAT_COMPARISONS(place, element, null) \
+  FLOAT_COMPARISON(place, less_##element, element, null, !(x >= y), LESS(x, y, null)) \
+  FLOAT_COMPARISON(place, less_or_equal_##element, element, null, !(x > y), !LESS(y, x, null)) \
+  FLOAT_COMPARISON(place, equal_##element, element, null, x == y, !DIFFERENT(null)) \
+  FLOAT_COMPARISON(place, greater_##element, element, null, x > y, LESS(y, x, null)) \
+  FLOAT_COMPARISON(place, greater_or_equal_##element, element, null, x >= y, !LESS(x, y, null)) \
+  FLOAT_COMPARISON(place, not_equal_##element, element, null, x != y, DIFFERENT(null))
+
 // `wrapping` is the unsigned type for integers, which wraps around where a signed one is undefined.
 #define ARITHMETIC(place, type, element, null, wrapping) \
   PAIRS(place, add_##type, element, element, EITHER_NULL(null) ? null : (element)((wrapping)x + (wrapping)y)) \
   PAIRS(place, subtract_##type, element, element, EITHER_NULL(null) ? null : (element)((wrapping)x - (wrapping)y)) \
-  PAIRS(place, multiply_##type, element, element, EITHER_NULL(null) ? null : (element)((wrapping)x * (wrapping)y)) \
-  PAIRS(, minimum_##type, element, element, x == null ? y : y == null ? x : x < y ? x : y) \
-  PAIRS(, maximum_##type, element, element, x > y ? x : y)
+  PAIRS(place, multiply_##type, element, element, EITHER_NULL(null) ? null : (element)((wrapping)x * (wrapping)y))
 
 // Quotients are rounded towards minus infinity. Null is the smallest integer: without it, no quotient overflows.
 #define INTEGERS(type, element, null, wrapping) \
@@ -57,6 +89,8 @@
     element remainder = x % y; \
     return remainder != 0 && (remainder ^ y) < 0 ? remainder + y : remainder; \
   } \
+  PAIRS(, minimum_##type, element, element, x == null ? y : y == null ? x : x < y ? x : y) \
+  PAIRS(, maximum_##type, element, element, x > y ? x : y) \
   PAIRS(, divide_##type, element, element, floor_quotient_##type(x, y)) \
   PAIRS(, modulo_##type, element, element, floor_remainder_##type(x, y)) \
   PAIRS(, and_##type, element, element, EITHER_NULL(null) ? null : (element)(x & y)) \
@@ -73,6 +107,8 @@
     element remainder = remainder_of(x, y); \
     return remainder != 0 && (remainder < 0) != (y < 0) ? remainder + y : remainder; \
   } \
+  PAIRS(place, minimum_##type, element, element, (IS_PRESENT(x, null) & ((!IS_PRESENT(y, null)) | (x < y))) ? x : y) \
+  PAIRS(place, maximum_##type, element, element, LESS(y, x, null) ? x : y) \
   PAIRS(place, divide_##type, element, element, (EITHER_NULL(null) | (y == 0)) ? null : x / y) \
   PAIRS(, modulo_##type, element, element, floor_remainder_##type(x, y))
 
@@ -80,8 +116,8 @@ COMPARISONS(, int8, int8_t)
 COMPARISONS(WEIR_CLONES, int16, int16_t)
 COMPARISONS(WEIR_CLONES, int32, int32_t)
 COMPARISONS(WEIR_CLONES, int64, int64_t)
-COMPARISONS(, float, float)
-COMPARISONS(WEIR_CLONES, double, double)
+FLOAT_COMPARISONS(WEIR_CLONES, float, -FLT_MAX)
+FLOAT_COMPARISONS(WEIR_CLONES, double, -DBL_MAX)
 ARITHMETIC(, int8, int8_t, INT8_MIN, uint8_t)
 ARITHMETIC(, int16, int16_t, INT16_MIN, uint16_t)
 ARITHMETIC(WEIR_CLONES, int32, int32_t, INT32_MIN, uint32_t)
@@ -92,7 +128,7 @@ INTEGERS(int8, int8_t, INT8_MIN, uint8_t)
 INTEGERS(int16, int16_t, INT16_MIN, uint16_t)
 INTEGERS(int32, int32_t, INT32_MIN, uint32_t)
 INTEGERS(int64, int64_t, INT64_MIN, uint64_t)
-FLOATS(, float, float, -FLT_MAX, fmodf)
+FLOATS(WEIR_CLONES, float, float, -FLT_MAX, fmodf)
 FLOATS(WEIR_CLONES, double, double, -DBL_MAX, fmod)
 
 #define FOR_INTEGERS(name) {name##_int8, name##_int16, name##_int32, name##_int64}

@@ -2,9 +2,7 @@
 #include "CKernels.h"
 #include "clones.h"
 #include "lanes.h"
-#include <float.h>
-
-#define NULL_DOUBLE (-DBL_MAX)
+#include "nulls.h"
 
 /// The least number of rows that go through all steps together, in the first-level cache.
 enum { chunk_rows = 512 };
@@ -25,15 +23,15 @@ WEIR_INLINE bool cleaned(weir_window_kind kind, const double *values, size_t cou
   int64_t missing = 0;
   for (size_t row = 0; row < count; row++) {
     double value = values[row];
-    missing |= value > NULL_DOUBLE ? 0 : -1;
-    target[row] = value > NULL_DOUBLE ? (kind == WEIR_WINDOW_MINIMUM ? -value : value) : neutral(kind);
+    missing |= HAS_VALUE(value) ? 0 : -1;
+    target[row] = HAS_VALUE(value) ? (kind == WEIR_WINDOW_MINIMUM ? -value : value) : neutral(kind);
   }
   return missing;
 }
 
 WEIR_INLINE double result(weir_window_kind kind, double summary, double count, double least) {
   double value = kind == WEIR_WINDOW_MEAN ? summary / count : kind == WEIR_WINDOW_MINIMUM ? -summary : summary;
-  return (count >= least) & (is_extreme(kind) | (fabs(value) <= DBL_MAX)) ? value : NULL_DOUBLE;
+  return (count >= least) & (is_extreme(kind) | (value == value)) ? value : NULL_DOUBLE;
 }
 
 /// The summaries of the windows that end with `rows[length - 1]` and the `length - 1` rows after it. Each is a tail,
@@ -64,7 +62,7 @@ WEIR_INLINE void slide(
   cleaned(kind, values + row, count, rows);
   for (size_t index = 0; index < count; index++, row++) {
     head = combined(kind, head, rows[index]);
-    present += values[row] > NULL_DOUBLE;
+    present += HAS_VALUE(values[row]);
     if (row >= begin) results[row] = result(kind, head, (double)(int64_t)present, least);
   }
   for (; row < end; row += count) {
@@ -89,7 +87,7 @@ WEIR_INLINE void slide(
       continue;
     }
     for (size_t index = 0; index < count; index++) {
-      present += (size_t)(values[row + index] > NULL_DOUBLE) - (values[row + index - length] > NULL_DOUBLE);
+      present += (size_t)HAS_VALUE(values[row + index]) - HAS_VALUE(values[row + index - length]);
       rows[index] = (double)(int64_t)present;
     }
     for (size_t index = 0; index < count; index++)
@@ -120,11 +118,11 @@ WEIR_INLINE void add_runs(const double *values, size_t length, weir_window_sum *
     for (int run = 0; run < 4; run++) tile[run] = *(const double4 *)(values + run * length + row);
     transpose(tile);
     for (int step = 0; step < 4; step++) {
-      mask4 is_present = (mask4)(tile[step] > nulls);
+      mask4 is_present = (mask4)HAS_VALUE(tile[step]);
       sums += (double4)((mask4)tile[step] & is_present);
       counts += (double4)((mask4)ones & is_present);
       double4 value = is_mean ? sums / counts : sums;
-      mask4 is_valid = (mask4)(counts >= ones) & (mask4)((double4)((mask4)value & INT64_MAX) <= -nulls);
+      mask4 is_valid = (mask4)(counts >= ones) & (mask4)(value == value);
       tile[step] = (double4)(((mask4)value & is_valid) | ((mask4)nulls & ~is_valid));
     }
     if (!results) continue;
@@ -169,16 +167,16 @@ WEIR_CLONES void weir_weigh_windows(
     for (size_t row = 0; row < rows; row++) sums[row] = totals[row] = 0;
     for (size_t place = 0; place < length; place++) {
       double weight = weights[place];
-      if (!(weight > NULL_DOUBLE)) continue;
+      if (!HAS_VALUE(weight)) continue;
       for (size_t row = 0; row < rows; row++) {
         double value = values[first + place + row], product = value * weight;
-        sums[row] += value > NULL_DOUBLE ? product : 0;
-        totals[row] += value > NULL_DOUBLE ? weight : 0;
+        sums[row] += HAS_VALUE(value) ? product : 0;
+        totals[row] += HAS_VALUE(value) ? weight : 0;
       }
     }
     for (size_t row = 0; row < rows; row++) {
       double mean = sums[row] / totals[row];
-      means[first + row] = fabs(mean) <= DBL_MAX ? mean : NULL_DOUBLE;
+      means[first + row] = ((mean == mean) & (totals[row] != 0)) ? mean : NULL_DOUBLE;
     }
   }
 }

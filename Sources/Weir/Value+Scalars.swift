@@ -14,7 +14,7 @@ extension Value {
 
   /// The number of a numeric scalar; nil for null and for other values, such as a DATE.
   public var number: Double? {
-    cell.elementType.isTemporal ? nil : number(of: { try $0.asDouble() }) { $0.isMissing }
+    cell.elementType.isTemporal ? nil : number(of: { try $0.asDouble() }) { $0.isNull }
   }
 
   /// The truth value of a BOOL or number: whether it is not 0. Nil for null and for other values.

@@ -79,7 +79,7 @@ extension Field {
       self = integer.isNull ? .null : .integer(integer)
     case (.double, .double):
       let number = vector.pointer(Double.self)[row]
-      self = number.isNull || number.isNaN ? .null : .number(number)
+      self = number.isNull ? .null : .number(number)
     case (.string, .string):
       let bytes = unsafeDowncast(vector, to: StringVector.self).bytes(at: row)
       // A time-series table tells the empty text from null.

@@ -101,7 +101,7 @@ extension DenseMatrix {
   private static func numbers(_ vector: Vector, _ function: String) throws -> [Double] {
     let source = try ElementMath.doubles(vector, function)
     let values = source.pointer(Double.self)
-    return (0..<source.count).map { values[$0].isNull || values[$0].isNaN ? 0 : values[$0] }
+    return (0..<source.count).map { values[$0].isNull ? 0 : values[$0] }
   }
 
   /// - Throws: `.shape` naming `function` unless there are as many rows as columns.

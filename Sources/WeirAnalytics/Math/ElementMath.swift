@@ -138,7 +138,7 @@ package enum ElementMath {
       let source = try doubles(vector, "signbit")
       let result = try FixedVector(.bool, count: source.count)
       let (values, target) = (source.pointer(Double.self), result.pointer(Int8.self))
-      for row in 0..<source.count { target[row] = values[row].isMissing ? .null : values[row].sign == .minus ? 1 : 0 }
+      for row in 0..<source.count { target[row] = values[row].isNull ? .null : values[row].sign == .minus ? 1 : 0 }
       return withExtendedLifetime(source) { result }
     }
   }

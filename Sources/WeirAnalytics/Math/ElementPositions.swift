@@ -79,7 +79,7 @@ package enum ElementPositions {
         return try lowerBound(try sorted.longs(), try keys.longs(), Int64.self)
       }
       if types.contains(.double), types.allSatisfy(\.isNumeric) {
-        return try lowerBound(try sorted.doubles(), try keys.doubles(), Double.self)
+        return try lowerBound(OrderKey.column(of: sorted.doubles()), OrderKey.column(of: keys.doubles()), Int64.self)
       }
     }
     let result = try FixedVector(.int, count: keys.count)

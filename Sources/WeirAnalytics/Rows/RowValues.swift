@@ -183,7 +183,7 @@ package struct RowValues {
     try Interruption.inChunks(rowCount) { start, end in
       for row in start..<end {
         var (trues, count) = (0, 0)
-        for position in positions(row) where !source[position].isMissing {
+        for position in positions(row) where !source[position].isNull {
           trues &+= source[position] != 0 ? 1 : 0
           count &+= 1
         }

@@ -16,7 +16,7 @@ package enum BoxCox {
     return try Numbers.vector(
       (0..<vector.count).mapRows { row in
         let power = lambda[lambdas.count == 1 ? 0 : row]
-        guard !x[row].isMissing, !power.isMissing else { return .null }
+        guard !x[row].isNull, !power.isNull else { return .null }
         let result = transformed(x[row], power)
         return result.isFinite ? result : .null
       })

@@ -35,13 +35,13 @@ private struct ExponentialMean: WholeState {
 
   mutating func step(_ value: Double) -> Double {
     defer { row += 1 }
-    if mean.isMissing {
-      if !value.isMissing { mean = value }
-    } else if !value.isMissing || !weights.ignoreNull {
+    if mean.isNull {
+      if !value.isNull { mean = value }
+    } else if !value.isNull || !weights.ignoreNull {
       weight *= weights.ages.map { pow(0.5, $0[row]) } ?? (1 - weights.alpha)
-      if !value.isMissing { take(value) }
+      if !value.isNull { take(value) }
     }
-    if !value.isMissing { count += 1 }
+    if !value.isNull { count += 1 }
     return count >= max(weights.minPeriods, 1) ? mean : .null
   }
 
@@ -77,8 +77,8 @@ private struct ExponentialCovariance: WholeState {
 
   mutating func step(_ row: DoublePair) -> Double {
     let (x, y) = (row.x, row.y)
-    let isPresent = !x.isMissing && !y.isMissing
-    if meanX.isMissing {
+    let isPresent = !x.isNull && !y.isNull
+    if meanX.isNull {
       if isPresent { (meanX, meanY) = (x, y) }
     } else if isPresent || !weights.ignoreNull {
       fade()
@@ -114,7 +114,7 @@ private struct ExponentialCovariance: WholeState {
   }
 
   private var value: Double {
-    if meanX.isMissing { return .null }
+    if meanX.isNull { return .null }
     if weights.isBiased { return covariance }
     let square = sum * sum
     let degrees = square - squares
@@ -144,7 +144,7 @@ private struct ExponentialVariance: WholeState {
 
   mutating func step(_ value: Double) -> Double {
     let variance = squares.step(DoublePair(x: value, y: value))
-    return isRoot && !variance.isMissing ? variance.squareRoot() : variance
+    return isRoot && !variance.isNull ? variance.squareRoot() : variance
   }
 
   func encode(into encoder: inout StateEncoder) { squares.encode(into: &encoder) }
@@ -166,11 +166,11 @@ private struct ExponentialCorrelation: WholeState {
 
   mutating func step(_ row: DoublePair) -> Double {
     // A row that lacks one side is missing on both.
-    let isPresent = !row.x.isMissing && !row.y.isMissing
+    let isPresent = !row.x.isNull && !row.y.isNull
     let (x, y) = isPresent ? (row.x, row.y) : (.null, .null)
     let product = products.step(DoublePair(x: x, y: y))
     let scale = squaresX.step(DoublePair(x: x, y: x)) * squaresY.step(DoublePair(x: y, y: y))
-    guard !product.isMissing, scale > 0 else { return .null }
+    guard !product.isNull, scale > 0 else { return .null }
     return product / scale.squareRoot()
   }
 

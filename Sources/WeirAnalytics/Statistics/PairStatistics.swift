@@ -19,7 +19,7 @@ package struct ValuePairs {
     x.reserveCapacity(left.count)
     y.reserveCapacity(left.count)
     try Interruption.inChunks(left.count) { start, end in
-      for row in start..<end where !a[row].isMissing && !b[row].isMissing {
+      for row in start..<end where !a[row].isNull && !b[row].isNull {
         x.append(a[row])
         y.append(b[row])
       }
@@ -187,7 +187,7 @@ package enum Association {
     // The pointers below do not keep the vectors: an optimised build would let go of them at their last use.
     defer { withExtendedLifetime((lefts, rights, weightValues)) {} }
     let (x, y, w) = (lefts.pointer(Double.self), rights.pointer(Double.self), weightValues.pointer(Double.self))
-    let rows = try (0..<left.count).filterRows { !x[$0].isMissing && !y[$0].isMissing && !w[$0].isMissing }
+    let rows = try (0..<left.count).filterRows { !x[$0].isNull && !y[$0].isNull && !w[$0].isNull }
     let total = rows.reduce(0) { $0 + w[$1] }
     guard total != 0, rows.count > 1 else { return .null }
     let meanX = rows.reduce(0) { $0 + w[$1] * x[$1] } / total

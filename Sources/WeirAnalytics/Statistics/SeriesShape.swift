@@ -9,13 +9,13 @@ package enum SeriesShape {
     let result = try FixedVector(.bool, count: vector.count)
     let target = result.pointer(Int8.self)
     func isBeside(_ neighbour: Double, _ value: Double) -> Bool {
-      if neighbour.isMissing { return false }
+      if neighbour.isNull { return false }
       if neighbour == value { return !isStrict }
       return isValley ? neighbour > value : neighbour < value
     }
     for row in 0..<vector.count {
       try Interruption.check(atRow: row)
-      let isInside = row > 0 && row < vector.count - 1 && !values[row].isMissing
+      let isInside = row > 0 && row < vector.count - 1 && !values[row].isNull
       target[row] = isInside && isBeside(values[row - 1], values[row]) && isBeside(values[row + 1], values[row]) ? 1 : 0
     }
     return result
@@ -37,7 +37,7 @@ package enum SeriesShape {
     for row in 0..<vector.count {
       try Interruption.check(atRow: row)
       let (before, overflow) = row.subtractingReportingOverflow(step)
-      guard !overflow, before >= 0, before < vector.count, !values[row].isMissing, !values[before].isMissing,
+      guard !overflow, before >= 0, before < vector.count, !values[row].isNull, !values[before].isNull,
         values[before] != 0
       else {
         target[row] = .null
@@ -54,12 +54,12 @@ package enum SeriesShape {
     let result = try FixedVector(.double, count: vector.count)
     let (source, target) = (doubles.pointer(Double.self), result.pointer(Double.self))
     var (sum, count) = (0.0, 0)
-    for row in 0..<vector.count where !source[row].isMissing {
+    for row in 0..<vector.count where !source[row].isNull {
       sum += source[row]
       count += 1
     }
     let mean = sum / Double(max(count, 1))
-    for row in 0..<vector.count { target[row] = source[row].isMissing ? .null : source[row] - mean }
+    for row in 0..<vector.count { target[row] = source[row].isNull ? .null : source[row] - mean }
     return withExtendedLifetime(doubles) { result }
   }
 }

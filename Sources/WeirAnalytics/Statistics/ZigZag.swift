@@ -50,9 +50,9 @@ package struct ZigZag {
     let target = result.pointer(Double.self)
     target.update(repeating: .null, count: high.count)
     let (highs, lows) = (highValues.pointer(Double.self), lowValues.pointer(Double.self))
-    guard high.count > 0, !highs[0].isMissing, !lows[0].isMissing else { return result }
+    guard high.count > 0, !highs[0].isNull, !lows[0].isNull else { return result }
     var state = ZigZag(start: (highs[0] + lows[0]) / 2, options)
-    for row in 1..<max(high.count, 1) where !highs[row].isMissing && !lows[row].isMissing {
+    for row in 1..<max(high.count, 1) where !highs[row].isNull && !lows[row].isNull {
       state.step(row, highs[row], lows[row])
     }
     for point in state.turns + [state.reference, state.inflection] { target[point.row] = point.price }

@@ -176,8 +176,12 @@ package enum VectorEquality {
     case .int16: return values.pointer(Int16.self)[left] == values.pointer(Int16.self)[right]
     case .int32, .symbol: return values.pointer(Int32.self)[left] == values.pointer(Int32.self)[right]
     case .int64: return values.pointer(Int64.self)[left] == values.pointer(Int64.self)[right]
-    case .float: return values.pointer(Float.self)[left] == values.pointer(Float.self)[right]
-    case .double: return values.pointer(Double.self)[left] == values.pointer(Double.self)[right]
+    case .float:
+      let numbers = values.pointer(Float.self)
+      return numbers[left] == numbers[right] || (numbers[left].isNull && numbers[right].isNull)
+    case .double:
+      let numbers = values.pointer(Double.self)
+      return numbers[left] == numbers[right] || (numbers[left].isNull && numbers[right].isNull)
     case .wide: return values.pointer(Wide.self)[left] == values.pointer(Wide.self)[right]
     case .string: return values.text(at: left).hasSameBytes(as: values.text(at: right))
     case .any, .array:

@@ -42,7 +42,8 @@ package enum StreakCounting {
         if input[start].hasValue { present -= 1 }
         start += 1
       }
-      while let last = stops.last, ofLess ? key(input[last]) < key(value) : key(input[last]) > key(value) {
+      let key = value.comparable
+      while let last = stops.last, ofLess ? input[last].comparable < key : input[last].comparable > key {
         stops.removeLast()
       }
       let reach = min(row - (stops.last ?? -1) - 1, row - first)
@@ -52,8 +53,6 @@ package enum StreakCounting {
     }
     return result
   }
-
-  private static func key(_ value: Double) -> Double { value.hasValue ? value : .null }
 }
 
 private struct PositiveSum: WholeState, BitwiseCopyable, Sendable {

@@ -115,7 +115,8 @@ struct SearchOrder {
 
   private func isAbove(_ place: Int, _ row: Int) -> Bool {
     switch keys {
-    case .doubles(let values, let wanted): values.pointer(Double.self)[place] > wanted.pointer(Double.self)[row]
+    case .doubles(let values, let wanted):
+      values.pointer(Double.self)[place].comparable > wanted.pointer(Double.self)[row].comparable
     case .integers(let values, let wanted): values.pointer(Int64.self)[place] > wanted.pointer(Int64.self)[row]
     case .texts(let values, let wanted): wanted.text(at: row).bytesPrecede(values.text(at: place))
     }
@@ -123,7 +124,8 @@ struct SearchOrder {
 
   func isEqual(_ place: Int, _ row: Int) -> Bool {
     switch keys {
-    case .doubles(let values, let wanted): values.pointer(Double.self)[place] == wanted.pointer(Double.self)[row]
+    case .doubles(let values, let wanted):
+      values.pointer(Double.self)[place].comparable == wanted.pointer(Double.self)[row].comparable
     case .integers(let values, let wanted): values.pointer(Int64.self)[place] == wanted.pointer(Int64.self)[row]
     case .texts(let values, let wanted): values.text(at: place).hasSameBytes(as: wanted.text(at: row))
     }

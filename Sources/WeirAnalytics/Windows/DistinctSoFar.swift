@@ -57,7 +57,7 @@ package enum DistinctSoFar {
         output[row] = .null
         continue
       }
-      let value = input[row].hasValue ? input[row] : .null
+      let value = input[row].comparable
       if seen.countBelow(value) == seen.countUpTo(value) { seen.insert(value) }
       let rank = Double(isAscending ? seen.countBelow(value) : seen.count - seen.countUpTo(value))
       output[row] =

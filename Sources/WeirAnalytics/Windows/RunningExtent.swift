@@ -155,6 +155,7 @@ struct RecentRows<Row: BitwiseCopyable>: ~Copyable {
   @inline(__always)
   subscript(number: Int) -> Row { ring.unsafelyUnwrapped[number & mask] }
 
+  var all: [Row] { (first..<end).map { self[$0] } }
   var last: Row? { end > first ? self[end - 1] : nil }
 
   /// Lets later rows take the memory of the rows before `number`.
@@ -168,7 +169,7 @@ struct RecentRows<Row: BitwiseCopyable>: ~Copyable {
 
   func encode(into encoder: inout StateEncoder) {
     encoder.add(first)
-    encoder.add(contentsOf: (first..<end).map { self[$0] })
+    encoder.add(contentsOf: all)
   }
 
   init(from decoder: inout StateDecoder) throws {

@@ -59,7 +59,7 @@ private struct PlaceWeightedMean: WholeState, ~Copyable {
       sum += value * weight
       total += weight
     }
-    return (sum / total).orNull
+    return total == 0 ? .null : (sum / total).nullIfNaN
   }
 
   func encode(into encoder: inout StateEncoder) {

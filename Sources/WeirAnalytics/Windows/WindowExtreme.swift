@@ -8,7 +8,7 @@ struct Extreme<Element: VectorElement & Comparable, Order: ExtremeOrder>: Window
 
   @inline(__always)
   mutating func append(_ row: Element, at index: Int, origin: Element) {
-    guard row > .null else { return }
+    guard !row.isNull else { return }
     if count == 0 || Order.replaces(row, value) {
       value = row
       self.index = index
@@ -18,7 +18,7 @@ struct Extreme<Element: VectorElement & Comparable, Order: ExtremeOrder>: Window
 
   @inline(__always)
   mutating func prepend(_ row: Element, at index: Int, origin: Element) {
-    guard row > .null else { return }
+    guard !row.isNull else { return }
     if count == 0 || !Order.replaces(value, row) {
       value = row
       self.index = index
@@ -39,12 +39,12 @@ struct Extreme<Element: VectorElement & Comparable, Order: ExtremeOrder>: Window
 /// The greatest or least value of a window alone, without a branch on the values.
 struct ExtremeValue<Element: VectorElement & Comparable, Order: ExtremeOrder>: WindowSummary {
   var count = 0
-  /// Null where there is none yet, which is less than all others.
+  /// Null where there is none yet.
   var value = Element.null
 
   @inline(__always)
   mutating func append(_ row: Element, at index: Int, origin: Element) {
-    let isValue = row > .null
+    let isValue = !row.isNull
     value = isValue && (count == 0 || Order.replaces(row, value)) ? row : value
     count &+= isValue ? 1 : 0
   }

@@ -75,7 +75,7 @@ struct WindowKernel {
       for row in first..<min(first + length, count) {
         head.append(values[row], at: row, origin: 0)
         guard writes else { continue }
-        results[row] = head.count == 0 ? .null : (isMean ? head.sum / Double(head.count) : head.sum).orNull
+        results[row] = head.count == 0 ? .null : (isMean ? head.sum / Double(head.count) : head.sum).nullIfNaN
       }
       heads[morsel] = weir_window_sum(count: Int64(head.count), sum: head.sum)
     }

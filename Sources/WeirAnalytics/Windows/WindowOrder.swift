@@ -36,7 +36,8 @@ package enum WindowOrder {
   /// The rank of each row's value within its window. INT; DOUBLE for percentages and averages.
   package static func rank(_ options: RankOptions) -> WindowFunction {
     let measure = OrderMeasure(takesNulls: !options.ignoresNull) { window, value in
-      value.hasValue || !options.ignoresNull ? rank(OrderedRows.key(value), among: window, options) : .null
+      guard options.ignoresNull else { return rank(value.comparable, among: window, options) }
+      return value.hasValue ? rank(value, among: window, options) : .null
     }
     @Sendable func typed(_ ranks: Vector) throws -> Vector {
       options.isPercent || options.ties == .average ? ranks : try ranks.cast(to: .int)
@@ -69,8 +70,8 @@ package enum WindowOrder {
   ) throws -> Vector {
     let (numbers, keyVector) = (try values.doubles(), try FixedVector(.double, count: values.count))
     let (input, keys) = (numbers.pointer(Double.self), keyVector.pointer(Double.self))
-    let nullKey: Double = measure.takesNulls ? .null : .nan
-    for row in 0..<values.count { keys[row] = input[row].hasValue ? input[row] : nullKey }
+    let nullKey: Double = measure.takesNulls ? Double.null.comparable : .nan
+    for row in 0..<values.count { keys[row] = input[row].hasValue ? input[row].comparable : nullKey }
     let isWhole = !options.isPercent && options.ties != .average
     let result = try FixedVector(isWhole ? .int : .double, count: values.count)
     let (least, blockRows) = (measure.least(extent.firstRow, extent.least), 1024)
@@ -150,6 +151,9 @@ private struct OrderMeasure: Sendable {
     self.value = value
   }
 
+  /// The number that stands for a value in the ordered window. The key of a key is the value again.
+  func key(_ value: Double) -> Double { takesNulls ? value.comparable : value }
+
   /// How many values a window needs: none where nulls count as values, unless `minPeriods` asks for several.
   func least(_ firstRow: Int, _ least: Int) -> Int { takesNulls && (firstRow > 0 || least <= 1) ? 0 : least }
 }
@@ -160,17 +164,14 @@ private struct OrderedRows {
   /// How many rows have a value.
   private var present = 0
 
-  /// Nulls of all kinds as one value below the others.
-  static func key(_ value: Double) -> Double { value.hasValue ? value : .null }
-
   mutating func insert(_ value: Double, _ measure: OrderMeasure) {
     if value.hasValue { present += 1 }
-    if value.hasValue || measure.takesNulls { window.insert(OrderedRows.key(value)) }
+    if value.hasValue || measure.takesNulls { window.insert(measure.key(value)) }
   }
 
   mutating func remove(_ value: Double, _ measure: OrderMeasure) {
     if value.hasValue { present -= 1 }
-    if value.hasValue || measure.takesNulls { window.remove(OrderedRows.key(value)) }
+    if value.hasValue || measure.takesNulls { window.remove(measure.key(value)) }
   }
 
   func value(_ own: Double, _ measure: OrderMeasure, isComplete: Bool, least: Int) -> Double {
@@ -211,12 +212,14 @@ private struct RunningOrder: TimedState, WholeState, ~Copyable {
   func encode(into encoder: inout StateEncoder) {
     start.encode(into: &encoder)
     rows.encode(into: &encoder)
-    encoder.add(contentsOf: window.values)
+    encoder.add(contentsOf: window.values.map(measure.key))
   }
 
   mutating func decode(from decoder: inout StateDecoder) throws {
     start = try WindowStart(from: &decoder)
     rows = try RecentRows(from: &decoder)
-    for value in try decoder.elements(Double.self) { window.insert(value, measure) }
+    let stored = try decoder.elements(Double.self)
+    // Every row that will leave must be in the window. Up to release 0.5.0, the stored values lack minus infinity.
+    for value in extent.isCumulative ? stored : rows.all { window.insert(value, measure) }
   }
 }

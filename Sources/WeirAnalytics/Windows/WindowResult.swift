@@ -21,7 +21,7 @@ extension WindowResult {
 
 struct SumResult: WindowResult {
   @inline(__always) static var kernel: weir_window_kind? { WEIR_WINDOW_SUM }
-  @inline(__always) func value(_ summary: WindowSum, _ origin: Double, _ start: Int) -> Double { summary.sum.orNull }
+  @inline(__always) func value(_ summary: WindowSum, _ origin: Double, _ start: Int) -> Double { summary.sum.nullIfNaN }
 }
 
 struct CountResult: WindowResult {
@@ -33,27 +33,27 @@ struct CountResult: WindowResult {
 struct MeanResult: WindowResult {
   @inline(__always) static var kernel: weir_window_kind? { WEIR_WINDOW_MEAN }
   @inline(__always) func value(_ summary: WindowSum, _ origin: Double, _ start: Int) -> Double {
-    (summary.sum / Double(summary.count)).orNull
+    (summary.sum / Double(summary.count)).nullIfNaN
   }
 }
 
 struct SquareSumResult: WindowResult {
-  @inline(__always) func value(_ summary: SquareSum, _ origin: Double, _ start: Int) -> Double { summary.sum.orNull }
+  @inline(__always) func value(_ summary: SquareSum, _ origin: Double, _ start: Int) -> Double { summary.sum.nullIfNaN }
 }
 
 struct CubeSumResult: WindowResult {
-  @inline(__always) func value(_ summary: CubeSum, _ origin: Double, _ start: Int) -> Double { summary.sum.orNull }
+  @inline(__always) func value(_ summary: CubeSum, _ origin: Double, _ start: Int) -> Double { summary.sum.nullIfNaN }
 }
 
 struct FourthPowerSumResult: WindowResult {
   @inline(__always) func value(_ summary: FourthPowerSum, _ origin: Double, _ start: Int) -> Double {
-    summary.sum.orNull
+    summary.sum.nullIfNaN
   }
 }
 
 struct ProductResult: WindowResult {
   @inline(__always) func value(_ summary: DoubleProduct, _ origin: Double, _ start: Int) -> Double {
-    summary.product.orNull
+    summary.product.nullIfNaN
   }
 }
 
@@ -139,13 +139,13 @@ struct Slope: WindowResult {
 
 struct WeightedSumResult: WindowResult {
   @inline(__always) func value(_ summary: WindowWeightedSum, _ origin: DoublePair, _ start: Int) -> Double {
-    summary.products.orNull
+    summary.products.nullIfNaN
   }
 }
 
 struct WeightedMeanResult: WindowResult {
   @inline(__always) func value(_ summary: WindowWeightedSum, _ origin: DoublePair, _ start: Int) -> Double {
-    (summary.products / summary.weights).orNull
+    summary.weights == 0 ? .null : (summary.products / summary.weights).nullIfNaN
   }
 }
 

@@ -113,7 +113,7 @@ package enum WindowStatistics {
       running: { try .windows(finish, over: WindowDoubles.self, $1, like: $0, type: .double) })
   }
 
-  /// Slides over the column as doubles. NaN and infinities become null.
+  /// Slides over the column as doubles.
   @inline(__always)
   private static func ofDoubles<Result: WindowResult>(
     _ values: Vector, _ extent: WindowExtent, _ finish: Result

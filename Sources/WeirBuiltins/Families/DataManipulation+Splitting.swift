@@ -67,7 +67,7 @@ enum Pieces {
     guard count > 0 else { throw call.invalid(2, "must be greater than 0") }
     let bounds = try pair.elements.doubles()
     let (low, high) = (bounds.pointer(Double.self)[0], bounds.pointer(Double.self)[1])
-    guard low.hasValue, high > low else { throw call.invalid(1, "must ascend") }
+    guard low.hasValue, low.isFinite, high > low else { throw call.invalid(1, "must ascend") }
     if pair.elements.type.isIntegerLike, (high - low).truncatingRemainder(dividingBy: Double(count)) != 0 {
       throw KernelError.value("dataRange must be the mutltiplier of bucketNum.")
     }
@@ -79,7 +79,7 @@ enum Pieces {
   static func volumeBar(_ call: borrowing Call) throws -> Cell {
     let values = try call.vectorOrScalar(0)
     let interval = try call.double(1)
-    guard interval.hasValue, interval != 0 else { throw call.invalid(1, "must not be 0") }
+    guard interval.hasValue, interval > -.infinity, interval != 0 else { throw call.invalid(1, "must not be 0") }
     guard let label = Binning.VolumeLabel(rawValue: try call.string(2, default: "seq")) else {
       throw call.invalid(2, "must be 'seq', 'left' or 'right'")
     }

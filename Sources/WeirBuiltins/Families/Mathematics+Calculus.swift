@@ -90,7 +90,7 @@ extension StandardCatalog {
         cells.deallocate()
       }
       let value = try naming("brentq") { try session.call(function, cells, count: count).asDouble() }
-      guard !value.isNull, !value.isNaN else { throw KernelError.value("brentq: `f` gives no number at \(place)") }
+      guard !value.isNull else { throw KernelError.value("brentq: `f` gives no number at \(place)") }
       return value
     }
     let result = AnyVector(capacity: 2)

@@ -17,7 +17,7 @@ extension StandardCatalog {
       .folding(columns: 3) { call in .weightedRegression(withError: try call.bool(3, default: false)) },
     Builtin("zscore(X)", axis: .vector, isConcurrent: true) { call in
       let values = try numbers(call, 0)
-      let known = values.filter { !$0.isNull && !$0.isNaN }
+      let known = values.filter { !$0.isNull }
       let (origin, shift) = known.centre ?? (0, 0)
       func distance(_ value: Double) -> Double { value - origin - shift }
       let deviation = (known.reduce(0.0) { $0 + distance($1) * distance($1) } / Double(known.count - 1)).squareRoot()
@@ -28,7 +28,7 @@ extension StandardCatalog {
 
   private static func histogram(_ call: borrowing Call) throws -> Cell {
     let values = try numbers(call, 0)
-    let known = values.filter { !$0.isNull && !$0.isNaN }
+    let known = values.filter { !$0.isNull }
     guard let low = known.min(), let high = known.max() else { throw call.invalid(0, "must contain a number") }
     var range = low...high
     if call.has(2), !call[2].isVoid {

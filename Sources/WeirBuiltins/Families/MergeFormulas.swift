@@ -28,7 +28,12 @@ extension MergeFormula {
       ("x0", "firstNot(\(x))"), ("y0", "firstNot(\(y))"), ("n", "count(\(x))"), ("x", "avg(\(x) - x0)"),
       ("y", "avg(\(y) - y0)"), ("xx", "varp(\(x) - x0)"), ("yy", "varp(\(y) - y0)"), ("xy", "covarp(X, Y)"),
     ]
-    return MergeFormula(2, partials, originCount: 2, merged: merged)
+    return MergeFormula(2, partials, originCount: 2, merged: requiring("xy", merged))
+  }
+
+  /// Null if a part has values but no `moment`, because one of them is infinite. A sum would skip that part.
+  private static func requiring(_ moment: String, _ merged: String) -> String {
+    "iif(count(\(moment)) < sum(n > 0), double(), \(merged))"
   }
 
   /// The distance of the mean of each part from the mean of all.
@@ -91,7 +96,7 @@ extension MergeFormula {
       ("s", "skew(double(X) - x0)"), ("k", "kurtosis(double(X) - x0)"),
     ]
     let value = "iif(bool(option), \(biased), iif(sum(n) < \(least), double(), \(unbiased("(\(biased))"))))"
-    return MergeFormula(1, partials, originCount: 1, merged: value, options: ["true"])
+    return MergeFormula(1, partials, originCount: 1, merged: requiring("v", value), options: ["true"])
   }
 
   // MARK: Order and ranks

@@ -22,7 +22,7 @@ extension StandardCatalog {
     Builtin("isNothing([X])") { call in .bool(!call.has(0) || call[0].isNothing) },
     Builtin("isNanInf(X, [includeNull=false])", axis: .elementwise) { call in
       let includesNull = try call.bool(1, default: false)
-      return try NullTests.numbers(call) { value in value.isNull ? includesNull : !value.isFinite }
+      return try NullTests.numbers(call) { value in !value.isFinite || includesNull && value.isNull }
     },
     Builtin("ifNull(X, Y)", rowwiseFrom: 1) { call in try NullTests.choose(call, fromSecondWhereNull: false) }.usingScalars(.own),
     Builtin("ifValid(X, Y)", rowwiseFrom: 1) { call in try NullTests.choose(call, fromSecondWhereNull: true) }.usingScalars(.own),

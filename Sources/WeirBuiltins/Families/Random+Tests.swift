@@ -54,7 +54,7 @@ extension StandardCatalog {
     let variance: Double
 
     init(_ values: [Double]) {
-      let known = values.filter { !$0.isNull && !$0.isNaN }
+      let known = values.filter { !$0.isNull }
       count = Double(known.count)
       let mean = known.reduce(0, +) / count
       self.mean = mean

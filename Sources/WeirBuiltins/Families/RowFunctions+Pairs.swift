@@ -67,9 +67,9 @@ extension StandardCatalog {
         next += 1
       }
       let value = values[index]
-      if state.isMissing {
+      if state.isNull {
         state = value
-      } else if !value.isMissing {
+      } else if !value.isNull {
         switch operation {
         case .add: state += value
         case .multiply: state *= value

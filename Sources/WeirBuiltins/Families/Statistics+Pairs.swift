@@ -143,6 +143,6 @@ extension StandardCatalog {
   private static func withZeros(_ column: Vector) throws -> Vector {
     let doubles = try Numbers.doubles(column)
     let source = doubles.pointer(Double.self)
-    return try Numbers.vector((0..<column.count).mapRows { source[$0].isMissing ? 0 : source[$0] })
+    return try Numbers.vector((0..<column.count).mapRows { source[$0].isNull ? 0 : source[$0] })
   }
 }

@@ -46,7 +46,7 @@ extension JSONDisplay {
   }
 
   private static func number(_ value: Double, isFloat: Bool, to writer: inout JSONWriter) {
-    if value.isNaN || value.isNull {
+    if value.isNull {
       writer.raw("null")
     } else if value.isInfinite {
       writer.raw(value < 0 ? "\"-inf\"" : "\"inf\"")

@@ -133,7 +133,7 @@ struct GroupBounds {
       for index in 0..<rows.count {
         // Minus zero becomes zero.
         let bits = Int64(truncatingIfNeeded: (values[index] + 0).bitPattern)
-        codes[index] = values[index].isMissing ? nullCode : bits ^ (bits &>> 63 & .max) ^ inversion
+        codes[index] = values[index].isNull ? nullCode : bits ^ (bits &>> 63 & .max) ^ inversion
       }
     }
   }

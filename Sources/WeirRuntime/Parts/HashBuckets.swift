@@ -167,7 +167,7 @@ package final class HashBuckets {
       }
     }
     @inline(__always) func bits(_ value: Double) -> UInt64 {
-      let bits = value.isNull || value.isNaN ? 0 : (value + 0).bitPattern
+      let bits = value.isNull ? 0 : (value + 0).bitPattern
       return bits ^ bits >> 32
     }
     @inline(__always) func integers<Element: FixedWidthInteger>(_ values: UnsafeMutablePointer<Element>) {

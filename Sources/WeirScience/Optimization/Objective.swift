@@ -22,7 +22,7 @@ package final class Objective {
     try Interruption.check()
     calls += 1
     let value = try function(point)
-    return value.isNull || value.isNaN ? .infinity : value
+    return value.isNull ? .infinity : value
   }
 
   /// The gradient at `point`.

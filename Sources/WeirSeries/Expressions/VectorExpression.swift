@@ -143,7 +143,7 @@ struct VectorExpression {
     case (.double, .boolean): return .condition(.notEqual, self, .constant(.real(0), .double))
     case (.double, .integer), (.double, .time):
       return mapped(to: type) { values in
-        try values.transformed(to: .long) { (value: Double) in value.isMissing ? Int64.null : TextNumber.whole(value) }
+        try values.transformed(to: .long) { (value: Double) in value.isNull ? Int64.null : TextNumber.whole(value) }
       }
     case (.string, .real): return .reals([self], type) { TextNumber.leading($0.text(0)) }
     case (.string, .integer):

@@ -41,10 +41,10 @@ struct SequenceScan {
     func run<Element: Addend>(_ values: UnsafeMutablePointer<Element>) throws -> Vector {
       try scan(source, to: StoredType(of: source), from: Element?.none) { last, row -> Element? in
         let (value, before) = (values[row], last)
-        last = value.isMissing ? before ?? .null : value
+        last = value.isNull ? before ?? .null : value
         guard let before else { return nil }
-        let difference = value.isMissing || before.isMissing ? .null : try value.adding(-before)
-        return difference.isMissing || (dropsNegative && difference < 0) ? (showsNull ? Element.null : nil) : difference
+        let difference = value.isNull || before.isNull ? .null : try value.adding(-before)
+        return difference.isNull || (dropsNegative && difference < 0) ? (showsNull ? Element.null : nil) : difference
       }
     }
     return switch source.storage {
@@ -58,7 +58,7 @@ struct SequenceScan {
   func sums(_ source: Vector) throws -> Vector {
     func run<Element: Addend>(_ values: UnsafeMutablePointer<Element>) throws -> Vector {
       try scan(source, to: StoredType(of: source), from: Element.zero) { total, row -> Element? in
-        guard !values[row].isMissing else { return nil }
+        guard !values[row].isNull else { return nil }
         total = try total.adding(values[row])
         return total
       }
@@ -79,9 +79,9 @@ struct SequenceScan {
     .reals()
     let (values, ticks) = (changes.pointer(Double.self), times.pointer(Int64.self))
     return try scan(changes, to: StoredType(.double), from: Int64(0)) { last, row -> Double? in
-      if values[row].isMissing, source.isNull(at: row) { return nil }
+      if values[row].isNull, source.isNull(at: row) { return nil }
       defer { last = ticks[row] }
-      if values[row].isMissing || ticks[row] == last { return nil }
+      if values[row].isNull || ticks[row] == last { return nil }
       return unit(row).map { values[row] / (Double(ticks[row] &- last) / Double($0)) } ?? .null
     }
   }
@@ -91,7 +91,7 @@ struct SequenceScan {
     let values = source.pointer(Double.self)
     var recent = [Double](repeating: 0, count: 2 * length)
     return try scan(source, to: StoredType(.double), from: 0) { count, row -> Double? in
-      guard !values[row].isMissing else { return nil }
+      guard !values[row].isNull else { return nil }
       // A ring that is stored twice has each window in one piece.
       let slot = count % length
       (recent[slot], recent[slot + length]) = (values[row], values[row])
@@ -133,12 +133,10 @@ struct SequenceScan {
 
 /// An integer, a real, or the units of a decimal.
 private protocol Addend: VectorElement, SignedNumeric, Comparable {
-  var isMissing: Bool { get }
   func adding(_ other: Self) throws -> Self
 }
 
 extension Int64: Addend {
-  fileprivate var isMissing: Bool { isNull }
   fileprivate func adding(_ other: Int64) -> Int64 { self &+ other }
 }
 
@@ -147,8 +145,6 @@ extension Double: Addend {
 }
 
 extension Int128: Addend {
-  fileprivate var isMissing: Bool { isNull }
-
   fileprivate func adding(_ other: Int128) throws -> Int128 {
     let sum = DecimalValue.sum(self, other)
     guard sum.magnitude < DecimalValue.unitsEnd.magnitude else { throw KernelError(.overflow, "Decimal math overflow") }

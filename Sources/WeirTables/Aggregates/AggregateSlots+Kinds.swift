@@ -128,7 +128,7 @@ extension AggregateSlots {
     _ column: Vector, _ slots: UnsafePointer<Int32>, _ states: UnsafeMutablePointer<State>, _ skipsNulls: Bool
   ) {
     let values = column.pointer(Double.self)
-    for row in 0..<column.count where !skipsNulls || !values[row].isMissing {
+    for row in 0..<column.count where !skipsNulls || !values[row].isNull {
       states[Int(slots[row])].add(Int64(bitPattern: values[row].bitPattern))
     }
   }

@@ -22,7 +22,7 @@ protocol AggregateInput {
 struct DoubleRows: AggregateInput {
   let values: UnsafeMutablePointer<Double>
 
-  @inline(__always) func isMissing(_ row: Int) -> Bool { values[row].isMissing }
+  @inline(__always) func isMissing(_ row: Int) -> Bool { values[row].isNull }
   @inline(__always) func value(_ row: Int) -> Double { values[row] }
 }
 
@@ -38,13 +38,8 @@ struct PairRows: AggregateInput {
   let x: UnsafeMutablePointer<Double>
   let y: UnsafeMutablePointer<Double>
 
-  @inline(__always) func isMissing(_ row: Int) -> Bool { x[row].isMissing || y[row].isMissing }
+  @inline(__always) func isMissing(_ row: Int) -> Bool { x[row].isNull || y[row].isNull }
   @inline(__always) func value(_ row: Int) -> (x: Double, y: Double) { (x[row], y[row]) }
-}
-
-extension Double {
-  /// True for null and NaN, which aggregates skip.
-  @inlinable @inline(__always) package var isMissing: Bool { self == -.greatestFiniteMagnitude || self != self }
 }
 
 /// Runs aggregate states over rows.

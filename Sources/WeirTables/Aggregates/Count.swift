@@ -12,7 +12,7 @@ enum PresentRows {
     case .int32: weir_count_present_i32(vector.pointer(Int32.self), vector.count)
     case .int64: weir_count_present_i64(vector.pointer(Int64.self), vector.count)
     case .double: weir_count_present_f64(vector.pointer(Double.self), vector.count)
-    case .float: count(vector.pointer(Float.self), vector.count) { !$0.isNull && !$0.isNaN }
+    case .float: count(vector.pointer(Float.self), vector.count) { !$0.isNull }
     case .array: (vector as? ArrayVector).map { count($0.values) } ?? 0
     default: (0..<vector.count).reduce(0) { vector.isNull(at: $1) ? $0 : $0 + 1 }
     }
@@ -52,14 +52,6 @@ private struct Presence<Element: VectorElement>: AggregateInput {
   @inline(__always) func value(_ row: Int) {}
 }
 
-/// NaN is no value, as in a sum.
-private struct PresenceOfFloats<Element: VectorElement & FloatingPoint>: AggregateInput {
-  let values: UnsafeMutablePointer<Element>
-
-  @inline(__always) func isMissing(_ row: Int) -> Bool { values[row].isNull || values[row] != values[row] }
-  @inline(__always) func value(_ row: Int) {}
-}
-
 private struct PresenceOfAny: AggregateInput {
   let vector: Vector
 
@@ -95,8 +87,8 @@ extension Aggregate {
     case .int16: rows.states(Presence(values: vector.pointer(Int16.self)), RowCount.self)
     case .int32: rows.states(Presence(values: vector.pointer(Int32.self)), RowCount.self)
     case .int64: rows.states(Presence(values: vector.pointer(Int64.self)), RowCount.self)
-    case .float: rows.states(PresenceOfFloats(values: vector.pointer(Float.self)), RowCount.self)
-    case .double: rows.states(PresenceOfFloats(values: vector.pointer(Double.self)), RowCount.self)
+    case .float: rows.states(Presence(values: vector.pointer(Float.self)), RowCount.self)
+    case .double: rows.states(Presence(values: vector.pointer(Double.self)), RowCount.self)
     default: rows.states(PresenceOfAny(vector: vector), RowCount.self)
     }
   }

@@ -31,7 +31,7 @@ struct EightSums: AggregateState {
     var row = 8 * chunks
     rows += row
     while row < count {
-      if !values[row].isMissing { add(values[row]) }
+      if !values[row].isNull { add(values[row]) }
       row &+= 1
     }
   }
@@ -39,7 +39,7 @@ struct EightSums: AggregateState {
   static func add(_ block: Vector, _ sum: inout EightSums) {
     guard block.storage == .float else { return sum.add(block.pointer(Double.self), block.count) }
     let floats = block.pointer(Float.self)
-    for row in 0..<block.count where !floats[row].isNull && !floats[row].isNaN { sum.add(Double(floats[row])) }
+    for row in 0..<block.count where !floats[row].isNull { sum.add(Double(floats[row])) }
   }
 
   private mutating func fold() {

@@ -26,12 +26,12 @@ struct GroupedValues {
     let source = doubles.pointer(Double.self)
     let rows = grouping.rowCount
     return try withExtendedLifetime(doubles) {
-      guard (0..<rows).contains(where: { source[$0].isMissing }) else { return grouping }
+      guard (0..<rows).contains(where: { source[$0].isNull }) else { return grouping }
       let ids = try FixedVector(.int, count: rows)
       let (known, target) = (grouping.ids.pointer(Int32.self), ids.pointer(Int32.self))
       var firstRows = [Int](repeating: -1, count: grouping.groupCount + 1)
       for row in 0..<rows {
-        let group = source[row].isMissing ? Int32(truncatingIfNeeded: grouping.groupCount) : known[row]
+        let group = source[row].isNull ? Int32(truncatingIfNeeded: grouping.groupCount) : known[row]
         target[row] = group
         if firstRows[Int(group)] < 0 { firstRows[Int(group)] = row }
       }

@@ -28,7 +28,18 @@ package struct MergeForm: Sendable {
     self.readsSums = readsSums
     self.slots = slots
     self.pick = pick
-    self.merged = merged
+    self.merged = { values, grouping in
+      let result: Vector? = try merged(values, grouping)
+      if pick == nil, let result { try MergeForm.propagateNaN(of: values[0], grouping, to: result) }
+      return result
+    }
+  }
+
+  /// A partial value that is NaN, such as the sum of both infinities, makes its group NaN. Merging has skipped it.
+  private static func propagateNaN(of partials: Vector, _ grouping: RowGrouping, to result: Vector) throws {
+    guard partials.storage == .double else { return }
+    let (values, ids) = (partials.pointer(Double.self), grouping.ids.pointer(Int32.self))
+    for row in 0..<partials.count where values[row].isNaN { try result.set(Int(ids[row]), .double(.nan)) }
   }
 
   /// An aggregate of values that are its own for parts: a sum of sums.
@@ -110,7 +121,7 @@ package struct MergeForm: Sendable {
     for row in 0..<dividends.count {
       let (dividend, divisor) = (dividends.cell(at: row).rawDouble, divisors.cell(at: row).rawDouble)
       result.pointer(Double.self)[row] =
-        dividend.isMissing || divisor.isMissing || divisor == 0 ? .null : divide(dividend, divisor)
+        dividend.isNull || divisor.isNull || divisor == 0 ? .null : divide(dividend, divisor)
     }
     return result
   }

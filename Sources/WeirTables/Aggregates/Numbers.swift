@@ -68,7 +68,7 @@ package enum Numbers {
     let values = doubles.pointer(Double.self)
     return try [Double](unsafeUninitializedCapacity: vector.count) { target, count in
       try Interruption.inChunks(vector.count) { start, end in
-        for row in start..<end where !values[row].isMissing {
+        for row in start..<end where !values[row].isNull {
           target[count] = values[row]
           count += 1
         }

@@ -47,8 +47,8 @@ package struct PairMoments: AggregateState {
   private var scatterY: Double { max(0, squaresY - sumY * sumY / count) }
   private var scatterXY: Double { products - sumX * sumY / count }
 
-  var covariance: Double { count < 2 ? .null : scatterXY / (count - 1) }
-  var populationCovariance: Double { count < 1 ? .null : scatterXY / count }
+  var covariance: Double { count < 2 ? .null : (scatterXY / (count - 1)).orNull }
+  var populationCovariance: Double { count < 1 ? .null : (scatterXY / count).orNull }
 
   /// Null when a variance is below 10^-12, which is taken as zero.
   package var correlation: Double {
@@ -59,7 +59,7 @@ package struct PairMoments: AggregateState {
   /// The slope of the regression of the first column on the second.
   var slope: Double {
     guard count >= 2, scatterY > 0 else { return .null }
-    return scatterXY / scatterY
+    return (scatterXY / scatterY).orNull
   }
 }
 

@@ -40,8 +40,8 @@ package enum Quantiles {
     _ lower: Double, _ higher: Double, _ share: Double, _ interpolation: Interpolation
   ) -> Double {
     switch interpolation {
-    // The difference of two equal infinities is no number.
-    case .linear: lower == higher ? lower : lower + (higher - lower) * share
+    // Every point between an infinity and a number is that infinity.
+    case .linear: lower.isInfinite ? lower + higher : lower + (higher - lower) * share
     case .lower: lower
     case .higher: higher
     case .nearest: share <= 0.5 ? lower : higher

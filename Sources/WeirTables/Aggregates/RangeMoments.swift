@@ -42,7 +42,7 @@ package struct RangeMoments {
     let values = column.pointer(Double.self)
     defer { withExtendedLifetime(column) {} }
     return try make(ranges) { range in
-      guard let first = range.first(where: { !values[$0].isMissing }) else { return (0, 0, 0, 0) }
+      guard let first = range.first(where: { !values[$0].isNull }) else { return (0, 0, 0, 0) }
       let origin = values[first]
       let (distances, count) = sum(values, range) { $0 - origin }
       let offset = distances / Double(count)
@@ -70,7 +70,7 @@ package struct RangeMoments {
     _ values: UnsafeMutablePointer<Double>, _ range: Range<Int>, _ addend: (Double) -> Double
   ) -> (sum: Double, count: Int64) {
     var (sum, other, count) = (0.0, 0.0, Int64(0))
-    for row in range where !values[row].isMissing {
+    for row in range where !values[row].isNull {
       (sum, other) = (other, sum + addend(values[row]))
       count &+= 1
     }

@@ -40,7 +40,7 @@ package enum RangeReduction {
         body { numbers[$0].isNull }
       case .double:
         let numbers = values.pointer(Double.self)
-        body { numbers[$0].isMissing }
+        body { numbers[$0].isNull }
       default: body { values.isNull(at: $0) }
       }
     }
@@ -88,7 +88,7 @@ package enum RangeReduction {
     for (index, range) in ranges.enumerated() {
       var (sum, count, row) = (TwoSum(), 0, range.lowerBound)
       if restValues == nil, range.count >= longRangeRows { (sum, count, row) = addInLanes(source, range) }
-      for row in row..<range.upperBound where restValues != nil || !source[row].isMissing {
+      for row in row..<range.upperBound where restValues != nil || !source[row].isNull {
         sum.add(source[row])
         sum.low += restValues?[row] ?? 0
         count += 1
@@ -162,9 +162,9 @@ package enum RangeReduction {
     return withExtendedLifetime(values) {
       let (reals, integers) = (values.pointer(Double.self), values.pointer(Int64.self))
       return switch (values.storage == .double, isLeast) {
-      case (true, true): rows(reals, isMissing: { $0.isMissing }, isBetter: <) { weir_range_of_doubles($0, $1).least }
+      case (true, true): rows(reals, isMissing: { $0.isNull }, isBetter: <) { weir_range_of_doubles($0, $1).least }
       case (true, false):
-        rows(reals, isMissing: { $0.isMissing }, isBetter: >) { weir_range_of_doubles($0, $1).greatest }
+        rows(reals, isMissing: { $0.isNull }, isBetter: >) { weir_range_of_doubles($0, $1).greatest }
       case (false, true): rows(integers, isMissing: { $0.isNull }, isBetter: <) { weir_range_of_integers($0, $1).least }
       case (false, false):
         rows(integers, isMissing: { $0.isNull }, isBetter: >) { weir_range_of_integers($0, $1).greatest }

@@ -117,7 +117,8 @@ extension FixedVector {
     try Interruption.inChunks(count) { start, end in
       var row = start
       while row < end {
-        target[row] = source[row].isNull ? .null : Target(source[row])
+        // NaN stays NaN, for `isNanInf`.
+        target[row] = source[row] == .null ? .null : Target(source[row])
         row &+= 1
       }
     }

@@ -44,7 +44,7 @@ extension Cell {
   /// A FLOAT, kept as a double; its null is the null of DOUBLE.
   @inlinable @inline(__always)
   package static func float(_ value: Float) -> Cell {
-    Cell(tag: UInt64(ElementType.float.rawValue), bits: (value.isNull ? Double.null : Double(value)).bitPattern)
+    Cell(tag: UInt64(ElementType.float.rawValue), bits: (value == .null ? Double.null : Double(value)).bitPattern)
   }
 
   package static func string(_ value: String) -> Cell {
@@ -147,7 +147,7 @@ extension Cell {
     switch heapKind {
     case nil:
       guard let type = ElementType(rawValue: kindByte), type != .void else { return true }
-      if type.isFloating { return rawDouble.isNull || rawDouble.isNaN }
+      if type.isFloating { return rawDouble.isNull }
       return rawInteger == Cell.nullBits(type)
     case .string: return unsafeObject(as: StringObject.self).value.isEmpty
     case .wide:

@@ -31,7 +31,7 @@ package enum KeyHash {
 
   /// Whole numbers differ only in their high bits, which `mix` alone does not move into the bits of a slot.
   private static func hash(_ value: Double) -> UInt64 {
-    let bits = (value == 0 ? 0.0 : value).bitPattern
+    let bits = (value == 0 ? 0.0 : value.nullIfNaN).bitPattern
     return mix(bits ^ bits >> 32)
   }
 
@@ -65,7 +65,7 @@ package enum KeyHash {
     case .int16: Int64(keys.pointer(Int16.self)[row]) == key.rawInteger
     case .int32: Int64(keys.pointer(Int32.self)[row]) == key.rawInteger
     case .int64: keys.pointer(Int64.self)[row] == key.rawInteger
-    case .double: keys.pointer(Double.self)[row] == key.rawDouble
+    case .double: keys.pointer(Double.self)[row].nullIfNaN == key.rawDouble.nullIfNaN
     case .symbol where key.heapKind == .string:
       unsafeDowncast(keys, to: SymbolVector.self).symbol(at: row)
         .hasSameBytes(as: key.unsafeObject(as: StringObject.self).value)
@@ -100,7 +100,8 @@ package enum KeyHash {
   package static func equals(_ left: borrowing Cell, _ right: borrowing Cell) -> Bool {
     guard left.kindByte == right.kindByte else { return false }
     switch left.heapKind {
-    case nil: return left.elementType.isFloating ? left.rawDouble == right.rawDouble : left.bits == right.bits
+    case nil where left.elementType.isFloating: return left.rawDouble.nullIfNaN == right.rawDouble.nullIfNaN
+    case nil: return left.bits == right.bits
     case .string:
       return left.unsafeObject(as: StringObject.self).value.hasSameBytes(
         as: right.unsafeObject(as: StringObject.self).value)

@@ -15,16 +15,17 @@ package enum Binning {
     let numbers = try values.doubles()
     let bins = try boundaries.doubles()
     let edges = bins.pointer(Double.self)
-    let isDescending = bins.count > 1 && edges[0] > edges[bins.count - 1]
+    let isDescending = bins.count > 1 && edges[0].comparable > edges[bins.count - 1].comparable
     let result = try FixedVector(.int, count: numbers.count)
     let output = result.pointer(Int32.self)
     for row in 0..<numbers.count {
       try Interruption.check(atRow: row)
-      let value = numbers.pointer(Double.self)[row]
+      let value = numbers.pointer(Double.self)[row].comparable
       output[row] = Int32(
         truncatingIfNeeded: firstBin(bins.count) { index in
-          if isDescending { return right ? edges[index] < value : edges[index] <= value }
-          return right ? edges[index] >= value : edges[index] > value
+          let edge = edges[index].comparable
+          if isDescending { return right ? edge < value : edge <= value }
+          return right ? edge >= value : edge > value
         })
     }
     return result
@@ -56,7 +57,7 @@ package enum Binning {
       if value.hasValue, value >= low, value < high {
         output[row] = Int32(min(Int((value - low) / width), count - 1)) + (outbound ? 1 : 0)
       } else {
-        output[row] = !outbound ? .null : value < low ? 0 : Int32(count + 1)
+        output[row] = !outbound ? .null : value.isNull || value < low ? 0 : Int32(count + 1)
       }
     }
     return result

@@ -11,7 +11,7 @@ package struct Histogram: Sendable {
   package init(_ values: [Double], edges: [Double], range: ClosedRange<Double>, weights: [Double]?, isDensity: Bool) {
     self.edges = edges
     heights = Array(repeating: 0, count: edges.count - 1)
-    for (index, value) in values.enumerated() where !value.isNull && !value.isNaN && range.contains(value) {
+    for (index, value) in values.enumerated() where !value.isNull && range.contains(value) {
       guard let bin = Histogram.bin(of: value, edges) else { continue }
       heights[bin] += weights.map { $0[index] } ?? 1
     }

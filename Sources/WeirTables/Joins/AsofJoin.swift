@@ -10,7 +10,7 @@ package enum AsofJoin {
     switch (first.storage, second.storage) {
     case (.int32, .int32): return try rows(keys, first.pointer(Int32.self), second.pointer(Int32.self))
     case (.int64, .int64): return try rows(keys, first.pointer(Int64.self), second.pointer(Int64.self))
-    case (.double, .double): return try rows(keys, first.pointer(Double.self), second.pointer(Double.self))
+    case (.double, .double): return try rows(keys, left: OrderKey.column(of: first), right: OrderKey.column(of: second))
     default:
       var ranks = try ranks(try JoinKeys.stacked(left, right))
       return try ranks.withUnsafeMutableBufferPointer { buffer in
@@ -61,7 +61,6 @@ extension AsofJoin {
   private static func isAscending<Moment: Comparable>(_ moments: UnsafeMutablePointer<Moment>, _ count: Int) -> Bool {
     var row = 1
     while row < count {
-      // What is no number is in no order.
       guard moments[row &- 1] <= moments[row] else { return false }
       row &+= 1
     }

@@ -44,7 +44,7 @@ enum NullPropagation {
     switch (result.type, values.storage) {
     case (.bool, .int32): copyNulls(of: values, to: result) { (value: Int32) in value.isNull }
     case (.bool, .int64): copyNulls(of: values, to: result) { (value: Int64) in value.isNull }
-    case (.bool, .double): copyNulls(of: values, to: result) { (value: Double) in value.isNull || value.isNaN }
+    case (.bool, .double): copyNulls(of: values, to: result) { (value: Double) in value.isNull }
     default:
       for row in 0..<result.count where values.isNull(at: row) {
         try Interruption.check(atRow: row)

@@ -27,8 +27,8 @@ extension NumericElement where Self: BinaryFloatingPoint {
   @inline(__always) init(widening value: Int16) { self = value.isNull ? .null : Self(value) }
   @inline(__always) init(widening value: Int32) { self = value.isNull ? .null : Self(value) }
   @inline(__always) init(widening value: Int64) { self = value.isNull ? .null : Self(value) }
-  @inline(__always) init(widening value: Float) { self = value.isNull ? .null : Self(value) }
-  @inline(__always) init(widening value: Double) { self = value.isNull ? .null : Self(value) }
+  @inline(__always) init(widening value: Float) { self = value == .null ? .null : Self(value) }
+  @inline(__always) init(widening value: Double) { self = value == .null ? .null : Self(value) }
 }
 
 extension Int8: NumericElement {

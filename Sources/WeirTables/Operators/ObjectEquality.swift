@@ -47,7 +47,7 @@ package enum ObjectEquality {
     }
     if types.0 == types.1 {
       guard types.0.isFloating, tolerance > 0 else { return left.scale == right.scale && KeyHash.equals(left, right) }
-      return abs(left.rawDouble - right.rawDouble) <= tolerance
+      return left.rawDouble == right.rawDouble || abs(left.rawDouble - right.rawDouble) <= tolerance
     }
     if areIntegers(types.0, types.1) { return left.rawInteger == right.rawInteger }
     guard ignoringType || areAlike(types.0, types.1) else { return false }

@@ -143,15 +143,15 @@ enum ScalarOperators {
 
   private static func doubles(_ operation: BinaryOperation, _ left: Double, _ right: Double) -> Cell? {
     switch operation {
-    case .less: return .bool(left < right)
-    case .lessOrEqual: return .bool(left <= right)
-    case .equal: return .bool(left == right)
-    case .greater: return .bool(left > right)
-    case .greaterOrEqual: return .bool(left >= right)
-    case .notEqual: return .bool(left != right)
+    case .less: return .bool(left.comparable < right.comparable)
+    case .lessOrEqual: return .bool(left.comparable <= right.comparable)
+    case .equal: return .bool(left.comparable == right.comparable)
+    case .greater: return .bool(left.comparable > right.comparable)
+    case .greaterOrEqual: return .bool(left.comparable >= right.comparable)
+    case .notEqual: return .bool(left.comparable != right.comparable)
     default: break
     }
-    if left.isNull || right.isNull {
+    if left == .null || right == .null {
       switch operation {
       case .add, .subtract, .multiply, .divide, .ratio: return .null(.double)
       default: return nil

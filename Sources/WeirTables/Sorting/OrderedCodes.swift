@@ -130,7 +130,7 @@ extension Double: OrderedElement {
   /// The bits in the order of the value; 0 for null and NaN.
   @inline(__always)
   var orderCode: UInt64 {
-    if isNull || isNaN { return 0 }
+    if isNull { return 0 }
     // Minus zero becomes zero.
     let bits = (self + 0).bitPattern
     return bits ^ (UInt64(bitPattern: Int64(bitPattern: bits) &>> 63) | 1 << 63)

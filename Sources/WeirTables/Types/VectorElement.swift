@@ -12,6 +12,9 @@ package struct Wide: Sendable, Hashable, BitwiseCopyable {
 
 /// An element of a fixed-width vector. Null is a value of the range: the minimum of a signed integer type, the most
 /// negative finite float. This is the dialect's wire format.
+///
+/// `isNull` is the only definition of a missing value. It is also true for NaN, and false for infinities. Its two
+/// comparisons compile to one instruction.
 public protocol VectorElement: Sendable, BitwiseCopyable {
   static var null: Self { get }
   var isNull: Bool { get }
@@ -45,12 +48,12 @@ extension Int128: VectorElement {
 
 extension Float: VectorElement {
   @inlinable @inline(__always) public static var null: Float { -.greatestFiniteMagnitude }
-  @inlinable @inline(__always) public var isNull: Bool { self == -.greatestFiniteMagnitude }
+  @inlinable @inline(__always) public var isNull: Bool { !(self < Self.null || self > Self.null) }
 }
 
 extension Double: VectorElement {
   @inlinable @inline(__always) public static var null: Double { -.greatestFiniteMagnitude }
-  @inlinable @inline(__always) public var isNull: Bool { self == -.greatestFiniteMagnitude }
+  @inlinable @inline(__always) public var isNull: Bool { !(self < Self.null || self > Self.null) }
 }
 
 extension Wide: VectorElement {

@@ -156,10 +156,10 @@ package final class FixedVector: Vector, @unchecked Sendable {
     case .int64: return pointer(Int64.self)[index].isNull
     case .float:
       let value = pointer(Float.self)[index]
-      return value.isNull || value.isNaN
+      return value.isNull
     case .double:
       let value = pointer(Double.self)[index]
-      return value.isNull || value.isNaN
+      return value.isNull
     default: return pointer(Wide.self)[index] == type.nullWide
     }
   }

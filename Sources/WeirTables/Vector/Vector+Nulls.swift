@@ -10,7 +10,7 @@ extension Vector {
     case .int8 where type != .void: write(pointer(Int8.self)) { $0.isNull }
     case .int32: write(pointer(Int32.self)) { $0.isNull }
     case .int64: write(pointer(Int64.self)) { $0.isNull }
-    case .double: write(pointer(Double.self)) { $0.isMissing }
+    case .double: write(pointer(Double.self)) { $0.isNull }
     default: for row in 0..<count { flags[row] = (isNull(at: row) ? 1 : 0) ^ flip }
     }
     return withExtendedLifetime(self) { result }

@@ -1,6 +1,14 @@
 extension Double {
-  /// False for null, NaN and minus infinity, which window functions skip.
-  @inlinable @inline(__always) package var hasValue: Bool { self > .null }
+  @inlinable @inline(__always) package var hasValue: Bool { !isNull }
+
+  /// The number, with the usual bits of null for NaN.
+  @inlinable @inline(__always) package var nullIfNaN: Double { isNaN ? .null : self }
+
+  /// A number that compares as the language does: null and NaN are equal, and less than minus infinity. For that, null
+  /// and minus infinity change places.
+  @inlinable @inline(__always) package var comparable: Double {
+    _fastPath(self > .null) ? self : self < .null ? .null : -.infinity
+  }
 
   /// The number, or null when it is not finite.
   @inlinable @inline(__always) package var orNull: Double { isFinite ? self : .null }

@@ -84,7 +84,7 @@ extension Storage {
     case .int64: pointer(Int64.self)[index] = Int64(bitPattern: value.bits)
     case .float:
       let wide = Double(bitPattern: value.bits)
-      pointer(Float.self)[index] = wide.isNull ? .null : Float(wide)
+      pointer(Float.self)[index] = wide == .null ? .null : Float(wide)
     case .double: pointer(Double.self)[index] = Double(bitPattern: value.bits)
     case .wide, .symbol, .string, .any, .array: preconditionFailure("a scalar in place in a vector of \(self)")
     }

@@ -94,7 +94,7 @@ package struct TopNAggregate: Sendable {
   where State.Value == Double {
     TopNAggregate { rows, columns in
       var state = State()
-      for row in rows where !columns[0][row].isMissing { state.add(columns[0][row]) }
+      for row in rows where !columns[0][row].isNull { state.add(columns[0][row]) }
       return finish(state)
     }
   }
@@ -105,7 +105,7 @@ package struct TopNAggregate: Sendable {
   where State.Value == (x: Double, y: Double) {
     TopNAggregate { rows, columns in
       var state = State()
-      for row in rows where !columns[0][row].isMissing && !columns[1][row].isMissing {
+      for row in rows where !columns[0][row].isNull && !columns[1][row].isNull {
         state.add((columns[0][row], columns[1][row]))
       }
       return finish(state)
@@ -113,7 +113,7 @@ package struct TopNAggregate: Sendable {
   }
 
   private static func ofPresent(_ value: @escaping @Sendable ([Double]) -> Double) -> TopNAggregate {
-    TopNAggregate { rows, columns in value(rows.map { columns[0][$0] }.filter { !$0.isMissing }) }
+    TopNAggregate { rows, columns in value(rows.map { columns[0][$0] }.filter { !$0.isNull }) }
   }
 
   package static let sum = ofDoubles(DoubleSum.self) { $0.count == 0 ? .null : $0.sum }

@@ -61,8 +61,9 @@ protocol ScalarComparison: ScalarOperation {
 extension ScalarComparison {
   @inline(__always) static func ints(_ left: Int32, _ right: Int32) -> RawCell { .bool(compare(left, right)) }
   @inline(__always) static func longs(_ left: Int64, _ right: Int64) -> RawCell { .bool(compare(left, right)) }
-  // The null double is the lowest finite one, as null is the lowest of every type.
-  @inline(__always) static func doubles(_ left: Double, _ right: Double) -> RawCell { .bool(compare(left, right)) }
+  @inline(__always) static func doubles(_ left: Double, _ right: Double) -> RawCell {
+    .bool(compare(left.comparable, right.comparable))
+  }
 }
 
 enum AddOperation: ScalarOperation {

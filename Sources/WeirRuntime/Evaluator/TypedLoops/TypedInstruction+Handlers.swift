@@ -92,13 +92,13 @@ private typealias Raw = UnsafeMutableRawPointer
   run(at) { $0.branch(EqualOperation.compare($0.left.integer, $0.right.integer)) }
 }
 @c private func handleLessDoubles(_ at: Raw) -> Raw {
-  run(at) { $0.branch(LessOperation.compare($0.left.double, $0.right.double)) }
+  run(at) { $0.branch(LessOperation.compare($0.left.double.comparable, $0.right.double.comparable)) }
 }
 @c private func handleLessOrEqualDoubles(_ at: Raw) -> Raw {
-  run(at) { $0.branch(LessOrEqualOperation.compare($0.left.double, $0.right.double)) }
+  run(at) { $0.branch(LessOrEqualOperation.compare($0.left.double.comparable, $0.right.double.comparable)) }
 }
 @c private func handleEqualDoubles(_ at: Raw) -> Raw {
-  run(at) { $0.branch(EqualOperation.compare($0.left.double, $0.right.double)) }
+  run(at) { $0.branch(EqualOperation.compare($0.left.double.comparable, $0.right.double.comparable)) }
 }
 @c private func handleNegateDouble(_ at: Raw) -> Raw { run(at) { $0.give(NegateOperation.double($0.left.double)) } }
 @c private func handleIntToLong(_ at: Raw) -> Raw {

@@ -48,7 +48,8 @@ final class ThresholdWindows: GroupWindows {
     if groups[id].newest == 0 { _ = addSlot(0, id, after: 0, before: 0) }
     let slot = groups[id].newest
     groups[id].lastTime = time
-    guard value.hasValue else { return slot }
+    // After minus infinity, the sum would never reach a threshold again.
+    guard value.hasValue, value > -.infinity else { return slot }
     let before = reached(id)
     setTotal(of: id, totals[id] + value)
     if reached(id) > before { close(id, bound: reached(id)) }
