@@ -200,7 +200,9 @@ extension StandardCatalog {
 
   private static func chiSquareTest(_ call: borrowing Call) throws -> Cell {
     var (statistic, freedom, method) = (0.0, 0.0, "Pearson's Chi-squared test")
-    if let matrix = try columns(call), !call.has(1) || call[1].isVoid {
+    if var matrix = try columns(call), !call.has(1) || call[1].isVoid {
+      // A pivot table has a null where it has counted nothing.
+      matrix.values = matrix.values.map { $0.isNull ? 0 : $0 }
       let rowSums = (0..<matrix.rows).map { row in (0..<matrix.columns).reduce(0.0) { $0 + matrix[row, $1] } }
       let total = rowSums.reduce(0, +)
       for column in 0..<matrix.columns {
@@ -230,9 +232,12 @@ extension StandardCatalog {
     return try answer(["pValue", "df", "chiSquaredValue", "method"], values)
   }
 
-  /// A matrix or table as columns of numbers; nil for everything else.
+  /// A matrix or table as columns of numbers, with its nulls; nil for everything else.
   private static func columns(_ call: borrowing Call) throws -> DenseMatrix? {
-    if call[0].matrix != nil { return try DenseMatrix(call[0], call.name) }
+    if let matrix = call[0].matrix {
+      let values = try doubles(try ElementMath.doubles(matrix.values, call.name))
+      return DenseMatrix(rows: matrix.rows, columns: matrix.columns, values: values)
+    }
     guard let snapshot = call[0].table?.snapshot else { return nil }
     var values: [Double] = []
     for column in snapshot.columns {
@@ -247,14 +252,15 @@ extension StandardCatalog {
     guard matrix.columns > 1, matrix.rows > 1 else {
       throw call.invalid(0, "must have at least two rows and two columns")
     }
-    let groups = (0..<matrix.columns).map { Sample(Array(matrix.column($0))) }
+    let groups = (0..<matrix.columns).map { Sample(Array(matrix.column($0))) }.filter { $0.count > 0 }
     let total = groups.reduce(0) { $0 + $1.count }
     let mean = groups.reduce(0) { $0 + $1.count * $1.mean } / total
     let between = groups.reduce(0) { $0 + $1.count * ($1.mean - mean) * ($1.mean - mean) }
-    let within = groups.reduce(0) { $0 + ($1.count - 1) * $1.variance }
+    let within = groups.filter { $0.count > 1 }.reduce(0) { $0 + ($1.count - 1) * $1.variance }
     let freedom = (Double(groups.count - 1), total - Double(groups.count))
     let statistic = (between / freedom.0) / (within / freedom.1)
-    let probability = 1 - Distribution.f(numerator: freedom.0, denominator: freedom.1).cumulative(statistic)
+    let distribution = Distribution.f(numerator: freedom.0, denominator: freedom.1)
+    let probability: Double = freedom.0 > 0 && freedom.1 > 0 ? 1 - distribution.cumulative(statistic) : .nan
     let values = AnyVector(capacity: 6)
     for number in [probability, statistic, between, freedom.0, within, freedom.1] {
       values.push(.double(number.isFinite ? number : .null))
