@@ -26,8 +26,10 @@ extension StandardCatalog {
       if let vector = call[0].vector {
         try Joining.append(call[1], to: vector)
       } else if let table = call[0].table {
-        let joined = try Joining.joined(table, call[1]).snapshot
-        try table.update(.addColumnByUpdate) { ($0.names, $0.columns) = (joined.names, joined.columns) }
+        try table.update(.addColumnByUpdate) { snapshot in
+          let joined = try Joining.joined(table, call[1]).snapshot
+          (snapshot.names, snapshot.columns) = (joined.names, joined.columns)
+        }
       } else {
         call.arguments[0] = try Joining.joined(call[0], call[1])
       }

@@ -180,6 +180,10 @@ enum NullFilling {
 
   /// Gives the first argument's variable the elements of what `body` makes of it.
   static func inPlace(_ call: borrowing Call, _ body: (borrowing Call) throws -> Cell) throws -> Cell {
+    if let table = call[0].table, table.admitsOtherUpdates {
+      try table.excludingWriters(for: .update) { _ = try inPlace(call, body) }
+      return call[0].copy()
+    }
     let result = try body(call)
     if let vector = call[0].vector, let filled = result.vector {
       try vector.removeAll()

@@ -95,9 +95,7 @@ final class LockManager: @unchecked Sendable {
       let obstacles = self.obstacles(of: request).filter { $0.isGranted || !waits($0, for: request.task) }
       guard let first = obstacles.first else { return }
       for holder in obstacles where holder.isGranted {
-        guard holder.task != request.task else {
-          throw KernelError.value("a table cannot be changed by the statement that is changing it")
-        }
+        guard holder.task != request.task else { throw TableLock.reentered }
         let partition = request.claims.exclusive.intersection(holder.claims.exclusive).compactMap(\.partitionPath).min()
         if patience == .notForWriters, let partition { throw LockManager.inUse(path, partition, by: holder) }
       }

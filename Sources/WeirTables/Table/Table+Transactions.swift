@@ -23,8 +23,11 @@ extension Table {
   @inline(__always)
   package var trackingTransaction: TableTransaction? {
     guard let transaction = TableTransaction.ofThisTask else { return nil }
-    return waitsForWriters && !kind.isStream && !lock.isHeldByThisTask ? transaction : nil
+    return admitsOtherUpdates ? transaction : nil
   }
+
+  /// Whether another session can update or delete rows now.
+  package var admitsOtherUpdates: Bool { waitsForWriters && !kind.isStream && !lock.isHeldByThisTask }
 
   /// Notes all rows as read, before a look-up that does not take the snapshot.
   @inline(__always)

@@ -446,6 +446,24 @@ package final class Table: HeapObject, Sendable {
     return try body()
   }
 
+  /// Runs `body`, which reads the table and then changes it, while other writers wait.
+  /// - Throws: as `update`.
+  package func excludingWriters(for operation: TableOperation, _ body: () throws -> Void) throws {
+    guard admitsOtherUpdates else { return try body() }
+    try TableRules.check(operation, self)
+    try takeForChange()
+    let isInTransaction = lock.isKeptByHolder
+    lock.keep()
+    lock.release()
+    defer {
+      if !isInTransaction {
+        lock.endKeeping()
+        endChange()
+      }
+    }
+    try body()
+  }
+
   private func takeForChange() throws {
     if let transaction = TableTransaction.ofThisTask, !isFeed { return try transaction.take(self) }
     try usingLock { try $0.take(waits: waitsForWriters) }

@@ -29,6 +29,8 @@ package final class TableLock: @unchecked Sendable {
   static let conflict = KernelError.value(
     "Concurrent access to an unshared table is not allowed. Share the table first.")
 
+  package static let reentered = KernelError.value("a table cannot be changed by the statement that is changing it")
+
   package static let deadlock = KernelError.value(
     "two statements wait for each other: each changes a table that the other is changing")
 
@@ -56,7 +58,7 @@ package final class TableLock: @unchecked Sendable {
 
   private func takeHeld(waits: Bool) throws {
     if lock.isHeldByThisTask {
-      guard !isAtWork else { throw KernelError.value("a table cannot be changed by the statement that is changing it") }
+      guard !isAtWork else { throw TableLock.reentered }
     } else {
       if waits { return try wait() }
       guard lock.tryTake() else { throw TableLock.conflict }

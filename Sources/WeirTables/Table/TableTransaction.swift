@@ -125,9 +125,11 @@ package final class TableTransaction {
   func take(_ table: Table) throws {
     guard table.sink?.publishesChanges != true else { throw Table.replicatedInTransaction }
     try table.lock.take(waits: table.waitsForWriters)
-    guard !table.lock.isKeptByHolder else { return }
+    guard places[ObjectIdentifier(table)] == nil else { return }
     var member = Member(table: table, before: TableTransaction.state(of: table))
     do {
+      // The transaction has begun inside `Table.excludingWriters`.
+      if table.lock.isKeptByHolder { throw TableLock.reentered }
       var rows = try reads[ObjectIdentifier(table)]?.rows.get()
       try rows?.advance(to: member.before.snapshot)
       rows?.endReading()

@@ -229,6 +229,9 @@ indirect enum AssignmentTarget {
   /// Assigns `value`, combined by `operation` with what is there when it is given.
   func assign(_ frame: Frame, _ value: borrowing Cell, _ operation: BinaryOperation?, at span: SourceSpan) throws {
     do {
+      if let table = try tableOfChangedPart(frame), table.admitsOtherUpdates {
+        return try table.excludingWriters(for: .update) { try assign(frame, value, operation, at: span) }
+      }
       switch self {
       case .variable(let place): try assign(place, frame, value, operation)
       case .element(let container, let indices, let outer):
@@ -241,6 +244,19 @@ indirect enum AssignmentTarget {
         try AssignmentTarget.writeBack(object, to: outer, frame, at: span)
       }
     } catch { throw ScriptError(error, at: span) }
+  }
+
+  /// The table `t` of `t.x[i] = e`, which copies a column, changes it and writes it back; nil for other targets.
+  private func tableOfChangedPart(_ frame: Frame) throws -> Table? {
+    // A target has an outer one only if its container can be evaluated again.
+    try parent?.outer?.parent?.container.eval(frame).table
+  }
+
+  private var parent: (container: Node, outer: AssignmentTarget?)? {
+    switch self {
+    case .variable: nil
+    case .element(let container, _, let outer), .member(let container, _, let outer): (container, outer)
+    }
   }
 
   /// The value that an assignment would overwrite; nil when there is none.
@@ -315,13 +331,12 @@ indirect enum AssignmentTarget {
     if operation == nil, try MetacodeChange.assign(to: first, of: object, value, where: second, frame.session) {
       return
     }
-    let row = try CodeIndex.resolved(first, of: object, frame.session)
-    let column = try CodeIndex.resolved(second, of: object, frame.session)
-    if let operation {
+    try ElementChange.run(on: object) {
+      let row = try CodeIndex.resolved(first.copy(), of: object, frame.session)
+      let column = try CodeIndex.resolved(second.copy(), of: object, frame.session)
+      guard let operation else { return try Indexing.write(object, row, column, value) }
       try Indexing.write(
         object, row, column, try OperatorKernel.apply(operation, try Indexing.read(object, row, column), value))
-    } else {
-      try Indexing.write(object, row, column, value)
     }
   }
 
@@ -476,8 +491,9 @@ final class VariableElementAction: Action {
 
 /// `x[i] op= e` reads an element and writes another value there.
 private enum ElementChange {
-  /// Runs `body`, which does so, as one change where other sessions may write to the same dictionary.
+  /// Runs `body`, which does so, as one change where other sessions may write to the same dictionary or table.
   static func run(on object: borrowing Cell, _ body: () throws -> Void) throws {
+    if let table = object.table { return try table.excludingWriters(for: .update, body) }
     guard let dictionary = object.dictionary else { return try body() }
     try dictionary.change(body)
   }
