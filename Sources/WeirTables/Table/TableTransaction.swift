@@ -140,7 +140,8 @@ package final class TableTransaction {
     }
     reads[ObjectIdentifier(table)] = nil
     table.lock.keep()
-    table.beginPrivateVersion(after: member.before.snapshot, of: self)
+    // A job that gets one of the session's own tables as an argument has to see the same rows as the session.
+    if table.waitsForWriters { table.beginPrivateVersion(after: member.before.snapshot, of: self) }
     places[ObjectIdentifier(table)] = members.count
     members.append(member)
   }
