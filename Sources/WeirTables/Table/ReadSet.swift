@@ -16,6 +16,11 @@ struct ReadSet {
   private var otherRows: Set<Int> = []
   /// The rows that have changed since they were read.
   private(set) var outdated: Set<Int> = []
+  /// The key columns of the rows that were deleted since they were read; empty without such rows.
+  private var deletedKeys: [Vector] = []
+
+  /// Whether no write can conflict with the reads.
+  var isCurrent: Bool { outdated.isEmpty && deletedKeys.isEmpty }
 
   init(of snapshot: TableSnapshot) { self.snapshot = snapshot }
 
@@ -25,9 +30,25 @@ struct ReadSet {
   }
 
   /// Keeps only the outdated rows, so that the transaction's own changes add none.
-  mutating func endReading() {
+  mutating func endReading() throws {
+    if !deletedKeys.isEmpty { outdated.formUnion(try rowsWithDeletedKeys(among: try keyColumns())) }
     prefixCount = 0
     otherRows = outdated
+  }
+
+  /// The rows of some key columns that have the key of a row that was read and then deleted.
+  func rowsWithDeletedKeys(among keys: [Vector]) throws -> [Int] {
+    guard let count = deletedKeys.first?.count else { return [] }
+    let batch = try BatchKeys(try afterDeletedKeys(keys))
+    return (0..<batch.count - count).filter { batch.firstRow(equalTo: count + $0) < count }
+  }
+
+  private func afterDeletedKeys(_ keys: [Vector]) throws -> [Vector] {
+    deletedKeys.isEmpty ? keys : try zip(deletedKeys, keys).map { try Vector.concatenated([$0, $1]) }
+  }
+
+  private func keyColumns() throws -> [Vector] {
+    try snapshot.key?.indices(in: snapshot).map { snapshot.columns[$0] } ?? []
   }
 
   /// Finds the rows in another version of the table.
@@ -48,9 +69,14 @@ struct ReadSet {
     let kept = origins.indices.filter { row in origins[row].map { $0 < prefixCount || otherRows.contains($0) } == true }
     var changed = Set(try differing(kept.compactMap { origins[$0] }, from: kept, of: next))
     changed.formUnion(kept.filter { origins[$0].map(outdated.contains) == true })
-    // Without a key, any row that was not found may be the new form of one that was read.
-    if next.key == nil, kept.count < prefixCount + otherRows.count(where: { $0 >= prefixCount }) {
-      changed.formUnion(origins.indices.filter { origins[$0] == nil })
+    if kept.count < prefixCount + otherRows.count(where: { $0 >= prefixCount }) {
+      if next.key == nil {
+        // Any row that was not found may be the new form of one that was read.
+        changed.formUnion(origins.indices.filter { origins[$0] == nil })
+      } else {
+        let deleted: [Int] = otherRows.union(0..<prefixCount).subtracting(kept.compactMap { origins[$0] }).sorted()
+        deletedKeys = try afterDeletedKeys(try keyColumns().map { try $0.gather(deleted) })
+      }
     }
     prefixCount = 0
     otherRows = changed.union(kept)

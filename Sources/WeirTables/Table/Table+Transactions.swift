@@ -42,11 +42,20 @@ extension Table {
   /// - Throws: `.value` if the transaction has read one of them before another session changed it.
   /// - Precondition: the lock is held for the change.
   package func requireUnchanged(_ rows: @autoclosure () -> [Int]?) throws {
-    guard var reads = TableTransaction.ofThisTask?.outdatedReads(of: self) else { return }
+    guard var reads = TableTransaction.ofThisTask?.outdatedReads(of: self), !reads.outdated.isEmpty else { return }
     try reads.advance(to: snapshot)
     guard rows()?.contains(where: reads.outdated.contains) ?? !reads.outdated.isEmpty else { return }
-    throw KernelError(
-      .value, "could not serialize access: another session has changed a row since this transaction read it",
-      hint: "run the transaction again")
+    throw Table.serializationFailure
   }
+
+  /// Checks the key columns of rows that a statement is about to write, so that it does not undo a delete.
+  /// - Throws: `.value` if the transaction has read a row with one of the keys before another session deleted it.
+  func requireUndeleted(_ keys: @autoclosure () -> [Vector]) throws {
+    guard let reads = TableTransaction.ofThisTask?.outdatedReads(of: self) else { return }
+    guard try reads.rowsWithDeletedKeys(among: keys()).isEmpty else { throw Table.serializationFailure }
+  }
+
+  private static let serializationFailure = KernelError(
+    .value, "could not serialize access: another session has changed a row since this transaction read it",
+    hint: "run the transaction again")
 }

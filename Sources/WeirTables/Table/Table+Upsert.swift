@@ -137,6 +137,7 @@ extension Table {
     }
     guard snapshot.rowCount + plan.added.count <= Table.rowsMax else { throw Table.tooManyRows }
     try requireUnchanged(plan.overwritten.pairs.map(\.place))
+    try requireUndeleted(places.map { rows[$0] })
     return plan
   }
 }

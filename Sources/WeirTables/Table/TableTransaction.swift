@@ -132,8 +132,8 @@ package final class TableTransaction {
       if table.lock.isKeptByHolder { throw TableLock.reentered }
       var rows = try reads[ObjectIdentifier(table)]?.rows.get()
       try rows?.advance(to: member.before.snapshot)
-      rows?.endReading()
-      if rows?.outdated.isEmpty == false { member.outdatedReads = rows }
+      try rows?.endReading()
+      if rows?.isCurrent == false { member.outdatedReads = rows }
     } catch {
       table.lock.release()
       throw error

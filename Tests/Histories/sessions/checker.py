@@ -89,15 +89,13 @@ def _outcomes(operation: Operation, batch: int, value: int | None, seen: dict) -
             return [ABSENT]
         case "reset":
             return [0 if batch in FIRST_BATCHES else ABSENT]
-    if operation.effect == "rewrite" and operation.is_in_doubt and value is ABSENT:
-        # It may have read the batch before a delete, and only later reads tell with which value.
-        return [ABSENT, *(read[batch] for read in seen.values() if batch in read)]
     if operation.name in ("deposit", "overwrite") and not operation.is_in_doubt:
         if operation.result == "none":
             return [value] if value is ABSENT else []
         old = int(operation.result)
         if value is ABSENT:
-            return [old + operation.amount if operation.effect == "rewrite" else ABSENT]
+            # After a delete, an update matches nothing, and an overwrite has to fail.
+            return [ABSENT] if operation.name == "deposit" else []
         return [old + operation.amount] if value == old else []
     return [ABSENT if value is ABSENT else value + operation.amount]
 

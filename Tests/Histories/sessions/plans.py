@@ -145,12 +145,10 @@ class Plan:
                     write = (
                         f"r = {rows_of(batch, kind.size)}; update r set v = old[0] + {amount}; tableInsert({table}, r)"
                     )
-                # An overwrite of a batch that was deleted meanwhile inserts it again.
-                effect = "add" if name == "deposit" else "rewrite"
                 read = f"old = exec v from {table} where batch = {batch}"
                 body = f"transaction {{ {read}; {pause}if (size(old) > 0) {{ {write} }} }}"
                 body += '; return size(old) > 0 ? string(old[0]) : "none"'
-                return [change(body, effect, batch=batch, amount=amount)]
+                return [change(body, "add", batch=batch, amount=amount)]
             case "blind":
                 other = chance.choice([first for first in FIRST_BATCHES if first != batch])
                 write = kind.write(statement({"plain": kind.updates["plain"]}), chance)
