@@ -15,7 +15,7 @@ extension StandardCatalog {
       return .dictionary(dictionary)
     },
     Builtin("keys(X)") { call in
-      if let table = call[0].table { return .vector(try StringVector(table.snapshot.names)) }
+      if let table = call[0].table { return .vector(try StringVector(table.columnNames)) }
       if let set = call[0].set { return .vector(set.elements.sharingHeader()) }
       return .vector(try call.dictionary(0).keys)
     }.pure,

@@ -142,7 +142,7 @@ private enum Shape {
     case .matrix: value.matrix?.values.count ?? 0
     case .set: value.set?.count ?? 0
     case .dictionary: value.dictionary?.count ?? 0
-    case .table: value.table?.snapshot.rowCount ?? 0
+    case .table: value.table?.rowCount ?? 0
     case .resource:
       try value.described?.elementCount ?? value.segmentedTable?.partitions().rowCount
         ?? value.readableRows()?.rowCount ?? 1
@@ -152,7 +152,7 @@ private enum Shape {
 
   static func of(_ value: borrowing Cell) throws -> (rows: Int, columns: Int) {
     if let matrix = value.matrix { return (matrix.rows, matrix.columns) }
-    if let snapshot = try value.table?.snapshot ?? value.readableRows() {
+    if let snapshot = try value.table?.unnotedSnapshot ?? value.readableRows() {
       return (snapshot.rowCount, snapshot.names.count)
     }
     if let table = value.segmentedTable {

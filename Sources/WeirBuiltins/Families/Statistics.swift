@@ -92,7 +92,7 @@ extension StandardCatalog {
 
   private static func count(_ call: borrowing Call) throws -> Cell {
     switch call[0].heapKind {
-    case .table: .int(call[0].table?.snapshot.rowCount ?? 0)
+    case .table: .int(call[0].table?.rowCount ?? 0)
     case .matrix:
       try Aggregate.count.whole([call[0].unsafeObject(as: MatrixObject.self).values], call.session.host.threads)
     case .set: .int(call[0].set?.count ?? 0)

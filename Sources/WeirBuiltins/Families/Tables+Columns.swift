@@ -46,7 +46,7 @@ extension StandardCatalog {
       let names = try call.strings(1)
       let columns = try replacements(call)
       let table = try call.table(0)
-      let snapshot = table.snapshot
+      let snapshot = table.unnotedSnapshot
       let replaced = names.compactMap { name in snapshot.columnIndex(name).map { snapshot.columns[$0] } }
       guard !(columns + replaced).contains(where: { $0.type.isDecimal }) else {
         throw KernelError.unsupported("replaceColumn!: columns of DECIMAL cannot be replaced")

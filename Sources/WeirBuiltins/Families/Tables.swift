@@ -32,7 +32,7 @@ extension StandardCatalog {
           ["chunkPath", "colDefs", "partitionColumnIndex"] + (table.key == nil ? [] : ["keyColumn"]))
         let values = AnyVector(capacity: 4)
         values.push(.string(""))
-        let snapshot = table.snapshot
+        let snapshot = table.unnotedSnapshot
         let comments = table.version.map { version in snapshot.names.map { version.comments[$0] ?? "" } }
         values.push(.table(try columnDefinitions(snapshot, comments: comments)))
         values.push(.int(-1))

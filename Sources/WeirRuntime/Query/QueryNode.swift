@@ -166,6 +166,7 @@ package final class QueryNode: Node {
     switch try source?.open(plans, frame, from: table) ?? .rows(.none) {
     case .segments(let segments, let plan):
       if plans.outer?.isActive == true { return (try QueryExecution(plan, segments.rows(), frame).run(), plan) }
+      let segments = TableTransaction.isRunning ? try segments.notingReads(plan, frame) : segments
       return (try SegmentExecution.result(plan, segments, frame, for: reader), plan)
     case .tracked(let table, let snapshot, let name):
       var rows = SourceRows(snapshot, of: table, name: name)

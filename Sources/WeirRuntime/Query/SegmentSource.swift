@@ -63,6 +63,23 @@ package struct SegmentSource {
     self.chosen = chosen ?? view.all
   }
 
+  /// The source for a query in a transaction, of which only the rows that the conditions select count as read. This
+  /// evaluates them once more, so all of them have to compare a column with fixed values.
+  func notingReads(_ plan: QueryPlan, _ frame: Frame) throws -> SegmentSource {
+    func execution(_ pieces: [SegmentRows.Piece]) -> QueryExecution {
+      QueryExecution(plan, SourceRows(SegmentRows(view.shape, pieces), name: name), frame)
+    }
+    guard let conditions = plan.columnConditions(execution([]).binder),
+      ColumnTests(conditions, frame)?.conjuncts.allSatisfy({ $0.test != nil }) == true
+    else { return self }
+    let noted: any PartitionView = try view.notingReads(in: chosen) { rows in
+      let query = execution([SegmentRows.Piece(rows)])
+      try query.filterSource()
+      return query.rows.parts[0]
+    }
+    return SegmentSource(noted, name: name, chosen: chosen)
+  }
+
   /// The rows of the chosen partitions behind each other.
   func rows() throws -> SourceRows {
     SourceRows(SegmentRows(view.shape, try chosen.map { SegmentRows.Piece(try view.open($0)) }), name: name)

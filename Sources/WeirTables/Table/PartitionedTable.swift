@@ -86,9 +86,9 @@ package final class PartitionedTable: HeapObject, Sendable {
   /// Whether other sessions may change the table.
   var isConcurrent: Bool { parts[0].waitsForWriters }
 
-  /// The snapshots of some partitions at one instant, by partition. A transaction notes their rows as read.
+  /// The snapshots of some partitions at one instant, by partition.
   fileprivate func snapshots(of chosen: [Int]) -> [Int: TableSnapshot] {
-    if chosen.count == 1 { return [chosen[0]: parts[chosen[0]].snapshot] }
+    if chosen.count == 1 { return [chosen[0]: parts[chosen[0]].unnotedSnapshot] }
     // A script may have given one table for several partitions.
     var places: [ObjectIdentifier: Int] = [:]
     var tables: [Table] = []
@@ -97,9 +97,6 @@ package final class PartitionedTable: HeapObject, Sendable {
       tables.append(parts[part])
     }
     let snapshots = publishing.withLock { _ in StatementVersions.betweenCommits { Table.snapshots(of: tables) } }
-    for (table, snapshot) in zip(tables, snapshots) {
-      table.trackingTransaction?.noteRead(nil, of: snapshot, in: table)
-    }
     return chosen.reduce(into: [:]) { $0[$1] = places[ObjectIdentifier(parts[$1])].map { snapshots[$0] } }
   }
 
@@ -142,6 +139,8 @@ private struct PartsView: PartitionView {
   let shape: TableSnapshot
   let column: String
   let taken = Snapshots()
+  /// Whether a transaction counts all rows of an opened partition as read.
+  var notesReads = true
 
   final class Snapshots: Sendable { let byPartition = Mutex<[Int: TableSnapshot]?>(nil) }
 
@@ -153,6 +152,20 @@ private struct PartsView: PartitionView {
   func rowCount(of partition: Int) -> Int { snapshot(of: partition).rowCount }
 
   func open(_ partition: Int) throws -> any PartitionRows {
+    let part = try part(partition)
+    if notesReads { part.table.trackingTransaction?.noteRead(nil, of: part.snapshot, in: part.table) }
+    return part
+  }
+
+  func noteReads(in partitions: [Int], _ select: (any PartitionRows) throws -> [Int]?) throws {
+    for partition in partitions {
+      let part = try part(partition)
+      guard part.rowCount > 0, let transaction = part.table.trackingTransaction else { continue }
+      transaction.noteRead(try select(part), of: part.snapshot, in: part.table)
+    }
+  }
+
+  private func part(_ partition: Int) throws -> Part {
     try table.parts[partition].requireReadable()
     let snapshot = snapshot(of: partition)
     guard snapshot.columns.count == shape.columns.count else {
@@ -174,12 +187,12 @@ private struct PartsView: PartitionView {
   }
 
   private func snapshot(of partition: Int) -> TableSnapshot {
-    guard table.isConcurrent else { return table.parts[partition].snapshot }
+    guard table.isConcurrent else { return table.parts[partition].unnotedSnapshot }
     let known = taken.byPartition.withLock { taken in
       if taken == nil { taken = table.snapshots(of: all) }
       return taken?[partition]
     }
-    return known ?? table.parts[partition].snapshot
+    return known ?? table.parts[partition].unnotedSnapshot
   }
 
   private struct Part: PartitionRows {
@@ -190,6 +203,20 @@ private struct PartsView: PartitionView {
     var keyed: KeyedRows? { table.kind.overwrites ? KeyedRows(table: table, snapshot: snapshot) : nil }
     var keepsColumns: Bool { true }
     func column(_ index: Int) -> Vector { snapshot.columns[index] }
+  }
+}
+
+extension PartitionView {
+  /// Tells the task's transaction which rows of some partitions a query reads.
+  /// - Parameter select: returns those rows of a partition; nil for all.
+  /// - Returns: a view of the same version, whose other rows do not count as read.
+  package func notingReads(
+    in partitions: [Int], _ select: (any PartitionRows) throws -> [Int]?
+  ) throws -> any PartitionView {
+    guard var view = self as? PartsView, view.table.isConcurrent else { return self }
+    try view.noteReads(in: partitions, select)
+    view.notesReads = false
+    return view
   }
 }
 

@@ -23,7 +23,7 @@ package enum MemorySize {
       return header + (try elements(try dictionary.keys, depth: depth))
         + (try elements(try dictionary.values, depth: depth))
     case .table:
-      return try value.unsafeObject(as: Table.self).snapshot.columns.reduce(header) {
+      return try value.unsafeObject(as: Table.self).unnotedSnapshot.columns.reduce(header) {
         $0 + header + (try elements($1, depth: depth))
       }
     case .function, .code, .instance, .resource: return header

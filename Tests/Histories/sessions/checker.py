@@ -146,7 +146,7 @@ def _may_conflict(operation: Operation, beside: list[Operation]) -> bool:
         return False
     if operation.name == "blind":
         have_moved = any(other.name in ("delete", "alter") for other in beside)
-        return "partition" in operation.kind.name or have_moved and operation.kind.name != "keyed"
+        return have_moved and "keyed" not in operation.kind.name
     return operation.name in ("deposit", "overwrite")
 
 
