@@ -132,7 +132,13 @@ enum SeriesForms {
       }
     }
     if let table = call[first].table ?? call[second].table {
-      return try tables(call, first, second, like: NonKeyColumns(table), body)
+      let values = NonKeyColumns(table)
+      return try call.replacing { _, argument in
+        guard let table = argument.table, table.waitsForWriters else { return nil }
+        return .table(Table(values.version(of: table)))
+      } body: {
+        try tables($0, first, second, like: values, body)
+      }
     }
     if call[first].dictionary != nil || call[second].dictionary != nil {
       return try dictionaries(call, first, second, body)

@@ -80,10 +80,11 @@ extension AxisRule {
 
   private func applyToTable(_ table: Table, _ builtin: Builtin, _ call: borrowing Call) throws -> Cell {
     let values = NonKeyColumns(table, passesKeys: self != .aggregate)
+    let tables: [TableSnapshot?] = (0..<call.count).map { call[$0].table.map(values.version) }
     let results = try values.map { index, column in
-      let result = try call.replacing { place, argument in
+      let result = try call.replacing { place, _ in
         if place == 0 { return .vector(column) }
-        guard isElementwise, let others = argument.table?.snapshot.columns else { return nil }
+        guard isElementwise, let others = tables[place]?.columns else { return nil }
         guard others.count == values.snapshot.columns.count else {
           throw KernelError.shape("\(call.name): the tables differ in shape")
         }

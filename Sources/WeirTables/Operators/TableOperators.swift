@@ -4,15 +4,15 @@ enum TableOperators {
     guard let table = left.table ?? right.table else { throw KernelError.type("`\(operation.spelling)` needs a table") }
     let values = NonKeyColumns(table)
     let shape = values.snapshot
-    let other = right.table?.snapshot
+    let other = right.table.map(values.version)
     if let other, left.table != nil, other.columns.count != shape.columns.count || other.rowCount != shape.rowCount {
       throw KernelError.shape(
         "`\(operation.spelling)` needs tables of one shape, got \(shape.rowCount) x \(shape.columns.count) and \(other.rowCount) x \(other.columns.count)"
       )
     }
     let result = try values.map { index, _ in
-      var first = try column(left, index)
-      var second = try column(right, index)
+      var first = try column(left, index, left.table == nil ? nil : shape)
+      var second = try column(right, index, other)
       // The sum of two times is no time.
       if case .add = operation, first.elementType.isTemporal, first.elementType == second.elementType {
         let type: ElementType = first.elementType.storage == .int64 ? .long : .int
@@ -27,8 +27,8 @@ enum TableOperators {
   }
 
   /// A tuple beside a table has one element per column.
-  private static func column(_ cell: borrowing Cell, _ index: Int) throws -> Cell {
-    if let table = cell.table { return .vector(table.snapshot.columns[index]) }
+  private static func column(_ cell: borrowing Cell, _ index: Int, _ table: TableSnapshot?) throws -> Cell {
+    if let table { return .vector(table.columns[index]) }
     if let tuple = cell.tuple, index < tuple.count { return tuple.cell(at: index) }
     return cell.copy()
   }

@@ -8,6 +8,7 @@ package struct NonKeyColumns {
   package let indices: [Int]
   private let key: TableKey?
   private let kind: TableKind
+  private let source: ObjectIdentifier
 
   /// - Parameter passesKeys: false for a function such as an aggregate, whose result has other rows.
   package init(_ table: Table, passesKeys: Bool = true) {
@@ -15,7 +16,13 @@ package struct NonKeyColumns {
     let key = passesKeys && table.kind.overwrites ? snapshot.key.map { TableKey($0.columns) } : nil
     indices = snapshot.names.indices.filter { key?.contains(snapshot.names[$0]) != true }
     kind = table.kind.isIndexed ? .indexed : .keyed
+    source = ObjectIdentifier(table)
     (self.snapshot, self.key) = (snapshot, key)
+  }
+
+  /// The rows of another argument of the same call. A table that is given twice is read once.
+  package func version(of table: Table) -> TableSnapshot {
+    ObjectIdentifier(table) == source ? snapshot : table.snapshot
   }
 
   package var hasKey: Bool { key != nil }
