@@ -5,7 +5,7 @@ from collections import Counter
 import pytest
 
 import running
-from sessions.plans import OPERATIONS
+from sessions.plans import OPERATIONS, TABLES
 from sessions.runners import ServedHistory, SimulatedHistory
 
 
@@ -13,23 +13,26 @@ from sessions.runners import ServedHistory, SimulatedHistory
     ("runner", "count"), [(SimulatedHistory, 150), (ServedHistory, 30)], ids=["simulated", "served"]
 )
 def test_sessions_are_isolated(runner, count, capsys):
-    operations, kinds, failed, shown = Counter(), Counter(), {}, {}
+    operations, kinds, failed, shown = Counter(), Counter(), [], {}
     for seed in running.seeds(count):
         history = runner(seed)
         try:
             history.check()
         except running.Mismatch as error:
-            failed[seed] = error.kind
+            tables = "+".join(kind.name for kind in history.plan.kinds)
+            failed.append(f"seed {seed} on {tables}: {' '.join(str(error).split())[:300]}")
             shown.setdefault(error.kind, f"{history}\n{error}")
             if len(shown) >= running.FAILURES_SHOWN:
                 break
         kinds.update(kind.name for kind in history.plan.kinds)
         operations.update(each.name for each in history.done if each.result is not None)
         operations["cancel"] += sum(each.cancel_after is not None and bool(each.error) for each in history.done)
-    assert not failed, "\n\n".join([f"{len(failed)} histories fail: {failed}", *shown.values()])
+    if failed:
+        summary = "\n".join([f"{len(failed)} histories fail:", *failed])
+        pytest.fail("\n\n".join([*shown.values(), summary]), pytrace=False)
     with capsys.disabled():
         print(f"\n{runner.__name__}: tables {dict(kinds)}\noperations that took effect: {dict(operations)}")
-    if len(running.seeds(count)) >= 150 and not running.SWITCHED_OFF:
+    if len(running.seeds(count)) >= 150 and not running.SWITCHED_OFF and not TABLES:
         assert [name for name in OPERATIONS if not operations[name]] == []
 
 

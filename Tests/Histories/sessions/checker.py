@@ -12,7 +12,7 @@ from collections import Counter, defaultdict
 
 from running import Mismatch
 
-from .kinds import FIRST_BATCHES, Kind
+from .kinds import FIRST_BATCHES, POISON, Kind
 from .plans import REMOVALS, Operation
 
 ABSENT = None
@@ -44,6 +44,8 @@ def batches(result: str, kind: Kind, copies: int, reader: str) -> dict[int, int]
         batch, value = row.split(":")
         values[int(batch)].append(int(value or -1))
     for batch, own in values.items():
+        if max(own) >= POISON:
+            raise Mismatch("uncommitted rows", f"{reader} reads a value of batch {batch} that is rolled back")
         if len(own) != kind.size * copies or len(set(own)) > 1 or own[0] < 0:
             raise Mismatch("half a batch", f"{reader} reads batch {batch} as {own}")
     return {batch: own[0] for batch, own in values.items()}

@@ -40,6 +40,7 @@ UPDATES = {
     "plain": "update {t} set v = v + {n} where batch = {k}",
     "join": "t = {t}; u = table([{k}] as batch); update t set v = v + {n} from ej(t, u, `batch)",
     "subquery": "update {t} set v = (select max(v) from {t} where batch = {k}) + {n} where batch = {k}",
+    "slow": "update {t} set v = v + call(def(n) { sleep(2); return n }, {n}) where batch = {k}",
 }
 DELETES = {
     "plain": "delete from {t} where batch = {k}",
@@ -130,6 +131,11 @@ class Stored(Kind):
         }
         super().__init__(name, table, ensure, operations, open=ensure, statements=statements, ensure=ensure)
         self.fails_fast = atomic == "TRANS"
+
+    def put(self, batch, chance):
+        if chance.random() < 0.3:
+            return f"upsert!({self.table}, {rows_of(batch, self.size)}, keyColNames=`part`id)"
+        return super().put(batch, chance)
 
     def start(self):
         return super().start() + f'\nsaved = backupDB("files/{self.name}-first", {self.path})'

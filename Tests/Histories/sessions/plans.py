@@ -1,5 +1,6 @@
 """Draws the operations of each session from a seed. No sequence is given: only single operations and their weights."""
 
+import os
 import random
 import re
 from dataclasses import dataclass, field
@@ -11,6 +12,8 @@ from .kinds import FIRST_BATCHES, KINDS, POISON, Kind, Replicated, rows_of, show
 OPERATIONS = sorted({"put", "read", "cancel", *(name for kind in KINDS for name in kind.operations)})
 REMOVALS = ("drop_table", "rename", "drop_database")
 """The operations after which the table is missing, until their session makes it again."""
+TABLES = frozenset(filter(None, os.environ.get("WEIR_HISTORY_TABLES", "").split(",")))
+"""The only kinds of table to use; empty for all."""
 
 
 @dataclass
@@ -82,6 +85,7 @@ class Plan:
     def __post_init__(self):
         chance = random.Random(f"sessions {self.seed}")
         kinds = [kind for kind in KINDS if kind.name not in running.SWITCHED_OFF]
+        kinds = [kind for kind in kinds if kind.name in TABLES or not TABLES]
         self.kinds = chance.sample(kinds, min(len(kinds), chance.choice([1, 1, 2])))
         self.subscriptions = {f"heard{kind.name}": kind for kind in self.kinds if kind.topic}
         weights = {
@@ -123,12 +127,12 @@ class Plan:
         amount, table, unique = chance.randint(1, 1000), kind.table, f"n{self.count}"
 
         def statement(forms, amount=amount):
-            return chance.choice(list(forms.values())).replace("{k}", str(batch)).replace("{n}", str(amount))
+            return forms[_form(forms, "write", chance)].replace("{k}", str(batch)).replace("{n}", str(amount))
 
         pause = chance.choice(["", "", "sleep(1); "])
         match name:
             case "read":
-                return [_read(kind, chance.choice(list(kind.reads)))]
+                return [_read(kind, _form(kind.reads, "read", chance))]
             case "put" | "roll_back_other":
                 self.last_batch += 1
                 body = kind.put(self.last_batch, chance)
@@ -173,6 +177,11 @@ class Plan:
         if name in REMOVALS:
             return [change(body, "clear"), Operation("ensure", kind, kind.ensure)]
         return [change(body, {"truncate": "clear", "restore": "reset"}.get(name, "none"))]
+
+
+def _form(forms: dict, access: str, chance: random.Random) -> str:
+    """Draws a form of a statement. `join_read` and its like switch one off, unless no other is left."""
+    return chance.choice([form for form in forms if f"{form}_{access}" not in running.SWITCHED_OFF] or list(forms))
 
 
 def _read(kind: Kind, form: str) -> Operation:

@@ -167,7 +167,7 @@ class Client:
     def require(self, script: str) -> str:
         result, error = self.run(script)
         if error:
-            raise Mismatch("script", f"{script}: {error}")
+            raise Mismatch("script", f"{error} in {script}")
         return result
 
     def _read(self, count: int) -> bytes:
