@@ -237,7 +237,7 @@ private struct IntervalBounds {
     self.query = query
     self.type = type
     column = call.expression("X").map(query.binder.key)
-    for condition in query.statement.conditions { try read(condition) }
+    for condition in query.plan.appliedConditions + query.statement.conditions { try read(condition) }
   }
 
   private mutating func read(_ condition: Expression) throws {

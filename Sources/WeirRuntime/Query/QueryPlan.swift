@@ -64,7 +64,13 @@ package final class QueryPlan {
     if statement.grouping.first?.kind == .group { (statement.top, statement.limit) = (nil, nil) }
   }
   /// For rows that the conditions have left already.
-  private(set) lazy var ofFilteredRows = QueryPlan(self) { $0.conditions = [] }
+  private(set) lazy var ofFilteredRows: QueryPlan = {
+    let plan = QueryPlan(self) { $0.conditions = [] }
+    plan.appliedConditions = appliedConditions + statement.conditions
+    return plan
+  }()
+  /// The conditions that the rows have passed before this plan runs. They still bound the windows of `interval`.
+  private(set) var appliedConditions: [Expression] = []
 
   private let types: [ElementType]
   private let hidden: Set<Int>
