@@ -114,7 +114,10 @@ final class CallNode: Node {
   /// The call as a table of a statement. A built-in that finds a table by its name, such as `loadTable`, gives the
   /// statement the same table each time.
   func table(in statement: StatementScope, _ frame: Frame) throws -> Cell {
-    guard function is BuiltinFunction, mutable.isEmpty, !fuses else { return try eval(frame) }
+    // The values of the arguments have to determine the table.
+    guard let builtin = function as? BuiltinFunction, !builtin.declaration.wantsArgumentNames,
+      !builtin.declaration.callsArguments, mutable.isEmpty, !fuses
+    else { return try eval(frame) }
     let values = ArgumentList(capacity: arguments.count)
     do {
       for index in 0..<arguments.count { values.push(try arguments[index].eval(frame)) }
