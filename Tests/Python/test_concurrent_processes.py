@@ -62,6 +62,28 @@ def test_a_crash_names_the_statement_without_its_text(tmp_path, number):
     assert errors == f"weir {version}: internal error (signal {number:d}) in the statement at feed.dos:3:10\n"
 
 
+LISTINGS = """
+def churn() {
+  for (i in 1..30) {
+    renameTable(database("dfs://a"), `t, `u); renameTable(database("dfs://a"), `u, `t)
+    database("dfs://b", VALUE, 1 2).createPartitionedTable(table(1 as day), `t, `day); dropDatabase("dfs://b")
+  }
+}
+job = submitJob("churn", "", churn)
+do {
+  r = (existsTable("dfs://b", `t), existsPartition("dfs://b/1", `t), exists("dfs://a/1"), listTables("dfs://a"))
+  r = (getClusterDFSTables(), getAllDBs(), getTabletsMeta())
+} while (isNull(getJobStatus(job).endTime[0]))
+getJobReturn(job, true)
+"""
+
+
+@pytest.mark.parametrize("seed", [1, 2, 3])
+def test_listings_do_not_fail_beside_drops_and_renames(tmp_path, monkeypatch, seed):
+    monkeypatch.setenv("WEIR_INTERLEAVE", "1")
+    assert start(tmp_path, f"--simulate={seed}", "-c", TABLE + LISTINGS).communicate(timeout=60) == ("", "")
+
+
 def test_a_stopping_server_does_not_blame_the_password(server):
     def write():
         statuses, link = set(), http.client.HTTPConnection("127.0.0.1", server.rest_port, timeout=30)

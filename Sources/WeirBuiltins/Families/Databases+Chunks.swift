@@ -108,12 +108,13 @@ private struct ChunkListing {
     let pattern = Array(try call.string(0, default: "*").utf8)
     let databases = call.session.databases
     var rows: [(path: String, listing: PartitionListing)] = []
-    for directory in try databases.directories() {
-      let database = try databases.database(directory)
-      for name in database.tableNames where table == nil || table == name {
-        for listing in try databases.table(name, in: database).listing(withBytes: withBytes) {
-          let path = database.chunkPath + (listing.path.isEmpty ? "" : "/" + listing.path)
-          if ChunkListing.matches(Array(path.utf8)[...], pattern[...]) { rows.append((path, listing)) }
+    try databases.listing {
+      for database in try databases.all() {
+        for name in database.tableNames where table == nil || table == name {
+          for listing in try databases.table(name, in: database).listing(withBytes: withBytes) {
+            let path = database.chunkPath + (listing.path.isEmpty ? "" : "/" + listing.path)
+            if ChunkListing.matches(Array(path.utf8)[...], pattern[...]) { rows.append((path, listing)) }
+          }
         }
       }
     }

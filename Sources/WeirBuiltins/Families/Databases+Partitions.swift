@@ -21,25 +21,27 @@ extension StandardCatalog {
       .vector(try StringVector(try call.session.databases.directories()))
     },
     Builtin("getClusterDFSTables([includeSysTable])", aliases: ["getDFSTables"]) { call in
-      let databases = call.session.databases
-      return .vector(try StringVector(try databases.directories().flatMap { tablePaths(try databases.database($0)) }))
+      .vector(try StringVector(try call.session.databases.all().flatMap(tablePaths)))
     },
     Builtin("listTables(dbUrl)") { call in
       let database = try DatabasePaths.database(call, 0)
-      let tables = try database.tableNames.map { try call.session.databases.table($0, in: database) }
+      let databases = call.session.databases
+      let tables: [(name: String, number: Int)] = try databases.listing {
+        try database.tableNames.map { ($0, try databases.table($0, in: database).number) }
+      }
       return .table(
         try Table(
           names: ["tableName", "physicalIndex"],
           columns: [
-            try StringVector(database.tableNames), try StringVector(tables.map { String($0.number) }),
+            try StringVector(tables.map(\.name)), try StringVector(tables.map { String($0.number) }),
           ]))
     },
     Builtin("getAllDBs()") { call in
       let databases = call.session.databases
       let result = try DictionaryObject(keyType: .string, valueType: .any)
-      for directory in try databases.directories() {
-        let names = try databases.database(directory).tableNames
-        try result.set(.string(String(directory.dropFirst("dfs://".count))), .vector(try StringVector(names)))
+      for database in try databases.all() {
+        let name = String(database.directory.dropFirst("dfs://".count))
+        try result.set(.string(name), .vector(try StringVector(database.tableNames)))
       }
       return .dictionary(result)
     },

@@ -40,12 +40,15 @@ extension StandardCatalog {
       return .bool(database.tableNames.contains(try call.string(1)))
     },
     Builtin("existsPartition(partitionUrl, [tableName])") { call in
-      guard let (database, path) = try DatabasePaths.split(try call.string(0), call), !path.isEmpty, call.has(1),
-        !call[1].isVoid
-      else { return .bool(false) }
-      let name = try call.string(1)
-      guard database.tableNames.contains(name) else { return .bool(false) }
-      return .bool(try call.session.databases.table(name, in: database).hasPartition(path))
+      let databases = call.session.databases
+      let exists: Bool = try databases.listing {
+        guard let (database, path) = try DatabasePaths.split(try call.string(0), call), !path.isEmpty, call.has(1),
+          !call[1].isVoid
+        else { return false }
+        let name = try call.string(1)
+        return try database.tableNames.contains(name) && databases.table(name, in: database).hasPartition(path)
+      }
+      return .bool(exists)
     },
     Builtin("getTables(dbHandle)") { call in
       .vector(try StringVector(try DatabasePaths.database(call, 0).tableNames))
@@ -87,9 +90,12 @@ package enum DatabasePaths {
   /// Whether a path names a file, a directory, a database under `dfs://`, or a partition of it with rows.
   static func exists(_ text: String, _ call: borrowing Call) throws -> Bool {
     guard text.hasPrefix("dfs://") else { return try call.session.host.disk.exists(text) }
-    guard let (database, path) = try split(text, call) else { return false }
     let databases = call.session.databases
-    return try path.isEmpty || database.tableNames.contains { try databases.table($0, in: database).hasPartition(path) }
+    return try databases.listing {
+      guard let (database, path) = try split(text, call) else { return false }
+      if path.isEmpty { return true }
+      return try database.tableNames.contains { try databases.table($0, in: database).hasPartition(path) }
+    }
   }
 
   /// Splits a path into the database and the path of a partition; nil when there is no such database.
@@ -100,8 +106,8 @@ package enum DatabasePaths {
     while words.count >= 3 || !text.hasPrefix("dfs://") && !words.isEmpty {
       let directory = words.joined(separator: "/")
       if directory.isEmpty || directory == "dfs://" { return nil }
-      if try databases.exists(directory) {
-        return (try databases.database(directory), rest.filter { !$0.isEmpty }.joined(separator: "/"))
+      if let database = try databases.existing(directory) {
+        return (database, rest.filter { !$0.isEmpty }.joined(separator: "/"))
       }
       rest.insert(words.removeLast(), at: 0)
     }

@@ -143,7 +143,9 @@ struct SessionInspection: Inspection {
     }
   }
 
-  func databases() throws -> [DatabaseEntry] { try partitionedDatabases() + timeSeriesDatabases() }
+  func databases() throws -> [DatabaseEntry] {
+    try session.databases.listing(partitionedDatabases) + timeSeriesDatabases()
+  }
 
   private func partitionedDatabases() throws -> [DatabaseEntry] {
     let databases = session.databases

@@ -74,8 +74,8 @@ extension DatabaseBackup {
         }
       }
     }
-    if try databases.exists(target) {
-      try fill(try databases.database(target))
+    if let database = try databases.existing(target) {
+      try fill(database)
     } else {
       let state = try stateForNewDatabase(lists.first?.origin)
       _ = try databases.make(

@@ -81,6 +81,18 @@ package final class DatabaseCatalog: Sendable {
     try lock.withLock { try isThere(try locate(directory)) }
   }
 
+  /// Runs `body` while no database or table is dropped or renamed, so that it can open those that it lists.
+  /// - Precondition: `body` changes nothing, and takes no lock of the `LockManager`.
+  package func listing<Value>(_ body: () throws -> Value) throws -> Value { try lock.withLock { try body() } }
+
+  /// The databases of the home at one instant.
+  package func all() throws -> [Database] { try listing { try directories().map { try database($0) } } }
+
+  /// As `database`, but nil if there is none.
+  package func existing(_ directory: String) throws -> Database? {
+    try listing { try exists(directory) ? try database(directory) : nil }
+  }
+
   private func isThere(_ place: DatabasePlace) throws -> Bool {
     if place.isInHome {
       guard try home.exists() else { return false }
@@ -281,8 +293,7 @@ package final class DatabaseCatalog: Sendable {
   /// Drops a database durably, after its writers have finished. Its files are deleted when their last readers end.
   package func drop(_ directory: String, ifExists: Bool = false) throws {
     var isDone = false
-    while !isDone, let database = try lock.withLock({ try ifExists && !exists(directory) ? nil : database(directory) })
-    {
+    while !isDone, let database = try ifExists ? existing(directory) : database(directory) {
       try AccessGate.require(.drop, to: database.secured())
       try database.requireWritable()
       try home.locks.hold(LockClaims(exclusive: [database.resource]), .limited, in: database.chunkPath) {
@@ -428,9 +439,11 @@ package final class DatabaseCatalog: Sendable {
       let table = try table(name, in: database)
       guard database.tableNumber(newName) == nil else { throw DatabaseCatalog.taken(newName, database) }
       try database.holding(tables: [table]) {
-        try database.change { state in
-          state.tables[name] = nil
-          state.tables[newName] = table.number
+        try lock.withLock {
+          try database.change { state in
+            state.tables[name] = nil
+            state.tables[newName] = table.number
+          }
         }
         try afterCommit { try AccessGate.noteRenaming(of: database.secured(table: name), to: table.secured) }
       }
