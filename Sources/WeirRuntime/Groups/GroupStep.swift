@@ -57,6 +57,17 @@ final class GroupStep {
 
   /// Whether it has a part that the rows of a group do not give.
   var hasKnownPart: Bool { parts.contains { $0.role?.aggregate == nil } }
+
+  /// Whether it is a key, a variable, a subquery, or a plain call of a function that is declared as an aggregate.
+  fileprivate func isPlainOperand(_ binder: QueryBinder) -> Bool {
+    switch (role, rest.kind) {
+    case (.aggregate?, _):
+      PlainCall(value.expression.withoutFilter.call).flatMap { binder.lowerer.function(named: $0.name) }?.isAggregate
+        == true
+    case (_?, _), (nil, .name), (nil, .select): true
+    default: false
+    }
+  }
 }
 
 // Derives the methods of steps from the declared properties of their functions.
@@ -65,12 +76,30 @@ extension ItemAnalysis {
   func deriveItems(_ query: QueryExecution) throws {
     while let item = pendingItems.first {
       if item.role == nil, item.method == nil {
-        let combination = try combination(of: item, query.binder)
+        var combination = try combination(of: item, query.binder)
+        if query.plan.grouping?.kind != .context, try hasLogicalOperator(item.rest, query.binder),
+          combination?.operands.allSatisfy({ $0.isPlainOperand(query.binder) }) == false
+        {
+          // The left side of `and` may decide for its group, and keep the right side from failing.
+          combination = nil
+        }
         for operand in combination?.operands ?? [] where operand.role == nil { _ = try method(of: operand, query) }
         item.method = try combination.map { .combination($0) } ?? method(of: item, query)
       }
       pendingItems.removeFirst()
     }
+  }
+
+  /// Whether `and` or `or` is among the elementwise operations at the top of an expression.
+  @inline(never)
+  private func hasLogicalOperator(_ rest: Expression, _ binder: QueryBinder) throws -> Bool {
+    var isFound = false
+    _ = try TreeRewriter { part in
+      guard binder.isElementwiseOperation(part) else { return part }
+      if case .binary(let operation, _, _) = part.kind, [.and, .or].contains(operation.level) { isFound = true }
+      return nil
+    }.rewrite(rest)
+    return isFound
   }
 
   /// The step that computes a part from its arguments; any other step is its own.
