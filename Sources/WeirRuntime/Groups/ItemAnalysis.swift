@@ -19,6 +19,16 @@ final class ItemAnalysis {
     var readsOnlyKeys: (Expression) throws -> Bool = { _ in false }
   }
 
+  /// The operations that lie around an expression within its item.
+  private enum Position {
+    /// Only elementwise ones, which compute all their operands for all groups.
+    case top
+    /// Only row-wise ones, which may have branches. Here too, a key is one value for its group.
+    case rowwise
+    /// Another function, which gets the key of each row.
+    case inner
+  }
+
   /// The parts of all items, by the number in their placeholder.
   private(set) var parts: [GroupStep] = []
   /// The items whose steps are not derived yet.
@@ -34,7 +44,7 @@ final class ItemAnalysis {
   init(sharesSteps: Bool = Shortcut.sharedExpressions.isOn) { self.sharesSteps = sharesSteps }
 
   func split(_ value: PlannedExpression, _ binder: QueryBinder, known: Known = Known()) throws -> GroupStep {
-    let rest = try rest(of: value.expression, binder, known, isOuter: true)
+    let rest = try rest(of: value.expression, binder, known, at: .top)
     let item = try part(at: rest) ?? GroupStep(value, rest: rest, parts: parts(in: rest))
     pendingItems.append(item)
     return item
@@ -43,7 +53,7 @@ final class ItemAnalysis {
   /// The call of an aggregate with placeholders for the aggregates within its arguments.
   func splitArguments(of part: GroupStep, _ binder: QueryBinder) throws -> GroupStep {
     func inner(_ operand: Expression) throws -> Expression {
-      try self.rest(of: operand, binder, Known(), isOuter: false)
+      try self.rest(of: operand, binder, Known(), at: .inner)
     }
     let (call, condition) = part.value.expression.withoutFilter
     var rest = try call.replacingOperands(by: inner)
@@ -52,16 +62,14 @@ final class ItemAnalysis {
   }
 
   /// The expression with placeholders for its parts.
-  /// - Parameter isOuter: whether only row-wise operations lie around it. Only there a key is one value for its group:
-  ///   any other function gets the key of each row.
   @inline(never)
   private func rest(
-    of expression: Expression, _ binder: QueryBinder, _ known: Known, isOuter: Bool
+    of expression: Expression, _ binder: QueryBinder, _ known: Known, at position: Position
   ) throws -> Expression {
     guard !expression.isLiteral else { return expression }
     try NestingLimit.checkStack()
     let value = PlannedExpression(expression)
-    if isOuter, let role = try known.role(value), role.isKey || !binder.isAggregate(expression) {
+    if position != .inner, let role = try known.role(value), role.isKey || !binder.isAggregate(expression) {
       return placeholder(of: GroupStep(value, role: role), key: nil)
     }
     if try isPart(aggregate: expression, binder) {
@@ -72,14 +80,34 @@ final class ItemAnalysis {
       }
       return placeholder(of: GroupStep(value, role: .aggregate(AggregateCall(expression, binder))), key: key)
     }
-    if isOuter, !binder.isElementwiseOperation(expression),
-      try PlainCall.isGrouping(expression) || known.readsOnlyKeys(expression) && !namesResult(expression, binder, known)
-    {
+    let isElementwise = binder.isElementwiseOperation(expression)
+    if position != .inner, !isElementwise, try isOfKeys(value, binder, known, at: position) {
       return placeholder(of: GroupStep(value, role: .ofKeys), key: nil)
     }
     guard !expression.hasOwnRows, binder.column(expression) == nil else { return expression }
-    let staysOuter = isOuter && binder.isRowwiseOperation(expression)
-    return try expression.replacingOperands { try rest(of: $0, binder, known, isOuter: staysOuter) }
+    let rowOperands = position == .inner ? 0..<0 : binder.rowOperands(of: expression)
+    var index = 0
+    return try expression.replacingOperands { operand in
+      defer { index += 1 }
+      let own: Position = !rowOperands.contains(index) ? .inner : isElementwise ? position : .rowwise
+      return try rest(of: operand, binder, known, at: own)
+    }
+  }
+
+  /// Whether the keys of a group give the value of an expression.
+  private func isOfKeys(
+    _ value: PlannedExpression, _ binder: QueryBinder, _ known: Known, at position: Position
+  ) throws -> Bool {
+    guard !PlainCall.isGrouping(value.expression) else { return true }
+    guard try known.readsOnlyKeys(value.expression), try !namesResult(value.expression, binder, known),
+      position == .top || value.properties(binder).isRowwise
+    else { return false }
+    var aggregatesRows = false
+    _ = try TreeRewriter { part in
+      if binder.isAggregate(part), ExpressionProperties(part, binder).readsColumns { aggregatesRows = true }
+      return part.hasOwnRows ? part : nil
+    }.rewrite(value.expression)
+    return !aggregatesRows
   }
 
   /// Whether an expression names a key or a column of the result that the source does not have.
@@ -208,9 +236,10 @@ extension QueryBinder {
     }
   }
 
-  fileprivate func isRowwiseOperation(_ expression: Expression) -> Bool {
-    guard let call = WrittenCall(expression) else { return expression.rowOperands != nil }
-    return (function(calledBy: call) as? BuiltinFunction)?.declaration.rowArguments(of: call.arguments.count) != nil
+  /// The indices of the operands that an operation takes row by row. `in` takes its list as a whole.
+  fileprivate func rowOperands(of expression: Expression) -> Range<Int> {
+    guard let call = WrittenCall(expression) else { return 0..<(expression.rowOperands?.rows.count ?? 0) }
+    return (function(calledBy: call) as? BuiltinFunction)?.declaration.rowArguments(of: call.arguments.count) ?? 0..<0
   }
 
   private func function(calledBy call: WrittenCall) -> Function? {

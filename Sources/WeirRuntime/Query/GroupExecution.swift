@@ -235,7 +235,8 @@ final class GroupExecution {
       if let places = try groupingArguments(part) { return .integer(missingKeys(places), at: part.span) }
       return place(ofKey: part).map { Expression(.quotedColumn(names[$0]), span: part.span) }
     }
-    let columns = query.plan.columns.replaced(by: names, like: plan.keys.map { query.binder.column($0.value.expression) })
+    let sources = plan.keys.map { query.binder.column($0.value.expression) }
+    let columns = query.plan.columns.replaced(by: names, like: sources)
     let binder = QueryBinder(session: query.session, scope: query.plan.scope, columns: columns)
     let bound = try binder.bind(try rewriter.rewrite(expression.expression))
     let cells = ArgumentList(capacity: keys.count)
