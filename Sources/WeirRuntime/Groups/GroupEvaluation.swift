@@ -77,7 +77,7 @@ final class GroupEvaluation {
     guard let call = part.role?.aggregate else { return try ownValues(part) }
     if let merged { return merged.aggregates[part.value.key(query.binder)] }
     if isOuter, let column = try ownValues(part) { return column }
-    guard let groups, Shortcut.groupedEvaluation.isOn || call.alignsVectors(query.frame) else { return nil }
+    guard let groups, try call.takesKernel(groups) else { return nil }
     if call.isRowCount { return try groups.sizes() }
     guard groups.hasRowsOfSource else { return try call.values(ofSorted: groups) }
     return try groups.kernelValues(call).map(groups.inOrderOfGroups)

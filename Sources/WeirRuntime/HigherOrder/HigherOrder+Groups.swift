@@ -110,9 +110,8 @@ extension HigherOrder {
   private static func kernelValues(
     _ function: Function, _ source: ArgumentRows, _ keys: [Vector], _ session: SessionContext
   ) throws -> (firstRows: [Int], values: Vector)? {
-    guard Shortcut.groupedEvaluation.isOn, let kernel = (function as? BuiltinFunction)?.declaration.grouped,
-      let columns = source.columns,
-      source.rowCount > 0
+    guard let declaration = (function as? BuiltinFunction)?.declaration, let kernel = declaration.grouped,
+      let columns = source.columns, source.rowCount > 0, declaration.takesKernel(for: columns)
     else { return nil }
     let grouping = try RowGrouping.make(keys: keys, threads: session.host.threads)
     guard let values = try kernel(columns, grouping), values.count == grouping.groupCount else { return nil }

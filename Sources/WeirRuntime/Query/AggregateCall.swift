@@ -66,6 +66,12 @@ struct AggregateCall {
     checks.contains { (try? $0.vectors(frame))?.isEmpty == false }
   }
 
+  /// Whether the execution mode lets the call run for all groups at once.
+  func takesKernel(_ groups: QueryGroups) throws -> Bool {
+    guard let declaration = kernel?.function.declaration else { return Shortcut.groupedEvaluation.isOn }
+    return try declaration.takesKernel(for: try arguments(groups) ?? []) || alignsVectors(groups.query.frame)
+  }
+
   /// The arguments of the kernel for all rows; nil when the call has to be evaluated group by group.
   fileprivate func arguments(_ groups: QueryGroups) throws -> [Vector]? {
     guard let kernel, try !isHidden(groups.query.frame),

@@ -192,9 +192,8 @@ final class OverNode: Node {
     _ function: Function, _ arguments: [Vector?], _ rows: WindowPartitions, _ frame: Frame, _ count: Int
   ) throws -> Vector? {
     let columns = arguments.compactMap { $0 }
-    guard Shortcut.groupedEvaluation.isOn, let kernel = (function as? BuiltinFunction)?.declaration.windowed,
-      !columns.isEmpty,
-      columns.count == arguments.count
+    guard let declaration = (function as? BuiltinFunction)?.declaration, let kernel = declaration.windowed,
+      !columns.isEmpty, columns.count == arguments.count, declaration.takesKernel(for: columns)
     else { return nil }
     let frames = try WindowFrames(frameClause, rows, frame)
     let (threads, batches) = (frame.session.host.threads, rows.batches)

@@ -104,7 +104,7 @@ struct WindowJoinExecution {
   private func kernelValues(
     _ item: PlannedItem, _ query: QueryExecution, _ arranged: SelectedRows, _ windows: WindowJoin
   ) throws -> Vector? {
-    guard Shortcut.groupedEvaluation.isOn, item.column == nil, let call = PlainCall(item.value.expression),
+    guard item.column == nil, let call = PlainCall(item.value.expression),
       let builtin = query.binder.lowerer.function(named: call.name) as? BuiltinFunction,
       let kernel = builtin.declaration.windowed, call.arguments.allSatisfy(query.binder.isElementwise)
     else { return nil }
@@ -117,6 +117,7 @@ struct WindowJoinExecution {
       else { return nil }
       columns.append(column)
     }
+    guard builtin.declaration.takesKernel(for: columns) else { return nil }
     try query.session.checkCancellation()
     do {
       return try kernel(
