@@ -144,7 +144,9 @@ extension Vector {
   /// - Parameter kernel: gives an element for each string.
   /// - Returns: nil where that saves nothing, or the kernel refuses a string: then the rows decide the error.
   package final func mappingDictionary(_ threads: any Threads, _ kernel: (Vector) throws -> Vector) throws -> Vector? {
-    guard storage == .string, let encoded = try encoded(searches: false, threads) else { return nil }
+    guard storage == .string, Shortcut.blocks.isOn, let encoded = try encoded(searches: false, threads) else {
+      return nil
+    }
     do { return try kernel(encoded.values).gather(codes: encoded.codes) } catch let error as KernelError
       where error.kind != .interrupted && error.kind != .memory
     {
