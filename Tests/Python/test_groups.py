@@ -58,6 +58,8 @@ AT_ONCE = [
     "string(count(distinct k % 3))",
     "string(sum(x) filter (where k > 9))",
     "max(x) between 3 and 15",
+    "ifValid(max(x), 0.0)",
+    "sum(ifNull(k, max(k)))",
     # These give a vector of one element.
     "rowSum(max(x), min(k))",
     "round(rowAvg(max(x), 2) / count(*), 2)",

@@ -24,8 +24,10 @@ extension StandardCatalog {
       let includesNull = try call.bool(1, default: false)
       return try NullTests.numbers(call) { value in !value.isFinite || includesNull && value.isNull }
     },
-    Builtin("ifNull(X, Y)", rowwiseFrom: 1) { call in try NullTests.choose(call, fromSecondWhereNull: false) }.usingScalars(.own),
-    Builtin("ifValid(X, Y)", rowwiseFrom: 1) { call in try NullTests.choose(call, fromSecondWhereNull: true) }.usingScalars(.own),
+    Builtin("ifNull(X, Y)", rowwiseFrom: 1) { call in try NullTests.choose(call, fromSecondWhereNull: false) }
+      .usingScalars(.selection),
+    Builtin("ifValid(X, Y)", rowwiseFrom: 1) { call in try NullTests.choose(call, fromSecondWhereNull: true) }
+      .usingScalars(.selection),
   ]
 
   static let nullFilling: [Builtin] = [

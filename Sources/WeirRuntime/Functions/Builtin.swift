@@ -66,6 +66,8 @@ package enum ScalarUse: Sendable {
   case firstValid
   /// The arguments after the first are parameters, which take other values as scalars than as rows: `round`.
   case parameters
+  /// Scalars give one of the arguments as it is, and rows have the type of the first: `ifNull`.
+  case selection
   /// Scalars give other forms, types or values than rows do: `boxcox`.
   case own
 }

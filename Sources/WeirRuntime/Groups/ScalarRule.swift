@@ -9,6 +9,8 @@ enum ScalarRule {
   case choice(among: [Int], nullCondition: NullCondition)
   /// A scalar that is not null is the result as it is, and a null gives a later operand: `coalesce`.
   case firstValid
+  /// Scalars give one of the operands as it is, and rows have the type of the first: `ifNull`.
+  case selection
   /// A scalar on the left may decide alone, also where the right operand is null: `and`, `or`.
   case logical
   /// Scalars give other forms or types than columns do.
@@ -44,6 +46,7 @@ enum ScalarRule {
       case .asRows: return nil
       case .condition where call.arguments.count == 3: self = .choice(among: [1, 2], nullCondition: .typedNull)
       case .firstValid: self = .firstValid
+      case .selection: self = .selection
       case .parameters where !call.arguments.dropFirst().contains(where: \.isOperand): return nil
       case .condition, .parameters, .own: self = .never
       }
@@ -64,6 +67,7 @@ enum ScalarRule {
     var (possible, certain): ([Int?], [Int?]) = ([], [])
     switch self {
     case .never: return operands.allSatisfy(\.isRows)
+    case .selection: return operands[0].isRows || operands.allSatisfy { $0.type == operands[0].type }
     case .logical: return operands[0].isRows || !operands[1].hasNull && operands[0].type == (.bool, 0)
     case .firstValid:
       if operands.dropLast().allSatisfy(\.isRows) { return true }
