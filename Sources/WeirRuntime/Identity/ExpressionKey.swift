@@ -6,8 +6,8 @@ import WeirTables
 ///     binder.key(of: sum(t.Price * 2)) == binder.key(of: (price * 2).sum())
 ///
 /// A column counts by its index, a function by its identity, an argument by its parameter, a scalar by its type and
-/// bits, and a vector by its elements. Any other value counts by its identity, and any other name by its spelling.
-/// When in doubt, keys differ: that costs time, and never an answer.
+/// bits, and a vector, tuple or set by its elements. Any other value counts by its identity, and any other name by its
+/// spelling. When in doubt, keys differ: that costs time, and never an answer.
 ///
 /// A volatile call has a key too, so that an item can repeat a key of `group by`. Code that computes equal parts once
 /// must ask for the `Stability` itself.
@@ -40,14 +40,27 @@ package struct ExpressionKey: Hashable {
   }
 
   /// The identity of an expression whose names are not resolved yet, and so count as they are written.
-  package init(written expression: Expression) { self.init(expression) { _, _ in nil } }
+  package init(written expression: Expression) {
+    let writer = KeyWriter { _, _ in nil }
+    writer.knowsColumns = false
+    writer.add(expression)
+    self.init(writer)
+  }
 
   package init(column: Int) { self.init(Expression(.star)) { _, _ in .column(column) } }
 
   /// The identity of metacode, whose names count as they are written.
   package init(_ content: Metacode) {
     let writer = KeyWriter { _, _ in nil }
+    writer.knowsColumns = false
     writer.add(content)
+    self.init(writer)
+  }
+
+  /// The identity of metacode in its canonical spelling, in which `a:b` is `pair(a, b)`, and all quotes are alike.
+  init(sourceOf content: Metacode) {
+    let writer = KeyWriter()
+    writer.add(sourceOf: content)
     self.init(writer)
   }
 

@@ -18,8 +18,7 @@ extension KeyWriter {
       add(.unique)
       add(items)
     case .statement(let statement):
-      // A statement that is no query occurs in an expression too rarely to be compared.
-      if let expression = statement.expression { add(expression) } else { addUnique() }
+      if let expression = statement.expression { add(expression) } else { add(sourceOf: metacode) }
     }
   }
 

@@ -1,3 +1,4 @@
+import Synchronization
 import WeirSyntax
 import WeirTables
 
@@ -11,7 +12,7 @@ final class KeyWriter {
     case name, quotedColumn, macroColumn, vector, named, tuple, dictionary, defaultValue, operatorFunction
     case unary, binary, comparisons, pair, conditional, call, methodCall, partial, member, index, template, lambda
     case arrayType, cast, select, inlineTable, metacode, caseWhen, exists, quantified, isNull, between, filtered, over
-    case columnRange, star, starOf
+    case columnRange, star, starOf, members, set
   }
 
   private(set) var bytes: [UInt8] = []
@@ -19,6 +20,8 @@ final class KeyWriter {
   private(set) var objects: [AnyObject] = []
   /// Nil where names and constants count as they are written.
   private var resolve: ExpressionKey.Resolver?
+  /// Whether `resolve` finds the columns.
+  var knowsColumns = true
 
   init(resolve: ExpressionKey.Resolver? = nil) {
     self.resolve = resolve
@@ -189,7 +192,10 @@ final class KeyWriter {
     case .star: add(.star)
     case .starOf(let table): add(.starOf, table)
     case .embedded(let object):
-      if let value = object as? EmbeddedValue { add(value.cell) } else { add(identityOf: object) }
+      guard let value = object as? EmbeddedValue else { return add(identityOf: object) }
+      // A column with the name of the variable may hide the value.
+      if resolve == nil || !knowsColumns, let name = value.variable { add(.word, name) }
+      add(value.cell)
     }
   }
 
@@ -264,10 +270,24 @@ final class KeyWriter {
       for parameter in definition.parameters { add(parameter.isMutable) }
       switch definition.body {
       case .expression(let value): add(value)
-      // Metacode embeds no values in a block, so its source text is all of it.
-      case .block, .none: add(.literal, definition.source.text(definition.span))
+      case .block(let statements):
+        add(.literal)
+        add(statements.count)
+        for statement in statements { add(sourceOf: .statement(statement)) }
+      case .none: add(.absent)
       }
     }
+  }
+
+  /// Code as its canonical source, followed by the embedded values, which the source omits.
+  func add(sourceOf code: Metacode) {
+    let embedded = Mutex<[any AnyObject & Sendable]>([])
+    let printer = TreePrinter(showsShape: true) { object in
+      embedded.withLock { $0.append(object) }
+      return "\u{1}"
+    }
+    add(.literal, printer.content(code))
+    for object in embedded.withLock({ $0 }) { add(Expression(.embedded(object))) }
   }
 
   private func add(_ tag: Tag, _ text: String) {
@@ -337,12 +357,21 @@ final class KeyWriter {
       for index in 0..<elements.count { add(elements.cell(at: index)) }
     case .vector:
       let vector = value.unsafeObject(as: Vector.self)
+      if let tuple = value.tuple, !tuple.isColumnar {
+        add(.members)
+        add(tuple.count)
+        for index in 0..<tuple.count { add(tuple.cell(at: index)) }
+        return
+      }
       guard !vector.storage.isNested else { return add(identityOf: vector) }
       add(.list)
       add(option: vector.type)
       add(vector.scale)
       add(vector.count)
       vectors.append(vector)
+    case .set:
+      add(.set)
+      add(Cell.vector(value.unsafeObject(as: SetObject.self).elements.sharingHeader()))
     case .function: add(value.unsafeObject(as: Function.self))
     default: add(identityOf: value.object)
     }

@@ -7,6 +7,7 @@ extension CodeObject: ContentComparable {
     guard let other = other as? CodeObject, variables.count == other.variables.count else { return false }
     for (name, value) in variables where other.variables[name].map({ $0.isSame(as: value) }) != true { return false }
     return ExpressionKey(content) == ExpressionKey(other.content)
+      || ExpressionKey(sourceOf: content) == ExpressionKey(sourceOf: other.content)
   }
 }
 
@@ -14,7 +15,9 @@ extension CodeObject: ContentComparable {
 extension ScriptFunction: ContentComparable {
   package func hasSameContent(as other: AnyObject) throws -> Bool {
     guard let other = other as? ScriptFunction, name == other.name else { return false }
-    let keys = [definition, other.definition].lazy.map { ExpressionKey(written: Expression(.lambda($0))) }
+    let keys = [definition, other.definition].lazy.map {
+      ExpressionKey(sourceOf: .expression(Expression(.lambda($0))))
+    }
     if code !== other.code, keys[0] != keys[1] { return false }
     return try hasSameCaptures(as: other)
   }
