@@ -4,7 +4,7 @@ import WeirTables
 /// Builds metacode from pieces of metacode and from other values, which are embedded.
 package struct CodeAssembly {
   package private(set) var variables: CapturedVariables = [:]
-  /// The variables of the session that the pieces name.
+  /// The names in the pieces that they have not captured.
   private var sessionNames: Set<String> = []
   private var depth = 0
   private let session: SessionContext
@@ -72,7 +72,8 @@ package struct CodeAssembly {
     depth = max(depth, code.depth)
     var embedded: CapturedVariables = [:]
     for (name, value) in code.variables {
-      if variables[name].map({ !$0.isSame(as: value) }) ?? sessionNames.contains(name) {
+      let other = variables[name] ?? (sessionNames.contains(name) ? sessionValue(name, hiddenBy: value) : nil)
+      if let other, !Self.areSame(other, value) {
         embedded[name] = value
       } else {
         variables[name] = value
@@ -81,18 +82,31 @@ package struct CodeAssembly {
     var collector = NameCollector()
     collector.visit(code.content)
     for name in collector.allNames where code.variables[name] == nil {
-      // The name means a variable of the session, which the variable of another piece would hide.
-      guard session.globals.isDefined(name) else { continue }
       sessionNames.insert(name)
-      if variables[name] != nil, let value = session.globals.value(name) { embedded[name] = EmbeddedValue(value) }
+      guard let other = variables[name], let value = sessionValue(name, hiddenBy: other) else { continue }
+      if !Self.areSame(other, value) { embedded[name] = value }
     }
     guard !embedded.isEmpty else { return code }
     let substitution = NameSubstitution { name, use, span in
       embedded[name.text].map {
         let variable = use == .called ? nil : name.text
-        return Expression(.embedded(EmbeddedValue($0.cell.copy(), name: $0.name, variable: variable)), span: span)
+        // The name of a table qualifies its columns.
+        let shown = $0.cell.table != nil || $0.cell.segmentedTable != nil ? name.text : $0.name
+        return Expression(.embedded(EmbeddedValue($0.cell.copy(), name: shown, variable: variable)), span: span)
       }
     }
     return CodeObject(try substitution.rewriter.rewrite(code.content), depth: code.depth)
+  }
+
+  /// The meaning of a name in the session, if a captured variable would hide it. Only a function hides a function.
+  private func sessionValue(_ name: String, hiddenBy captured: EmbeddedValue) -> EmbeddedValue? {
+    if let value = session.globals.value(name) ?? session.shared.value(name) { return EmbeddedValue(value) }
+    guard captured.cell.function != nil, let function = session.function(named: name) else { return nil }
+    return EmbeddedValue(.function(function))
+  }
+
+  private static func areSame(_ one: EmbeddedValue, _ other: EmbeddedValue) -> Bool {
+    one.isSame(as: other)
+      || ExpressionKey(written: Expression(.embedded(one))) == ExpressionKey(written: Expression(.embedded(other)))
   }
 }

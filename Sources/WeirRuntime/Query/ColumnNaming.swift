@@ -73,6 +73,7 @@ struct ColumnNaming {
     case .quotedColumn(let name): return name
     case .member(_, .name(let name)): return isColumn(name.text) ? name.text : nil
     case .member(_, .string(let name)): return name
+    case .embedded(let value as EmbeddedValue): return value.variable.flatMap { isColumn($0) ? $0 : nil }
     case .tuple(let elements): return elements.lazy.compactMap { $0.flatMap(firstColumn) }.first
     default: return nil
     }
