@@ -31,25 +31,31 @@ struct WindowJoinExecution {
     case .items(let items): return try rows(items, windows, frame, scope)
     case .value(let node):
       // Metacode sees its own variables and those of the session, as it does in `eval`.
-      let code = try MetacodeItems.code(try node.eval(frame), at: node.span, frame.session)
+      let code = withLocalNames(try MetacodeItems.code(try node.eval(frame), at: node.span, frame.session))
       var result = join.left
       _ = try frame.session.run(code, lowered: { _, _ in }) { _, own, ownScope in
-        result = try rows(withLocalVariables(code), windows, own, ownScope)
+        result = try rows(code.items, windows, own, ownScope)
         return .void
       }
       return result
     }
   }
 
-  /// The items of metacode, with the variables of the function around the join for the names that it has not
-  /// captured. `parseExpr` captures none.
-  private func withLocalVariables(_ code: CodeObject) throws -> [SelectItem] {
-    try NameSubstitution { name, _, span in
-      guard code.variables[name.text] == nil, join.right.index(of: name.text) == nil, !name.isQualified,
-        let slot = scope.slot(of: name.text), !frame.locals[slot].isMissing
-      else { return nil }
-      return Expression(.embedded(EmbeddedValue(frame.locals[slot].copy())), span: span)
-    }.rewriter.rewrite(code.items)
+  /// Metacode with the variables and module functions around the join for the names that it has not captured.
+  /// `parseExpr` captures none.
+  private func withLocalNames(_ code: CodeObject) -> CodeObject {
+    var collector = NameCollector()
+    collector.visit(code.content)
+    var variables = code.variables
+    let lowerer = scope.module.map { Lowerer(session: frame.session, module: $0) }
+    for name in collector.allNames where variables[name] == nil {
+      if let slot = scope.slot(of: name), !frame.locals[slot].isMissing {
+        variables[name] = EmbeddedValue(frame.locals[slot].copy())
+      } else if let function = lowerer?.functionOfModules(named: name) {
+        variables[name] = EmbeddedValue(.function(function))
+      }
+    }
+    return CodeObject(code.content, variables: variables)
   }
 
   private func rows(_ items: [SelectItem], _ windows: WindowJoin, _ frame: Frame, _ scope: Scope) throws -> SourceRows {
