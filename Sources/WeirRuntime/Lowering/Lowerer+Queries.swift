@@ -316,7 +316,7 @@ extension Lowerer {
   /// Captures all variables that a closure's queries may need. Which names are columns is known only when the query
   /// runs.
   private func capture(_ collector: NameCollector, _ scope: Scope, at span: SourceSpan) {
-    for name in ExactForm.withVariables(of: collector.names) { _ = variable(name, scope, at: span) }
+    for name in ExactForm.withVariables(of: collector.allNames) { _ = variable(name, scope, at: span) }
   }
 
   private func hasTimeSeriesClause(_ statement: SelectStatement) -> Bool {

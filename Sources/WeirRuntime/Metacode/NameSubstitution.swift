@@ -1,7 +1,7 @@
 import WeirSyntax
 
-/// Puts values in the place of the variables that metacode names, wherever they stand: as operands, as called functions,
-/// and within lambdas.
+/// Puts values in the place of the variables that metacode names, wherever they stand: as operands, as called
+/// functions, and within lambdas.
 ///
 ///     try NameSubstitution { name, _, span in … }.rewriter.rewrite(content)
 struct NameSubstitution {
@@ -10,6 +10,8 @@ struct NameSubstitution {
 
   /// Gives the value of a name; nil to keep the name. A name that is called takes only a function.
   let value: (Name, Use, SourceSpan) throws -> Expression?
+  /// Selects from the names in a lambda those for which `value` is asked.
+  var captures: ([String], FunctionDefinition) -> [String] = { names, _ in names }
   /// Gives the final form of a lambda with values, from the call that makes it and from its definition.
   var closing: (Expression, FunctionDefinition) throws -> Expression = { call, _ in call }
 
@@ -41,7 +43,7 @@ struct NameSubstitution {
   private func closure(_ lambda: Expression, _ definition: FunctionDefinition) throws -> Expression {
     var collector = NameCollector()
     collector.visit(lambda)
-    let names = collector.allNames.subtracting(definition.parameters.map(\.name.text)).sorted()
+    let names = captures(collector.allNames.subtracting(definition.parameters.map(\.name.text)).sorted(), definition)
     let values = try names.compactMap { name in try value(Name(name), .inLambda, lambda.span).map { (name, $0) } }
     guard !values.isEmpty else { return lambda }
     let maker = FunctionDefinition(

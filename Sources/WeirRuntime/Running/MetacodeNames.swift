@@ -22,6 +22,9 @@ struct MetacodeNames {
       return try home.value(of: name, variables, at: span)
     }
     substitution.closing = closed
+    substitution.captures = { names, definition in
+      captures(of: definition, among: names.filter { !home.variable(Name($0), variables).isMissing })
+    }
     return try TreeRewriter { part in
       switch part.kind {
       // As it is: the table's name alone would be a variable.
@@ -36,6 +39,18 @@ struct MetacodeNames {
       }
       return try substitution.replacement(part) { try resolved($0, variables, keepsOperands: keepsOperands) }
     }.rewrite(expression)
+  }
+
+  /// The variables that a lambda reads. Its own variables hide the others, which need not be able to leave their
+  /// session.
+  private func captures(of definition: FunctionDefinition, among variables: [String]) -> [String] {
+    guard !variables.isEmpty else { return [] }
+    let around = Scope(enclosing: nil, isTopLevel: false)
+    for name in variables { _ = around.makeSlot(name) }
+    let own = Scope(enclosing: around, isTopLevel: false)
+    let lowerer = Lowerer(session: home.session)
+    lowerer.probing { lowerer.lowerBody(definition, into: FunctionCode(definition, module: nil), own) }
+    return variables.filter(own.isCaptured)
   }
 
   /// The function that an expression makes, unless it reads a column.
