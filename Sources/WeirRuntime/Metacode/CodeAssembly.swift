@@ -17,6 +17,13 @@ package struct CodeAssembly {
   /// - Throws: `.depth` when the code is nested too deeply.
   package func finish(_ content: Metacode) throws -> Cell {
     guard depth < CodeAssembly.depthMost else { throw KernelError(.depth, "the metacode is nested too deeply") }
+    var content = content
+    switch content {
+    case .expression(let expression):
+      if case .select = expression.kind { fallthrough }
+    case .statement: content = try TreeRewriter.countingRows.rewrite(content)
+    case .item, .list: break
+    }
     return .code(CodeObject(content, variables: variables, depth: depth + 1))
   }
 

@@ -64,7 +64,7 @@ struct WindowJoinExecution {
     var result = join.left
     result.name = nil
     try query.plan.columns.refuseMinuses(in: items.map(\.expression))
-    for item in try query.expand(items) {
+    for item in try query.expand(try TreeRewriter.countingRows.rewrite(items)) {
       result.append(item.names[0], try values(item, query, arranged, windows))
     }
     return result

@@ -29,7 +29,7 @@ package final class RowQuery {
     let names = MetacodeNames(home: home, columns: QueryColumns(names: shape.names))
     var statement = SelectStatement()
     for code in items {
-      for var item in code.items {
+      for var item in try TreeRewriter.countingRows.rewrite(code.items) {
         item.expression = try names.resolved(item.expression, code.variables)
         if !keys.isEmpty, !asContext, item.expression.isConstantVector {
           // The value of each group, not one for each of its rows.

@@ -46,7 +46,7 @@ package final class WindowJoinProgram {
       for item in code.items {
         let binder = QueryBinder(
           session: home.session, scope: Scope(enclosing: nil, isTopLevel: true), columns: names.columns)
-        let expression = try names.resolved(item.expression, code.variables)
+        let expression = try names.resolved(try TreeRewriter.countingRows.rewrite(item.expression), code.variables)
         for value in WindowJoinProgram.values(of: expression, count: item.aliases.count) {
           metrics.append(try metric(value, binder))
           try addSample(of: source, binder)

@@ -19,7 +19,9 @@ struct MetricAggregates {
     binder = QueryBinder(session: home.session, scope: Scope(enclosing: nil, isTopLevel: true), columns: names.columns)
     for code in metrics {
       for item in code.items {
-        let expression = try names.resolved(item.expression, code.variables)
+        var expression = try names.resolved(item.expression, code.variables)
+        // Former snapshots have the rows of such a count instead of a state, and `RowQuery` counts them.
+        if !author.legacy.sharesStatesBySpelling { expression = try TreeRewriter.countingRows.rewrite(expression) }
         try refuseNestedAggregates(in: expression, isInside: false)
         items.append((item, try analysis.split(PlannedExpression(expression), binder)))
       }
