@@ -66,7 +66,8 @@ extension StandardCatalog {
       }
       return try Mutation.keep(call, (0..<count).filterRows { !removed.contains($0) })
     },
-    Builtin("replace(X, oldValue, newValue)", axis: .elementwise) { call in .vector(try Mutation.replaced(call)) }.usingScalars(.parameters),
+    Builtin("replace(X, oldValue, newValue)", axis: .elementwise) { call in .vector(try Mutation.replaced(call)) }
+      .usingScalars(.parameters),
     Builtin("replace!(mutable X, oldValue, newValue)") { call in
       if let matrix = call[0].matrix {
         let values = try call.withFirst(.vector(matrix.values)) { try Mutation.replaced($0) }

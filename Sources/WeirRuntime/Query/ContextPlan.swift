@@ -37,7 +37,9 @@ struct ContextPlan {
       Item(names: [""], column: nil, step: try analysis.split(PlannedExpression($0), binder))
     }
     var keyColumns: [Int: Int] = [:]
-    for (index, key) in keys.enumerated() { if let column = binder.column(key.expression) { keyColumns[column] = index } }
+    for (index, key) in keys.enumerated() {
+      if let column = binder.column(key.expression) { keyColumns[column] = index }
+    }
     self.keyColumns = keyColumns
     usedColumns = Set(try written.flatMap { try $0.value.bound(query).columns }).subtracting(keyColumns.keys)
   }

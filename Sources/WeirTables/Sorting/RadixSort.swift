@@ -49,7 +49,8 @@ enum RadixSort {
     guard count > cachedRows else { return CachedRadixSort.sort(values, scratch, count, mask, intoOther: false) }
     // All threads split a long stretch together; each shorter one is left to one thread.
     let whole = Stretch(rows: 0..<count, isInScratch: false)
-    let parts = try split(whole, rowsMax: max(RowPieces.parallelRowsMin - 1, cachedRows), values, scratch, mask, threads)
+    let rowsMax = max(RowPieces.parallelRowsMin - 1, cachedRows)
+    let parts = try split(whole, rowsMax: rowsMax, values, scratch, mask, threads)
     let serial = SerialThreads()
     try (parts.count > 1 ? threads : serial).forEachParallel(parts.count) { index in
       for stretch in try split(parts[index], rowsMax: cachedRows, values, scratch, mask, serial) {
