@@ -34,6 +34,7 @@ import WeirHost
     Run(words: ["--what"], errors: "weir: unknown option '--what'\nTry 'weir --help'.\n", status: .usage),
     Run(words: ["--version"], output: "weir 9.9\n"),
     Run(words: ["--help"], output: helpText),
+    Run(words: ["--help-all"], output: fullHelpText),
     Run(words: ["--check", "/a.dos", "-"], input: "note b", errors: "<stdin>: note b\n"),
     Run(
       words: ["--check", "-", "/none.dos", "/a.dos"], input: "fail a\nnote b",

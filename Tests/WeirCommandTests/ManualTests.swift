@@ -62,6 +62,18 @@ import WeirCommand
   }
 
   @Test func helpTellsOfEveryOption() {
-    for option in CommandOption.all { #expect(helpText.contains("  \(option.names[0])")) }
+    for option in CommandOption.all { #expect(fullHelpText.contains("  \(option.names[0])")) }
+  }
+
+  @Test func theShortHelpFitsOnOneScreen() {
+    let lines: [Substring] = helpText.split(separator: "\n", omittingEmptySubsequences: false)
+    #expect(lines.count <= 24 && lines.allSatisfy { $0.count < 80 })
+  }
+
+  @Test func theShortHelpNamesOptionsAndCommandsThatExist() {
+    let options: [Substring] = helpText.split { !$0.isLetter && $0 != "-" }.filter { $0.hasPrefix("--") }
+    let commands: [Substring] = helpText.split(separator: "\n  weir ").dropFirst().map { $0.prefix { $0.isLowercase } }
+    #expect(options.contains("--help-all") && commands.contains("serve"))
+    for name in options + commands where !name.isEmpty { #expect(fullHelpText.contains("\n  \(name) "), "\(name)") }
   }
 }

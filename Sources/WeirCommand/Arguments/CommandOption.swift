@@ -1,13 +1,13 @@
 import WeirCommandIO
 
-/// An option of the command. `all` is the one list that parsing, `--help`, the manual and the completions of the shells
-/// derive from.
+/// An option of the command. `all` is the one list that parsing, `--help-all`, the manual and the completions of the
+/// shells derive from.
 package struct CommandOption: Sendable {
   package enum Kind: Sendable {
     case text, json, mode, check, moduleDirectory, home, readOnly, stay, simulate, configuration, noInit, completions,
       manual, cluster,
       version, help, simulateAt, portable, strict, licenses
-    case debug, profile, profileStacks, plain
+    case debug, profile, profileStacks, plain, fullHelp
   }
 
   /// What follows an option on the command line.
@@ -31,7 +31,7 @@ package struct CommandOption: Sendable {
       case .files: " FILE..."
       case .directory: " DIR"
       case .file: " FILE"
-      case .moment: " MOMENT"
+      case .moment: " TIME"
       case .oneOf(_, let name): " \(name)"
       case .number(let name): "[=\(name)]"
       }
@@ -90,7 +90,7 @@ package struct CommandOption: Sendable {
         + "effect"),
     CommandOption(
       kind: .simulateAt, names: ["--simulate-at"], operand: .moment,
-      summary: "use a simulated clock that starts at MOMENT in the local time zone. Write 2015.11.11T08:00:00, or "
+      summary: "use a simulated clock that starts at TIME in the local time zone. Write 2015.11.11T08:00:00, or "
         + "milliseconds since 1970"),
     CommandOption(
       kind: .debug, names: ["--debug"], operand: .none,
@@ -121,7 +121,8 @@ package struct CommandOption: Sendable {
       kind: .licenses, names: ["--licenses"], operand: .none,
       summary: "print the licences of Weir and of the libraries that it includes"),
     CommandOption(kind: .version, names: ["--version", "-V"], operand: .none, summary: "print the version"),
-    CommandOption(kind: .help, names: ["--help", "-h"], operand: .none, summary: "print this help"),
+    CommandOption(kind: .help, names: ["--help", "-h"], operand: .none, summary: "list the everyday commands"),
+    CommandOption(kind: .fullHelp, names: ["--help-all"], operand: .none, summary: "list all commands and options"),
   ]
 
   /// `--home` and `DIR` for `--home=DIR`; nil for any other word.

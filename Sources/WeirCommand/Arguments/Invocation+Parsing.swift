@@ -31,6 +31,7 @@ extension Invocation {
       case .licenses: self = .licenses; return
       case .version: self = .version; return
       case .help: self = .help; return
+      case .fullHelp: self = .fullHelp; return
       }
     }
     guard let script = reader.take() else {
@@ -47,7 +48,7 @@ extension Invocation {
   /// - Throws: for `--strict` beside a script that would run unchecked.
   func requireChecking() throws(UsageError) {
     switch self {
-    case .check, .help: return
+    case .check, .help, .fullHelp: return
     default: throw UsageError(description: "'--strict' goes with '--check'")
     }
   }

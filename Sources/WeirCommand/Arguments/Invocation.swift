@@ -11,6 +11,7 @@ package enum Invocation: Equatable, Sendable {
   case licenses
   case version
   case help
+  case fullHelp
 }
 
 /// Where a script comes from.

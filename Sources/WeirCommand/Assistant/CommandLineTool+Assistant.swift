@@ -5,7 +5,7 @@ import WeirServer
 extension Subcommand {
   static let assistant = Subcommand(
     word: "mcp", usage: "weir mcp [--allow-files DIR]... [--time-limit SECONDS] [OPTION...]",
-    summary: "lets an assistant run scripts, by the Model Context Protocol; see 'weir mcp --help'.",
+    summary: "lets an assistant run scripts, by the Model Context Protocol.",
     details: """
       Serves the Model Context Protocol on standard input and output. Its tools run and check scripts, search the
       manual, and describe tables.
@@ -13,7 +13,7 @@ extension Subcommand {
     options: [
       SubcommandOption("--allow-files DIR", "let scripts read and write files below DIR; may be repeated (no files)"),
       SubcommandOption("--time-limit SECONDS", "stop a script after this time (30)"),
-      SubcommandOption("--home DIR", "keep databases in DIR (a temporary directory, removed at the end)"),
+      SubcommandOption("--home DIR", "use DIR as the data directory (a temporary one, removed at the end)"),
     ] + SubcommandOption.ofScripts
   ) { tool, arguments throws(UsageError) in try tool.serveAssistant(arguments) }
 }

@@ -16,16 +16,16 @@ package enum PromptEnvironment: String, CaseIterable, Sendable {
   var meaning: String {
     switch self {
     case .pager:
-      "shows results at the prompt that are taller than the screen; less where it is not set, nothing where it is empty"
+      "shows results at the prompt that are taller than the screen; the default is less, and an empty value turns paging off"
     case .visual: "the editor of .edit"
-    case .editor: "the editor of .edit where VISUAL is not set; vi where neither is"
+    case .editor: "the editor of .edit if VISUAL is not set; the default is vi"
     case .noColor: "no colours, when it is set and not empty"
-    case .threads: "how many threads a statement may use; the number of cores where it is not set"
+    case .threads: "how many threads a statement may use; the default is the number of cores"
     case .executionMode: "the default of the setting executionMode: normal, plain or eager"
-    case .databases: "where databases are kept, time-series ones too, unless --home names a directory"
+    case .databases: "the data directory, unless --home is given"
     case .data:
       "without --home and WEIR_HOME, databases are kept in weir in it, or in ~/.local/share/weir; time-series databases then end with the process"
-    case .configuration: "where the init file is looked for; ~/.config where it is not set"
+    case .configuration: "where the init file is looked for; the default is ~/.config"
     case .home: "where the history is kept"
     }
   }

@@ -95,6 +95,7 @@ package struct CommandLineTool: Sendable {
     switch invocation {
     case .version: write("weir \(version)\n")
     case .help: write(helpText)
+    case .fullHelp: write(fullHelpText)
     case .licenses: write(String(cString: weir_licenses()))
     case .check(let sources, let format): check(sources, format)
     case .subcommand(let word, let arguments): try Subcommand.named(word)?.run(self, arguments) ?? .usage

@@ -8,23 +8,23 @@ extension Subcommand {
   static let backups = [
     Subcommand(
       word: "backup", usage: "weir backup DIR [--home DIR]",
-      summary: "copies the home, also while it is served; see 'weir backup --help'.",
+      summary: "copies the data directory, even while a server uses it.",
       details: """
-        Writes a consistent copy of the home into DIR. If 'weir serve' has the home, the server writes the copy, and
-        its clients go on. A later backup into DIR copies only new and changed files; if it fails or is killed, the
-        earlier copy stays whole. To restore a copy, use it as a home. A home that no process has is verified first,
-        and is not copied if it is damaged.
-        Exit status: 1 for damage, 3 for a backup that has failed.
+        Writes a consistent copy of the data directory into DIR. If 'weir serve' is using the data directory, the
+        server writes the copy, and its clients keep working. Otherwise the data directory is verified first, and is
+        not copied if it is corrupt. A later backup into DIR copies only new and changed files; if it fails or is
+        killed, the earlier copy stays intact. To restore a copy, pass it to --home.
+        Exit status: 1 for corruption, 3 if the backup fails.
         """,
-      options: [SubcommandOption("--home DIR", "the home to copy")]
+      options: [SubcommandOption("--home DIR", "the data directory to copy")]
     ) { tool, arguments throws(UsageError) in
       tool.backUp(arguments["--home"], to: try arguments.folder(of: "backup"), rereads: arguments["--repair"] != nil)
     },
     Subcommand(
-      word: "verify", usage: "weir verify DIR", summary: "checks every checksum of a home or a backup.",
+      word: "verify", usage: "weir verify DIR", summary: "checks every checksum of a data directory or a backup.",
       details: """
-        Checks every checksum of a home or a copy, and names each damaged or missing file.
-        Exit status: 1 for damage, 3 for a folder that cannot be read.
+        Checks every checksum of a data directory or a backup, and names each corrupt or missing file.
+        Exit status: 1 for corruption, 3 for a directory that cannot be read.
         """,
       options: []
     ) { tool, arguments throws(UsageError) in tool.verify(try arguments.folder(of: "verify")) },
@@ -45,7 +45,7 @@ extension CommandLineTool {
     carryOut {
       let home = DatabaseHome(FilePath.normalized(directory ?? site.directory), on: host.disk, isReadOnly: true)
       if try BackupRequest.isFree(home), try !reportDamage(in: home.directory).failures.isEmpty {
-        streams.report("weir: the home is damaged, so no backup is made; '\(folder)' is unchanged")
+        streams.report("weir: the data directory is corrupt, so no backup is made; '\(folder)' is unchanged")
         return .scriptError
       }
       let report = try BackupRequest.backUp(home, to: folder, rereads: rereads, identity: .random(in: 0...UInt64.max))

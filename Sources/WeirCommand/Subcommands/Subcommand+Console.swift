@@ -4,7 +4,7 @@ extension Subcommand {
   static let console = [
     Subcommand(
       word: "ui", usage: "weir ui [FILE] [OPTION...]",
-      summary: "serves the console for a browser, and prints its address; see 'weir ui --help'.",
+      summary: "serves the console for a browser, and prints its address.",
       details: """
         Runs FILE, prints the address of the console, and serves it until SIGTERM or Ctrl-C. The clients of DolphinDB
         and TDengine can connect too. A free port replaces a default port that is in use.

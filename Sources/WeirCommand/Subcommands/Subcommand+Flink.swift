@@ -16,12 +16,12 @@ extension Subcommand {
         """,
       options: [
         SubcommandOption("--input TABLE=PATH", "the rows of a table: a CSV file with a header, in the order of time"),
-        SubcommandOption("--output DIR", "writes each result to DIR/NAME/; the default is \(FlinkRequest().output)"),
-        SubcommandOption("--plan", "prints the Flink SQL and runs nothing; needs no Java"),
-        SubcommandOption("--verify", "compares each result with Weir's own; a difference gives exit status 1"),
+        SubcommandOption("--output DIR", "write each result to DIR/NAME/; the default is \(FlinkRequest().output)"),
+        SubcommandOption("--plan", "print the Flink SQL and run nothing; needs no Java"),
+        SubcommandOption("--verify", "compare each result with Weir's own; a difference gives exit status 1"),
         SubcommandOption(
-          "--at HOST:PORT", "runs on the cluster with this REST address; DIR must have one path on all its machines"),
-        SubcommandOption("--flink-home DIR", "the folder of Flink, in the place of the Python package"),
+          "--at HOST:PORT", "run on the cluster with this REST address; DIR must have one path on all its machines"),
+        SubcommandOption("--flink-home DIR", "the folder of Flink, instead of the Python package"),
       ]
     ) { tool, arguments throws(UsageError) in
       guard !tool.host.isSimulated else {

@@ -6,7 +6,7 @@ extension Subcommand {
   static let remote = [
     Subcommand(
       word: "remote", usage: "weir remote HOST:PORT FILE [--user NAME] [--password-file FILE] [--verify]",
-      summary: "runs a script on a server, and changes its data; see 'weir remote --help'.",
+      summary: "runs a script on a server, and changes its data.",
       details: """
         Runs FILE on a DolphinDB server or another 'weir serve', statement by statement, up to the first error.
         The script does change the server's data, also with --verify.
@@ -14,10 +14,10 @@ extension Subcommand {
         """,
       options: [
         SubcommandOption("--user NAME", "log in as NAME (admin with --password-file; else no login)"),
-        SubcommandOption("--password-file FILE", "the first line is the password; without TLS it travels in the clear"),
+        SubcommandOption("--password-file FILE", "the first line is the password; without TLS it is sent unencrypted"),
         SubcommandOption("--tls", "use TLS; the system must trust the certificate, and it must name HOST"),
         SubcommandOption("--tls-ca FILE", "use TLS, and trust only the certificates in FILE"),
-        SubcommandOption("--verify", "also run FILE here, in a temporary home, and compare each result"),
+        SubcommandOption("--verify", "also run FILE locally, in a temporary data directory, and compare each result"),
       ]
     ) { tool, arguments throws(UsageError) in try tool.runRemotely(arguments) }
   ]

@@ -8,7 +8,7 @@ import WeirStorage
 extension Subcommand {
   static let search = [
     searchProgram(
-      "hape", "COMMAND [OPTION...]", "runs a Havenask search cluster on this computer; see 'weir hape -h'."),
+      "hape", "COMMAND [OPTION...]", "runs a Havenask search cluster on this computer."),
     searchProgram("sql_query", "[--address URL] --query SQL", "sends a query to such a cluster."),
     searchProgram(
       "swift_writer", "--zk ZK --topic NAME --count N --schema FILE --file DATA", "sends documents to such a cluster."),

@@ -10,7 +10,7 @@ extension Subcommand {
   static let serving = [
     Subcommand(
       word: "serve", usage: "weir serve [FILE] [--port N|off] [--rest-port N|off] [OPTION...]",
-      summary: "serves the clients of DolphinDB and TDengine; see 'weir serve --help'.",
+      summary: "serves the clients of DolphinDB and TDengine.",
       details: "Runs FILE, then serves the clients of DolphinDB and TDengine until SIGTERM or Ctrl-C.",
       options: servingOptions + SubcommandOption.ofScripts
     ) { tool, arguments throws(UsageError) in try tool.serve(arguments) }
@@ -23,16 +23,16 @@ extension Subcommand {
     SubcommandOption("--tablestore-keys FILE", "serve Tablestore's clients; FILE has lines ACCESS_ID SECRET"),
     SubcommandOption("--tablestore-port N", "the port of that endpoint (8085)"),
     SubcommandOption("--password-file FILE", "require a login; the first line is the password of admin and root"),
-    SubcommandOption("--tls-cert FILE", "take only TLS on all ports; FILE has the certificate and its chain, as PEM"),
+    SubcommandOption("--tls-cert FILE", "require TLS on all ports; FILE has the certificate and its chain, as PEM"),
     SubcommandOption("--tls-key FILE", "the private key of that certificate, as PEM without a passphrase"),
     SubcommandOption("--search DIR", "start the search cluster of DIR/global.conf, with its port (45800)"),
     SubcommandOption("--log-requests", "write a line of JSON for each request to standard error"),
-    SubcommandOption("--require-grants", "close time-series, wide and search tables to users without a grant"),
+    SubcommandOption("--require-grants", "require privileges for time-series, wide and search tables too"),
     SubcommandOption("--allow-files DIR", "let clients read and write files below DIR; may be repeated"),
     SubcommandOption("--allow-origin ORIGIN", "accept requests from web pages of ORIGIN; may be repeated"),
     SubcommandOption("--time-limit SECONDS", "stop a request after this time (no limit)"),
-    SubcommandOption("--max-request-bytes N", "the size of a request, also after decompression (1 GiB)"),
-    SubcommandOption("--max-connections N", "the connections of all ports together (512)"),
+    SubcommandOption("--max-request-bytes N", "the maximum size of a request, also after decompression (1 GiB)"),
+    SubcommandOption("--max-connections N", "the maximum number of connections on all ports together (512)"),
     SubcommandOption(
       "--cluster FILE", "run the Raft groups of FILE, with a port for each node (8901, …); --home keeps them"),
     .home,

@@ -13,7 +13,7 @@ extension Subcommand {
           "--coverage[=FILE]", "report the lines that ran, and write LCOV to FILE; the default is lcov.info"),
         SubcommandOption("--json", "write one JSON record per line"),
         SubcommandOption("--time-limit SECONDS", "fail a case that takes longer"),
-        SubcommandOption("--isolate", "give each file a temporary home"),
+        SubcommandOption("--isolate", "give each file a temporary data directory"),
         SubcommandOption("--simulate[=SEED]", "run in simulated time"), .portable, .home, .moduleDirectory,
       ]
     ) { tool, arguments throws(UsageError) in

@@ -7,7 +7,7 @@ struct Subcommand: Sendable {
   let word: String
   /// The form of the command line, for `--help` and the man page.
   let usage: String
-  /// One sentence that follows the name in `--help`: "runs tests."
+  /// One sentence that follows the name in `--help-all`: "runs tests."
   let summary: String
   /// Empty for a subcommand that keeps the syntax of another program, or takes a script's options.
   var options: [SubcommandOption] = []
@@ -16,9 +16,9 @@ struct Subcommand: Sendable {
   /// Parses the words after the name, and does the work.
   let run: @Sendable (CommandLineTool, [String]) throws(UsageError) -> ExitCode
 
-  /// The extensions of the command, in the order of `--help`. To add one, add it here.
+  /// The extensions of the command, in the order of `--help-all`. To add one, add it here.
   private static var extensions: [Extension<Subcommand>] {
-    [[simulation], [datax], testing, editing, console, serving, backups, remote, flink, search, examples]
+    [examples, console, testing, serving, backups, editing, remote, flink, [datax], search, [simulation]]
       .map { Extension(subcommands: $0) }
   }
 

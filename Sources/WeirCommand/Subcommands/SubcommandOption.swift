@@ -24,14 +24,14 @@ struct SubcommandOption: Sendable {
   var needsValue: Bool { usage.contains(" ") }
   fileprivate var isFlag: Bool { usage == name }
 
-  static let home = SubcommandOption("--home DIR", "keep databases in DIR")
+  static let home = SubcommandOption("--home DIR", "use DIR as the data directory")
   static let moduleDirectory = SubcommandOption("--module-dir DIR", "look for modules in DIR; may be repeated")
-  static let portable = SubcommandOption("--portable", "refuse what the servers of DolphinDB and TDengine refuse")
+  static let portable = SubcommandOption("--portable", "reject what a DolphinDB or TDengine server would reject")
 
   /// The options that a subcommand shares with a script, beside its home.
   static let ofScripts = [
-    SubcommandOption("--read-only", "change no database"), moduleDirectory,
-    SubcommandOption("--config FILE", "read lines name=value from FILE"), portable,
+    SubcommandOption("--read-only", "open the data directory read-only"), moduleDirectory,
+    SubcommandOption("--config FILE", "read settings from FILE, one name=value per line"), portable,
   ]
 }
 
