@@ -174,7 +174,7 @@ def test_refusals(words, text, status, reason):
 def test_the_scripts_of_the_project_are_formatted_once(tmp_path):
     """WEIR_TEST_SCALE=100 takes all golden scripts."""
     step = max(1, 20 // int(os.environ.get("WEIR_TEST_SCALE", "1")))
-    scripts = sorted((ROOT / "Tests/Scripts").rglob("*.dos"))[::step] + sorted((ROOT / "examples").glob("*.dos"))
+    scripts = sorted((ROOT / "Tests/Scripts").rglob("*.dos"))[::step] + sorted((ROOT / "examples").rglob("*.dos"))
     for number, script in enumerate(scripts):
         shutil.copy(script, tmp_path / f"{number}.dos")
     first = weir("fmt", tmp_path)

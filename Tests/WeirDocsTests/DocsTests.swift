@@ -40,7 +40,8 @@ import WeirRuntime
     #expect(isCurrent, "\(link) of \(page.name) is stale (WEIR_REWRITE=1 updates it)")
   }
 
-  @Test(arguments: try Page.all() + [Page(name: "CHANGELOG.md")]) func linksLeadSomewhere(page: Page) throws {
+  @Test(arguments: try Page.all() + [Page(name: "CHANGELOG.md"), Page(name: "examples/README.md")])
+  func linksLeadSomewhere(page: Page) throws {
     for link in try PagePart.parse(page.lines()).flatMap(\.links) where !link.hasPrefix("http") {
       let words = link.split(separator: "#", omittingEmptySubsequences: false).map(String.init)
       let path = words[0].isEmpty ? page.path : FilePath.join(FilePath.parent(of: page.path), words[0])
@@ -58,6 +59,21 @@ import WeirRuntime
     let contents = Page(name: "docs/README.md")
     let listed = try PagePart.parse(contents.lines()).flatMap(\.links).map { "docs/" + $0 } + [contents.name]
     #expect(try Page.all().dropFirst().map(\.name).filter { !listed.contains($0) } == [])
+  }
+
+  @Test func theIndexOfTheExamplesListsEveryScript() throws {
+    let listed: [String] = try PagePart.parse(Page(name: "examples/README.md").lines()).flatMap(\.links)
+    for folder in ["", "generators/"] {
+      let names: [String] = try Repository.disk.list(Repository.root + "/examples/" + folder)
+      #expect(names.filter { $0.hasSuffix(".dos") && !listed.contains(folder + $0) } == [])
+    }
+  }
+
+  @Test func theGeneratorsWriteTheSampleData() throws {
+    let generate: String = "for script in examples/generators/*.dos; do weir $script; done"
+    let shell: ScratchShell = try ScratchShell()
+    let run = try shell.run("set -e; cp -r examples/data old; rm examples/data/*; \(generate); diff -qr old */data")
+    #expect(run.status == 0, "\(run.lines)")
   }
 
   /// The README puts one figure of the page on performance into words.

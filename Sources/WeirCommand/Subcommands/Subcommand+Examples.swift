@@ -49,10 +49,7 @@ private struct ExampleFolder {
   init(on disk: any Disk) throws {
     self.disk = disk
     directory = try SystemProcess.environment("WEIR_EXAMPLES") ?? ExampleFolder.inCheckout(on: disk)
-    // The generators would write into the folder.
-    names = try disk.list(directory).filter { $0.hasSuffix(".dos") && !$0.hasPrefix("make_") }.map {
-      String($0.dropLast(4))
-    }
+    names = try disk.list(directory).filter { $0.hasSuffix(".dos") }.map { String($0.dropLast(4)) }
   }
 
   private static func inCheckout(on disk: any Disk) throws -> String {
