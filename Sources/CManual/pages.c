@@ -78,6 +78,9 @@ static const WeirManualPage pages[] = {
   {"backups", (const unsigned char[]){
 #embed "../../docs/backups.md" suffix(, 0)
   }},
+  {"upgrading", (const unsigned char[]){
+#embed "../../docs/upgrading.md" suffix(, 0)
+  }},
   {"command", (const unsigned char[]){
 #embed "../../docs/command.md" suffix(, 0)
   }},

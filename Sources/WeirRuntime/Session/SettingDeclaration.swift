@@ -83,7 +83,7 @@ package struct SettingDeclaration: Sendable {
       "The milliseconds after which `notify` repeats a message that the receiver has not confirmed."),
     Self(
       "notifyFormat", "tdengine",
-      "With `legacy`, new streams send [the JSON of release 0.4.0](connections.md#the-legacy-format)."),
+      "With `legacy`, new streams send [the JSON of release 0.4.0](upgrading.md#the-legacy-format-of-notifications)."),
     Self(
       "ttlChangeOnWrite", "false",
       "Whether the [`ttl` of a table](tdengine.md#tables-that-expire) counts from its last change, not its creation."),
