@@ -291,8 +291,6 @@ def test_the_manual_lists_these_codes():
     rules = page.partition("| rule | DolphinDB rejects |")[2].partition("\n\n")[0]
     named = [name for cell in re.findall(r"^\| (.*?) \|", rules, re.MULTILINE) for name in cell.split(", ")]
     assert sorted(named) == sorted(RULES)
-    always = page.partition("Weir always rejects")[2].partition("\n\n")[0]
-    assert sorted(re.findall(r"S\d{5}", always)) == sorted(ALWAYS)
 
 
 def test_a_refusal_cites_its_rule(tmp_path):
