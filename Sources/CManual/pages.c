@@ -30,6 +30,9 @@ static const WeirManualPage pages[] = {
   {"types", (const unsigned char[]){
 #embed "../../docs/types.md" suffix(, 0)
   }},
+  {"syntax", (const unsigned char[]){
+#embed "../../docs/syntax.md" suffix(, 0)
+  }},
   {"date-patterns", (const unsigned char[]){
 #embed "../../docs/date-patterns.md" suffix(, 0)
   }},
