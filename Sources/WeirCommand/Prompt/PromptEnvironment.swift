@@ -16,7 +16,7 @@ package enum PromptEnvironment: String, CaseIterable, Sendable {
   var meaning: String {
     switch self {
     case .pager:
-      "shows results at the prompt that are taller than the screen; the default is less, and an empty value turns paging off"
+      "shows results at the prompt that are taller than the screen; less by default, and none if it is empty"
     case .visual: "the editor of .edit"
     case .editor: "the editor of .edit if VISUAL is not set; the default is vi"
     case .noColor: "no colours, when it is set and not empty"
