@@ -14,7 +14,7 @@ extension StandardCatalog {
     ForeignName("covariance covar_samp", "covar(X, Y)"),
     ForeignName("covar_pop", "covarp(X, Y)"),
     ForeignName("correlation", "corr(X, Y)"),
-    ForeignName("percentile_cont quantile_cont", "percentile(X, percent)"),
+    ForeignName("percentile_cont quantile_cont", "quantile(X, q)"),
     ForeignName("kurt", "kurtosis(X)"),
     ForeignName("nanmean", "avg(X)"),
     ForeignName("nansum", "sum(X)"),

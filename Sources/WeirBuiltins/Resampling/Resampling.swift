@@ -108,7 +108,7 @@ package enum Resampling {
     let unit = type.nanosecondsPerUnit
     let (total, overflow) = nanoseconds.multipliedReportingOverflow(by: Int64(rule.count))
     guard unit > 0, !overflow, total % unit == 0 else {
-      throw KernelError.value("the rule is no whole number of units of \(type.name)")
+      throw KernelError.value("`rule` must be a whole number of \(type.name) units")
     }
     let place = try originPlace(call, places.origin, type, first, last)
     let closesRight = try side(call, places.closed) ?? place.isEnd

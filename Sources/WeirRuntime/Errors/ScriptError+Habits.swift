@@ -25,10 +25,10 @@ extension ScriptError {
       return "`print (…)` prints what is in the parentheses: write `\(call)`"
     }
     switch kind {
-    case .name where source.isTextPrefix(span): return "texts hold no values: write `\"n = \" + n`"
+    case .name where source.isTextPrefix(span): return "there is no string interpolation: write `\"n = \" + n`"
     case .operation: return source.bitSignBetweenComparisons(span).map(FlatOperators.bitSignHint)
     case .arguments where source.hasOpenQuery(span):
-      return "a comma goes on with the query: put the query in parentheses, `(select …)`"
+      return "a comma continues the query: put the query in parentheses, `(select …)`"
     default: return nil
     }
   }

@@ -143,7 +143,7 @@ package struct TableDefinition: Sendable {
     }
     for name in self.partitionColumns + self.sortColumns where columns.contains(where: { $0.name == name && $0.isList })
     {
-      throw KernelError.type("the column `\(name)` of lists can neither tell partitions nor sort rows")
+      throw KernelError.type("the column `\(name)` is an array vector, so it cannot partition or sort a table")
     }
   }
 

@@ -4,7 +4,9 @@ package enum Binning {
   /// - Throws: `.value` when its length varies (years, months) or is not a whole number of units.
   package static func units(_ duration: Duration, of type: ElementType) throws -> Int64 {
     guard let units = duration.units(of: type), units.isExact else {
-      throw KernelError.value("a duration of \(duration.description) is no whole number of \(type.name) units")
+      throw KernelError.value(
+        "the duration \(duration.description) is not a fixed whole number of \(type.name) units; "
+          + "convert the times first, with `month(X)` for months or `nanotimestamp(X)` for a finer unit")
     }
     return units.count
   }

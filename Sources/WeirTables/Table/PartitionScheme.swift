@@ -175,7 +175,7 @@ package final class PartitionScheme: Sendable {
   }
 
   package func misfit(_ column: ElementType, named name: String) -> KernelError {
-    .type("the column `\(name)` of type \(column.name) cannot tell partitions whose values are \(type.name)")
+    .type("the partitioning column `\(name)` is \(column.name), but the partition scheme needs \(type.name) values")
   }
 
   /// The partitions that may hold values in a range; all when the scheme has no order.

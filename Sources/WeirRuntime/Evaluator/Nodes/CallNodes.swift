@@ -30,7 +30,7 @@ enum ArgumentBinding {
     for (position, argument) in arguments.enumerated() {
       guard let keyword = argument.keyword, !parameters.takesAnyName else {
         if bound.count > position {
-          throw KernelError.arguments("\(name): an argument without a name stands behind one with a name")
+          throw KernelError.arguments("\(name): a positional argument cannot follow a keyword argument")
         }
         bound.append(argument.node)
         continue
