@@ -24,6 +24,15 @@ static const WeirManualPage pages[] = {
   {"find-a-bug", (const unsigned char[]){
 #embed "../../docs/find-a-bug.md" suffix(, 0)
   }},
+  {"pandas-and-sql", (const unsigned char[]){
+#embed "../../docs/pandas-and-sql.md" suffix(, 0)
+  }},
+  {"cleaning", (const unsigned char[]){
+#embed "../../docs/cleaning.md" suffix(, 0)
+  }},
+  {"pipelines", (const unsigned char[]){
+#embed "../../docs/pipelines.md" suffix(, 0)
+  }},
   {"language", (const unsigned char[]){
 #embed "../../docs/language.md" suffix(, 0)
   }},
