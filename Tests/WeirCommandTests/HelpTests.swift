@@ -24,6 +24,7 @@ import WeirHost
   @Test(arguments: [
     ("ohlc", "bar"), ("candlestick", "plot"), ("minute bars", "bar"), ("tumbling", "createTimeSeriesEngine"),
     ("fail-over", "haStreamTable"), ("stream window", "createTimeSeriesEngine"), ("join", "wj"), ("K线", "plot"),
+    ("drop duplicates", "isDuplicated"), ("hourly average", "bar"), ("how do I rename a column", "rename!"),
   ])
   func aSubjectFindsItsFunctions(query: String, function: String) throws {
     // An indented line continues a summary.
@@ -35,6 +36,15 @@ import WeirHost
   @Test(arguments: ["permission", "write-ahead log", "backpressure", "predicate pushdown", "Hive partitioning"])
   func aStandardTermFindsASectionOfTheManual(term: String) throws {
     #expect(try output(".search \(term)").contains("\n.manual "))
+  }
+
+  @Test(arguments: [
+    ("remove duplicates", "cleaning#remove"), ("how to skip bad lines", "cleaning#skip"), ("cron", "pipelines"),
+    ("hourly average", "pandas-and-sql#hourly"),
+  ])
+  func anEverydayPhraseFindsItsGuideFirst(query: String, address: String) throws {
+    let first: Substring? = try output(".search \(query)").split(separator: "\n").first { $0.hasPrefix(".manual ") }
+    #expect(first?.hasPrefix(".manual " + address) == true)
   }
 
   @Test func describesParametersBeforeTheExample() throws {

@@ -15,9 +15,13 @@ package struct FunctionSearch {
 
   package init(_ query: String) {
     self.query = query.lowercased()
-    let words = self.query.split(separator: " ").map(Self.withoutModule)
+    var words: [String] = self.query.split(separator: " ").map(Self.withoutModule)
+    if !words.allSatisfy(Self.stopWords.contains) { words.removeAll(where: Self.stopWords.contains) }
     terms = words.flatMap { Self.terms($0.contains(where: \.isLetter) ? $0.filter { $0 != "-" } : $0) }
   }
+
+  /// The words that a question such as "how do I rename a column" has beside its subject.
+  private static let stopWords: Set<String> = ["a", "an", "the", "how", "do", "can", "i", "my", "to"]
 
   /// `mean` for `np.mean`.
   private static func withoutModule(_ word: Substring) -> String { String(word.split(separator: ".").last ?? word) }
@@ -105,7 +109,8 @@ package struct FunctionSearch {
     ["variance", "var", "方差"],
     ["correlation", "corr", "相关"], ["median", "med", "中位数"], ["percentile", "quantile", "分位"], ["rank", "排名"],
     ["weighted", "加权"],
-    ["join", "连接", "关联"], ["sort", "order", "排序"], ["group", "分组"], ["distinct", "unique", "duplicate", "去重"],
+    ["join", "连接", "关联"], ["sort", "order", "排序"], ["group", "分组"],
+    ["distinct", "unique", "duplicate", "deduplicate", "dedupe", "去重"],
     ["null", "missing", "空值", "缺失"], ["fill", "填充"], ["replace", "替换"], ["difference", "diff", "差分"], ["round", "取整"],
     ["string", "text", "字符串", "文本"], ["length", "size", "长度", "大小"], ["uppercase", "upper", "大写"],
     ["lowercase", "lower", "小写"],
