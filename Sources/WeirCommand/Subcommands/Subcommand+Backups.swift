@@ -7,16 +7,19 @@ import WeirStorage
 extension Subcommand {
   static let backups = [
     Subcommand(
-      word: "backup", usage: "weir backup DIR [--home DIR]",
+      word: "backup", usage: "weir backup DIR [--home DIR] [--repair]",
       summary: "copies the data directory, even while a server uses it.",
       details: """
         Writes a consistent copy of the data directory into DIR. If 'weir serve' is using the data directory, the
-        server writes the copy, and its clients keep working. Otherwise the data directory is verified first, and is
-        not copied if it is corrupt. A later backup into DIR copies only new and changed files; if it fails or is
-        killed, the earlier copy stays intact. To restore a copy, pass it to --home.
-        Exit status: 1 for corruption, 3 if the backup fails.
+        server writes the copy, and its clients keep working. A later backup into DIR copies only new and changed
+        files. If it finds a corrupt or missing file, fails or is killed, the earlier copy stays intact. To restore a
+        copy, pass it to --home.
+        Exit status: 1 for corruption of a data directory that is not in use, 3 for any other failure.
         """,
-      options: [SubcommandOption("--home DIR", "the data directory to copy")]
+      options: [
+        SubcommandOption("--home DIR", "the data directory to copy"),
+        SubcommandOption("--repair", "also compare the unchanged files with the copy, and replace those that differ"),
+      ]
     ) { tool, arguments throws(UsageError) in
       tool.backUp(arguments["--home"], to: try arguments.folder(of: "backup"), rereads: arguments["--repair"] != nil)
     },
