@@ -42,11 +42,22 @@ package final class WindowJoinProgram {
     self.leftCount = leftCount
     columnCount = source.names.count
     let names = MetacodeNames(home: home, columns: QueryColumns(names: source.names, qualifiers: source.qualifiers))
+    // `*` would mean the one row of the left table.
+    let countingWindow = TreeRewriter { part in
+      switch part.kind {
+      case .select, .exists, .quantified: return part
+      default: break
+      }
+      guard PlainCall.isRowCount(part) else { return nil }
+      let column = Expression(.quotedColumn(source.names[leftCount]), span: part.span)
+      return Expression(.call(Expression(.name(Name("size"))), [Argument(value: column)]), span: part.span)
+    }
     for code in codes {
       for item in code.items {
         let binder = QueryBinder(
           session: home.session, scope: Scope(enclosing: nil, isTopLevel: true), columns: names.columns)
-        let expression = try names.resolved(try TreeRewriter.countingRows.rewrite(item.expression), code.variables)
+        let resolved = try names.resolved(try TreeRewriter.countingRows.rewrite(item.expression), code.variables)
+        let expression = try countingWindow.rewrite(resolved)
         for value in WindowJoinProgram.values(of: expression, count: item.aliases.count) {
           metrics.append(try metric(value, binder))
           try addSample(of: source, binder)
