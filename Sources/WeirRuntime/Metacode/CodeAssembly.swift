@@ -6,6 +6,8 @@ package struct CodeAssembly {
   package private(set) var variables: CapturedVariables = [:]
   /// The names in the pieces that they have not captured.
   private var sessionNames: Set<String> = []
+  /// The pieces whose names are not in `sessionNames` yet, because no variable could hide them so far.
+  private var unreadPieces: [CodeObject] = []
   private var depth = 0
   private let session: SessionContext
 
@@ -77,6 +79,14 @@ package struct CodeAssembly {
   /// Adds the captured variables of `code`. Where a name would have two meanings, the piece gets its value embedded.
   private mutating func adopt(_ code: CodeObject) throws -> CodeObject {
     depth = max(depth, code.depth)
+    guard !variables.isEmpty || !code.variables.isEmpty else {
+      unreadPieces.append(code)
+      return code
+    }
+    var earlier = NameCollector()
+    for piece in unreadPieces { earlier.visit(piece.content) }
+    sessionNames.formUnion(earlier.allNames)
+    unreadPieces = []
     var embedded: CapturedVariables = [:]
     for (name, value) in code.variables {
       let other = variables[name] ?? (sessionNames.contains(name) ? sessionValue(name, hiddenBy: value) : nil)
