@@ -241,7 +241,7 @@ extension Lowerer {
     let query = lowerSelect(statement, scope, outer: outer ?? columns.outer, at: span)
     let subquery = Subquery(
       query, isValue: isValue, outer: outer, qualified: qualified, results: columns.subqueryResults,
-      text: span == .none ? nil : TreePrinter.metacode.text(statement), span: span)
+      key: span == .none ? nil : ExpressionKey(written: Expression(.select(statement))), span: span)
     columns.usedBySubqueries.formUnion(candidates)
     columns.subqueries.append(subquery)
     return subquery

@@ -19,19 +19,25 @@ package final class Subquery {
   /// The columns of the query around that it names with their table.
   private let qualified: [Int]
   private let results: SubqueryResults?
+
+  fileprivate struct Origin: Hashable {
+    let start: UInt32
+    let key: ExpressionKey
+  }
+
   /// Equal for the subqueries that are lowered from one place in a script; nil when that is unknown.
-  fileprivate let origin: String?
+  fileprivate let origin: Origin?
 
   init(
     _ query: Node, isValue: Bool, outer: OuterRow? = nil, qualified: [Int] = [], results: SubqueryResults? = nil,
-    text: String? = nil, span: SourceSpan
+    key: ExpressionKey? = nil, span: SourceSpan
   ) {
     self.query = query
     self.isValue = isValue
     self.outer = outer
     self.qualified = qualified
     self.results = results
-    origin = text.map { "\(span.start) \($0)" }
+    origin = key.map { Origin(start: span.start, key: $0) }
     self.span = span
   }
 
@@ -122,7 +128,7 @@ final class SubqueryResults {
   private struct Run {
     var known: [ObjectIdentifier: (subquery: Subquery, resolution: Subquery.Resolution)] = [:]
     /// The uncorrelated results by `Subquery.origin`. The planner binds an expression several times.
-    var constants: [String: EmbeddedValue] = [:]
+    var constants: [Subquery.Origin: EmbeddedValue] = [:]
     var groups: [ObjectIdentifier: (subquery: Subquery, answers: GroupedSubquery)] = [:]
     var time: Int64?
   }
