@@ -118,13 +118,17 @@ extension RepositoryFile {
     }
   }
 
-  /// Different expressions may print alike, so only an `ExpressionKey` tells whether two are the same.
+  /// Different expressions may print alike, so only an `ExpressionKey` tells whether two are the same. The parser is
+  /// exempt, because its trees hold no values and print without loss.
   private func printedKey(_ line: CodeLine) -> String? {
     guard isSwift, module != nil, ["rinter", "ext", "Label"].contains(where: line.code.has) else { return nil }
     let printers = [
       "TreePrinter.metacode.text", "TreePrinter().text", "printer.text", ".plainText", ".displayText", ".seriesLabel",
     ]
-    guard printers.contains(where: line.code.has) else { return nil }
+    // `ColumnNaming` prints to name a column.
+    guard module != "WeirSyntax", !line.code.has("ColumnNaming("), printers.contains(where: line.code.has) else {
+      return nil
+    }
     let code = line.code.replacing(" == nil", with: "").replacing(" != nil", with: "")
     let uses = [" == ", " != ", "Set(", ".contains(", "Index(of:", "[TreePrinter", "[printer", "let key = "]
     return uses.contains(where: code.has) ? "printed text as a key" : nil

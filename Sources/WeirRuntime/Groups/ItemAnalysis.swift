@@ -6,7 +6,7 @@ import WeirTables
 ///
 ///     let item = try analysis.split(value, binder)  // round(sum(px * qty) / sum(qty), 2)
 ///     item.parts                                    // sum(px * qty), sum(qty)
-///     item.rest                                     // round(#0 / #1, 2)
+///     item.rest                                     // round(`#0` / `#1`, 2)
 ///
 /// Equal parts of all items are one `GroupStep`, unless they are volatile. The analysis is kept with the plan of the
 /// query, and holds nothing of a run.
