@@ -206,7 +206,9 @@ enum AggregateAccumulator: BitwiseCopyable {
       let isSample = function == .sampleDeviation || function == .sampleVariance
       guard count > (isSample ? 1 : 0) else { return .null }
       let deviation = squares.difference(to: sum.squared(dividedBy: Double(count)))
-      let variance = max(0, deviation) / Double(isSample ? count - 1 : count)
+      // Equal values leave only the rounding errors of the sums, which have 106 bits.
+      let noise: Double = (squares.value ?? 0) * 0x1p-104 * Double(count)
+      let variance = (deviation >= noise ? deviation : 0) / Double(isSample ? count - 1 : count)
       let result = function == .variance || function == .sampleVariance ? variance : variance.squareRoot()
       return result.isFinite ? .real(result) : .null
     case .range(let low, let high, let count): return count > 0 ? .real(high - low) : .null
