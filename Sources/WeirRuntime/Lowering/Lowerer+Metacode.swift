@@ -29,6 +29,7 @@ extension Lowerer {
   private func localPlace(_ name: String, _ scope: Scope, at span: SourceSpan) -> Place? {
     switch variable(name, scope, at: span) {
     case let node as LocalNode: Place(kind: .local(node.slot), name: name)
+    case let node as WholeTableNode: Place(kind: .local(node.parameter.slot), name: name)
     case let node as FieldNode: Place(kind: .field(node.place), name: name)
     default: nil
     }

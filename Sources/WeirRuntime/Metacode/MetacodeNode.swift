@@ -38,7 +38,7 @@ final class MetacodeNode: Node {
     var variables: CapturedVariables = [:]
     for (name, function) in functions { variables[name] = EmbeddedValue(.function(function)) }
     for (name, place) in captured where !place.cell(frame).pointee.isMissing {
-      variables[name] = EmbeddedValue(place.cell(frame).pointee.copy())
+      variables[name] = EmbeddedValue(try WholeTableNode.whole(place.cell(frame).pointee.copy()))
     }
     guard !macros.isEmpty else { return .code(CodeObject(content, variables: variables, literal: literal)) }
     let macros = try expansion(frame)

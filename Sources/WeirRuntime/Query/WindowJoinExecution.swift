@@ -31,7 +31,7 @@ struct WindowJoinExecution {
     case .items(let items): return try rows(items, windows, frame, scope)
     case .value(let node):
       // Metacode sees its own variables and those of the session, as it does in `eval`.
-      let code = withLocalNames(try MetacodeItems.code(try node.eval(frame), at: node.span, frame.session))
+      let code = try withLocalNames(try MetacodeItems.code(try node.eval(frame), at: node.span, frame.session))
       var result = join.left
       _ = try frame.session.run(code, lowered: { _, _ in }) { _, own, ownScope in
         result = try rows(code.items, windows, own, ownScope)
@@ -43,14 +43,14 @@ struct WindowJoinExecution {
 
   /// Metacode with the variables and module functions around the join for the names that it has not captured.
   /// `parseExpr` captures none.
-  private func withLocalNames(_ code: CodeObject) -> CodeObject {
+  private func withLocalNames(_ code: CodeObject) throws -> CodeObject {
     var collector = NameCollector()
     collector.visit(code.content)
     var variables = code.variables
     let lowerer = scope.module.map { Lowerer(session: frame.session, module: $0) }
     for name in collector.allNames where variables[name] == nil {
       if let slot = scope.slot(of: name), !frame.locals[slot].isMissing {
-        variables[name] = EmbeddedValue(frame.locals[slot].copy())
+        variables[name] = EmbeddedValue(try WholeTableNode.whole(frame.locals[slot].copy()))
       } else if let function = lowerer?.functionOfModules(named: name) {
         variables[name] = EmbeddedValue(.function(function))
       }

@@ -55,10 +55,12 @@ final class WholeTableNode: Node {
     super.init(span: parameter.span)
   }
 
-  override func eval(_ frame: Frame) throws -> Cell {
-    let value = try parameter.eval(frame)
+  override func eval(_ frame: Frame) throws -> Cell { try Self.whole(try parameter.eval(frame)) }
+
+  /// The value of a local variable, with a table in memory for `UnreadRows`.
+  static func whole(_ value: borrowing Cell) throws -> Cell {
     guard value.heapKind == .resource, value.object is any UnreadRows, let table = try value.readableTable() else {
-      return value
+      return value.copy()
     }
     return .table(table)
   }
