@@ -75,7 +75,10 @@ struct SeriesOperatorRewrite {
     case .infix(let left, let function, let right):
       return try test(left, function, right, for: part) ?? call(part)
     case .call, .methodCall, .prefix: return try call(part)
-    case .index, .pair: return try part.mappingOperands(keepingDivision(if: true).value)
+    case .index(let target, let indices):
+      let places: [Expression?] = try indices.map { try $0.map(keepingDivision(if: true).value) }
+      return Expression(.index(try value(target), places), span: part.span)
+    case .pair: return try part.mappingOperands(keepingDivision(if: true).value)
     case .over, .partial, .methodPartial:
       return try part.mappingOperands { try keepingDivision(if: !readsRows($0)).value($0) }
     default: return try part.mappingOperands(value)
@@ -180,6 +183,8 @@ struct SeriesOperatorRewrite {
 
   // MARK: Calls
 
+  private static let fractionNames: Set<String> = ["Z", "funcArgs", "q", "percent", "alpha"]
+
   private func call(_ written: Expression) throws -> Expression {
     guard let call = WrittenCall(written), written.seriesCall == nil else { return written }
     let function: Function? = call.callee.embeddedFunction ?? call.callee.plainName.flatMap(binder.lowerer.function)
@@ -201,10 +206,12 @@ struct SeriesOperatorRewrite {
   }
 
   /// Whether a function computes with an argument, which is then no length, position or count. Signatures call such
-  /// parameters `X` and `Y`.
+  /// parameters `X`, `Y`, or one of `fractionNames`.
   private func isData(_ argument: Expression, at position: Int, of function: Function?) -> Bool {
     guard let builtin = function as? BuiltinFunction, let parameter = builtin.parameters.list.prefix(position + 1).last
     else { return readsRows(argument) }
+    // The `q` of `qcut` counts its bins.
+    if Self.fractionNames.contains(parameter.name), builtin.name != "qcut" { return true }
     let declaration: Builtin = builtin.declaration
     guard declaration.operation?.isBitwise != true, declaration.goesRowByRow || readsRows(argument) else {
       return false
