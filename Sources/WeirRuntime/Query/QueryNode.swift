@@ -243,6 +243,8 @@ package final class CommonTableNode: Node {
   private(set) var visibleTables: [String: CommonTableNode]?
   private let columns: [String]
   private var table: TableSnapshot?
+  /// The unfinished runs of its statement. A recursive function has several, each with its own rows.
+  private var runCount: Int = 0
   /// The time-series rows of the running statement, where they wait for the conditions of their readers.
   private(set) var unread: (any UnreadRows)?
   /// The tables of `with` up to this one, as they are written; empty for a subquery.
@@ -268,8 +270,15 @@ package final class CommonTableNode: Node {
     _ tables: [CommonTableNode], _ scope: Scope, _ frame: Frame, _ body: () throws -> Cell
   ) throws -> Cell {
     // A snapshot keeps files on disk, so it ends with its statement.
-    let earlier = tables.map(\.unread)
-    defer { for (table, rows) in zip(tables, earlier) { table.unread = rows } }
+    let earlier: [(unread: (any UnreadRows)?, rows: TableSnapshot?)] = tables.map { ($0.unread, $0.table) }
+    for table in tables { table.runCount += 1 }
+    defer {
+      for (table, before) in zip(tables, earlier) {
+        table.runCount -= 1
+        table.unread = before.unread
+        if table.runCount > 0 { table.table = before.rows }
+      }
+    }
     for table in tables {
       try table.fill(frame, seeing: scope.commonTables)
       scope.commonTables[table.name] = table
