@@ -268,10 +268,10 @@ extension SeriesSite: TimeSeriesStatements {
     return try ProjectedRows(query, try open(query, variables, in: session), naming: naming)
   }
 
-  /// `precision(of:in:)` for a caller without the lock.
+  /// The finest `precision(of:in:)` among the queries of a union, for a caller without the lock.
   func readPrecision(of query: SelectStatement, in session: SessionContext) throws -> TimePrecision {
     try withLock(on: scope(of: query.sourceNames, in: session).forReading, reads: false) {
-      lock.reading { precision(of: query, in: session) }
+      lock.reading { query.unitedQueries.map { precision(of: $0, in: session) }.max() ?? TimePrecision.milliseconds }
     }
   }
 

@@ -94,6 +94,13 @@ extension SelectStatement {
   /// The hint of a query whose time-series rows come through `with`. No script can write it. The only common table
   /// of such a query does not run: it is the origin of the rows, and tells the precision of their timestamps.
   package static let commonTableHint: String = "common tables"
+
+  /// The single queries that its set operations combine.
+  package var unitedQueries: [SelectStatement] {
+    var first = self
+    first.setOperations = []
+    return [first] + setOperations.flatMap { $0.query.unitedQueries }
+  }
 }
 
 extension Scope {
@@ -127,8 +134,16 @@ extension Node {
 extension QuerySource {
   fileprivate func seriesOrigin(isInWith: Bool) -> SelectStatement? {
     switch self {
-    case .table(let node, _): node.seriesOrigin(isInWith: isInWith)
-    case .join(let join): join.left.seriesOrigin(isInWith: isInWith) ?? join.right.seriesOrigin(isInWith: isInWith)
+    case .table(let node, _): return node.seriesOrigin(isInWith: isInWith)
+    case .join(let join):
+      // The origin of a join is the union of those of its tables, each of them once.
+      let right: SelectStatement? = join.right.seriesOrigin(isInWith: isInWith)
+      guard var origin = join.left.seriesOrigin(isInWith: isInWith) else { return right }
+      for added in right?.unitedQueries ?? [] {
+        if origin.unitedQueries.contains(where: { $0.source?.span == added.source?.span }) { continue }
+        origin.setOperations.append(SetOperation(.union, isAll: true, query: added))
+      }
+      return origin
     }
   }
 
