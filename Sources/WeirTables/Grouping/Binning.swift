@@ -72,11 +72,13 @@ package enum Binning {
   package static func volumeBars(_ values: Vector, threshold: Double, _ label: VolumeLabel) throws -> Vector {
     let numbers = try values.doubles()
     let input = numbers.pointer(Double.self)
+    // After minus infinity, the sum would never reach a threshold again.
+    func counts(_ volume: Double) -> Bool { volume.hasValue && volume > -.infinity }
     var ends: [Int] = []
     var sum = 0.0
     for row in 0..<numbers.count {
       try Interruption.check(atRow: row)
-      if input[row].hasValue { sum += input[row] }
+      if counts(input[row]) { sum += input[row] }
       if threshold > 0 ? sum >= threshold : sum <= threshold {
         ends.append(row + 1)
         sum = 0
@@ -89,7 +91,7 @@ package enum Binning {
     var total = 0.0
     for (number, end) in ends.enumerated() {
       let before = total
-      for row in start..<end where input[row].hasValue { total += input[row] }
+      for row in start..<end where counts(input[row]) { total += input[row] }
       let mark =
         switch label {
         case .seq: Double(number)
