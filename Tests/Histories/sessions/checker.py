@@ -140,6 +140,8 @@ def _is_excused(operation: Operation, operations: list[Operation]) -> bool:
     if "number of columns" in error or "fewer columns" in error:
         # The rows of a `put` have the first columns, which a table takes only until its next change.
         return operation.name == "put" and any(o.name == "alter" and o.start <= operation.end for o in operations)
+    if operation.name == "ensure" and _has_made(operation):
+        return _may_exist(operation, operations)
     return bool(MISSING.search(error)) and _may_be_missing(operation, operations)
 
 
@@ -165,6 +167,13 @@ def _may_be_missing(operation: Operation, operations: list[Operation]) -> bool:
             if all(repair.end >= operation.start for repair in repairs):
                 return True
     return False
+
+
+def _may_exist(ensure: Operation, operations: list[Operation]) -> bool:
+    """Whether another operation may have made the table again after each removal that came before `ensure`."""
+    makers = [o for o in operations if o.name in ("ensure", "restore") and not o.has_failed and o.start <= ensure.end]
+    removals = [o for o in operations if o.name in REMOVALS and o.result is not None and o.end < ensure.start]
+    return all(any(maker.end >= removal.start for maker in makers) for removal in removals)
 
 
 def _has_made(ensure: Operation) -> bool:

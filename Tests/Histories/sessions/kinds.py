@@ -40,7 +40,7 @@ UPDATES = {
     "plain": "update {t} set v = v + {n} where batch = {k}",
     "join": "t = {t}; u = table([{k}] as batch); update t set v = v + {n} from ej(t, u, `batch)",
     "subquery": "update {t} set v = (select max(v) from {t} where batch = {k}) + {n} where batch = {k}",
-    "slow": "update {t} set v = v + call(def(n) { sleep(2); return n }, {n}) where batch = {k}",
+    "slow": "update {t} set v = v + call(n -> (sleep(2), n)[1], {n}) where batch = {k}",
 }
 DELETES = {
     "plain": "delete from {t} where batch = {k}",
