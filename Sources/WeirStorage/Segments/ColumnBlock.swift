@@ -77,7 +77,7 @@ enum ColumnBlock {
         values.baseAddress, values.count, powersOfTen[digits], isFloat, $0.baseAddress)
     }
     guard exceptionCount <= values.count / 8 else { return false }
-    let exceptions = exceptionCount == 0 ? [] : values.indices.filter { integers[$0].isNull && !values[$0].isNull }
+    let exceptions = exceptionCount == 0 ? [] : values.indices.filter { integers[$0].isNull && values[$0] != .null }
     encoder.add(Kind.decimals.rawValue)
     encoder.add(UInt8(digits))
     integers.withUnsafeBufferPointer { PackedIntegers.encode($0, into: &encoder) }
