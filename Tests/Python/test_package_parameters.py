@@ -51,7 +51,7 @@ def written(query, values):
         ("select a.v, b.v from t a left window join u b window_offset(-?, ?) jlimit ?", [SECOND, SECOND, 1]),
         ("select count(*) from s partition by g slimit ? soffset ?", [1, 1]),
         ("select timetruncate(ts, ?), count(*) from t group by timetruncate(ts, ?)", [MINUTE, MINUTE]),
-        ("select timediff(ts, 0, ?), elapsed(ts, ?) from t", [SECOND, SECOND]),
+        ("select sum(timediff(ts, 0, ?)), elapsed(ts, ?) from t", [SECOND, SECOND]),
         ("select derivative(v, ?, 0) from t", [SECOND]),
         ("select stateduration(v, 'GT', 0, ?) from t", [SECOND]),
         ("select group_concat(w, w, ?) from t", ["-"]),
