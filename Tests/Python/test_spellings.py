@@ -42,8 +42,8 @@ def run(folder, scripts, mode):
 
 
 def is_close(found, expected):
-    """The order of additions may change the last digits."""
-    if isinstance(found, float) and isinstance(expected, int | float):
+    """The order of additions may change the last digits. JSON writes a whole DOUBLE as an integer."""
+    if {type(found), type(expected)} in ({float}, {int, float}):
         return math.isclose(found, expected, rel_tol=1e-11, abs_tol=1e-11)
     if isinstance(found, list | tuple) and isinstance(expected, list | tuple):
         return len(found) == len(expected) and all(map(is_close, found, expected))
