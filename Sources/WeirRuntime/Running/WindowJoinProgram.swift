@@ -134,6 +134,9 @@ package final class WindowJoinProgram {
       else {
         return values
       }
+      // Other windows may take a branch with a wider type than that of the trial. The output table converts it.
+      let isNumber = values.storage != .array && values.type.isNumeric && sample.type.isNumeric
+      if isNumber, ElementType.promoted(values.type, sample.type) != sample.type { return values }
       let typed = try sample.emptyLike(capacity: values.count)
       try typed.append(contentsOf: values)
       return typed
