@@ -174,6 +174,7 @@ package final class WindowJoinProgram {
   private func kernelValues(
     _ metric: Metric, _ right: [Vector], _ starts: [Int], _ ends: [Int], _ frame: Frame
   ) throws -> Vector? {
+    guard Shortcut.groupedEvaluation.isOn else { return nil }
     guard let kernel = metric.kernel, let count = metric.bound.columns.first.map({ right[$0 - leftCount].count }) else {
       return nil
     }
