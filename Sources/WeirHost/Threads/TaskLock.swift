@@ -30,7 +30,12 @@ package struct TaskLock: ~Copyable {
   package func tryTake() -> Bool {
     let context = TaskContext.current
     if context.pointee.simulated != nil { Simulation.offerTurn() }
-    return holder.compareExchange(expected: 0, desired: UInt(bitPattern: context), ordering: .sequentiallyConsistent)
+    return tryTake(for: context)
+  }
+
+  /// Offers no turn. A waiter holds the monitor, which `release` may need while its caller holds a `Mutex`.
+  private func tryTake(for context: UnsafeMutablePointer<TaskContext>) -> Bool {
+    holder.compareExchange(expected: 0, desired: UInt(bitPattern: context), ordering: .sequentiallyConsistent)
       .exchanged
   }
 
@@ -39,7 +44,7 @@ package struct TaskLock: ~Copyable {
   package func take() {
     if tryTake() { return }
     whileWaiting { monitor in
-      while !tryTake() { monitor.wait() }
+      while !tryTake(for: TaskContext.current) { monitor.wait() }
     }
   }
 
@@ -50,7 +55,7 @@ package struct TaskLock: ~Copyable {
   package func take(for purpose: @autoclosure () -> String, until deadline: Deadline) throws(WaitFailure) -> Bool {
     if tryTake() { return true }
     return try whileWaiting { monitor throws(WaitFailure) in
-      while !tryTake() {
+      while !tryTake(for: TaskContext.current) {
         if deadline.isOver { return false }
         try monitor.waitInterruptibly(for: purpose(), until: deadline)
       }
