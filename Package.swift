@@ -213,13 +213,14 @@ if Context.environment["WEIR_STATIC"] != nil {
   }
 }
 
-// The library of the wheel, which needs neither Swift nor libedit: see `Sources/Python/hatch_build.py`. Only linking is
-// new after a release build. It exports the functions of `weir.h`.
+// The library of the wheel, which needs neither Swift nor libedit: see `Sources/Libraries/Python/hatch_build.py`.
+// Only linking is new after a release build. It exports the functions of `weir.h`.
 if Context.environment["WEIR_SHARED"] != nil {
   package.products.append(.library(name: "weir-shared", type: .dynamic, targets: ["WeirC"]))
   package.targets += [.target(name: "CTermcap"), .target(name: "COlderGlibc")]
   let options = [
-    "-soname=libweir.so", "--version-script=\(Context.packageDirectory)/Sources/Python/libweir.map", "--gc-sections",
+    "-soname=libweir.so", "--version-script=\(Context.packageDirectory)/Sources/Libraries/Python/libweir.map",
+    "--gc-sections",
     "--wrap=hypot", "--wrap=hypotf",
   ]
   for target in package.targets {
@@ -254,4 +255,25 @@ if Context.environment["WEIR_FUZZ"] != nil {
   for target in package.targets where target.name.hasPrefix("Weir") {
     target.swiftSettings = (target.swiftSettings ?? []) + [.unsafeFlags(["-sanitize=fuzzer", "-parse-as-library"])]
   }
+}
+
+// The folders of `Sources`, which ARCHITECTURE.md describes.
+let groups: [String: [String]] = [
+  "Core": [
+    "WeirHost", "WeirSyntax", "WeirLog", "WeirTables", "WeirStorage", "WeirAnalytics", "WeirRuntime", "WeirBuiltins",
+    "CKernels", "CLibrary", "CZlib",
+  ],
+  "Streaming": ["WeirStreams", "WeirEvents", "WeirBacktest", "WeirConnect", "WeirRaft", "WeirCluster"],
+  "TimeSeries": ["WeirSeries", "WeirPortability"],
+  "Extensions": ["WeirScience", "WeirAdmin", "WeirArrow", "WeirSearch", "WeirWide"],
+  "Server": ["WeirWire", "WeirServer", "CTLS", "CPBKDF2"],
+  "ScaleOut": ["WeirDistributed", "WeirFlink", "WeirFlinkInput"],
+  "Libraries": ["Weir", "WeirFoundation", "WeirC", "CWeir"],
+  "Command": [
+    "WeirMain", "WeirCommand", "WeirCommandIO", "WeirEditor", "WeirBench", "CConsole", "CEditLine", "CManual",
+  ],
+  "Packaging": ["CLinkedTLS", "CNotices", "COlderGlibc", "CTermcap"],
+]
+for (group, modules) in groups {
+  for target in package.targets where modules.contains(target.name) { target.path = "Sources/\(group)/\(target.name)" }
 }

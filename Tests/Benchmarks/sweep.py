@@ -19,7 +19,7 @@ import tempfile
 from collections.abc import Iterator
 from typing import NamedTuple
 
-TOPICS = pathlib.Path(__file__).resolve().parents[2] / "Sources/CWeir/Topics"
+TOPICS = pathlib.Path(__file__).resolve().parents[2] / "Sources/Libraries/CWeir/Topics"
 SWEPT = "mathematics statistics nulls types operators row-functions dates strings cumulative-windows moving-windows"
 SWEPT += " reshaping higher-order"
 # These read the clock, change the session or their arguments, or fit a model.

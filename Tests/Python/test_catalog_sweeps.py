@@ -7,7 +7,7 @@ from pathlib import Path
 
 from conftest import BINARY
 
-TOPICS = Path(__file__).parents[2] / "Sources/CWeir/Topics"
+TOPICS = Path(__file__).parents[2] / "Sources/Libraries/CWeir/Topics"
 COMPUTING = [
     *["mathematics", "statistics", "nulls", "types", "operators", "row-functions", "strings", "dates"],
     *["moving-windows", "cumulative-windows", "reshaping", "higher-order"],

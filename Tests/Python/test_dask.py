@@ -431,7 +431,7 @@ def test_the_manual(monkeypatch):
 
 
 def test_the_files_of_the_package_import_each_other_without_a_circle():
-    package = ROOT / "Sources/Python/weir"
+    package = ROOT / "Sources/Libraries/Python/weir"
 
     def imported(path):
         for node in ast.walk(ast.parse(path.read_text())):

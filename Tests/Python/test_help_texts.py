@@ -1,4 +1,4 @@
-"""Checks the help texts in `Sources/CWeir/Topics`, whose format `Sources/CWeir/README.md` describes.
+"""Checks the help texts in `Sources/Libraries/CWeir/Topics`, whose format the README beside it describes.
 
 The texts are read from the files, so the binary need not be rebuilt after a text has changed. One topic is selected
 with `-k NAME.txt`.
@@ -15,7 +15,7 @@ import pytest
 
 from conftest import BINARY
 
-FILES = sorted((Path(__file__).parents[2] / "Sources/CWeir/Topics").glob("*.txt"))
+FILES = sorted((Path(__file__).parents[2] / "Sources/Libraries/CWeir/Topics").glob("*.txt"))
 # The function `help` does not know these functions. `HelpTextTests` compares them with their declarations.
 SERIES_FILE = "series-queries.txt"
 PARAMETER = re.compile(r"- (\w+(?:, \w+)*)( \(no effect\))?:(?: (.*))?")

@@ -74,7 +74,7 @@ def argument_lists(parameters: list[str], other: str) -> Iterator[list[str]]:
 
 def calls() -> Iterator[str]:
     for topic, columns in TOPICS.items():
-        text = (Path(__file__).parents[2] / f"Sources/CWeir/Topics/{topic}.txt").read_text()
+        text = (Path(__file__).parents[2] / f"Sources/Libraries/CWeir/Topics/{topic}.txt").read_text()
         for name, parameters in re.findall(r"(?m)^== (\w+)\((.+)\)$", text):
             if not SKIPPED.fullmatch(name):
                 for first, other in columns:

@@ -67,7 +67,7 @@ import WeirHost
     #expect(text.split(separator: "\n").last?.contains("more functions are documented and not built") == true)
   }
 
-  /// A new page must be added to `Sources/CManual/pages.c`.
+  /// A new page must be added to `Sources/Command/CManual/pages.c`.
   @Test func theExecutableHasEveryPageOfTheManual() throws {
     let (disk, folder) = (LocalDisk(), FilePath.parent(of: #filePath) + "/../../docs")
     for name in try disk.list(folder) where name.hasSuffix(".md") && !["reference.md", "README.md"].contains(name) {

@@ -14,7 +14,7 @@ import WeirHost
   }
 
   private static let article = FilePath.normalized(
-    #filePath + "/../../../Sources/WeirStorage/WeirStorage.docc/Storage.md")
+    #filePath + "/../../../Sources/Core/WeirStorage/WeirStorage.docc/Storage.md")
 
   /// The statements in the first column of the first table below the heading `Commits`.
   private static func listedStatements() throws -> [String] {

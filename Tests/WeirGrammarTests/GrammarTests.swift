@@ -7,7 +7,7 @@ struct GrammarTests {
   /// What the parser's functions say they parse.
   private static let citations: Set<String> = {
     var found: Set<String> = []
-    for file in RepositoryFiles.texts(in: "Sources/WeirSyntax", suffix: ".swift") {
+    for file in RepositoryFiles.texts(in: "Sources/Core/WeirSyntax", suffix: ".swift") {
       for line in file.text.split(separator: "\n") {
         guard let range = line.range(of: "/// grammar: ") else { continue }
         found.insert(String(line[range.upperBound...]))

@@ -7,9 +7,9 @@ import WeirSeries
 
 /// The help texts as the library parses them. `Tests/Python/test_help_texts.py` checks the files themselves.
 @Suite struct HelpTextTests {
-  /// A new file must be added to `Sources/CWeir/topics.c`.
+  /// A new file must be added to `Sources/Libraries/CWeir/topics.c`.
   @Test func theLibraryHasEveryTopic() throws {
-    let files = try Host.system.disk.list(ScriptFile.root + "/Sources/CWeir/Topics")
+    let files = try Host.system.disk.list(ScriptFile.root + "/Sources/Libraries/CWeir/Topics")
     #expect(HelpTopic.all.map { $0.name + ".txt" }.sorted() == files.sorted())
   }
 

@@ -27,7 +27,7 @@ import Testing
   }
 
   @Test func everyPublicTypeHasAnExampleAndATopic() throws {
-    let page = try #require(files.first { $0.path == "Sources/Weir/Weir.docc/Weir.md" }).text
+    let page = try #require(files.first { $0.path == "Sources/Libraries/Weir/Weir.docc/Weir.md" }).text
     for file in files where file.module == "Weir" && file.isSwift {
       var hasExample = false
       for line in file.text.split(separator: "\n") {

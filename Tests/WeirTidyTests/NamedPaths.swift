@@ -1,12 +1,13 @@
 /// The paths that a page of documentation names in backquotes.
 struct NamedPaths {
-  /// Names that stand for the folder of a module, such as `Tables` for `Sources/WeirTables`.
-  private let modules: Set<String>
+  /// Names that stand for the folder of a module, such as `Tables` for `Sources/Core/WeirTables`.
+  private let modules: [Substring: String]
   private let files: [String]
 
   init(among files: [RepositoryFile]) {
     self.files = files.map(\.path)
-    modules = Set(files.compactMap(\.module).filter { $0.hasPrefix("Weir") }.map { String($0.dropFirst(4)) })
+    let folders = files.filter { $0.module?.hasPrefix("Weir") == true }.map { $0.path.split(separator: "/").prefix(3) }
+    modules = Dictionary(folders.map { ($0[2].dropFirst(4), $0.joined(separator: "/")) }) { first, _ in first }
   }
 
   /// The paths of a line that do not exist.
@@ -25,8 +26,8 @@ struct NamedPaths {
   private func path(_ text: Substring, _ folder: inout String) -> String? {
     guard text.first?.isLetter == true, !text.contains(" "), !text.contains("(") else { return nil }
     guard let slash = text.firstIndex(of: "/") else { return text.hasSuffix(".swift") ? "\(folder)/\(text)" : nil }
-    let isModule = modules.contains(String(text[..<slash]))
-    let path = (isModule ? "Sources/Weir" : "") + (text.hasSuffix("/") ? text.dropLast() : text)
+    let rest = text.hasSuffix("/") ? text[slash...].dropLast() : text[slash...]
+    let path = (modules[text[..<slash]] ?? String(text[..<slash])) + rest
     folder = path.hasSuffix(".swift") ? path.split(separator: "/").dropLast().joined(separator: "/") : path
     return path
   }

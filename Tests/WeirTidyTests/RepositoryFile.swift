@@ -13,7 +13,7 @@ struct RepositoryFile: Sendable, CustomTestStringConvertible {
   init(path: String, text: String) {
     let names = path.split(separator: "/")
     (self.path, self.text, isSwift) = (path, text, path.hasSuffix(".swift"))
-    module = names.first == "Sources" && names.count > 2 ? String(names[1]) : nil
+    module = names.first == "Sources" && names.count > 3 ? String(names[2]) : nil
   }
 
   var testDescription: String { path }

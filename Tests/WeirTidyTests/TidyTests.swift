@@ -47,7 +47,7 @@ import Testing
       ("let " + String(repeating: "a", count: 120), "124 letters"),
     ] as [(String, String?)])
   func rulesFindWhatTheyLookFor(line: String, expected: String?) {
-    let file = RepositoryFile(path: "Sources/WeirTables/A.swift", text: line + "\n")
+    let file = RepositoryFile(path: "Sources/Core/WeirTables/A.swift", text: line + "\n")
     #expect(file.findings().map(\.text) == (expected.map { [$0] } ?? []))
   }
 
@@ -75,7 +75,7 @@ import Testing
       extension A {}
       func enumerate() {}
       """
-    #expect(RepositoryFile(path: "Sources/Weir/A.swift", text: text).declaredTypes == ["A", "C", "D", "E"])
+    #expect(RepositoryFile(path: "Sources/Libraries/Weir/A.swift", text: text).declaredTypes == ["A", "C", "D", "E"])
   }
 
   /// Newcomers begin at these pages and at the modules' code maps, which must not name a file that has moved.
@@ -100,7 +100,7 @@ import Testing
   }
 
   @Test func findsMissingPaths() {
-    let files = ["Sources/WeirTables/Table/Table.swift", "Tests/Scripts/joins/left.dos"]
+    let files = ["Sources/Core/WeirTables/Table/Table.swift", "Tests/Scripts/joins/left.dos"]
       .map { RepositoryFile(path: $0, text: "") }
     let line = """
       `Tables/Table/Table.swift`, `Table.swift`, `Row.swift`, `Tables/Rows/`, `Tests/Scripts/<area>/*.dos`, `a / b`, `Cell`
@@ -110,7 +110,7 @@ import Testing
   }
 
   @Test func wholeFilesAreJudgedToo() {
-    let long = RepositoryFile(path: "Sources/Weir/A.swift", text: String(repeating: "\n", count: 901))
+    let long = RepositoryFile(path: "Sources/Libraries/Weir/A.swift", text: String(repeating: "\n", count: 901))
     #expect(long.findings().map(\.text) == ["901 lines: more than one idea"])
     let open = RepositoryFile(path: "grammar/a.ebnf", text: "a = b ;")
     #expect(open.findings().map(\.text) == ["no newline at the end"])

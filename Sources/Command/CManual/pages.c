@@ -1,0 +1,177 @@
+// The manual, for `.search` and `.manual`. The compiler reads the files of `docs/`, so no copy can be out of date, and
+// a change of a page compiles only this file again. `reference.md` is left out: `.help` has its content.
+// So is `README.md`, the table of contents: `.manual` lists the pages.
+#include "CManual.h"
+
+#pragma clang diagnostic ignored "-Wc23-extensions"
+
+static const WeirManualPage pages[] = {
+  {"start", (const unsigned char[]){
+#embed "../../../docs/start.md" suffix(, 0)
+  }},
+  {"quant", (const unsigned char[]){
+#embed "../../../docs/quant.md" suffix(, 0)
+  }},
+  {"meters", (const unsigned char[]){
+#embed "../../../docs/meters.md" suffix(, 0)
+  }},
+  {"failover", (const unsigned char[]){
+#embed "../../../docs/failover.md" suffix(, 0)
+  }},
+  {"failover-clients", (const unsigned char[]){
+#embed "../../../docs/failover-clients.md" suffix(, 0)
+  }},
+  {"find-a-bug", (const unsigned char[]){
+#embed "../../../docs/find-a-bug.md" suffix(, 0)
+  }},
+  {"pandas-and-sql", (const unsigned char[]){
+#embed "../../../docs/pandas-and-sql.md" suffix(, 0)
+  }},
+  {"cleaning", (const unsigned char[]){
+#embed "../../../docs/cleaning.md" suffix(, 0)
+  }},
+  {"pipelines", (const unsigned char[]){
+#embed "../../../docs/pipelines.md" suffix(, 0)
+  }},
+  {"language", (const unsigned char[]){
+#embed "../../../docs/language.md" suffix(, 0)
+  }},
+  {"types", (const unsigned char[]){
+#embed "../../../docs/types.md" suffix(, 0)
+  }},
+  {"syntax", (const unsigned char[]){
+#embed "../../../docs/syntax.md" suffix(, 0)
+  }},
+  {"date-patterns", (const unsigned char[]){
+#embed "../../../docs/date-patterns.md" suffix(, 0)
+  }},
+  {"control-flow", (const unsigned char[]){
+#embed "../../../docs/control-flow.md" suffix(, 0)
+  }},
+  {"queries", (const unsigned char[]){
+#embed "../../../docs/queries.md" suffix(, 0)
+  }},
+  {"files", (const unsigned char[]){
+#embed "../../../docs/files.md" suffix(, 0)
+  }},
+  {"zones", (const unsigned char[]){
+#embed "../../../docs/zones.md" suffix(, 0)
+  }},
+  {"charts", (const unsigned char[]){
+#embed "../../../docs/charts.md" suffix(, 0)
+  }},
+  {"calendars", (const unsigned char[]){
+#embed "../../../docs/calendars.md" suffix(, 0)
+  }},
+  {"streams", (const unsigned char[]){
+#embed "../../../docs/streams.md" suffix(, 0)
+  }},
+  {"events", (const unsigned char[]){
+#embed "../../../docs/events.md" suffix(, 0)
+  }},
+  {"backtests", (const unsigned char[]){
+#embed "../../../docs/backtests.md" suffix(, 0)
+  }},
+  {"tdengine", (const unsigned char[]){
+#embed "../../../docs/tdengine.md" suffix(, 0)
+  }},
+  {"triggers", (const unsigned char[]){
+#embed "../../../docs/triggers.md" suffix(, 0)
+  }},
+  {"storage", (const unsigned char[]){
+#embed "../../../docs/storage.md" suffix(, 0)
+  }},
+  {"partitions", (const unsigned char[]){
+#embed "../../../docs/partitions.md" suffix(, 0)
+  }},
+  {"isolation", (const unsigned char[]){
+#embed "../../../docs/isolation.md" suffix(, 0)
+  }},
+  {"backups", (const unsigned char[]){
+#embed "../../../docs/backups.md" suffix(, 0)
+  }},
+  {"upgrading", (const unsigned char[]){
+#embed "../../../docs/upgrading.md" suffix(, 0)
+  }},
+  {"command", (const unsigned char[]){
+#embed "../../../docs/command.md" suffix(, 0)
+  }},
+  {"console", (const unsigned char[]){
+#embed "../../../docs/console.md" suffix(, 0)
+  }},
+  {"testing", (const unsigned char[]){
+#embed "../../../docs/testing.md" suffix(, 0)
+  }},
+  {"warnings", (const unsigned char[]){
+#embed "../../../docs/warnings.md" suffix(, 0)
+  }},
+  {"debugging", (const unsigned char[]){
+#embed "../../../docs/debugging.md" suffix(, 0)
+  }},
+  {"editors", (const unsigned char[]){
+#embed "../../../docs/editors.md" suffix(, 0)
+  }},
+  {"python", (const unsigned char[]){
+#embed "../../../docs/python.md" suffix(, 0)
+  }},
+  {"embedding", (const unsigned char[]){
+#embed "../../../docs/embedding.md" suffix(, 0)
+  }},
+  {"serve", (const unsigned char[]){
+#embed "../../../docs/serve.md" suffix(, 0)
+  }},
+  {"serve-dolphindb", (const unsigned char[]){
+#embed "../../../docs/serve-dolphindb.md" suffix(, 0)
+  }},
+  {"serve-tdengine", (const unsigned char[]){
+#embed "../../../docs/serve-tdengine.md" suffix(, 0)
+  }},
+  {"rights", (const unsigned char[]){
+#embed "../../../docs/rights.md" suffix(, 0)
+  }},
+  {"operations", (const unsigned char[]){
+#embed "../../../docs/operations.md" suffix(, 0)
+  }},
+  {"clusters", (const unsigned char[]){
+#embed "../../../docs/clusters.md" suffix(, 0)
+  }},
+  {"remote", (const unsigned char[]){
+#embed "../../../docs/remote.md" suffix(, 0)
+  }},
+  {"connections", (const unsigned char[]){
+#embed "../../../docs/connections.md" suffix(, 0)
+  }},
+  {"scale-out", (const unsigned char[]){
+#embed "../../../docs/scale-out.md" suffix(, 0)
+  }},
+  {"search", (const unsigned char[]){
+#embed "../../../docs/search.md" suffix(, 0)
+  }},
+  {"search-tables", (const unsigned char[]){
+#embed "../../../docs/search-tables.md" suffix(, 0)
+  }},
+  {"datax", (const unsigned char[]){
+#embed "../../../docs/datax.md" suffix(, 0)
+  }},
+  {"tablestore", (const unsigned char[]){
+#embed "../../../docs/tablestore.md" suffix(, 0)
+  }},
+  {"dolphindb", (const unsigned char[]){
+#embed "../../../docs/dolphindb.md" suffix(, 0)
+  }},
+  {"plain-mode", (const unsigned char[]){
+#embed "../../../docs/plain-mode.md" suffix(, 0)
+  }},
+  {"portable", (const unsigned char[]){
+#embed "../../../docs/portable.md" suffix(, 0)
+  }},
+  {"limits", (const unsigned char[]){
+#embed "../../../docs/limits.md" suffix(, 0)
+  }},
+  {"performance", (const unsigned char[]){
+#embed "../../../docs/performance.md" suffix(, 0)
+  }},
+  {0, 0},
+};
+
+const WeirManualPage *weir_manual_pages(void) { return pages; }
