@@ -4,6 +4,9 @@ import PackageDescription
 /// In debug builds, types check what they promise after each change: the functions `checkInvariants`.
 let internalChecks: [SwiftSetting] = [.define("WEIR_INTERNAL_CHECKS", .when(configuration: .debug))]
 
+/// The C loops compile in seconds, so every build has the same ones.
+let optimised: [CSetting] = [.unsafeFlags(["-O2"], .when(configuration: .debug))]
+
 /// Loading Swift's shared libraries would take a third of a short run. Relocating the executable and searching its
 /// exported symbols would take another third. The price: only libraries, heap and stacks get random addresses.
 let quickStart = ["-static-stdlib", "-Xclang-linker", "-no-pie", "-Xlinker", "--no-export-dynamic"]
@@ -25,7 +28,7 @@ let package = Package(
     .systemLibrary(name: "CZlib"),
     .target(name: "WeirHost", dependencies: ["CLibrary", "CZlib"]),
     .target(name: "WeirSyntax"),
-    .target(name: "CKernels"),
+    .target(name: "CKernels", cSettings: optimised),
     .target(name: "WeirLog", dependencies: ["WeirHost", "CKernels"]),
     .target(name: "WeirTables", dependencies: ["WeirHost", "CKernels"], swiftSettings: internalChecks),
     .target(name: "WeirRaft", dependencies: ["WeirLog", "WeirHost"]),
@@ -92,7 +95,7 @@ let package = Package(
       ]),
     .target(name: "WeirFoundation", dependencies: ["Weir"]),
     .target(name: "CTLS"),
-    .target(name: "CPBKDF2"),
+    .target(name: "CPBKDF2", cSettings: optimised),
     .target(
       name: "WeirServer",
       dependencies: [
