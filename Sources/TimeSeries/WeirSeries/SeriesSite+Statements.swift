@@ -205,7 +205,7 @@ extension SeriesSite: TimeSeriesStatements {
       guard columns.isEmpty, case .table(let own) = found else { return columns }
       return own.columns.map(\.name)
     }
-    session.checkColumnOrder(new.names, into: filled, at: table.last.span)
+    try session.checkColumnOrder(new.names, into: filled, at: table.last.span)
   }
 
   /// - Precondition: the task holds the lock.

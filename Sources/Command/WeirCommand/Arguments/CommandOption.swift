@@ -7,7 +7,7 @@ package struct CommandOption: Sendable {
     case text, json, mode, check, moduleDirectory, home, readOnly, stay, simulate, configuration, noInit, completions,
       manual, cluster,
       version, help, simulateAt, portable, strict, licenses
-    case debug, profile, profileStacks, plain, fullHelp
+    case debug, profile, profileStacks, plain, fullHelp, warningsAsErrors
   }
 
   /// What follows an option on the command line.
@@ -66,6 +66,9 @@ package struct CommandOption: Sendable {
     CommandOption(
       kind: .strict, names: ["--strict"], operand: .none,
       summary: "make --check fail on unknown names, wrong calls and the warnings of --portable"),
+    CommandOption(
+      kind: .warningsAsErrors, names: ["--warnings-as-errors"], operand: .none,
+      summary: "fail at the first warning, before its statement changes anything"),
     CommandOption(
       kind: .plain, names: ["--plain"], operand: .none,
       summary: "turn off all shortcuts of the engine, to check a suspicious result. Scripts run much slower"),

@@ -11,6 +11,7 @@ package struct RunSettings: Equatable, Sendable {
   package var isPortable = false
   /// Whether all shortcuts are off.
   package var isPlain = false
+  package var failsOnWarnings = false
   /// Whether `--check` fails on notes, and on the warnings of `--portable`.
   package var isStrict = false
   /// What a script has started goes on until Ctrl-C.
@@ -45,6 +46,7 @@ package struct RunSettings: Equatable, Sendable {
       let word = words.remove(at: place)
       switch option.operand {
       case .none where option.kind == .portable: isPortable = true
+      case .none where option.kind == .warningsAsErrors: failsOnWarnings = true
       case .none where option.kind == .plain: isPlain = true
       case .none where option.kind == .strict: isStrict = true
       case .none where option.kind == .debug: isDebugged = true
@@ -69,7 +71,7 @@ package struct RunSettings: Equatable, Sendable {
   /// The kinds of options that these settings hold.
   static let kinds: Set<CommandOption.Kind> = [
     .moduleDirectory, .home, .readOnly, .stay, .simulate, .simulateAt, .configuration, .mode, .cluster, .portable,
-    .strict, .debug, .profile, .profileStacks, .plain,
+    .strict, .debug, .profile, .profileStacks, .warningsAsErrors, .plain,
   ]
 
   static let usualSeed: UInt64 = 1

@@ -64,6 +64,7 @@ package struct CommandLineTool: Sendable {
     if let zone = SystemProcess.environment("TZ"), TimeZone.described(by: zone, on: LocalDisk()) == nil {
       streams.report("weir: TZ=\(zone) is no time zone that this machine knows, so local time is UTC")
     }
+    site.configuration.failsOnWarnings = settings.failsOnWarnings
     site.configuration.isPortable = settings.isPortable
     if let mode = PromptEnvironment.executionMode.value, !mode.isEmpty, ExecutionMode(rawValue: mode) == nil {
       streams.report("weir: \(ExecutionMode.variable) is normal, plain or eager, got '\(mode)'")
@@ -86,6 +87,7 @@ package struct CommandLineTool: Sendable {
   /// Reads a configuration file, and reports its warnings.
   func configuration(at path: String) throws -> Configuration {
     var configuration = try Configuration(try host.disk.text(of: path), path: path)
+    if settings.failsOnWarnings { configuration.failsOnWarnings = true }
     if settings.isPortable { configuration.isPortable = true }
     for warning in configuration.warnings { streams.report("weir: \(warning)") }
     return configuration

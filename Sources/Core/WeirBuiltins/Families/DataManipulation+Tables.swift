@@ -139,11 +139,11 @@ enum Layout {
       }
       guard let first = tables.first else { throw call.expected(0, "tables") }
       if call.has(1), call[1].isAnyTable, let target = call[1].rowTarget {
-        checkOrder(of: tables, into: try call[1].table ?? partitions(call[1]).parts[0], call)
+        try checkOrder(of: tables, into: try call[1].table ?? partitions(call[1]).parts[0], call)
         for table in tables { try target.append(table.snapshot.columns) }
         return call[1].copy()
       }
-      if try !call.bool(2, default: false) { checkOrder(of: tables, into: first, call) }
+      if try !call.bool(2, default: false) { try checkOrder(of: tables, into: first, call) }
       return .table(
         Table(
           try united(first.snapshot, tables.dropFirst().map { $0.snapshot }, byName: try call.bool(2, default: false))))
@@ -151,7 +151,7 @@ enum Layout {
     let first = try rows(ofPartitions: call[0]) ?? call.table(0)
     let second = try rows(ofPartitions: call[1]) ?? call.table(1)
     let byName = try call.bool(2, default: false)
-    if !byName { checkOrder(of: [second], into: first, call) }
+    if !byName { try checkOrder(of: [second], into: first, call) }
     return .table(Table(try united(first.snapshot, [second.snapshot], byName: byName)))
   }
 
@@ -170,10 +170,10 @@ enum Layout {
       hint: "read a stored table with `select`, and add rows to it with `append!`")
   }
 
-  private static func checkOrder(of tables: [Table], into target: Table, _ call: borrowing Call) {
+  private static func checkOrder(of tables: [Table], into target: Table, _ call: borrowing Call) throws {
     guard call.isCheckDue() else { return }
     let names = target.columnNames
-    for table in tables { call.session.checkColumnOrder(table.columnNames, into: names, at: call.span) }
+    for table in tables { try call.session.checkColumnOrder(table.columnNames, into: names, at: call.span) }
   }
 
   private static func united(_ first: TableSnapshot, _ others: [TableSnapshot], byName: Bool) throws -> TableSnapshot {

@@ -139,7 +139,7 @@ enum TextArguments {
     if let place = places.header, call.has(place), !call[place].isVoid {
       hasHeader = try call.bool(place, default: false)
     }
-    if let schema { call.checkDatePatterns(in: schema) }
+    if let schema { try call.checkDatePatterns(in: schema) }
     let (table, notices) = try JSONFiles.table(inputs, schema: schema, hasHeader: hasHeader, call)
     call.session.site.notifyOnce(notices)
     return table
@@ -165,7 +165,7 @@ enum TextArguments {
       return try loaders.map { try $0.locating(sniffed, of: loaders[0].path) }
     }
     let schema = try call.table(place)
-    call.checkDatePatterns(in: schema)
+    try call.checkDatePatterns(in: schema)
     return try loaders.indices.map { try columns(schema, &loaders[$0]) }
   }
 

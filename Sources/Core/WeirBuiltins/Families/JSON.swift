@@ -113,11 +113,11 @@ extension StandardCatalog {
         }
       }
       let schema = call.has(1) && !call[1].isVoid ? try call.table(1) : nil
-      if let schema { call.checkDatePatterns(in: schema) }
+      if let schema { try call.checkDatePatterns(in: schema) }
       let columns = try schema.map(JSONColumn.read) ?? JSONColumn.table(of: objects, isExact: isExact)
       if schema != nil {
         _ = try JSONColumn.fill(columns, objects, isExact: isExact)
-        JSONColumn.checkKeys(columns, objects, isExact: isExact, call)
+        try JSONColumn.checkKeys(columns, objects, isExact: isExact, call)
       }
       return .table(try Table(names: columns.map(\.name), columns: columns.map(\.values)))
     }

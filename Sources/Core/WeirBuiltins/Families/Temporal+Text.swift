@@ -12,7 +12,7 @@ extension StandardCatalog {
           throw call.expected(0, "a string")
         }
         let dates = try inPieces(texts, call) { try TextRows.mapped($0, pattern.parse(each:)) }
-        call.checkMatches(of: texts, in: dates)
+        try call.checkMatches(of: texts, in: dates)
         return dates
       }
     }.joiningScalars.takingWholeColumns,

@@ -40,32 +40,35 @@ extension Call {
   /// The date pattern in an argument, with a warning if it is written as in another language.
   func datePattern(_ index: Int) throws -> TemporalPattern {
     let text = try string(index)
-    if isCheckDue() { checkDatePattern(text) }
+    if isCheckDue() { try checkDatePattern(text) }
     return try TemporalPattern(text)
   }
 
   /// Checks the column `format` of a schema.
-  func checkDatePatterns(in schema: Table) {
+  func checkDatePatterns(in schema: Table) throws {
     guard isCheckDue(), case let rows = schema.snapshot, let index = rows.columnIndex("format") else { return }
-    for row in 0..<rows.rowCount { checkDatePattern(rows.columns[index].text(at: row)) }
+    for row in 0..<rows.rowCount { try checkDatePattern(rows.columns[index].text(at: row)) }
   }
 
-  private func checkDatePattern(_ text: String) {
+  private func checkDatePattern(_ text: String) throws {
     guard text.utf8.count <= 100, case let meant = DatePatternCheck.translation(of: text), meant != text else { return }
-    warn(
+    try warn(
+      .datePattern,
       "the letters of the date pattern \"\(text)\" mean something else in this language",
       hint: meant.contains("%") ? "`.manual date-patterns` lists the letters" : "write \"\(meant)\"")
   }
 
   /// Warns when several strings were parsed, and none has matched the pattern.
-  func checkMatches(of texts: Vector, in dates: Vector) {
+  func checkMatches(of texts: Vector, in dates: Vector) throws {
     let rows = 0..<texts.count
     guard texts.count > 1, texts.type.isLiteral, !texts.storage.isNested, rows.allSatisfy({ dates.isNull(at: $0) }),
       let first = rows.first(where: { !texts.isNull(at: $0) }),
       rows.dropFirst(first + 1).contains(where: { !texts.isNull(at: $0) })
     else { return }
-    warn(
+    try warn(
+      .datePattern,
       "no string matches the date pattern, so all results are null",
-      hint: "the first string is \"\(texts.text(at: first).prefix(40))\"")
+      hint: !session.showsValuesInWarnings
+        ? "check the pattern" : "the first string is \"\(texts.text(at: first).prefix(40))\"")
   }
 }

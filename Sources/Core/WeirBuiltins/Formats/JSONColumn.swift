@@ -67,7 +67,7 @@ struct JSONColumn {
   /// Warns of an object that has filled a column with a null because it misspells the key.
   static func checkKeys(
     _ columns: [JSONColumn], _ objects: [[JSONValue.Member]], isExact: Bool, _ call: borrowing Call
-  ) {
+  ) throws {
     let incomplete = objects.indices.lazy.filter { row in columns.contains { $0.values.isNull(at: row) } }
     guard !incomplete.isEmpty, call.isCheckDue() else { return }
     let spelling = { (name: String) in isExact ? name : name.lowercased() }
@@ -76,7 +76,7 @@ struct JSONColumn {
       let keys = objects[row].map { spelling($0.name) }
       guard checked.insert(keys).inserted else { continue }
       if let (text, hint) = Misspelling.warning(keys: keys, columns: columns.map { spelling($0.name) }) {
-        return call.warn(text, hint: hint)
+        return try call.warn(.jsonKey, text, hint: hint)
       }
       if checked.count == 16 { return }
     }

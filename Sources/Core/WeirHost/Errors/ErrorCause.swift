@@ -28,6 +28,8 @@ package enum ErrorCause: Sendable, Equatable {
   case notBuilt
   /// The dates of a text file cannot be read without a pattern.
   case unknownDateFormat
+  /// The setting `warningsAsErrors` has turned a warning into this error.
+  case warning
 
   package enum Object: Sendable { case database, table, column }
 }

@@ -19,7 +19,7 @@ package enum DiagnosticRenderer {
   private static let lineLengthMax = 1000
 
   /// Escapes control characters, and leaves out the middle of lines that are too long.
-  private static func readable(_ message: String) -> String {
+  static func readable(_ message: String) -> String {
     let lines = message.split(separator: "\n", omittingEmptySubsequences: false).map { line in
       guard line.count > lineLengthMax else { return String(line) }
       return "\(line.prefix(lineLengthMax / 2)) … \(line.suffix(lineLengthMax / 2))"

@@ -51,6 +51,8 @@ struct ExecutionState {
   /// The location of the running SQL statement, or else of the top-level one, for the report of a crash.
   var statementSpan = SourceSpan.none
   var checks = CheckSchedule()
+  /// The setting `warningsAsErrors`, under which every run is checked.
+  var failsOnWarnings = false
 
   /// The cells of the first segment: enough for about 1,000 nested calls.
   private static let firstCapacity = 1 << 13

@@ -15,10 +15,10 @@ enum DateComparison {
   static func check(
     _ operation: BinaryOperation, _ left: borrowing Cell, _ leftNode: Node, _ right: borrowing Cell, _ rightNode: Node,
     _ frame: Frame
-  ) {
+  ) throws {
     guard left.tag != right.tag, operation.isComparison else { return }
-    if !right.isHeap { check(left, at: leftNode.span, against: right, at: rightNode.span, frame) }
-    if !left.isHeap { check(right, at: rightNode.span, against: left, at: leftNode.span, frame) }
+    if !right.isHeap { try check(left, at: leftNode.span, against: right, at: rightNode.span, frame) }
+    if !left.isHeap { try check(right, at: rightNode.span, against: left, at: leftNode.span, frame) }
   }
 
   /// - Parameter numbers: a scalar, or the list or pair of `in` and `between`.
@@ -26,7 +26,7 @@ enum DateComparison {
   static func check(
     _ dates: borrowing Cell, at span: SourceSpan, against numbers: borrowing Cell, at numberSpan: SourceSpan,
     _ frame: Frame
-  ) {
+  ) throws {
     guard !dates.isChain, !numbers.isChain, !frame.state.pointee.isHelper else { return }
     let type = dates.elementType
     guard type.isTemporal, !type.isTimeOfDay, !numbers.elementType.isTemporal,
@@ -35,7 +35,8 @@ enum DateComparison {
       !hasSample(dates, where: { !$0.isNull && isNearEpoch($0.rawInteger, type) })
     else { return }
     let session = frame.session
-    session.reportHabit(
+    try session.reportHabit(
+      .dateNumber,
       at: span, message(type, dates: session.text(of: span)), hint: hint(type, number: session.text(of: numberSpan)))
   }
 

@@ -29,9 +29,10 @@ final class HabitCallNode: Node {
     let left = try first.eval(frame)
     let right = try second.eval(frame)
     if !isConcat {
-      DateComparison.check(left, at: first.span, against: right, at: second.span, frame)
+      try DateComparison.check(left, at: first.span, against: right, at: second.span, frame)
     } else if right.heapKind == .vector {
-      frame.session.reportHabit(
+      try frame.session.reportHabit(
+        .sqlHabit,
         at: span, "`concat` takes its second argument as one separator, and gives one string for all rows",
         hint: "`x + y` joins the strings of each row")
     }

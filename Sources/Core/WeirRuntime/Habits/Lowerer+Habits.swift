@@ -1,4 +1,5 @@
 import WeirSyntax
+import WeirTables
 
 // Habits of standard SQL that show in the text: quotes around a column's name, a doubled apostrophe, `not` before a
 // comparison, and `count(1)`.
@@ -24,7 +25,8 @@ extension Lowerer {
       guard let name = callee.plainName, name == "count" || name == "sum",
         let number = arguments[0].value?.integerLiteral
       else { return }
-      session.reportHabit(
+      warn(
+        .sqlHabit,
         at: expression.span, "`\(name)(\(number))` takes the number once, and not once for each row",
         hint: "`count(*)` counts the rows")
     default: return
@@ -35,7 +37,8 @@ extension Lowerer {
   private func reportNot(_ left: Expression, before right: Expression) {
     guard case .unary(.not, _) = left.kind, session.text(of: left.span).lowercased().hasPrefix("not ") else { return }
     if case .constant(.bool) = right.kind { return }
-    session.reportHabit(
+    warn(
+      .sqlHabit,
       at: left.span, "outside of queries `not` binds before a comparison, so its result is compared",
       hint: "write `not (x == y)`, or `(not x) == y`")
   }
@@ -46,7 +49,8 @@ extension Lowerer {
       names.contains(name) && subquery.file == span.file && subquery.range.contains(Int(span.start))
     }
     guard isHidden, recorder == nil else { return }
-    session.reportHabit(
+    warn(
+      .sqlHabit,
       at: span, "`\(name)` is ambiguous: the subquery reads the variable, not the column of the query around it",
       hint: "for the column, write the name of its table before it; else rename the variable")
   }
@@ -61,7 +65,8 @@ extension Lowerer {
     guard let literal = value.stringLiteral, literal.style == .double || literal.style == .closedWord,
       others.allSatisfy({ $0.hasOnlyLiterals && $0.stringLiteral != literal }), columns.index(of: literal.text) != nil
     else { return }
-    session.reportHabit(
+    warn(
+      .sqlHabit,
       at: value.span, "\"\(literal.text)\" in quotes is a string, not the column of that name",
       hint: "write `_\"\(literal.text)\"`, or the name without quotes")
   }
@@ -76,7 +81,8 @@ extension Lowerer {
     let texts: [String] = parts.compactMap { $0 }
     let hasNoBlanks = span.range.count == texts.reduce(0) { $0 + $1.utf8.count + 2 }
     guard hasNoBlanks, isInQuery && followsIn(span) == false || Self.readsAsWords(texts) else { return }
-    session.reportHabit(
+    warn(
+      .sqlHabit,
       at: span, "a doubled apostrophe ends one string and begins the next, so this is a vector",
       hint: "write `\"it's\"` or `'it\\'s'`")
   }

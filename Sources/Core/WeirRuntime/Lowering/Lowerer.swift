@@ -57,6 +57,7 @@ package final class Lowerer {
   var recorder: SymbolRecorder?
   /// Whether functions and SQL that DolphinDB does not have are errors.
   let isPortable: Bool
+  let isReceived: Bool
   /// The innermost statement or query that is being lowered; nil unless `isPortable`.
   var checkedStatement: Statement?
   /// See `probing`.
@@ -64,6 +65,7 @@ package final class Lowerer {
 
   /// - Parameter isReceived: whether the code was stored or sent by another session, which has checked it.
   package init(session: SessionContext, module: Module? = nil, isReceived: Bool = false) {
+    self.isReceived = isReceived
     isPortable = session.isPortable && !isReceived
     self.session = session
     self.module = module

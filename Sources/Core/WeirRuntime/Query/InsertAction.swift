@@ -76,7 +76,7 @@ final class InsertAction: Action {
   }
 
   private func checkOrder(of names: [String], _ table: any RowTarget, _ frame: Frame) throws {
-    guard columns.isEmpty else { return frame.session.checkColumnOrder(names, into: columns, at: span) }
+    guard columns.isEmpty else { return try frame.session.checkColumnOrder(names, into: columns, at: span) }
     try frame.session.checkColumnOrder(names, into: table, at: span)
   }
 

@@ -212,7 +212,7 @@ package final class QueryNode: Node {
       let other = try rows(operation, query) ?? QuerySource.rows(of: try query.eval(frame), at: query.span)
       let own = result.snapshot
       try QueryNode.requireWidth(of: other, own, operation.kind.rawValue, at: query.span)
-      frame.session.checkColumnOrder(other.names, of: operation, into: own.names)
+      try frame.session.checkColumnOrder(other.names, of: operation, into: own.names)
       let columns: [Vector]
       if operation.kind == .union {
         try result.append(other.columns)

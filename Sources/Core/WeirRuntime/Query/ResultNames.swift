@@ -46,7 +46,8 @@ struct ResultNames {
         let name = ResultNames.word(first), hasOneEqualsSign(after: first)
       else { return nil }
       guard !hasValue(name) else {
-        session.reportHabit(
+        try session.reportHabit(
+          .sqlHabit,
           at: first.span, "`\(name)` exists, so `\(name) = …` compares it and does not name the result",
           hint: "write `… as \(name)` to name the result, or `==` to compare")
         return part

@@ -10,6 +10,9 @@ extension SessionContext {
   package func run(_ text: String, name: String, linesBefore: Int = 0) throws {
     try runningText {
       let source = addSource(text, name: name, linesBefore: linesBefore)
+      let outer = entry
+      entry = outer ?? source
+      defer { entry = outer }
       let statements = try interruptibly { try UnitReader(self).read(source) }
       for part in statements.split(whereSeparator: { $0.isGo }) { try interruptibly { try run(Array(part)) } }
     }
@@ -43,7 +46,12 @@ extension SessionContext {
         try SessionContext.ofTask.withValue(self) {
           try principal.takingOverTask {
             try TradingCalendars.ofTask.withValue(site.calendars) {
-              try notices.actingByDefault { try StopFlag.watching(cancellation.flag, body) }
+              try notices.actingByDefault {
+                defer { warnOfLosses() }
+                return try LossReceiver.ofTask.withValue(lossReceiver) {
+try StopFlag.watching(cancellation.flag, body)
+}
+              }
             }
           }
         }
@@ -126,7 +134,10 @@ extension SessionContext {
 
   func run(_ actions: [Action], _ frame: Frame) throws {
     for action in probed(actions) {
-      defer { leases.end() }
+      defer {
+        leases.end()
+        warnOfLosses()
+      }
       try site.services.settle()
       synchronizeVectors()
       do { _ = try frame.running(at: action.location) { try action.run(frame) } } catch let error as ScriptError {

@@ -100,7 +100,10 @@ package final class SessionContext: TableReader {
   package let rowOrigin = RowOrigin()
   /// Whether `withoutUserFunctions` has refused a call.
   var hasRefusedCall = false
-  var givenWarnings = GivenWarnings()
+  let givenWarnings = GivenWarnings()
+  let lossReceiver: LossReceiver
+  /// The outermost running text: a script, an entry at the prompt, or a request.
+  var entry: SourceText?
   package internal(set) var caughtErrors = CaughtErrors()
   /// Functions sent along with a function from another session, and not named by any script here yet.
   var received: [String: FunctionDefinition] = [:]
@@ -144,8 +147,12 @@ package final class SessionContext: TableReader {
     exchangedVectors = ExchangedVectors(cancellation)
     MemoryWatch.begin()
     state = .allocate(capacity: 1)
+    lossReceiver = LossReceiver { [state] in
+      try state.pointee.session.takeUnretainedValue().report($0, at: state.pointee.callSpan)
+    }
     state.initialize(to: ExecutionState(session: self, cancellation: cancellation))
     state.pointee.propagatesNulls = !site.settings.configuration.isNullLowest
+    state.pointee.failsOnWarnings = site.settings.configuration.failsOnWarnings
     state.pointee.blockRows = site.settings.configuration.blockRows
   }
 

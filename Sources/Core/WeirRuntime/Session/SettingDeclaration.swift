@@ -43,6 +43,8 @@ package struct SettingDeclaration: Sendable {
       "With `false`, `<`, `>`, `between` and `max` return null if an operand is null."),
     Self("enableNullSafeJoin", "false", "Whether null keys match each other in joins."),
     Self("portable", "false", "Whether to [reject what the vendors' servers reject](portable.md)."),
+    Self("warningsAsErrors", "false", "Whether [warnings](warnings.md) are errors."),
+    Self("disabledWarnings", "", "The names of the [warnings](warnings.md) to silence, separated by commas."),
     Self("enableQueryPlanner", "true", "With `false`, joins and subqueries run as they are written."),
     Self(
       "executionMode", "normal",

@@ -18,8 +18,13 @@ package struct SiteNotices: Sendable {
   func notifyOnce(_ text: String) {
     let channel = NoticeChannel.current ?? reported
     guard channel.isFirst(text) else { return }
+    notify(text, to: channel, loggedOnceFor: text)
+  }
+
+  /// Of the notices of clients that have the same key, the site's own output gets only the first.
+  func notify(_ text: String, to channel: NoticeChannel, loggedOnceFor key: String) {
     channel.add(notice: text)
-    if !channel.hasClient || reported.isFirst(text) { report(text) }
+    if !channel.hasClient || reported.isFirst(key) { report(text) }
   }
 }
 

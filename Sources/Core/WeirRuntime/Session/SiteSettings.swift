@@ -87,6 +87,10 @@ package struct Configuration: Sendable {
   package private(set) var hasStrictCalendars = false
   /// Whether statements are refused that the vendor's server would refuse: `portable`, or the option `--portable`.
   package var isPortable = false
+  /// The setting `warningsAsErrors`, or the option `--warnings-as-errors`.
+  package var failsOnWarnings = false
+  /// The setting `disabledWarnings`.
+  package private(set) var disabledWarnings: [Warning] = []
   /// The time that the end of a workspace waits for a job or handler: `closeWaitSeconds`.
   package private(set) var closeWaitMilliseconds = 10_000
   /// Whether the rules of the planner rewrite queries: `enableQueryPlanner`.
@@ -158,6 +162,13 @@ package struct Configuration: Sendable {
         localSite = (String(words[0]), Int(port), String(words[2]))
       case "nullAsMinValueForComparison": isNullLowest = try flag()
       case "portable": isPortable = try flag()
+      case "warningsAsErrors": failsOnWarnings = try flag()
+      case "disabledWarnings":
+        disabledWarnings = try value.split(separator: ",").map(Configuration.trimmed).map { word in
+          if let warning = Warning(rawValue: String(word)) { return warning }
+          let names = Warning.allCases.map(\.rawValue).joined(separator: ", ")
+          throw KernelError.value(place + "there is no warning `\(word)`; disabledWarnings lists some of \(names)")
+        }
       case "enableNullSafeJoin": nullsJoin = try flag()
       case "strictTradingCalendars": hasStrictCalendars = try flag()
       case "decimalRoundingMode":

@@ -4,7 +4,7 @@ import WeirSyntax
 /// runs, and then the 32nd, the 64th, and so on.
 ///
 ///     guard call.isCheckDue() else { return }
-///     if isMistaken(call[0]) { call.warn("…", hint: "…") }
+///     if isMistaken(call[0]) { try call.warn(.unsorted, "…", hint: "…") }
 struct CheckSchedule {
   private struct Slot {
     var key: UInt64 = 0
@@ -48,7 +48,8 @@ extension UnsafeMutablePointer<ExecutionState> {
   func isCheckDue(at span: SourceSpan, for subject: UInt64 = 0) -> Bool {
     guard !pointee.isHelper else { return false }
     let key = (UInt64(span.file) << 32 | UInt64(span.start)) ^ (subject &* 0xD6E8_FEB8_6659_FD93)
-    return CheckSchedule.includes(pointee.checks.countRun(key)) && !pointee.refusesUserFunctions && !TrialRun.isUnderWay
+    return (pointee.failsOnWarnings || CheckSchedule.includes(pointee.checks.countRun(key)))
+      && !pointee.refusesUserFunctions && !TrialRun.isUnderWay
   }
 }
 

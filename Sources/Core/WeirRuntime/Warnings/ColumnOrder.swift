@@ -8,14 +8,15 @@ extension SessionContext {
   package func checkColumnOrder(
     _ names: [String], into targetNames: [String], at span: SourceSpan,
     hint: String = "put the columns in the order of the target, with `select` or `reorderColumns!`"
-  ) {
+  ) throws {
     guard names.count == targetNames.count, names != targetNames else { return }
     // A value may fill its own column and another one, as in `values (price, price)`.
     let known = Set(zip(names, targetNames).filter { $0.lowercased() != $1.lowercased() }.map { $1.lowercased() })
     for (name, target) in zip(names, targetNames) {
       let lowered = name.lowercased()
       guard lowered != target.lowercased(), known.contains(lowered), !Self.isGenerated(lowered) else { continue }
-      return warn(
+      return try warn(
+        .columnOrder,
         at: span, "the column `\(name)` goes into `\(target)`, because columns are matched by position", hint: hint)
     }
   }
@@ -23,13 +24,13 @@ extension SessionContext {
   package func checkColumnOrder(_ names: [String], into target: any RowTarget, at span: SourceSpan) throws {
     let all = try (target as? Table)?.columnNames ?? target.columnShape().names
     // Rows for a stream table may lack its last columns.
-    checkColumnOrder(names, into: target.kind.isStream ? Array(all.prefix(names.count)) : all, at: span)
+    try checkColumnOrder(names, into: target.kind.isStream ? Array(all.prefix(names.count)) : all, at: span)
   }
 
   /// Checks the columns of the query after `union`, `except` or `intersect`.
-  package func checkColumnOrder(_ names: [String], of operation: SetOperation, into first: [String]) {
+  package func checkColumnOrder(_ names: [String], of operation: SetOperation, into first: [String]) throws {
     guard operation.query.span != .none else { return }
-    checkColumnOrder(
+    try checkColumnOrder(
       names, into: first, at: operation.query.span, hint: "select the columns in the order of the first query")
   }
 

@@ -1,53 +1,62 @@
+import Synchronization
 import WeirSyntax
 import WeirTables
 
-/// The warnings that a session has given, about code that is valid and almost surely a mistake.
-struct GivenWarnings {
+/// The warnings that a session has given or silenced, and the losses of its running statement. The threads that help
+/// with a query share it.
+final class GivenWarnings: Sendable {
+  struct Key: Hashable {
+    let warning: Warning
+    let span: SourceSpan
+    var subject: String = ""
+  }
+
+  private struct State {
+    var settled: Set<Key> = []
+    var losses: [(key: Key, loss: Loss)] = []
+    /// The comments of the text with the latest warning.
+    var comments: (file: UInt32, found: WarningComments)?
+  }
+
   /// Bounds the memory of a session that runs new texts for months.
-  private static let countMax = 4096
+  private static let countMax: Int = 4096
+  private static let lossesMax: Int = 256
 
-  private var spans: Set<SourceSpan> = []
-  /// The warnings without their hints. A loop that builds its query as a string gets a new span in each turn.
-  private var headings: Set<String> = []
+  private let state: Mutex<State> = Mutex(State())
+  let hasLosses: Atomic<Bool> = Atomic(false)
 
-  func has(_ span: SourceSpan) -> Bool { spans.contains(span) }
+  func has(_ key: Key) -> Bool { state.withLock { $0.settled.contains(key) } }
 
-  /// Whether this is the first call with `span`.
-  mutating func isFirst(_ span: SourceSpan) -> Bool {
-    if spans.count >= Self.countMax { spans = [] }
-    return spans.insert(span).inserted
+  /// Whether this is the first call with `key`. Without a location it always is.
+  @discardableResult
+  func settle(_ key: Key) -> Bool {
+    guard key.span != .none else { return true }
+    return state.withLock { state in
+      if state.settled.count >= Self.countMax { state.settled = [] }
+      return state.settled.insert(key).inserted
+    }
   }
 
-  /// Whether this is the first call with `heading`.
-  mutating func isFirst(_ heading: String) -> Bool {
-    if headings.count >= Self.countMax { headings = [] }
-    return headings.insert(heading).inserted
-  }
-}
-
-extension SessionContext {
-  /// Gives a warning once for each source location.
-  /// - Parameter span: `.none` for a call by a client or a subscription. Such a warning is left out when the same text
-  ///   was given before, with or without a location.
-  package func warn(at span: SourceSpan, _ text: String, hint: String) {
-    guard span == .none || givenWarnings.isFirst(span), notices.isFirst(text) || span != .none else { return }
-    let rendered = DiagnosticRenderer.render(ScriptError(.value, text, at: span), in: sources, severity: "warning")
-    let heading = String(rendered.prefix { $0 != "\n" })
-    if givenWarnings.isFirst(heading) { site.notifyOnce(["\(heading); \(ControlCharacters.escaped(hint))"]) }
+  func comments(of source: SourceText) -> WarningComments {
+    if let known = state.withLock({ $0.comments }), known.file == source.file { return known.found }
+    let found: WarningComments = WarningComments(source)
+    state.withLock { $0.comments = (source.file, found) }
+    return found
   }
 
-  /// Gives a warning about a habit of standard SQL. The text of `runSQL` has no locations to show. Trees that were
-  /// built without a text get no warning.
-  func reportHabit(at span: SourceSpan, _ text: @autoclosure () -> String, hint: @autoclosure () -> String) {
-    if span != .none, !givenWarnings.has(span) { warn(at: span, text(), hint: hint()) }
+  func add(_ loss: Loss, for key: Key) {
+    state.withLock { state in
+      if let index = state.losses.firstIndex(where: { $0.key == key }) {
+        state.losses[index].loss.count += loss.count
+      } else if state.losses.count < Self.lossesMax {
+        state.losses.append((key, loss))
+      }
+    }
+    hasLosses.store(true, ordering: .relaxed)
   }
-}
 
-extension Call {
-  /// The location of the call; `.none` for a call from outside of a script. A built-in has to read it before it calls
-  /// other functions.
-  package var span: SourceSpan { state.pointee.callSpan }
-
-  /// Gives a warning about this call, once for its source location.
-  package func warn(_ text: String, hint: String) { session.warn(at: span, text, hint: hint) }
+  func takeLosses() -> [(key: Key, loss: Loss)] {
+    hasLosses.store(false, ordering: .relaxed)
+    return state.withLock { exchange(&$0.losses, with: []) }
+  }
 }

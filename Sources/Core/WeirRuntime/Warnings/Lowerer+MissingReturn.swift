@@ -1,4 +1,5 @@
 import WeirSyntax
+import WeirTables
 
 /// How much suggests that `return` was forgotten, at the end of a function or at a use of its result. Procedures are
 /// also assigned and passed to `each`, so a warning needs a sum of at least 2.
@@ -43,11 +44,13 @@ extension Lowerer {
   func checkReturn(of function: FunctionDefinition, use: Int, at span: SourceSpan) {
     guard recorder == nil, !isProbing, span != .none, case .block(let body) = function.body,
       let end = ending(of: body, function), end.evidence + use >= ReturnEvidence.strong,
-      let source = session.sources[end.span], session.givenWarnings.isFirst(end.span)
+      let source = session.sources[end.span], !session.silences(.missingReturn, at: span),
+      session.failsOnWarnings || session.givenWarnings.settle(.init(warning: .missingReturn, span: end.span))
     else { return }
     let line = source.position(of: end.span.start).line
     let subject = function.name.map { "`\($0.text)`" } ?? "this function"
-    session.warn(
+    warn(
+      .missingReturn,
       at: span, "\(subject) ends without `return`, so its result is null",
       hint: "add `return` at " + (end.span.file == span.file ? "line \(line)" : "\(source.name):\(line)"))
   }

@@ -29,8 +29,9 @@ enum MissingKey {
     else { return }
     let keys = dictionary.count <= keysMax ? try dictionary.keys.literals() ?? [] : []
     let meant = keys.first { Misspelling.isLikely(name, of: $0) }
-    guard meant != nil || isNeeded else { return }
-    frame.session.warn(
+    guard meant != nil || isNeeded, frame.session.showsValuesInWarnings else { return }
+    try frame.session.warn(
+      .missingKey,
       at: span, "the dictionary has no key \"\(name)\", so the result is null",
       hint: meant.map { "did you mean \"\($0)\"?" } ?? "give it a default with `nullFill`")
   }

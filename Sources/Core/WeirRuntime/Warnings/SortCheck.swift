@@ -61,7 +61,8 @@ extension TableJoin {
     else { return }
     let others = try keys.dropLast().map { try right.column($0.right) }
     guard try SortCheck.findsDisorder(in: try right.column(time), by: others) else { return }
-    session.warn(
+    try session.warn(
+      .unsorted,
       at: span, "the right table of `\(method.rawValue)` is not sorted by `\(right.names[time])`, so wrong rows match",
       hint: "sort it first, with `order by` or `sortBy!`")
   }
@@ -71,6 +72,6 @@ extension Call {
   /// Warns when the vector in which a binary search looks is not sorted.
   package func checkSorted(_ values: Vector) throws {
     guard isCheckDue(), try SortCheck.findsDisorder(in: values, by: [], scannedMax: 1 << 16) else { return }
-    warn("`\(name)` searches a vector that is not in ascending order", hint: "sort it first")
+    try warn(.unsorted, "`\(name)` searches a vector that is not in ascending order", hint: "sort it first")
   }
 }

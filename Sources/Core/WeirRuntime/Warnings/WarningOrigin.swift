@@ -1,5 +1,6 @@
 import Synchronization
 import WeirHost
+import WeirSyntax
 import WeirTables
 
 /// The source location and the user of a call that creates an object, such as an engine or a parser. The object can
@@ -7,28 +8,33 @@ import WeirTables
 package final class WarningOrigin: Sendable {
   /// `file:line:column: `; empty for a call from outside of a script.
   private let prefix: String
+  private let silenced: [Warning]
+  /// Whether warnings are errors.
+  package let isFatal: Bool
   private let notices: SiteNotices
   private let channel: NoticeChannel
   private let runCount = Atomic(0)
 
   package init(_ call: borrowing Call) {
     let (session, span) = (call.session, call.span)
-    if let source = session.sources[span] {
-      let (line, column) = source.position(of: span.start)
-      prefix = "\(source.name):\(line):\(column): "
-    } else {
-      prefix = ""
-    }
+    prefix = session.sources.prefix(for: span)
+    silenced = Warning.allCases.filter { session.silences($0, at: span) }
+    isFatal = session.failsOnWarnings
     notices = session.site.notices
     channel = session.notices
   }
 
   /// Counts a run, and tells whether to check it; see `CheckSchedule`.
-  package func isCheckDue() -> Bool { CheckSchedule.includes(runCount.wrappingAdd(1, ordering: .relaxed).newValue) }
+  package func isCheckDue() -> Bool {
+    isFatal || CheckSchedule.includes(runCount.wrappingAdd(1, ordering: .relaxed).newValue)
+  }
 
   /// Gives each text once.
-  package func warn(_ text: String, hint: String) {
-    let line = ControlCharacters.escaped("weir: \(prefix)warning: \(text); \(hint)")
+  /// - Throws: `.value` when warnings are errors.
+  package func warn(_ warning: Warning, _ text: String, hint: String) throws {
+    guard !silenced.contains(warning) else { return }
+    if isFatal { throw warning.error(text, at: .none, hint: hint) }
+    let line = Warning.line(prefix, text, hint: hint, names: warning.rawValue)
     channel.actingByDefault { notices.notifyOnce(line) }
   }
 }

@@ -87,14 +87,14 @@ enum SampleArguments {
   static func withoutNulls(_ call: borrowing Call, _ index: Int) throws -> DenseMatrix {
     let samples = try NumberColumn.matrix(call, index)
     try requireNumbers(call, index, samples.values)
-    warnOfNulls(call, index)
+    try warnOfNulls(call, index)
     return samples
   }
 
   /// Warns of the nulls of a matrix or vector of samples, which `DenseMatrix` reads as 0.
-  static func warnOfNulls(_ call: borrowing Call, _ index: Int) {
+  static func warnOfNulls(_ call: borrowing Call, _ index: Int) throws {
     guard (call[index].matrix?.values ?? call[index].vector)?.hasNull == true else { return }
-    call.warn("\(call.name): the nulls of the samples count as 0", hint: "remove these rows, or use `nullFill`")
+    try call.warn(.nullSamples, "\(call.name): the nulls of the samples count as 0", hint: "remove these rows, or use `nullFill`")
   }
 
   /// The centers that `kmeans` begins with.

@@ -51,17 +51,18 @@ struct MessageParser: FunctionObject {
   /// - Throws: `.value`, with nothing added.
   func add(_ message: TextBytes, to records: inout RecordColumns) throws {
     if let delimiters { return try records.add(delimited: message, by: delimiters.cell, rowDelimiter: delimiters.row) }
+    if origin.isFatal { try checkKeys(of: message) }
     try records.add(json: message)
-    if records.mayHaveMisspelling, origin.isCheckDue() { checkKeys(of: message) }
+    if records.mayHaveMisspelling, !origin.isFatal, origin.isCheckDue() { try checkKeys(of: message) }
   }
 
   /// Warns of a key that misspells the name of a column.
-  private func checkKeys(of message: TextBytes) {
-    // The rows have been added, so this second reading must not fail them.
+  private func checkKeys(of message: TextBytes) throws {
+    // `RecordColumns` decides whether the message is valid.
     guard let document = try? JSONParser.document(ForeignBytes.text(message)) else { return }
     for case .object(let members) in (document.elements ?? [document]).prefix(100) {
       if let (text, hint) = Misspelling.warning(keys: members.map(\.name), columns: fields.map(\.name)) {
-        return origin.warn(text, hint: hint)
+        return try origin.warn(.jsonKey, text, hint: hint)
       }
     }
   }

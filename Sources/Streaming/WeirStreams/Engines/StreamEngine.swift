@@ -291,11 +291,10 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     otherwise step: (EngineResults) throws -> Void
   ) throws {
     var hasDropped = false
-    defer { if hasDropped { warnOfDroppedRows() } }
     try running {
       defer {
         hasDropped = core.droppedRowCount > toleratedDropCount
-        if hasDropped { toleratedDropCount = .max }
+        if hasDropped { toleratedDropCount = origin.isFatal ? core.droppedRowCount : .max }
       }
       if try quietStep() { return nil }
       return try waits.collecting {
@@ -307,6 +306,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
         try snapshots.took(rowCount, message: message, states, signature: signature, rowCounts: rowCounts)
       }
     }
+    if hasDropped { try warnOfDroppedRows() }
   }
 
   /// Runs `body` as the only task and records its error. Then it waits for the queues that `body` has filled.
@@ -329,9 +329,9 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   }
 
   @inline(never)
-  private func warnOfDroppedRows() {
+  private func warnOfDroppedRows() throws {
     let delay = engineKind == .timeSeries || engineKind == .dailyTimeSeries ? ", or raise `acceptedDelay`" : ""
-    origin.warn(
+    try origin.warn(.lateRows,
       "the engine `\(name)` drops rows that are late or have no time, and counts them as `numDropped`",
       hint: "sort the rows by time\(delay)")
   }

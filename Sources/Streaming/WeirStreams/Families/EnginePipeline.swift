@@ -191,7 +191,7 @@ struct EnginePipeline {
     for index in parts.indices { try call.session.requireFree(engineName: "\(name)\(index)") }
     var output = try call.output(.none)
     let (origin, names) = (WarningOrigin(call), try call.shape("outputTable").names)
-    call.checkMetricOrder(["metrics"], into: names, count: nil, at: call.span)
+    try call.checkMetricOrder(["metrics"], into: names, count: nil, at: call.span)
     var engines: [StreamEngine] = []
     for (index, part) in parts.enumerated().reversed() {
       var definition = StreamEngine.Definition(

@@ -56,7 +56,7 @@ extension StreamCatalog {
       }
       new.fills = try call.windowFills()
       let columns = try call.shape("newMetricsSchema")
-      call.checkMetricOrder(["newMetrics"], into: columns.names, count: columns.names.count, at: call.span)
+      try call.checkMetricOrder(["newMetrics"], into: columns.names, count: columns.names.count, at: call.span)
       try engine.add(new, text: call.codeText(call[1]), as: columns)
       return .missing
     },

@@ -63,7 +63,7 @@ extension Call {
   /// - Parameters:
   ///   - names: the output columns. The last ones get the metrics.
   ///   - count: the number of result columns that the metrics give; nil when it is unknown.
-  func checkMetricOrder(_ parameters: [String], into names: [String], count: Int?, at span: SourceSpan) {
+  func checkMetricOrder(_ parameters: [String], into names: [String], count: Int?, at span: SourceSpan) throws {
     let metrics = parameters.flatMap { Self.items(self[index(of: $0)]) }.flatMap { item in
       (item.aliases.isEmpty ? [nil] : item.aliases.map { $0.text }).map { MetricWords(item, alias: $0) }
     }
@@ -81,7 +81,8 @@ extension Call {
     for (place, metric) in metrics.enumerated() {
       // A shared operand alone says little, unless the metric of that column is displaced too.
       guard let other = better[place], fits[place][other] >= 2 || better[other] != nil else { continue }
-      return session.warn(
+      return try session.warn(
+        .metricOrder,
         at: session.sources[metric.span] == nil ? span : metric.span,
         "the metric `\(metric.text)` goes into the column `\(names[place])`, not into `\(names[other])`",
         hint: "metrics fill the output by position, so list them in the order of its columns")
@@ -101,9 +102,9 @@ extension Call {
   ) throws {
     guard isGiven("outputTable"), let output = self[index(of: "outputTable")].rowTarget else { return }
     let names = Array(try output.columnShape().names.dropLast(timing == .elapsedAndRowsLast ? 2 : 0))
-    checkMetricOrder(metrics, into: names, count: core.resultColumns.count - core.leadingColumnCount, at: span)
+    try checkMetricOrder(metrics, into: names, count: core.resultColumns.count - core.leadingColumnCount, at: span)
     guard isGiven("keyColumn"), let keys = try self[index(of: "keyColumn")].vector?.literals() else { return }
-    session.checkColumnOrder(
+    try session.checkColumnOrder(
       keys, into: Array(names.prefix(core.leadingColumnCount).suffix(keys.count)), at: span,
       hint: "list `keyColumn` in the order of the output")
   }

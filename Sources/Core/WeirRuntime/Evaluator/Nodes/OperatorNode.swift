@@ -18,7 +18,7 @@ final class ComparisonChainNode: Node {
     var result: Cell? = nil
     for link in links {
       let right = try link.operand.eval(frame)
-      DateComparison.check(link.operation, left, leftNode, right, link.operand, frame)
+      try DateComparison.check(link.operation, left, leftNode, right, link.operand, frame)
       leftNode = link.operand
       do {
         let comparison = try OperatorKernel.apply(link.operation, left, right)
@@ -125,7 +125,7 @@ final class KernelOperatorNode: Node {
   override func eval(_ frame: Frame) throws -> Cell {
     let leftValue = try left.eval(frame)
     let rightValue = try right.eval(frame)
-    DateComparison.check(operation, leftValue, left, rightValue, right, frame)
+    try DateComparison.check(operation, leftValue, left, rightValue, right, frame)
     do { return try ChainEvaluation.apply(operation, leftValue, rightValue, frame, feedsChain) } catch {
       throw placed(error)
     }

@@ -1,0 +1,151 @@
+import WeirHost
+import WeirSyntax
+import WeirTables
+
+extension SessionContext {
+  /// A program that builds its statements in a loop gets a warning for this many of them.
+  private static let similarEntriesMax: Int = 16
+  /// The columns that one warning describes.
+  private static let shownLossesMax: Int = 8
+
+  var failsOnWarnings: Bool { state.pointee.failsOnWarnings }
+
+  /// Whether a warning may quote data. Code that runs with the rights of another user may have read data that the
+  /// recipient must not see.
+  package var showsValuesInWarnings: Bool {
+    guard AccessGate.isActive else { return true }
+    let identity: Identity = principal.identity
+    return identity.name == identity.user && Principal.current === principal && NoticeChannel.current === notices
+  }
+
+  /// Gives a warning once for each source location and subject.
+  /// - Parameter span: `.none` for a call by a client or a subscription. Such a warning is left out when the same text
+  ///   was given before, with or without a location.
+  /// - Throws: `.value` when warnings are errors.
+  package func warn(_ warning: Warning, at span: SourceSpan, _ text: String, hint: String, subject: String = "") throws
+  {
+    let key: GivenWarnings.Key = GivenWarnings.Key(warning: warning, span: span, subject: subject)
+    guard isWanted(key) else { return }
+    if failsOnWarnings { throw warning.error(text, at: span, hint: hint) }
+    givenWarnings.settle(key)
+    show(text, hint: hint, names: warning.rawValue, at: span, identity: text)
+  }
+
+  /// Gives a warning about the way in which code is written. Trees that were built without a text get none.
+  func reportHabit(
+    _ warning: Warning, at span: SourceSpan, _ text: @autoclosure () -> String, hint: @autoclosure () -> String
+  ) throws {
+    guard span != .none, !givenWarnings.has(GivenWarnings.Key(warning: warning, span: span)) else { return }
+    try warn(warning, at: span, text(), hint: hint())
+  }
+
+  /// Adds a loss to those of the running statement. The threads that help with a query may call it.
+  /// - Throws: `.value` when warnings are errors.
+  package func report(_ loss: Loss, at span: SourceSpan) throws {
+    let key: GivenWarnings.Key = GivenWarnings.Key(warning: loss.kind, span: span, subject: loss.target)
+    guard loss.count > 0, !TrialRun.isUnderWay, isWanted(key) else { return }
+    var shown: Loss = loss
+    if !showsValuesInWarnings { shown.example = nil }
+    if failsOnWarnings { throw loss.kind.error(shown.text, at: span, hint: loss.hint) }
+    givenWarnings.add(shown, for: key)
+  }
+
+  /// Gives one warning for each source location that has had losses since the last call.
+  package func warnOfLosses() {
+    if givenWarnings.hasLosses.load(ordering: .relaxed) { showLosses() }
+  }
+
+  @inline(never)
+  private func showLosses() {
+    var rest: [(key: GivenWarnings.Key, loss: Loss)] = givenWarnings.takeLosses()
+    while let first = rest.first {
+      var (texts, names, identity): ([String], [String], String) = ([], [], "")
+      for (key, loss) in rest where key.span == first.key.span {
+        givenWarnings.settle(key)
+        texts.append(loss.text)
+        identity += loss.kind.rawValue + loss.target
+        if !names.contains(loss.kind.rawValue) { names.append(loss.kind.rawValue) }
+      }
+      rest.removeAll { $0.key.span == first.key.span }
+      if case let more = texts.count - Self.shownLossesMax, more > 1 {
+        texts.removeLast(more)
+        texts.append("there are \(more) more such losses")
+      }
+      show(
+        texts.joined(separator: ", and "), hint: first.loss.hint, names: names.joined(separator: ", "),
+        at: first.key.span, identity: identity)
+    }
+  }
+
+  /// Whether a setting or a comment silences a warning.
+  func silences(_ warning: Warning, at span: SourceSpan) -> Bool {
+    if site.settings.configuration.disabledWarnings.contains(warning) { return true }
+    return sources[span].map { givenWarnings.comments(of: $0).silences(warning, at: span) } ?? false
+  }
+
+  private func isWanted(_ key: GivenWarnings.Key) -> Bool {
+    guard !givenWarnings.has(key) else { return false }
+    guard silences(key.warning, at: key.span) else { return true }
+    givenWarnings.settle(key)
+    return false
+  }
+
+  /// - Parameter identity: the part of the text that does not depend on the data.
+  private func show(_ text: String, hint: String, names: String, at span: SourceSpan, identity: String) {
+    guard notices.isFirst(identity) || span != .none else { return }
+    let location: String = sources.prefix(for: span)
+    let key: String = location + identity
+    let channel: NoticeChannel = NoticeChannel.current ?? notices
+    // The entries of a session share their locations, and so do the texts that a loop builds and runs.
+    let bytes: [UInt8] = Array(entry?.bytes.prefix(1 << 16) ?? [])
+    let letters: Int = bytes.filter { $0 >= UInt8(ascii: "A") }.hashValue
+    guard channel.isFirst("\(key) \(bytes.hashValue)"),
+      (0..<Self.similarEntriesMax).contains(where: { channel.isFirst("\(key) \(letters) \($0)") })
+    else { return }
+    site.notices.notify(Warning.line(location, text, hint: hint, names: names), to: channel, loggedOnceFor: key)
+  }
+}
+
+extension Warning {
+  static func line(_ location: String, _ text: String, hint: String, names: String) -> String {
+    DiagnosticRenderer.readable("weir: \(location)warning: \(text); \(hint) [\(names)]")
+  }
+
+  func error(_ text: String, at span: SourceSpan, hint: String) -> ScriptError {
+    ScriptError(.value, "\(text) [\(rawValue)]", at: span, hint: hint, cause: .warning)
+  }
+}
+
+extension SourceLibrary {
+  /// `file:line:column: `; empty for a span without a text.
+  func prefix(for span: SourceSpan) -> String {
+    guard let source = self[span] else { return "" }
+    let (line, column) = source.position(of: span.start)
+    return "\(source.name):\(line):\(column): "
+  }
+}
+
+extension Lowerer {
+  /// Gives a warning about the text. When warnings are errors, the unit does not run.
+  func warn(_ warning: Warning, at span: SourceSpan, _ text: String, hint: String) {
+    // Stored code has to load under any setting.
+    guard !isReceived || !session.failsOnWarnings else { return }
+    do { try session.reportHabit(warning, at: span, text, hint: hint) } catch { report(ScriptError(error, at: span)) }
+  }
+}
+
+extension Call {
+  /// The location of the call; `.none` for a call from outside of a script. A built-in has to read it before it calls
+  /// other functions.
+  package var span: SourceSpan { state.pointee.callSpan }
+
+  /// Gives a warning about this call, once for its source location and subject.
+  /// - Throws: `.value` when warnings are errors.
+  package func warn(_ warning: Warning, _ text: String, hint: String, subject: String = "") throws {
+    try session.warn(warning, at: span, text, hint: hint, subject: subject)
+  }
+
+  /// Adds a loss of this call to those of the running statement.
+  /// - Throws: `.value` when warnings are errors.
+  package func report(_ loss: Loss) throws { try session.report(loss, at: span) }
+}

@@ -1,0 +1,57 @@
+import WeirHost
+
+/// Values or rows that a conversion or a write did not keep. A routine counts them, and reports them before it changes
+/// anything. The statement adds up its losses, and gives one warning.
+///
+///     try Loss(.lostValue, count: 3, target: "the INT column `qty`", example: "3000000000", hint: "use LONG").report()
+package struct Loss: Sendable {
+  package let kind: Warning
+  package var count: Int
+  /// The destination of the values, as a noun phrase.
+  package let target: String
+  /// The first lost value. No other field may contain data, because a recipient may lack the right to read it.
+  package var example: String?
+  package let hint: String
+
+  package init(_ kind: Warning, count: Int, target: String, example: String?, hint: String) {
+    self.kind = kind
+    self.count = count
+    self.target = target
+    self.example = example
+    self.hint = hint
+  }
+
+  /// The message, without the hint.
+  package var text: String {
+    let (one, many): (String, String) =
+      switch kind {
+      case .cutString: ("string is read only in part for", "strings are read only in part for")
+      case .lostFraction: ("value is rounded for", "values are rounded for")
+      case .lostTime: ("time is truncated for", "times are truncated for")
+      case .lostRows: ("row is discarded by", "rows are discarded by")
+      case .keptType: ("value is converted to a string for", "values are converted to strings for")
+      default: ("value does not fit", "values do not fit")
+      }
+    let shown: String = example.map { count == 1 ? " (\($0))" : " (first: \($0))" } ?? ""
+    return "\(count) \(count == 1 ? one : many) \(target)\(shown)"
+  }
+
+  /// Passes the loss to the statement of the calling task, if there is one.
+  /// - Throws: `.value` when warnings are errors.
+  package func report() throws { try LossReceiver.ofTask.value?.receive(self) }
+
+  /// A string as an example: in quotes, and shortened.
+  package static func quoted(_ text: String) -> String {
+    let start: String = String(text.unicodeScalars.prefix(40))
+    return "\"\(start)\(start.utf8.count < text.utf8.count ? "…" : "")\""
+  }
+}
+
+/// Connects the routines of this module to the session whose task runs them.
+package final class LossReceiver {
+  package static let ofTask: TaskLocal<LossReceiver> = TaskLocal()
+
+  let receive: (Loss) throws -> Void
+
+  package init(_ receive: @escaping (Loss) throws -> Void) { self.receive = receive }
+}

@@ -1,0 +1,32 @@
+/// The kinds of warnings. Comments and the setting `disabledWarnings` use the raw values, which `docs/warnings.md`
+/// lists.
+package enum Warning: String, CaseIterable, Sendable {
+  case lostValue = "lost-value"
+  case cutString = "cut-string"
+  case lostFraction = "lost-fraction"
+  case lostTime = "lost-time"
+  case lostRows = "lost-rows"
+  case keptType = "kept-type"
+  case lateRows = "late-rows"
+  case nullSamples = "null-samples"
+  case fileFormat = "file-format"
+  case unusedOption = "unused-option"
+  case columnOrder = "column-order"
+  case metricOrder = "metric-order"
+  case missingReturn = "missing-return"
+  case missingKey = "missing-key"
+  case unsorted
+  case datePattern = "date-pattern"
+  case jsonKey = "json-key"
+  case dateNumber = "date-number"
+  case timeUnit = "time-unit"
+  case sqlHabit = "sql-habit"
+  case hiddenVariable = "hidden-variable"
+  case numberCondition = "number-condition"
+  case integerDivision = "integer-division"
+  case overflow
+  case pythonHabit = "python-habit"
+  case indexRange = "index-range"
+  case unusedResult = "unused-result"
+  case closureCopy = "closure-copy"
+}
