@@ -84,7 +84,7 @@ import WeirTables
 
 /// A session with some tables.
 final class QueryRunner: OutputSink {
-  private static let catalog = FunctionCatalog(StandardCatalog.declarations)
+  private static let catalog = FunctionCatalog(StandardCatalog.declarations, queries: Lowerer.withSQL)
   private let configuration: Configuration
   private lazy var session = SessionContext(
     at: Site(on: .system, settings: SiteSettings(configuration: configuration)), catalog: Self.catalog, output: self)

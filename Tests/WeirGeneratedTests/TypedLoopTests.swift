@@ -97,7 +97,7 @@ private final class LoopRun: OutputSink {
           return argument
         }
       ) { $0[0].copy() }
-    ])
+    ], queries: Lowerer.withSQL)
 
   init(_ script: String, threshold: UInt64) {
     let session = SessionContext(host: .system, catalog: Self.catalog, output: self)

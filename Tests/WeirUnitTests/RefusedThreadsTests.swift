@@ -29,7 +29,8 @@ import WeirTables
     let system = Host.system
     let host = Host(clock: system.clock, disk: system.disk, entropy: system.entropy, threads: NoThreads())
     let printed = Printed()
-    let catalog = FunctionCatalog(StandardCatalog.declarations + AdminCatalog.extension.topics.flatMap(\.functions))
+    let catalog = FunctionCatalog(
+      StandardCatalog.declarations + AdminCatalog.extension.topics.flatMap(\.functions), queries: Lowerer.withSQL)
     let session = SessionContext(host: host, catalog: catalog, output: printed)
     try session.run(
       """

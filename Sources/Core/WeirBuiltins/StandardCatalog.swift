@@ -35,7 +35,8 @@ package enum StandardCatalog {
     FunctionTopic("Sessions, modules and classes", system, definitions, classes, modules),
   ]
 
-  package static let functions = FunctionCatalog(declarations, unbuilt: unbuilt, foreignNames: { foreignNames })
+  package static let functions = FunctionCatalog(
+    declarations, queries: Lowerer.withSQL, unbuilt: unbuilt, foreignNames: { foreignNames })
 }
 
 extension FunctionTopic {

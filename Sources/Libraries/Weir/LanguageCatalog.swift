@@ -30,7 +30,8 @@ package enum LanguageCatalog {
   package static var topics: [FunctionTopic] { StandardCatalog.topics + extensions.flatMap(\.topics) }
 
   package static let functions = FunctionCatalog(
-    declarations, unbuilt: StandardCatalog.unbuilt, foreignNames: { StandardCatalog.foreignNames },
+    declarations, queries: Lowerer.withSQL, unbuilt: StandardCatalog.unbuilt,
+    foreignNames: { StandardCatalog.foreignNames },
     isUnlisted: { ownNames.contains($0) || undocumentedNames.contains($0) },
     isWeirOnly: { ownNames.contains($0) },
     hooks: extensions.flatMap(\.hooks),

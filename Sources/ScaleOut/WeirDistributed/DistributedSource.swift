@@ -318,8 +318,8 @@ private struct SourceSteps {
   ) throws -> [JoinKey] {
     var join = TableJoin(method: method, left: left.layout, right: right.layout, session: frame.session)
     try join.match(
-      try JoinSource.names(window.columns, frame) ?? [],
-      try window.rightColumns.flatMap { try JoinSource.names($0, frame) })
+      try window.columns.columnNames(frame) ?? [],
+      try window.rightColumns.flatMap { try $0.columnNames(frame) })
     return join.keys.map { key in
       JoinKey(
         left: .column(left.columns.lowerBound + key.left), right: .column(right.columns.lowerBound + key.right),

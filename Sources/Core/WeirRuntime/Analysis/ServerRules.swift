@@ -28,39 +28,17 @@ package struct ValueUse {
   package let statement: Statement
   package let span: SourceSpan
   /// The name that may stand before the columns of a table.
-  fileprivate let qualifier: String?
-  fileprivate let scope: Scope
-  fileprivate let frame: Frame
+  let qualifier: String?
+  let scope: Scope
+  let frame: Frame
 
   package var session: SessionContext { frame.session }
-
-  /// A query without clauses over the columns of a table, for finding the names and types of expressions.
-  package func trial(of items: [SelectItem], over shape: TableSnapshot, alias: String?) throws -> QueryExecution? {
-    var query = SelectStatement(span: statement.span)
-    query.items = items
-    return try frame.tolerating { try QueryExecution(query, SourceRows(shape, name: alias ?? qualifier), frame, scope) }
-  }
 }
 
 extension ScriptError {
   /// - Parameter rule: the vendor's error code, or the name of a rule that has none.
   package static func serverRefusal(_ rule: String, _ text: String, at span: SourceSpan = .none) -> ScriptError {
     ScriptError(.unsupported, "DolphinDB refuses this (\(rule)): \(text)", at: span)
-  }
-}
-
-extension QueryExecution {
-  /// The type of an expression; nil if evaluating it fails or may have effects.
-  package func trialType(of expression: Expression) throws -> ElementType? {
-    var names = NameCollector()
-    names.visit(expression)
-    guard !names.hasSubquery else { return nil }
-    let properties = ExpressionProperties(expression, binder)
-    guard !properties.hasOpenType, properties.callees.isEmpty else { return nil }
-    return try frame.tolerating {
-      let value = try evaluate(try binder.bind(expression))
-      return value.vector?.type ?? value.elementType
-    }
   }
 }
 
@@ -83,9 +61,9 @@ extension Lowerer {
   func checking(_ node: Node, _ expression: Expression, _ scope: Scope) -> Node {
     // The planner and typed loops look into these nodes.
     guard let statement = checkedStatement, let rules = session.catalog.serverRules,
-      !(node is QueryNode || node is TimeSeriesQueryNode || node is RangeNode || node is PairNode)
+      !(queries.isQuery(node) || node is RangeNode || node is PairNode)
     else { return node }
-    let (span, qualifier) = (expression.span, tableName(expression))
+    let (span, qualifier) = (expression.span, queries.tableName(expression))
     return CheckedValueNode(node) { value, frame in
       try rules.check(
         value, ValueUse(statement: statement, span: span, qualifier: qualifier, scope: scope, frame: frame))

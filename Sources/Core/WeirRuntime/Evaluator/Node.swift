@@ -81,7 +81,7 @@ protocol GuardingAction: Action {
 }
 
 /// A statement ready to run.
-class Action {
+package class Action {
   let span: SourceSpan
   /// The span of the whole statement, for the probes; `.none` where `span` is all that is known.
   private var statementSpan = SourceSpan.none
@@ -100,4 +100,16 @@ class Action {
 
   @inline(never)
   final func placed(_ error: any Error) -> ScriptError { ScriptError(error, at: span) }
+}
+
+extension Node {
+  /// A string or several; nil for NULL.
+  package final func columnNames(_ frame: Frame) throws -> [String]? {
+    let value = try eval(frame)
+    if value.isVoid || value.isMissing { return nil }
+    guard let names = try value.texts() else {
+      throw ScriptError(.type, "names of columns are expected, got \(ValueDescription.short(value))", at: span)
+    }
+    return names
+  }
 }

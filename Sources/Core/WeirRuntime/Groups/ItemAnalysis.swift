@@ -258,30 +258,4 @@ extension Expression {
   }
 
   fileprivate func placed(at span: SourceSpan) -> Expression { Expression(kind, span: span) }
-
-  /// Replaces the expressions directly within this one, except for the name of a called function.
-  func replacingOperands(by replace: (Expression) throws -> Expression) throws -> Expression {
-    switch kind {
-    case .call(let function, let arguments) where function.isCallee:
-      let replaced = try arguments.map {
-        Argument(keyword: $0.keyword, value: try $0.value.map(replace), aliases: $0.aliases)
-      }
-      return Expression(.call(function, replaced), span: span)
-    case .prefix(let function, let operand) where function.isCallee:
-      return Expression(.prefix(function: function, try replace(operand)), span: span)
-    case .infix(let left, let function, let right) where function.isCallee:
-      return Expression(.infix(try replace(left), function: function, try replace(right)), span: span)
-    default: break
-    }
-    var isWhole = true
-    return try withoutActuallyEscaping(replace) { replace in
-      try TreeRewriter { part in
-        defer { isWhole = false }
-        return isWhole ? nil : try replace(part)
-      }.rewrite(self)
-    }
-  }
-
-  /// Whether it names or holds a function, and is no value to compute.
-  var isCallee: Bool { if case .name = kind { true } else { embeddedFunction != nil } }
 }

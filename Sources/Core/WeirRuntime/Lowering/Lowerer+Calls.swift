@@ -4,11 +4,11 @@ import WeirTables
 extension Lowerer {
   func lowerCall(_ expression: Expression, _ scope: Scope) -> Node {
     let span = expression.span
-    if let join = lowerJoinCall(expression, alias: nil, scope) { return JoinCallNode(join) }
+    if let join = queries.lowerJoinedTable(expression, scope) { return join }
     switch expression.kind {
     case .infix(let left, let function, let right):
       if let error = missingComma(left, function, scope, at: span) { return failed(error) }
-      if let test = lowerMembership(left, function, right, scope, at: span) { return test }
+      if let test = queries.lowerMembership(left, function, right, scope, at: span) { return test }
       return besideText(left, right, scope) {
         call(function, [Argument(value: left), Argument(value: right)], scope, at: span)
       }
@@ -92,8 +92,8 @@ extension Lowerer {
     if let index = (function as? BuiltinFunction)?.declaration.partedArgument {
       let name = function.parameters.list[index].name
       for (position, argument) in nodes.enumerated() where argument.keyword.map({ $0 == name }) ?? (position == index) {
-        (argument.node as? any SpillingNode)?.allowSpilledResult()
-        if function.name == "saveText" { (argument.node as? TimeSeriesQueryNode)?.noteExport() }
+        guard let node = argument.node else { continue }
+        queries.allowSpilledResult(of: node, isExported: function.name == "saveText")
       }
     }
     guard function.parameters.list.first?.name == "func" else { return nodes }

@@ -26,7 +26,7 @@ extension Lowerer {
     case .unary(.negate, let operand): return NegateNode(lower(operand, scope), span: span)
     case .unary(.not, let operand): return NotNode(lower(operand, scope), span: span)
     case .binary(let operation, let left, let right):
-      if let node = lowerQuantified(operation, left, right, scope, at: span) { return node }
+      if let node = queries.lowerQuantified(operation, left, right, scope, at: span) { return node }
       if operation == .subtract, let error = subtractionFromFunction(left, scope) { return failed(error) }
       if operation == .and, let condition = left.outsideRange(to: right) { return lower(condition, scope) }
       guard operation.level == .comparison else {
@@ -61,14 +61,14 @@ extension Lowerer {
     case .infix, .prefix, .call, .methodCall, .partial, .methodPartial, .computedMethodCall:
       return lowerCall(expression, scope)
     case .member(let target, let member): return lowerMember(target, member, scope, at: span)
-    default: return lowerQueryExpression(expression, scope)
+    default: return queries.lowerQueryExpression(expression, scope)
     }
   }
 
   /// A query that an operator computes with is a null when it finds nothing.
   func lowerOperand(_ expression: Expression, _ scope: Scope) -> Node {
     let node = lower(expression, scope)
-    return (node as? SubqueryValueNode)?.as(.single) ?? node
+    return queries.operand(node)
   }
 
   /// Reports syntax that cannot be run yet as an error with its location.
@@ -128,7 +128,7 @@ extension Lowerer {
       }
     }
     let whole = Expression(.member(target, member), span: span)
-    if let table = lowerTimeSeriesTable(whole, scope) ?? lowerSchemaTable(whole, scope) { return table }
+    if let table = queries.lowerTimeSeriesTable(whole, scope) ?? lowerSchemaTable(whole, scope) { return table }
     if let call = lowerSelectingCall(target, member: member.columnName, scope) { return call }
     let object = lower(target, scope)
     switch member {

@@ -30,7 +30,7 @@ extension Lowerer {
       }
       return ConstantNode(constant, span: span)
     }
-    if let table = lowerKnownTimeSeriesTable(name.text, scope, at: span) { return table }
+    if let table = queries.lowerKnownTimeSeriesTable(name.text, scope, at: span) { return table }
     if allowsLateNames || isShared() { return LateNameNode(name: name.text, span: span) }
     // In another case, a column of the query around does not hide a function or a type.
     if let column = outerColumn(scope, at: span, { $0.index(of: name.text) }) { return column }

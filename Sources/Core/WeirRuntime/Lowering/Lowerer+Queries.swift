@@ -3,7 +3,7 @@ import WeirTables
 
 extension Lowerer {
   /// The expressions that belong to queries.
-  func lowerQueryExpression(_ expression: Expression, _ scope: Scope) -> Node {
+  package func lowerQueryExpression(_ expression: Expression, _ scope: Scope) -> Node {
     let span = expression.span
     switch expression.kind {
     case .select(let statement):
@@ -72,7 +72,7 @@ extension Lowerer {
   }
 
   /// `x < any(…)`; nil when the right side is no list of that kind.
-  func lowerQuantified(
+  package func lowerQuantified(
     _ operation: BinaryOperator, _ left: Expression, _ right: Expression, _ scope: Scope, at span: SourceSpan
   ) -> Node? {
     guard operation.level == .comparison, let kernel = OperatorFunctions.kernel(operation).map(session.configured)
@@ -105,7 +105,7 @@ extension Lowerer {
   }
 
   /// `x in (select …)`, `x not in (select …)`; nil for any other expression.
-  func lowerMembership(
+  package func lowerMembership(
     _ left: Expression, _ callee: Expression, _ right: Expression, _ scope: Scope, at span: SourceSpan
   ) -> Node? {
     guard case .select(let statement) = right.kind, let name = callee.plainName, ["in", "notIn"].contains(name),
@@ -253,15 +253,6 @@ extension Lowerer {
     return !outerColumns(of: statement, collector, columns).isEmpty || isCorrelated(statement, collector, columns.outer)
   }
 
-  /// The columns of the query around a subquery that it names: `t.price` where `t` is no table of its own.
-  func outerColumns(of statement: SelectStatement, _ collector: NameCollector, _ columns: QueryColumns) -> [Int] {
-    let found = collector.members.compactMap { table, column -> Int? in
-      let isOwn = statement.source?.hasTable(named: table, unlessIn: columns.qualifiers) ?? false
-      return isOwn ? nil : columns.qualifiers.index(of: column, in: table)
-    }
-    return Set(found).sorted()
-  }
-
   package func lowerSelect(_ written: SelectStatement, _ scope: Scope, outer: OuterRow?, at span: SourceSpan) -> Node {
     var collector = NameCollector()
     collector.visit(written)
@@ -345,7 +336,7 @@ extension Lowerer {
   // MARK: Changes
 
   /// `insert`, `update`, `delete`.
-  func lowerTableChange(_ written: Statement, _ scope: Scope) -> Action {
+  package func lowerTableChange(_ written: Statement, _ scope: Scope) -> Action {
     let span = written.span
     var collector = NameCollector()
     collector.visit(written)
@@ -428,39 +419,6 @@ extension Expression {
   fileprivate func nullUnless(_ condition: Expression) -> Expression {
     let branch = CaseExpression.Branch(condition: condition, value: self)
     return Expression(.caseWhen(CaseExpression(subject: nil, branches: [branch], otherwise: nil)), span: span)
-  }
-
-  /// `x notBetween a`, perhaps behind other conditions, as the condition that it is with the `and b` that follows: the
-  /// function takes a pair, so that a single end is the beginning of a range.
-  func outsideRange(to high: Expression) -> Expression? {
-    switch kind {
-    case .infix(let operand, let function, let low):
-      guard case .name(let name) = function.kind, name.text == "notBetween" else { return nil }
-      if case .pair = low.kind { return nil }
-      let range = Expression(.between(operand, low: low, high: high), span: span.through(high.span))
-      return Expression(.unary(.not, range), span: range.span)
-    case .binary(.and, let before, let last):
-      return last.outsideRange(to: high).map { Expression(.binary(.and, before, $0), span: span.through(high.span)) }
-    default: return nil
-    }
-  }
-
-  /// The value of an integer literal without a sign.
-  package var integerLiteral: Int? {
-    guard case .constant(.number(let literal)) = kind, !literal.isNegative else { return nil }
-    switch literal.value {
-    case .int(let value?): return Int(value)
-    case .long(let value?): return Int(value)
-    default: return nil
-    }
-  }
-
-  /// A list that is written out.
-  var isListLiteral: Bool {
-    switch kind {
-    case .constants, .vector, .tuple: true
-    default: false
-    }
   }
 }
 

@@ -35,7 +35,7 @@ extension Lowerer {
     guard session.output is any ShellOutput else { return action }
     let verb: String? =
       switch statement.kind {
-      case .insert where action is TimeSeriesAction || action is TimeSeriesInsertAction: "inserted"
+      case .insert where queries.isTimeSeries(action): "inserted"
       case .update: "updated"
       case .delete: "deleted"
       default: nil

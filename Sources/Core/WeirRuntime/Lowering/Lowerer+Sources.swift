@@ -73,13 +73,13 @@ extension Lowerer {
   }
 
   /// The table that a statement changes, which must be no constant.
-  func lowerChangedTable(_ expression: Expression, _ scope: Scope) -> Node {
+  package func lowerChangedTable(_ expression: Expression, _ scope: Scope) -> Node {
     if case .name(let name) = expression.kind { checkChangeable(name.text, scope, at: expression.span) }
     return lowerTable(expression, scope)
   }
 
   /// What may stand before the columns of a table.
-  func tableName(_ expression: Expression) -> String? {
+  package func tableName(_ expression: Expression) -> String? {
     if let name = expression.plainName { return name }
     if let table = timeSeriesTableName(expression) { return table }
     guard case .call(let callee, let arguments) = expression.kind, let callee = callee.plainName,

@@ -33,7 +33,7 @@ extension Lowerer {
 
   private func lowerChecked(_ statement: Statement, _ scope: Scope) -> Action {
     let span = statement.span
-    if let action = lowerTimeSeries(statement, scope) { return action }
+    if let action = queries.lowerTimeSeries(statement, scope) { return action }
     let around = checkedStatement
     if isPortable { checkedStatement = statement }
     defer { checkedStatement = around }
@@ -86,7 +86,7 @@ extension Lowerer {
     case .transaction(let statements, let isCommitted):
       return TransactionAction(block(statements, scope, at: span), isCommitted: isCommitted, span: span)
     case .mapReduce(let declaration): return lowerMapReduce(declaration, at: span)
-    case .insert, .update, .delete: return lowerTableChange(statement, scope)
+    case .insert, .update, .delete: return queries.lowerTableChange(statement, scope)
     case .createDatabase, .createTable, .alterTable, .drop:
       return lowerTableDefinition(statement, scope)
         ?? failedAction(

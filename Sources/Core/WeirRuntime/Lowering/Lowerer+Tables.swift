@@ -34,7 +34,7 @@ extension Lowerer {
       ) { Expression(.member($0, .name($1)), span: alter.table.span) }
       let changes = alter.changes.compactMap { tableChange($0) }
       guard changes.count == alter.changes.count else { return nil }
-      return AlterTableAction(lowerChangedTable(name, scope), changes, span: span)
+      return AlterTableAction(queries.lowerChangedTable(name, scope), changes, span: span)
     case .drop(let drop):
       if let action = lowerDropStored(drop, at: span) { return action }
       guard drop.kind == .table, drop.names.allSatisfy({ $0.parts.count == 1 }) else { return nil }

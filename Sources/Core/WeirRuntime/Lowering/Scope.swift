@@ -35,7 +35,7 @@ package final class Scope {
   /// The columns of the query whose expressions are being lowered.
   var columns: QueryColumns?
   /// The tables of `with` around the query that is being lowered or run.
-  var commonTables: [String: CommonTableNode] = [:]
+  var commonTables: [String: Node] = [:]
   /// For each subquery, the columns of the query around it that variables hide.
   var hiddenColumns: [SourceSpan: Set<String>] = [:]
   /// While the expressions of a query are bound, long after the function around it was lowered: its frame has its size.
@@ -86,9 +86,6 @@ package final class Scope {
     return slot
   }
 
-  /// The table of `with` called `name` around this scope.
-  func commonTable(_ name: String) -> CommonTableNode? { commonTables[name] ?? enclosing?.commonTable(name) }
-
   func capture(_ name: String, _ node: Node) -> Int {
     let slot = makeSlot(name)
     captures.append((name, slot, node))
@@ -100,4 +97,9 @@ package final class Scope {
 
   /// The names that are visible here, for suggestions.
   var visibleNames: [String] { slots.keys + (enclosing?.visibleNames ?? []) }
+}
+
+extension Scope {
+  /// The table of `with` called `name` around this scope.
+  func commonTableNode(_ name: String) -> Node? { commonTables[name] ?? enclosing?.commonTableNode(name) }
 }

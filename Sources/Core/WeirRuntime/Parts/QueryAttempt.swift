@@ -124,3 +124,11 @@ extension QueryExecution {
     return try query.collected(for: reader)
   }
 }
+
+extension SessionContext {
+  /// `queryAttempt`, whose type the language does not know.
+  var attempt: QueryAttempt? {
+    get { queryAttempt.map { unsafeDowncast($0, to: QueryAttempt.self) } }
+    set { queryAttempt = newValue }
+  }
+}

@@ -56,21 +56,3 @@ extension LogicalPlan.Join {
     admitsRightFilters = [.equal, .sortedEqual, .right, .cross].contains(method)
   }
 }
-
-extension Frame {
-  /// The result of a step that only saves work; nil when it throws an error that the query as it is written may not
-  /// have. The caller takes the written way then, which reports the error if it is a real one.
-  @discardableResult
-  package func tolerating<Value>(_ body: () throws -> Value) throws -> Value? {
-    do { return try body() } catch {
-      let error = ScriptError(error, at: .none)
-      guard error.kind != .interrupted, error.kind != .memory, error.cause != .changedInput,
-        error.cause != .missingOuterRow
-      else {
-        throw error
-      }
-      try session.checkCancellation()
-      return nil
-    }
-  }
-}

@@ -258,7 +258,7 @@ final class PropertyDerivation {
       return local
     }
     // The query of such a table runs where it is read.
-    if isInSubquery, binder.scope.commonTables[name.text]?.isInline == true { note(.volatile, expression) }
+    if isInSubquery, (binder.scope.commonTables[name.text] as? CommonTableNode)?.isInline == true { note(.volatile, expression) }
     let function = function(named: name)
     if function != nil { found.isElementwise = false }
     // Indexing calls a function too: `f[1]`, `at(f, 1)`.

@@ -29,7 +29,7 @@ package struct JoinTerms {
     case .columns(let names, let rightNames, let leftFilter, let rightFilter):
       if let names {
         try join.match(
-          try JoinSource.names(names, frame) ?? [], try rightNames.flatMap { try JoinSource.names($0, frame) })
+          try names.columnNames(frame) ?? [], try rightNames.flatMap { try $0.columnNames(frame) })
       }
       left = leftFilter.map { [$0] } ?? []
       right = rightFilter.map { [$0] } ?? []

@@ -37,11 +37,11 @@ package struct KeyComparisons {
   }
 
   /// The function that gives the text of the call's first argument; nil unless that is a key, and needed as text.
-  private func spelling(for call: PlainCall) -> KeySpelling? {
+  private func spelling(for call: PlainCall) -> Function? {
     guard !columns.keyLabels.isEmpty, Self.textFunctions.contains(call.name), let first = call.arguments.first,
       let column = columns.index(of: first), let spellings = columns.keyLabels[column]?.spellings
     else { return nil }
-    return KeySpelling(spellings)
+    return ObjectFunction(KeySpelling(spellings: spellings), parameter: "keys")
   }
 
   /// The expression with a call of `numbers` around everything that a key is compared with.
@@ -69,7 +69,7 @@ package struct KeyComparisons {
       compared = call.arguments
     }
     guard compared.contains(where: isKey) else { return operands }
-    return operands.map { CallNode(KeyReading(), [$0], names: nil, span: $0.span) }
+    return operands.map { CallNode(KeyReading.function, [$0], names: nil, span: $0.span) }
   }
 
   /// Nil for an expression that compares no key.
@@ -123,7 +123,7 @@ package struct KeyComparisons {
     }
   }
 
-  private static func reading(_ expression: Expression, by reader: Function = KeyReading()) -> Expression {
+  private static func reading(_ expression: Expression, by reader: Function = KeyReading.function) -> Expression {
     let function = Expression(.embedded(EmbeddedValue(.function(reader))), span: expression.span)
     return Expression(.call(function, [Argument(value: expression)]), span: expression.span)
   }
@@ -157,20 +157,15 @@ extension SelectStatement {
 }
 
 /// Gives keys as their folders spell them.
-private final class KeySpelling: Function, @unchecked Sendable {
-  // Unchecked: it does not change.
-  private let spellings: [Int64: String]
-
-  init(_ spellings: [Int64: String]) {
-    self.spellings = spellings
-    super.init(name: "key", parameters: .anything, isAggregate: false)
-  }
+private struct KeySpelling: FunctionObject {
+  let name: String = "key"
+  let spellings: [Int64: String]
 
   static func bits(of keys: Vector, at row: Int) -> Int64 {
     keys.type == .double ? Int64(bitPattern: keys.cell(at: row).rawDouble.bitPattern) : keys.cell(at: row).rawInteger
   }
 
-  override func invoke(_ call: borrowing Call) throws -> Cell {
+  func invoke(_ call: borrowing Call) throws -> Cell {
     let keys = try call[0].vector ?? Vector.repeating(call[0], count: 1)
     let texts = try StringVector((0..<keys.count).map { spellings[Self.bits(of: keys, at: $0)] ?? keys.text(at: $0) })
     return call[0].isScalar ? texts.cell(at: 0) : .vector(texts)
@@ -178,11 +173,11 @@ private final class KeySpelling: Function, @unchecked Sendable {
 }
 
 /// `KeyComparisons.numbers` for a value of any form.
-private final class KeyReading: Function, @unchecked Sendable {
-  // Unchecked: it has no state.
-  init() { super.init(name: "key", parameters: .anything, isAggregate: false) }
+private struct KeyReading: FunctionObject {
+  static let function: Function = ObjectFunction(KeyReading(), parameter: "keys")
+  let name: String = "key"
 
-  override func invoke(_ call: borrowing Call) throws -> Cell { try Self.numbers(call[0]) }
+  func invoke(_ call: borrowing Call) throws -> Cell { try Self.numbers(call[0]) }
 
   private static func numbers(_ value: borrowing Cell) throws -> Cell {
     if let tuple = value.tuple {

@@ -30,19 +30,6 @@ extension BinaryOperator {
   }
 }
 
-extension QueryBinder {
-  /// A built-in that computes each element of its result from the elements at its place.
-  func elementwiseFunction(_ name: String) -> BuiltinFunction? {
-    guard let builtin = lowerer.function(named: name) as? BuiltinFunction, builtin.declaration.isElementwise else {
-      return nil
-    }
-    return builtin
-  }
-
-  /// See `ExpressionProperties.isElementwise`.
-  func isElementwise(_ expression: Expression) -> Bool { ExpressionProperties(expression, self).isElementwise }
-}
-
 /// A call by name with positional arguments, however it is written: `f(x)`, `x.f()`, `f x`, `x f y`.
 package struct PlainCall {
   package let name: String

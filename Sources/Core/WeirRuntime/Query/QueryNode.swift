@@ -84,7 +84,7 @@ package final class QueryNode: Node {
   /// Does a part of the work of one run, in which uncorrelated subqueries are answered once.
   /// - Parameter tables: the tables of `with` around the query; nil for the present ones.
   package func running<Value: ~Copyable>(
-    seeing tables: [String: CommonTableNode]? = nil, _ body: () throws -> Value
+    seeing tables: [String: Node]? = nil, _ body: () throws -> Value
   ) throws -> Value {
     // Parts of a query may run on other threads than the statement.
     try NestingLimit.checkStack("the recursion is too deep")
@@ -240,7 +240,7 @@ package final class CommonTableNode: Node {
   /// Whether its query runs where it is read, as a subquery after `from` does: for a table that is read in one place.
   var isInline = false
   /// The tables of `with` that an inline query sees; nil for those of the place where it is read.
-  private(set) var visibleTables: [String: CommonTableNode]?
+  private(set) var visibleTables: [String: Node]?
   private let columns: [String]
   private var table: TableSnapshot?
   /// The unfinished runs of its statement. A recursive function has several, each with its own rows.
@@ -286,7 +286,7 @@ package final class CommonTableNode: Node {
     return try body()
   }
 
-  private func fill(_ frame: Frame, seeing tables: [String: CommonTableNode]) throws {
+  private func fill(_ frame: Frame, seeing tables: [String: Node]) throws {
     unread = try (query as? TimeSeriesQueryNode)?.unreadRows(frame, naming: names)
     if isInline { visibleTables = tables } else { table = unread == nil ? try rows(frame) : nil }
   }
@@ -359,4 +359,9 @@ final class FilteredRowsNode: Node {
       return .vector(try rows.gather(positions))
     } catch { throw placed(error) }
   }
+}
+
+extension Scope {
+  /// The table of `with` called `name` around this scope.
+  func commonTable(_ name: String) -> CommonTableNode? { commonTableNode(name) as? CommonTableNode }
 }

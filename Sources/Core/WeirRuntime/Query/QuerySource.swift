@@ -240,14 +240,4 @@ package final class JoinSource {
       return before.map { zip($0, mask).map { $0 && $1 } } ?? mask
     }
   }
-
-  /// A string or several; nil for NULL.
-  package static func names(_ node: Node, _ frame: Frame) throws -> [String]? {
-    let value = try node.eval(frame)
-    if value.isVoid || value.isMissing { return nil }
-    guard let names = try value.texts() else {
-      throw ScriptError(.type, "names of columns are expected, got \(ValueDescription.short(value))", at: node.span)
-    }
-    return names
-  }
 }

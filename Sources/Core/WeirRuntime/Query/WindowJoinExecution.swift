@@ -14,8 +14,8 @@ struct WindowJoinExecution {
     self.scope = scope
     self.join = join
     try self.join.match(
-      try JoinSource.names(window.columns, frame) ?? [],
-      try window.rightColumns.flatMap { try JoinSource.names($0, frame) })
+      try window.columns.columnNames(frame) ?? [],
+      try window.rightColumns.flatMap { try $0.columnNames(frame) })
   }
 
   /// - Parameter span: the location of the join.

@@ -41,18 +41,6 @@ final class ProgramSession {
   }
 }
 
-/// Marks the tasks in which an engine infers the types of its metrics.
-package final class TrialRun: Sendable {
-  private static let current = TaskLocal<TrialRun>(isInherited: true)
-
-  static var isUnderWay: Bool { current.value != nil }
-
-  /// Runs `body`, in which the functions of metrics print nothing.
-  package static func silently<Result: ~Copyable>(_ body: () throws -> Result) rethrows -> Result {
-    try current.withValue(TrialRun(), body)
-  }
-}
-
 /// The output of the author, but for trials.
 private final class ProgramOutput: OutputSink {
   private let output: any OutputSink

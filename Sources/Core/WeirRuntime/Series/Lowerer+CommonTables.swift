@@ -106,7 +106,7 @@ extension SelectStatement {
 extension Scope {
   /// The definitions of all tables of `with` in this scope, in their order.
   fileprivate var commonDefinitions: [CommonTable] {
-    commonTables.values.map(\.definitions).max { $0.count < $1.count } ?? []
+    commonTables.values.compactMap { ($0 as? CommonTableNode)?.definitions }.max { $0.count < $1.count } ?? []
   }
 }
 

@@ -40,7 +40,7 @@ extension Lowerer {
         return argumentNode(argument, at: index, scope)
       }
       let node = takingUnreadRows(table, scope) { lower(table, scope) }
-      (node as? TimeSeriesTableNode)?.mayStayUnread = true
+      queries.allowUnreadRows(of: node)
       return ArgumentNode(keyword: argument.keyword?.text, node: node)
     }
   }

@@ -12,6 +12,7 @@ package final class FunctionCatalog: Sendable {
   package let declarations: [Builtin]
   /// Documented functions without a declaration.
   package let unbuilt: UnbuiltNames
+  let queries: @Sendable (Lowerer) -> any QueryLowering
   // The hooks of the extensions, each nil where none has it: see `ExtensionHook`.
   package let timeSeries: (@Sendable (SessionContext) -> any TimeSeriesStatements)?
   package let wideFeed: (@Sendable (String, SessionContext) throws -> Table?)?
@@ -35,7 +36,8 @@ package final class FunctionCatalog: Sendable {
   private let spellings = Mutex<[String: String]>([:])
 
   package init(
-    _ declarations: [Builtin], unbuilt: UnbuiltNames = UnbuiltNames(),
+    _ declarations: [Builtin], queries: @escaping @Sendable (Lowerer) -> any QueryLowering,
+    unbuilt: UnbuiltNames = UnbuiltNames(),
     foreignNames: @escaping @Sendable () -> [ForeignName] = { [] },
     isUnlisted: @escaping @Sendable (String) -> Bool = { _ in false },
     isWeirOnly: @escaping @Sendable (String) -> Bool = { _ in false },
@@ -43,6 +45,7 @@ package final class FunctionCatalog: Sendable {
     helpText: (@Sendable (Builtin) -> String)? = nil
   ) {
     self.declarations = declarations
+    self.queries = queries
     self.unbuilt = unbuilt
     files = hooks.compactMap { if case .files(let open) = $0 { open } else { nil } }.first
     timeSeries = hooks.compactMap { if case .timeSeries(let site) = $0 { site } else { nil } }.first

@@ -119,7 +119,7 @@ package final class SessionContext: TableReader {
   /// Whether a function that came from another session could not be lowered here.
   var hasFailedDefinitions = false
   /// The innermost query that runs in memory and may still go in parts.
-  var attempt: QueryAttempt?
+  var queryAttempt: AnyObject?
   /// The innermost running statement that opens several tables.
   package internal(set) var statement: StatementScope?
   /// Nil unless a statement runs in parts.

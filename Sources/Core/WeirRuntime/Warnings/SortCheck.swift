@@ -53,21 +53,6 @@ enum SortCheck {
   }
 }
 
-extension TableJoin {
-  /// Warns when the right table of an as-of or window join is not sorted by time within each key.
-  func checkOrder(at span: SourceSpan) throws {
-    guard method == .asof || method.hasWindow, right.rowCount > 1, let time = keys.last?.right,
-      session.state.isCheckDue(at: span)
-    else { return }
-    let others = try keys.dropLast().map { try right.column($0.right) }
-    guard try SortCheck.findsDisorder(in: try right.column(time), by: others) else { return }
-    try session.warn(
-      .unsorted,
-      at: span, "the right table of `\(method.rawValue)` is not sorted by `\(right.names[time])`, so wrong rows match",
-      hint: "sort it first, with `order by` or `sortBy!`")
-  }
-}
-
 extension Call {
   /// Warns when the vector in which a binary search looks is not sorted.
   package func checkSorted(_ values: Vector) throws {

@@ -6,7 +6,7 @@ import WeirTables
 
 /// The functions that bound queries call. Their sessions know no others, so that no query reaches a script function.
 enum SearchFunctions {
-  static let catalog = FunctionCatalog(aggregates + groupFunctions + others)
+  static let catalog = FunctionCatalog(aggregates + groupFunctions + others, queries: Lowerer.withSQL)
 
   private static let aggregates: [Builtin] = [
     aggregate("count", .count, .count), aggregate("sum", .sum, .sum), aggregate("avg", .average, .average),

@@ -191,6 +191,6 @@ extension [String: Node] {
 
   fileprivate func texts(_ name: String, _ frame: Frame) throws -> [String]? {
     guard let node = self[name] else { return nil }
-    return try JoinSource.names(node, frame)
+    return try node.columnNames(frame)
   }
 }

@@ -13,9 +13,9 @@ package final class DerivedTable {
   /// Nil unless the subquery has ranks, which a condition may limit.
   private var ranking: GroupOrder?
   /// The tables of `with` that the subquery sees.
-  private let commonTables: [String: CommonTableNode]
+  private let commonTables: [String: Node]
 
-  private init(_ query: OpenQuery, _ columns: [ResultColumns.Column], _ commonTables: [String: CommonTableNode]) {
+  private init(_ query: OpenQuery, _ columns: [ResultColumns.Column], _ commonTables: [String: Node]) {
     self.query = query
     self.columns = columns
     self.commonTables = commonTables

@@ -82,3 +82,14 @@ final class OuterColumnNode: Node {
 
   override func eval(_ frame: Frame) throws -> Cell { try outer.value(index, at: span) }
 }
+
+extension Lowerer {
+  /// The columns of the query around a subquery that it names: `t.price` where `t` is no table of its own.
+  func outerColumns(of statement: SelectStatement, _ collector: NameCollector, _ columns: QueryColumns) -> [Int] {
+    let found = collector.members.compactMap { table, column -> Int? in
+      let isOwn = statement.source?.hasTable(named: table, unlessIn: columns.qualifiers) ?? false
+      return isOwn ? nil : columns.qualifiers.index(of: column, in: table)
+    }
+    return Set(found).sorted()
+  }
+}

@@ -15,10 +15,10 @@ package final class Subquery {
   /// Whether the expression computes with the subquery's one value, and not with its list or its count of rows.
   let isValue: Bool
   /// Nil when no word of the subquery can be a column of the query around.
-  private let outer: OuterRow?
+  let outer: OuterRow?
   /// The columns of the query around that it names with their table.
   private let qualified: [Int]
-  private let results: SubqueryResults?
+  let results: SubqueryResults?
 
   fileprivate struct Origin: Hashable {
     let start: UInt32
@@ -44,13 +44,7 @@ package final class Subquery {
   /// Whether it names a column of the query around with its table, and so is correlated in every run.
   var namesOuterTable: Bool { !qualified.isEmpty }
 
-  /// The answers for all keys, once this run has computed them.
-  var grouped: GroupedSubquery? {
-    get { results?[groupsOf: self] }
-    set { results?[groupsOf: self] = newValue }
-  }
-
-  private func resolution(_ frame: Frame) throws -> Resolution {
+  func resolution(_ frame: Frame) throws -> Resolution {
     if let known = results?[self] { return known }
     let found: Resolution
     if namesOuterTable {
@@ -84,25 +78,6 @@ package final class Subquery {
     return Subquery.value(value.cell, as: .single).isScalar
   }
 
-  /// - Parameters:
-  ///   - constant: computes the expression from the result of an uncorrelated subquery.
-  ///   - correlated: computes it for each row of the query around.
-  func evaluate(
-    _ frame: Frame, constant: (borrowing Cell) throws -> Cell, correlated: (CorrelatedRun) throws -> Vector
-  ) throws -> Cell {
-    switch try resolution(frame) {
-    case .constant(let value): return try constant(value.cell)
-    case .correlated(var columns):
-      guard let outer else { preconditionFailure("a correlated subquery has no outer row") }
-      while true {
-        let run = try CorrelatedRun(self, outer, columns: columns, frame)
-        if let values = try outer.attempt(with: columns, frame, { try correlated(run) }) { return .vector(values) }
-        columns = outer.named.union(columns).sorted()
-        results?[self] = .correlated(columns)
-      }
-    }
-  }
-
   enum Form {
     /// One value as a scalar.
     case plain
@@ -129,7 +104,7 @@ final class SubqueryResults {
     var known: [ObjectIdentifier: (subquery: Subquery, resolution: Subquery.Resolution)] = [:]
     /// The uncorrelated results by `Subquery.origin`. The planner binds an expression several times.
     var constants: [Subquery.Origin: EmbeddedValue] = [:]
-    var groups: [ObjectIdentifier: (subquery: Subquery, answers: GroupedSubquery)] = [:]
+    var groups: [ObjectIdentifier: (subquery: Subquery, answers: AnyObject)] = [:]
     var time: Int64?
   }
 
@@ -154,12 +129,12 @@ final class SubqueryResults {
     return time
   }
 
-  fileprivate subscript(groupsOf subquery: Subquery) -> GroupedSubquery? {
+  subscript(groupsOf subquery: Subquery) -> AnyObject? {
     get { run?.groups[ObjectIdentifier(subquery)]?.answers }
     set { run?.groups[ObjectIdentifier(subquery)] = newValue.map { (subquery, $0) } }
   }
 
-  fileprivate subscript(subquery: Subquery) -> Subquery.Resolution? {
+  subscript(subquery: Subquery) -> Subquery.Resolution? {
     get {
       run?.known[ObjectIdentifier(subquery)]?.resolution
         ?? subquery.origin.flatMap { run?.constants[$0] }.map { .constant($0) }
