@@ -28,7 +28,7 @@ extension Lowerer {
     }
   }
 
-  func refuseOwnForms(of query: SelectStatement) {
+  package func refuseOwnForms(of query: SelectStatement) {
     for form in query.ownForms(isScript: true) { refuse(form) }
     checkLimits(of: .query(query))
   }

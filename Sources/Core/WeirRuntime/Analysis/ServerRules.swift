@@ -28,9 +28,9 @@ package struct ValueUse {
   package let statement: Statement
   package let span: SourceSpan
   /// The name that may stand before the columns of a table.
-  let qualifier: String?
-  let scope: Scope
-  let frame: Frame
+  package let qualifier: String?
+  package let scope: Scope
+  package let frame: Frame
 
   package var session: SessionContext { frame.session }
 }
@@ -58,7 +58,7 @@ extension Lowerer {
 
   /// Adds the checks of `checkedStatement` to the node of one of its values.
   @inline(never)
-  func checking(_ node: Node, _ expression: Expression, _ scope: Scope) -> Node {
+  package func checking(_ node: Node, _ expression: Expression, _ scope: Scope) -> Node {
     // The planner and typed loops look into these nodes.
     guard let statement = checkedStatement, let rules = session.catalog.serverRules,
       !(queries.isQuery(node) || node is RangeNode || node is PairNode)

@@ -1,7 +1,7 @@
 import WeirSyntax
 
 /// Collects the symbols, references and warnings of one text while a `Lowerer` resolves its names.
-final class SymbolRecorder {
+package final class SymbolRecorder {
   /// A name that nothing had where it stands. A later definition counts for queries and metacode, which are bound when
   /// they run, and for shared tables.
   struct LateName {
@@ -39,7 +39,7 @@ final class SymbolRecorder {
   /// The parts of the text that DolphinDB may refuse. Some occur several times.
   var checkedTexts: [CheckedText] = []
   /// The statements and queries on time-series databases.
-  var seriesStatements: [SourceSpan: Statement] = [:]
+  package var seriesStatements: [SourceSpan: Statement] = [:]
   /// How many more errors get a suggestion, which takes a search through all names.
   var hintsLeft = Int.max
   private var functions: [ObjectIdentifier: ScriptSymbol] = [:]

@@ -4,7 +4,7 @@ import WeirTables
 extension Node {
   /// The value of an expression of a query with so many rows. Its row-wise parts run in blocks if the rows are many.
   @inline(__always)
-  final func eval(_ frame: Frame, rowCount: Int) throws -> Cell {
+  package final func eval(_ frame: Frame, rowCount: Int) throws -> Cell {
     guard rowCount >= frame.state.pointee.blockedRowsMin else { return try eval(frame) }
     return try BlockEvaluator.value(of: self, rowCount: rowCount, frame)
   }

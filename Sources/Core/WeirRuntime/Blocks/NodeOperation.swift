@@ -1,8 +1,8 @@
 import WeirTables
 
 /// A node, seen as an operation that can be applied to other operands than its own.
-struct NodeOperation {
-  enum Kind {
+public struct NodeOperation {
+  package enum Kind {
     case binary(BinaryOperation)
     /// Another elementwise operator.
     case elementwise
@@ -11,16 +11,16 @@ struct NodeOperation {
     case call(Function)
   }
 
-  let kind: Kind
+  package let kind: Kind
   /// In the order of their evaluation.
-  let operands: [Node]
+  package let operands: [Node]
   /// Whether the node evaluates its other operands in its own way, when the first has this value.
   var shortCircuits: (borrowing Cell) -> Bool = { _ in false }
   /// Makes the same node over other operands.
   let make: ([Node]) -> Node
 
   /// A call; nil for a function that may look at its arguments in another way than by their values.
-  static func call(_ function: Function, _ operands: [Node], make: @escaping ([Node]) -> Node) -> NodeOperation? {
+  package static func call(_ function: Function, _ operands: [Node], make: @escaping ([Node]) -> Node) -> NodeOperation? {
     guard !function.changesArguments else { return nil }
     guard let declaration = (function as? BuiltinFunction)?.declaration else {
       return function is ScriptFunction ? NodeOperation(kind: .call(function), operands: operands, make: make) : nil

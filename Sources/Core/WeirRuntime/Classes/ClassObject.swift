@@ -24,7 +24,7 @@ package final class ClassObject: Function, @unchecked Sendable {
   /// Attributes, those of the base class first.
   package let attributes: [Attribute]
   /// By name, the inherited ones included. The instance is their first parameter.
-  private(set) var methods: [String: ScriptFunction]
+  package private(set) var methods: [String: ScriptFunction]
   private(set) var constructor: ScriptFunction?
 
   init(
@@ -107,7 +107,7 @@ package final class BoundMethod: Function, @unchecked Sendable {
     return BoundMethod(method, other)
   }
 
-  init(_ method: ScriptFunction, _ instance: InstanceObject) {
+  package init(_ method: ScriptFunction, _ instance: InstanceObject) {
     self.method = method
     self.instance = instance
     super.init(name: method.name, parameters: method.parameters.withoutImplicit, isAggregate: method.isAggregate)

@@ -6,14 +6,14 @@ package final class InstanceObject: HeapObject, InstanceRepresentable, @unchecke
   // Unchecked: an instance belongs to the session that made it.
   package let classObject: ClassObject
   /// One cell for each attribute of the class. Their place does not change while the instance lives.
-  let fields: UnsafeMutablePointer<Cell>
+  package let fields: UnsafeMutablePointer<Cell>
   /// The text that the class's method gave, during the display of the instance.
   private var ownText: String?
   /// Set when this object only stands for an instance of another session.
   package private(set) var proxy: (any InstanceProxy)?
 
   /// - Throws: errors of default values.
-  init(_ classObject: ClassObject, _ session: SessionContext) throws {
+  package init(_ classObject: ClassObject, _ session: SessionContext) throws {
     self.classObject = classObject
     let attributes = classObject.attributes
     fields = .allocate(capacity: max(attributes.count, 1))
@@ -42,7 +42,7 @@ package final class InstanceObject: HeapObject, InstanceRepresentable, @unchecke
   }
 
   /// Another instance with the same values.
-  convenience init(copying other: InstanceObject, _ session: SessionContext) throws {
+  package convenience init(copying other: InstanceObject, _ session: SessionContext) throws {
     try self.init(other.classObject, session)
     for index in classObject.attributes.indices { fields[index] = other.fields[index].copiedForAssignment() }
   }

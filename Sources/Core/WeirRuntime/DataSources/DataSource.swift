@@ -5,7 +5,7 @@ import WeirTables
 /// A data source: metacode that is run when a function needs its rows, and functions that transform them (`transDS!`).
 package final class DataSource: HeapObject, TextRepresentable, @unchecked Sendable {
   // Unchecked: belongs to one session; `cache` is guarded.
-  let code: CodeObject
+  package let code: CodeObject
   /// The partition that the code reads, for display.
   private let partition: String?
   private(set) var steps: [Function]

@@ -34,7 +34,7 @@ extension ScriptError {
   }
 
   /// Does the same for all errors of a unit.
-  static func explained(_ error: any Error, in sources: SourceLibrary) -> any Error {
+  package static func explained(_ error: any Error, in sources: SourceLibrary) -> any Error {
     switch error {
     case let error as ScriptError: error.explained(in: sources)
     case let unit as UnitErrors: UnitErrors(unit.errors.map { $0.explained(in: sources) })

@@ -4,7 +4,7 @@ extension SessionContext {
   /// Adds a hint to the error of an unknown table that a time-series database has.
   ///
   /// The search opens the databases, so it is made only for a name after `from`, `join` or `into`.
-  func hintingAtDatabase(_ error: ScriptError) -> ScriptError {
+  package func hintingAtDatabase(_ error: ScriptError) -> ScriptError {
     guard error.kind == .name, error.cause == .unknownName, let source = sources[error.span] else {
       return error
     }

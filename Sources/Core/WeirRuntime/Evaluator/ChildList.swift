@@ -2,11 +2,11 @@ import WeirTables
 
 /// The children of a node whose number varies. Reaching one takes no reference: the list keeps them all for as long as
 /// the node lives, and an array would retain and release a child around every call of it.
-struct ChildList<Child: AnyObject>: ~Copyable {
+package struct ChildList<Child: AnyObject>: ~Copyable {
   private let base: UnsafeMutablePointer<Unmanaged<Child>>
-  let count: Int
+  package let count: Int
 
-  init(_ children: [Child]) {
+  package init(_ children: [Child]) {
     count = children.count
     base = .allocate(capacity: max(count, 1))
     for (index, child) in children.enumerated() { (base + index).initialize(to: .passRetained(child)) }
@@ -19,18 +19,18 @@ struct ChildList<Child: AnyObject>: ~Copyable {
 
   /// - Precondition: `index < count`.
   @inline(__always)
-  subscript(index: Int) -> Unmanaged<Child> { base[index] }
+  package subscript(index: Int) -> Unmanaged<Child> { base[index] }
 }
 
 extension Unmanaged<Node> {
   /// Puts the node's value into `cell`, which holds none.
   @inline(__always)
-  func evaluate(_ frame: Frame, into cell: UnsafeMutablePointer<Cell>) throws {
+  package func evaluate(_ frame: Frame, into cell: UnsafeMutablePointer<Cell>) throws {
     try _withUnsafeGuaranteedRef { cell.initialize(to: try $0.eval(frame)) }
   }
 
   @inline(__always)
-  func eval(_ frame: Frame) throws -> Cell {
+  package func eval(_ frame: Frame) throws -> Cell {
     var result = Cell.missing
     try _withUnsafeGuaranteedRef { result = try $0.eval(frame) }
     return result

@@ -11,9 +11,9 @@ import WeirTables
 ///
 /// The cells lie in two segments. The first is small, because each engine and each handler has a state of its own. The
 /// second is allocated when a deep recursion needs it.
-struct ExecutionState {
+package struct ExecutionState {
   /// Whose state this is; it keeps the state, not the other way round.
-  let session: Unmanaged<SessionContext>
+  package let session: Unmanaged<SessionContext>
   private let base: UnsafeMutablePointer<Cell>
   private(set) var top: UnsafeMutablePointer<Cell>
   /// The address at which the first segment ends; 0 while `top` may lie in the second one.
@@ -33,7 +33,7 @@ struct ExecutionState {
   /// The stack of the task that runs the session; nil without the profiler.
   var samples: UnsafeMutablePointer<SampleStack>?
   /// Whether `<` and its kin give null for a null operand: `nullAsMinValueForComparison=false`.
-  var propagatesNulls = false
+  package var propagatesNulls = false
   /// The rows in a block of `BlockEvaluator`.
   var blockRows = RowBlocks.defaultBlockRows {
     didSet { blockedRowsMin = Shortcut.blocks.threshold(blockRows * RowBlocks.blocksPerMorsel + 1) }
@@ -47,7 +47,7 @@ struct ExecutionState {
   /// The statements of loops that were compiled to typed instructions so far.
   var typedStatementCount = 0
   /// The location of the latest call of a built-in, for its warnings.
-  var callSpan = SourceSpan.none
+  package var callSpan = SourceSpan.none
   /// The location of the running SQL statement, or else of the top-level one, for the report of a crash.
   var statementSpan = SourceSpan.none
   var checks = CheckSchedule()
@@ -88,7 +88,7 @@ struct ExecutionState {
   /// `size` cells, which the caller initialises.
   /// - Throws: `.depth` when the stack is full, `.memory` when it cannot grow.
   @inline(__always)
-  mutating func push(_ size: Int) throws -> UnsafeMutablePointer<Cell> {
+  package mutating func push(_ size: Int) throws -> UnsafeMutablePointer<Cell> {
     let cells = top
     guard UInt(bitPattern: cells + size) <= endAddress else { return try pushToEitherSegment(size) }
     top = cells + size
@@ -122,7 +122,7 @@ struct ExecutionState {
   /// Gives the cells back.
   /// - Precondition: they are the topmost ones, and no longer initialised.
   @inline(__always)
-  mutating func pop(to cells: UnsafeMutablePointer<Cell>) { top = cells }
+  package mutating func pop(to cells: UnsafeMutablePointer<Cell>) { top = cells }
 
   /// - Throws: `.depth` when the native stack is nearly used up: endless recursion is the script's error, not the end
   ///   of the process. `.interrupted` when the statement is to stop.
@@ -176,7 +176,7 @@ struct ExecutionState {
 
   /// - Throws: `.interrupted` when the statement is to stop, `.memory` when there is hardly any left.
   @inline(__always)
-  func checkCancellation() throws {
+  package func checkCancellation() throws {
     if attention.pointee.load(ordering: .relaxed) { try ExecutionState.attend(flag, attention, session) }
   }
 

@@ -3,7 +3,7 @@ import WeirTables
 /// The environment of a running node: the local variables, the session, and in a query the columns of the current rows.
 ///
 /// One word, passed in a register. Data that is needed less often is stored in the cell before the first local.
-package struct Frame {
+public struct Frame {
   package let locals: UnsafeMutablePointer<Cell>
 
   /// The cell before the first local. The session lies behind `state`, which is reached without touching a reference
@@ -28,14 +28,14 @@ package struct Frame {
     UnsafeMutableRawPointer(locals - 1).assumingMemoryBound(to: Header.self)
   }
 
-  @inline(__always) var state: UnsafeMutablePointer<ExecutionState> { header.pointee.state }
+  @inline(__always) package var state: UnsafeMutablePointer<ExecutionState> { header.pointee.state }
 
   /// The columns of the current query; nil outside of a query.
   @inline(__always) package var columns: UnsafeMutablePointer<Cell>? { header.pointee.columns }
 
   /// The value of an expression of a query over `columns`.
   /// - Parameter rowCount: of the columns. With it, many rows are computed in blocks, on all threads.
-  func evaluate(_ node: Node, over columns: UnsafeMutablePointer<Cell>, rowCount: Int = 0) throws -> Cell {
+  package func evaluate(_ node: Node, over columns: UnsafeMutablePointer<Cell>, rowCount: Int = 0) throws -> Cell {
     let outer = header.pointee.columns
     header.pointee.columns = columns
     defer { header.pointee.columns = outer }
@@ -43,7 +43,7 @@ package struct Frame {
   }
 
   /// Calls the function `iif`.
-  func choose(
+  package func choose(
     by function: Function, _ condition: borrowing Cell, _ then: borrowing Cell, _ otherwise: borrowing Cell
   ) throws -> Cell {
     let arguments = ArgumentList(capacity: 3)
@@ -62,7 +62,7 @@ package struct Frame {
 
   /// Whether a report of how queries run is being made.
   @inline(__always)
-  var isWatched: Bool { state.pointee.session._withUnsafeGuaranteedRef { $0.access != nil || $0.profile != nil } }
+  package var isWatched: Bool { state.pointee.session._withUnsafeGuaranteedRef { $0.access != nil || $0.profile != nil } }
 
   /// Costs a reference count; hot paths pass `state` on.
   package var session: SessionContext { state.pointee.session.takeUnretainedValue() }

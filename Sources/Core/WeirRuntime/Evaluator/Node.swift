@@ -4,19 +4,19 @@ import WeirTables
 /// An executable expression: names are resolved to slots, constants are evaluated.
 ///
 /// `eval` throws `ScriptError`: a node adds its location to errors of kernels.
-package class Node {
+open class Node {
   package let span: SourceSpan
 
-  init(span: SourceSpan) { self.span = span }
+  package init(span: SourceSpan) { self.span = span }
 
-  func eval(_ frame: Frame) throws -> Cell { preconditionFailure("eval is not overridden in \(type(of: self))") }
+  open func eval(_ frame: Frame) throws -> Cell { preconditionFailure("eval is not overridden in \(type(of: self))") }
 
   /// Whether the parent node continues the elementwise computation. Then `eval` may return a chain (`Cell.isChain`),
   /// which only that parent may see. Set when the tree is built, so that scalar code pays nothing for it.
   final private(set) var feedsChain = false
 
   /// Said once by the node that takes the value, when it is made.
-  func feedChain() { feedsChain = true }
+  package func feedChain() { feedsChain = true }
 
   /// The same by an aggregate that leaves nulls out: a chain may hold them where elements were left out.
   func feedAggregate() { feedChain() }
@@ -48,7 +48,7 @@ package class Node {
   var isCall: Bool { false }
 
   /// Null counts as false, as does zero.
-  static func isTrue(_ value: borrowing Cell, at span: SourceSpan) throws -> Bool {
+  package static func isTrue(_ value: borrowing Cell, at span: SourceSpan) throws -> Bool {
     if value.tag == Cell.boolTag { return value.rawInteger == 1 }
     // The rows of a table of one row: `if (result.price > 10)`.
     if let vector = value.vector, vector.count == 1 { return try isTrue(vector.cell(at: 0), at: span) }
@@ -64,11 +64,11 @@ package class Node {
 
   /// Adds this node's place to an error that has none. Out of line: the path without errors stays short.
   @inline(never)
-  final func placed(_ error: any Error) -> ScriptError { ScriptError(error, at: span) }
+  package final func placed(_ error: any Error) -> ScriptError { ScriptError(error, at: span) }
 }
 
 /// How a statement ended.
-enum Completion {
+public enum Completion {
   case normal, broken, continued
   /// The value is in the frame's `returnSlot`.
   case returned
@@ -81,12 +81,12 @@ protocol GuardingAction: Action {
 }
 
 /// A statement ready to run.
-package class Action {
-  let span: SourceSpan
+open class Action {
+  package let span: SourceSpan
   /// The span of the whole statement, for the probes; `.none` where `span` is all that is known.
   private var statementSpan = SourceSpan.none
 
-  init(span: SourceSpan) { self.span = span }
+  package init(span: SourceSpan) { self.span = span }
 
   final var location: SourceSpan { statementSpan == .none ? span : statementSpan }
 
@@ -96,10 +96,10 @@ package class Action {
     return self
   }
 
-  func run(_ frame: Frame) throws -> Completion { preconditionFailure("run is not overridden in \(type(of: self))") }
+  open func run(_ frame: Frame) throws -> Completion { preconditionFailure("run is not overridden in \(type(of: self))") }
 
   @inline(never)
-  final func placed(_ error: any Error) -> ScriptError { ScriptError(error, at: span) }
+  package final func placed(_ error: any Error) -> ScriptError { ScriptError(error, at: span) }
 }
 
 extension Node {

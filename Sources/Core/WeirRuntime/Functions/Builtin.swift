@@ -143,10 +143,10 @@ package final class Builtin: @unchecked Sendable {
   /// depends on their elements at its position, and on the other arguments as a whole.
   package private(set) var rowArguments: Range<Int>?
   /// Tells whether one call on columns can replace a call for the scalars of each group.
-  private(set) var scalarUse = ScalarUse.asRows
+  package private(set) var scalarUse = ScalarUse.asRows
   /// Whether a row-wise function gets all rows in one call, on the thread of the session, and not in blocks: each call
   /// has a costly set-up, checks the result as a whole, or is not thread-safe.
-  private(set) var takesWholeColumns = false
+  package private(set) var takesWholeColumns = false
   /// Whether the function calls its first argument with the others from the row on where each has had a value.
   package private(set) var startsBehindNulls = false
   /// For `toArray` and its kin, which give the values of a group as one: makes the column out of the values of all
@@ -171,10 +171,10 @@ package final class Builtin: @unchecked Sendable {
   /// How partial results are merged where `merge` does not say it.
   package private(set) var formula: MergeFormula?
   /// How an aggregate that cannot be merged takes its rows in parts.
-  private(set) var fold: Fold.Form?
+  package private(set) var fold: Fold.Form?
   /// A grouped kernel that also gets the arguments which are no columns, such as `q` of `quantile`. The columns of the
   /// call have the rows of all groups. It gives nil for arguments that it does not take.
-  private(set) var groupedCall: (@Sendable (borrowing Call, RowGrouping) throws -> Vector?)?
+  package private(set) var groupedCall: (@Sendable (borrowing Call, RowGrouping) throws -> Vector?)?
 
   package init(
     _ signature: String, aliases: [String] = [], axis: AxisRule = .whole, isAggregate: Bool? = nil,
@@ -368,18 +368,18 @@ package final class Builtin: @unchecked Sendable {
   }
 
   /// Whether the values of a call may depend on the least value of its input, as those of `transFreq(day, "2D")` do.
-  func isAnchored(_ arguments: [KnownArgument]) -> Bool {
+  package func isAnchored(_ arguments: [KnownArgument]) -> Bool {
     hasFixedOrigin?({ $0 < arguments.count ? arguments[$0] : .omitted }) == false
   }
 
   /// Whether `isAnchored` holds for some values of so many arguments.
-  func mayBeAnchored(argumentCount: Int) -> Bool {
+  package func mayBeAnchored(argumentCount: Int) -> Bool {
     hasFixedOrigin?({ $0 < argumentCount ? .unknown : .omitted }) == false
   }
 
   /// Whether calls may run concurrently when no argument is a function. An immutable aggregate or function along a
   /// column must use no state of its session.
-  var isConcurrentOnColumns: Bool {
+  package var isConcurrentOnColumns: Bool {
     if case .vector = axis { return stability == .immutable }
     return isConcurrent || (isAggregate || running != nil) && stability == .immutable
   }

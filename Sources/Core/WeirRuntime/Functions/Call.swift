@@ -36,12 +36,12 @@ package final class ArgumentNames: Sendable {
 package struct Call: ~Copyable {
   package let arguments: UnsafeMutablePointer<Cell>
   package let count: Int
-  let state: UnsafeMutablePointer<ExecutionState>
+  package let state: UnsafeMutablePointer<ExecutionState>
   private let function: Unmanaged<Function>
   private let argumentNames: Unmanaged<ArgumentNames>?
 
   /// - Parameter argumentNames: the source text of the arguments, for functions that need it.
-  init(
+  package init(
     _ arguments: UnsafeMutablePointer<Cell>, count: Int, state: UnsafeMutablePointer<ExecutionState>,
     function: Function, argumentNames: ArgumentNames? = nil
   ) {

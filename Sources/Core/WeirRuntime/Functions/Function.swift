@@ -22,7 +22,7 @@ package class Function: HeapObject, @unchecked Sendable {
   func write(to text: inout NestedText) { text.add(givenName) }
 
   /// Whether a script's code runs when it is called.
-  var runsScript: Bool { false }
+  package var runsScript: Bool { false }
 
   /// The code of a function that a script defined; nil for all others.
   final var scriptCode: Unmanaged<FunctionCode>? {
@@ -30,7 +30,7 @@ package class Function: HeapObject, @unchecked Sendable {
   }
 
   /// Whether it changes an argument, one that is bound already included: then each call depends on the one before.
-  var changesArguments: Bool { parameters.list.contains(where: \.isMutable) }
+  package var changesArguments: Bool { parameters.list.contains(where: \.isMutable) }
 
   /// Calls the function. Arguments are in the order of `parameters`; an omitted one is `Cell.missing`.
   ///

@@ -5,7 +5,7 @@ package final class FunctionAcrossRows: Function, @unchecked Sendable {
   // Unchecked: as `Function`.
   private let target: BuiltinFunction
 
-  init(_ target: BuiltinFunction) {
+  package init(_ target: BuiltinFunction) {
     self.target = target
     super.init(name: target.name, parameters: target.parameters, isAggregate: false)
   }

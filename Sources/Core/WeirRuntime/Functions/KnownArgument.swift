@@ -10,7 +10,7 @@ package enum KnownArgument: Equatable {
   case time
   case unknown
 
-  init(_ value: borrowing Cell) throws {
+  package init(_ value: borrowing Cell) throws {
     if value.isVoid {
       self = .omitted
     } else if !value.isScalar || value.isNull {

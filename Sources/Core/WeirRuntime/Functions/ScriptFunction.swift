@@ -3,10 +3,10 @@ import WeirSyntax
 import WeirTables
 
 /// The lowered body of a function, shared by all closures made of it.
-final class FunctionCode {
+package final class FunctionCode {
   /// Cells of a frame: the return slot, the parameters, then captured variables and other locals as they occur.
   var frameSize = 1
-  var body: Action? {
+  package var body: Action? {
     didSet {
       bodyReference = body.map { .passUnretained($0) }
       blockReference = (body as? BlockAction).map { .passUnretained($0) }
@@ -27,7 +27,7 @@ final class FunctionCode {
   /// Keeps that block, and those of earlier bodies, which may still be running.
   var probedBodies: [ProbeBlock] = []
   /// The default value of each parameter; nil for none.
-  var defaults: [ConstantNode?] = [] {
+  package var defaults: [ConstantNode?] = [] {
     didSet { hasOptionalParameters = !defaults.isEmpty }
   }
   private(set) var hasOptionalParameters = false
@@ -38,18 +38,18 @@ final class FunctionCode {
   /// Their names, in the same order.
   var captureNames: [String] = []
   /// The slots of the parameters and variables, which hide functions of their names.
-  var slots: [String: Int] = [:]
+  package var slots: [String: Int] = [:]
   /// The other functions that the body names, as they were when it was defined.
-  var functions: [String: Function] = [:]
+  package var functions: [String: Function] = [:]
   /// See `TableParameters`.
   var tableParameters: Set<String> = []
   /// The name of the class of a method, else that of the module.
   var owner: String?
-  var definition: FunctionDefinition
+  package var definition: FunctionDefinition
   /// The name of the module that the text belongs to.
   let module: String?
 
-  init(_ definition: FunctionDefinition, module: String?) {
+  package init(_ definition: FunctionDefinition, module: String?) {
     self.definition = definition
     self.module = module
     requiredParameters = definition.parameters.count
@@ -58,7 +58,7 @@ final class FunctionCode {
 
 /// A function defined by a script; a closure when it captured variables.
 package final class ScriptFunction: Function, @unchecked Sendable {
-  let code: FunctionCode
+  package let code: FunctionCode
   /// The captured values, one for each of the code's capture slots.
   let captures: AnyVector?
   private let hasMutable: Bool
@@ -74,7 +74,7 @@ package final class ScriptFunction: Function, @unchecked Sendable {
   override var runsScript: Bool { true }
 
   /// The captured values by the names that the body has for them.
-  func capturedValues() -> [(name: String, value: EmbeddedValue)] {
+  package func capturedValues() -> [(name: String, value: EmbeddedValue)] {
     guard let captures else { return [] }
     return (0..<captures.count).map { (code.captureNames[$0], EmbeddedValue(captures.cell(at: $0))) }
   }

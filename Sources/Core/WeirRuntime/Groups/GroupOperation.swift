@@ -2,10 +2,10 @@ import WeirSyntax
 import WeirTables
 
 /// An operator or a call whose operands are steps.
-final class GroupOperation {
-  let operands: [GroupStep]
+package final class GroupOperation {
+  package let operands: [GroupStep]
   /// Has the operands as its columns.
-  let node: Node
+  package let node: Node
   /// Tells whether `node` goes row by row.
   let check: RowCheck
   /// Nil when it gives for scalars what it gives for the rows of columns.

@@ -5,9 +5,9 @@ import WeirTables
 /// it begins the next one.
 ///
 /// `round(sum(abs(deltas(px * 2))), 1)` has the rows `px * 2`, and four operations.
-final class GroupStep {
+package final class GroupStep {
   /// The reason why a step is a part of its item.
-  enum Role {
+  package enum Role {
     case key(Int)
     /// For `having` and `order by`, which see the columns of the result too.
     case resultColumn(Int)
@@ -32,11 +32,11 @@ final class GroupStep {
   }
 
   /// The expression as it is written.
-  let value: PlannedExpression
+  package let value: PlannedExpression
   /// The expression with placeholders for its parts. For a part it is its own placeholder.
-  var rest: Expression
+  package var rest: Expression
   /// Nil unless the step is a part.
-  let role: Role?
+  package let role: Role?
   /// Whether it occurs several times.
   var isShared = false
   /// Nil until a run needs it.
@@ -53,7 +53,7 @@ final class GroupStep {
   }
 
   /// The keys and aggregates that it is made of, once for each occurrence.
-  var parts: [GroupStep] { role == nil ? ownParts : [self] }
+  package var parts: [GroupStep] { role == nil ? ownParts : [self] }
 
   /// Whether it has a part that the rows of a group do not give.
   var hasKnownPart: Bool { parts.contains { $0.role?.aggregate == nil } }
@@ -187,7 +187,7 @@ extension ItemAnalysis {
 
   /// The elementwise operations at the top of an item; nil when it has none and is no literal.
   /// - Throws: the first error that binding finds in them.
-  func combination(of item: GroupStep, _ binder: QueryBinder) throws -> GroupOperation? {
+  package func combination(of item: GroupStep, _ binder: QueryBinder) throws -> GroupOperation? {
     func isFixed(_ rest: Expression) -> Bool { rest.isLiteral || rest.isEmbeddedScalar && binder.column(rest) == nil }
     guard item.role == nil, isFixed(item.rest) || binder.isElementwiseOperation(item.rest) else { return nil }
     var operands: [GroupStep] = []

@@ -10,9 +10,9 @@ import WeirTables
 ///
 /// Equal parts of all items are one `GroupStep`, unless they are volatile. The analysis is kept with the plan of the
 /// query, and holds nothing of a run.
-final class ItemAnalysis {
+package final class ItemAnalysis {
   /// The values that a query has for each group without reading its rows.
-  struct Known {
+  package struct Known {
     /// The key or the result column that an expression is; nil for any other expression.
     var role: (PlannedExpression) throws -> GroupStep.Role? = { _ in nil }
     /// Whether an expression reads keys, and no other column.
@@ -30,7 +30,7 @@ final class ItemAnalysis {
   }
 
   /// The parts of all items, by the number in their placeholder.
-  private(set) var parts: [GroupStep] = []
+  package private(set) var parts: [GroupStep] = []
   /// The items whose steps are not derived yet.
   var pendingItems: [GroupStep] = []
   private var partsByKey: [ExpressionKey: GroupStep] = [:]
@@ -41,9 +41,9 @@ final class ItemAnalysis {
   private static let prefix = "\u{1}part"
 
   /// - Parameter sharesSteps: false makes a part of each occurrence.
-  init(sharesSteps: Bool = Shortcut.sharedExpressions.isOn) { self.sharesSteps = sharesSteps }
+  package init(sharesSteps: Bool = Shortcut.sharedExpressions.isOn) { self.sharesSteps = sharesSteps }
 
-  func split(_ value: PlannedExpression, _ binder: QueryBinder, known: Known = Known()) throws -> GroupStep {
+  package func split(_ value: PlannedExpression, _ binder: QueryBinder, known: Known = Known()) throws -> GroupStep {
     let rest = try rest(of: value.expression, binder, known, at: .top)
     let item = try part(at: rest) ?? GroupStep(value, rest: rest, parts: parts(in: rest))
     pendingItems.append(item)
@@ -167,7 +167,7 @@ final class ItemAnalysis {
 
   /// Visits the placeholders from left to right.
   /// - Parameter replacement: gives nil to keep a placeholder.
-  func replacingParts(
+  package func replacingParts(
     in rest: Expression, by replacement: (GroupStep) throws -> Expression?
   ) throws -> Expression {
     try withoutActuallyEscaping(replacement) { replacement in
@@ -204,14 +204,14 @@ final class ItemAnalysis {
   }
 
   /// The item with NULL in place of its parts.
-  func withoutParts(_ item: GroupStep) throws -> Expression {
+  package func withoutParts(_ item: GroupStep) throws -> Expression {
     try replacingParts(in: item.rest) { _ in Expression(.constant(.null)) }
   }
 }
 
 extension QueryBinder {
   /// Whether an expression calls a function that gives one value for many rows.
-  func isAggregate(_ expression: Expression) -> Bool {
+  package func isAggregate(_ expression: Expression) -> Bool {
     guard let call = WrittenCall(expression.withoutFilter.call), let function = function(calledBy: call) else {
       return false
     }

@@ -2,7 +2,7 @@ import WeirSyntax
 import WeirTables
 
 /// A call in a query whose two arguments may show a habit of standard SQL: `month(sold) in (1, 2)`, `concat(a, b)`.
-final class HabitCallNode: Node {
+package final class HabitCallNode: Node {
   private let function: BuiltinFunction
   private let isConcat: Bool
   private let first: Node
@@ -23,7 +23,7 @@ final class HabitCallNode: Node {
   override var isCall: Bool { true }
 
   /// The function and the arguments; nil when the second one is a column, which may need a notice.
-  var parts: (function: Function, arguments: [Node])? { second is ColumnNode ? nil : (function, [first, second]) }
+  package var parts: (function: Function, arguments: [Node])? { second is ColumnNode ? nil : (function, [first, second]) }
 
   override func eval(_ frame: Frame) throws -> Cell {
     let left = try first.eval(frame)

@@ -5,7 +5,7 @@ import WeirTables
 // comparison, and `count(1)`.
 extension Lowerer {
   /// Checks one expression, without its parts. The expressions of a query come here when it runs, with its columns.
-  func reportHabits(in expression: Expression, _ columns: QueryColumns?) {
+  package func reportHabits(in expression: Expression, _ columns: QueryColumns?) {
     if case .constants(let constants) = expression.kind {
       return reportApostrophe(constants, isInQuery: columns != nil, at: expression.span)
     }

@@ -76,7 +76,7 @@ extension Parcel {
   /// A function whose fixed arguments stay the session's own objects: tables, dictionaries, and vectors that the
   /// function may change.
   /// - Throws: `.type` for a function that cannot leave the session.
-  init(sharing function: Function, of session: SessionContext) throws {
+  package init(sharing function: Function, of session: SessionContext) throws {
     try NestingLimit.checkStack()
     switch function {
     case let partial as PartialFunction:

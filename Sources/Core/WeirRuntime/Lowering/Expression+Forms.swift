@@ -3,7 +3,7 @@ import WeirSyntax
 extension Expression {
   /// `x notBetween a`, perhaps behind other conditions, as the condition that it is with the `and b` that follows: the
   /// function takes a pair, so that a single end is the beginning of a range.
-  func outsideRange(to high: Expression) -> Expression? {
+  package func outsideRange(to high: Expression) -> Expression? {
     switch kind {
     case .infix(let operand, let function, let low):
       guard case .name(let name) = function.kind, name.text == "notBetween" else { return nil }
@@ -27,7 +27,7 @@ extension Expression {
   }
 
   /// A list that is written out.
-  var isListLiteral: Bool {
+  package var isListLiteral: Bool {
     switch kind {
     case .constants, .vector, .tuple: true
     default: false
@@ -35,7 +35,7 @@ extension Expression {
   }
 
   /// Replaces the expressions directly within this one, except for the name of a called function.
-  func replacingOperands(by replace: (Expression) throws -> Expression) throws -> Expression {
+  package func replacingOperands(by replace: (Expression) throws -> Expression) throws -> Expression {
     switch kind {
     case .call(let function, let arguments) where function.isCallee:
       let replaced = try arguments.map {

@@ -2,13 +2,13 @@ import WeirSyntax
 
 /// Queries call functions in any case, `SELECT SUM(qty)`. Such calls get the name by which the function is defined,
 /// before anything else looks at the query.
-struct FunctionSpelling {
+package struct FunctionSpelling {
   /// The names that are written in another case, with the right ones.
   private let spellings: [String: String]
 
   /// Nil when all names are right.
   /// - Parameter names: all that occur in the query.
-  init?(_ names: Set<String>, _ lowerer: Lowerer, _ scope: Scope) {
+  package init?(_ names: Set<String>, _ lowerer: Lowerer, _ scope: Scope) {
     var spellings: [String: String] = [:]
     for name in names where lowerer.function(named: name) == nil && lowerer.variable(name, scope, at: .none) == nil {
       if let spelling = lowerer.functionName(inAnyCase: name), spelling != name { spellings[name] = spelling }
@@ -17,7 +17,7 @@ struct FunctionSpelling {
     self.spellings = spellings
   }
 
-  var rewriter: TreeRewriter {
+  package var rewriter: TreeRewriter {
     TreeRewriter(replace: { expression in
       try renamed(expression.kind).map { try self.rewriter.rewrite(Expression($0, span: expression.span)) }
     })

@@ -2,7 +2,7 @@ import WeirSyntax
 import WeirTables
 
 extension Lowerer {
-  func lower(_ expression: Expression, _ scope: Scope) -> Node {
+  package func lower(_ expression: Expression, _ scope: Scope) -> Node {
     let span = expression.span
     guard !NestingLimit.isNearStackEnd else {
       return failed(.depth, "nested too deeply for this thread", at: span, hint: "use variables for the parts")
@@ -72,7 +72,7 @@ extension Lowerer {
   }
 
   /// Reports syntax that cannot be run yet as an error with its location.
-  func notYet(_ what: String, at span: SourceSpan) -> Node {
+  package func notYet(_ what: String, at span: SourceSpan) -> Node {
     failed(.unsupported, "\(what) cannot be run yet", at: span)
   }
 
@@ -85,7 +85,7 @@ extension Lowerer {
 
   // MARK: Operators
 
-  func lowerBinary(_ operation: BinaryOperator, _ left: Node, _ right: Node, at span: SourceSpan) -> Node {
+  package func lowerBinary(_ operation: BinaryOperator, _ left: Node, _ right: Node, at span: SourceSpan) -> Node {
     checkOperands(of: operation, left, right)
     switch operation {
     case .and: return LogicalNode(.and, left: left, right: right, span: span)

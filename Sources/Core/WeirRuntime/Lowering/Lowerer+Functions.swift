@@ -77,7 +77,7 @@ extension Lowerer {
       }, implicit: implicit)
   }
 
-  func lowerBody(_ definition: FunctionDefinition, into code: FunctionCode, _ scope: Scope) {
+  package func lowerBody(_ definition: FunctionDefinition, into code: FunctionCode, _ scope: Scope) {
     checkParameters(definition)
     checkLimits(of: .function(definition))
     for parameter in definition.parameters { scope.addParameter(parameter.name.text, isMutable: parameter.isMutable) }

@@ -4,7 +4,7 @@ import WeirTables
 extension Lowerer {
   /// `< … >`: captures the local variables, and in a module the functions that only the module sees. Other names are
   /// resolved when the code runs.
-  func lowerMetacode(_ written: Metacode, _ scope: Scope, at span: SourceSpan) -> Node {
+  package func lowerMetacode(_ written: Metacode, _ scope: Scope, at span: SourceSpan) -> Node {
     var content = written
     if case .statement(let statement) = written { content = .statement(resolved(statement, scope)) }
     var collector = NameCollector()
@@ -48,7 +48,7 @@ extension Lowerer {
   }
 
   /// What metacode holds, ready to run.
-  func lowerContent(_ content: Metacode, _ scope: Scope) -> RunnableCode {
+  package func lowerContent(_ content: Metacode, _ scope: Scope) -> RunnableCode {
     switch content {
     case .expression(let expression): return .value(lower(expression, scope))
     case .item(let item): return .value(lower(item.expression, scope))

@@ -59,7 +59,7 @@ extension Lowerer {
     return variable(name, scope, at: span)
   }
 
-  func column(_ index: Int, _ name: String, _ columns: QueryColumns, at span: SourceSpan) -> Node {
+  package func column(_ index: Int, _ name: String, _ columns: QueryColumns, at span: SourceSpan) -> Node {
     columns.used.insert(index)
     return ColumnNode(index: index, name: name, span: span)
   }
@@ -81,7 +81,7 @@ extension Lowerer {
   }
 
   /// A variable of this function, of one around it (captured), or of the session.
-  func variable(_ name: String, _ scope: Scope, at span: SourceSpan) -> Node? {
+  package func variable(_ name: String, _ scope: Scope, at span: SourceSpan) -> Node? {
     if let slot = scope.slot(of: name) {
       scope.noteUse(of: name, at: span)
       if !scope.isSealed { scope.tableParameters.values.insert(name) }
@@ -100,7 +100,7 @@ extension Lowerer {
   }
 
   /// Whether `variable` would find the name. Unlike that, it captures nothing.
-  func isVariable(_ name: String, _ scope: Scope) -> Bool {
+  package func isVariable(_ name: String, _ scope: Scope) -> Bool {
     var around: Scope? = scope
     while let present = around {
       if present.slot(of: name) != nil || present.classContext?.classObject.index(ofAttribute: name) != nil {
@@ -125,7 +125,7 @@ extension Lowerer {
   }
 
   /// A function as a value: one defined inside this function, by the script, or built in.
-  func functionNode(_ name: String, _ scope: Scope, at span: SourceSpan) -> Node? {
+  package func functionNode(_ name: String, _ scope: Scope, at span: SourceSpan) -> Node? {
     var around: Scope? = scope
     while let present = around {
       if let node = present.functions[name] { return node }
@@ -214,7 +214,7 @@ extension Lowerer {
 
 extension Lowerer {
   /// Reports a change of a constant, or of `self` in a method.
-  func checkChangeable(_ name: String, _ scope: Scope, at span: SourceSpan) {
+  package func checkChangeable(_ name: String, _ scope: Scope, at span: SourceSpan) {
     if isConstant(name, scope) {
       report(ScriptError(.immutable, "Constant variable [\(name)] can't be modified.", at: span))
     }
@@ -251,5 +251,5 @@ extension Lowerer {
 
 extension Name {
   /// Named with its module, `a::f`, or with the root, `::f`.
-  var isQualified: Bool { isRoot || !modulePath.isEmpty }
+  package var isQualified: Bool { isRoot || !modulePath.isEmpty }
 }

@@ -5,7 +5,7 @@ import WeirTables
 // Databases on disk by the names that they have in a catalog: `catalog.schema.table`.
 extension Lowerer {
   /// `catalog.schema.table`, or `schema.table` in the catalog in use; nil for any other expression.
-  func lowerSchemaTable(_ expression: Expression, _ scope: Scope) -> Node? {
+  package func lowerSchemaTable(_ expression: Expression, _ scope: Scope) -> Node? {
     guard let words = expression.dottedWords, words.count == 2 || words.count == 3,
       variable(words[0], scope, at: expression.span) == nil, scope.columns?.index(of: words[0]) == nil,
       !sharedNames.contains(words[0]), session.shared.value(words[0]) == nil

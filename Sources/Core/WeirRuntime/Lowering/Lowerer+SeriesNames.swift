@@ -4,7 +4,7 @@ import WeirSyntax
 extension Lowerer {
   /// `insert into log (ts, v)`: the parser reads a call where a time-series table has the name of a function, and a
   /// string in `insert into 'log'`.
-  func withColumnList(_ target: InsertStatement.Target, _ scope: Scope) -> InsertStatement.Target {
+  package func withColumnList(_ target: InsertStatement.Target, _ scope: Scope) -> InsertStatement.Target {
     if case .constant(.string(let literal)) = target.table.kind, literal.style == .single || literal.style == .double {
       let table = Expression(.name(Name(literal.text)), span: target.table.span)
       guard timeSeriesTable(table, scope) != nil else { return target }
@@ -21,7 +21,7 @@ extension Lowerer {
   }
 
   /// `ej(a, b, `ts)` of time-series tables, whose rows the script language joins.
-  func isJoinCall(_ expression: Expression, _ scope: Scope) -> Bool {
+  package func isJoinCall(_ expression: Expression, _ scope: Scope) -> Bool {
     guard !joinsOrdinarily, case .call(let function, let arguments) = expression.kind,
       case .name(let name) = function.kind, JoinMethod(rawValue: name.text) != nil
     else { return false }
@@ -29,12 +29,12 @@ extension Lowerer {
   }
 
   /// Whether the database in use has a table of this name, or an earlier statement of the unit makes it.
-  func knowsTimeSeriesTable(_ name: String) -> Bool {
+  package func knowsTimeSeriesTable(_ name: String) -> Bool {
     guard usesTimeSeries, let series = session.timeSeries else { return false }
     return unitTables.contains(name.lowercased()) || series.hasTable(name, in: session)
   }
 
-  func isTimeSeries(_ statement: Statement, _ scope: Scope) -> Bool {
+  package func isTimeSeries(_ statement: Statement, _ scope: Scope) -> Bool {
     switch statement.kind {
     case .createSubtables, .createStream, .pauseStream, .resumeStream, .recalculateStream, .placeNode, .show, .describe:
       return true
@@ -82,7 +82,7 @@ extension Lowerer {
 
   /// Whether the word before the name of a table means a database. It still does after a drop: another session may be
   /// about to create the database again, and a function keeps the meaning that it was lowered with.
-  func isQualifier(_ name: String) -> Bool {
+  package func isQualifier(_ name: String) -> Bool {
     isDatabase(name) || session.timeSeries?.hadDatabase(name) == true && hasNoOtherMeaning(name)
   }
 
@@ -105,13 +105,13 @@ extension Lowerer {
   }
 
   /// Whether a variable, shared object or table of `with` has the name.
-  func hidesTable(_ name: String, _ scope: Scope) -> Bool {
+  package func hidesTable(_ name: String, _ scope: Scope) -> Bool {
     isVariable(name, scope) || scope.commonTableNode(name) != nil || sharedNames.contains(name)
       || session.shared.value(name) != nil
   }
 
   /// The name of a table where a query or change names one; nil for what is no table of a time-series database.
-  func timeSeriesTable(_ expression: Expression, _ scope: Scope) -> QualifiedName? {
+  package func timeSeriesTable(_ expression: Expression, _ scope: Scope) -> QualifiedName? {
     let parts: [Identifier]
     switch expression.kind {
     case .name(let name) where !name.isQualified: parts = [Identifier(name.text, span: expression.span)]
@@ -143,7 +143,7 @@ extension Lowerer {
   }
 
   /// A query is one on time-series tables when any of its sources is.
-  func isTimeSeries(_ query: SelectStatement, _ scope: Scope) -> Bool {
+  package func isTimeSeries(_ query: SelectStatement, _ scope: Scope) -> Bool {
     guard let source = query.source else { return asksTimeSeries(query, scope) }
     return isTimeSeries(source, scope)
       || query.setOperations.contains { $0.query.source != nil && isTimeSeries($0.query, scope) }
@@ -179,7 +179,7 @@ extension Lowerer {
     }
   }
 
-  func isTimeSeries(_ source: TableSource, _ scope: Scope) -> Bool {
+  package func isTimeSeries(_ source: TableSource, _ scope: Scope) -> Bool {
     switch source.kind {
     case .table(let expression):
       if case .select(let query) = expression.kind { return isTimeSeries(query, scope) }
@@ -196,7 +196,7 @@ extension SelectStatement {
 }
 
 extension Expression {
-  var isInlineTable: Bool { if case .inlineTable = kind { true } else { false } }
+  package var isInlineTable: Bool { if case .inlineTable = kind { true } else { false } }
 }
 
 extension TableSource {

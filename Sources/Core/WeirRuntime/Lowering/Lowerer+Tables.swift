@@ -65,7 +65,7 @@ extension Lowerer {
   }
 
   /// The element type with this name; reports an error and gives nil when there is none.
-  func elementType(_ name: TypeName) -> (type: ElementType, scale: Int)? {
+  package func elementType(_ name: TypeName) -> (type: ElementType, scale: Int)? {
     if let type = name.elementType { return type }
     report(ScriptError(.type, "there is no type `\(name.words.joined(separator: " "))`", at: name.span))
     return nil

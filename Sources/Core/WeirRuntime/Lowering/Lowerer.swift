@@ -6,7 +6,7 @@ import WeirTables
 ///
 /// Errors are collected, so that a unit shows all of them, and a unit with errors does nothing.
 package final class Lowerer {
-  let session: SessionContext
+  package let session: SessionContext
   /// The module that the unit defines, or that a function belongs to which came from another session; nil for a script.
   private(set) var module: Module?
   /// The modules whose functions are found without their module's name.
@@ -22,21 +22,21 @@ package final class Lowerer {
   /// Names under which earlier statements of this unit share something: visible in functions too.
   var sharedNames: Set<String> = []
   /// Time-series databases that earlier statements of this unit make, in small letters.
-  var unitDatabases: Set<String> = []
+  package var unitDatabases: Set<String> = []
   /// Whether a time-series database existed when its name was first met. Another session may create or drop it, and all
   /// parts of a statement have to be lowered for the same answer.
   var foundDatabases: [String: Bool] = [:]
   /// Time-series tables that statements of the unit make.
-  var unitTables: Set<String> = []
+  package var unitTables: Set<String> = []
   /// Whether an earlier statement of this unit uses a time-series database.
-  var unitUsesDatabase = false
+  package var unitUsesDatabase = false
   /// The name of that database, in small letters.
-  var usedDatabase: String?
+  package var usedDatabase: String?
   /// Catalogs of databases on disk that earlier statements of this unit make, and names in them.
   var unitCatalogs: Set<String> = []
   var unitSchemas: Set<String> = []
   /// The methods that some class has: the words that may be more than functions behind a dot.
-  var methodNames: Set<String>
+  package var methodNames: Set<String>
   /// The classes that the unit defines anywhere.
   var classNames: Set<String> = []
   /// The modules with errors, and the names that their files define. Uses of them give no further errors.
@@ -44,22 +44,22 @@ package final class Lowerer {
   var namesOfFailedModules: Set<String> = []
   package private(set) var errors: [ScriptError] = []
   /// Whether an unknown name is left to be found when the statement runs.
-  var allowsLateNames = false
+  package var allowsLateNames = false
   /// Whether a join function among the sources of a query is left to the script language.
-  var joinsOrdinarily = false
+  package var joinsOrdinarily = false
   /// Whether a query on time-series tables takes the tables of `with` as subqueries.
-  var expandsCommonTables = false
+  package var expandsCommonTables = false
   /// The row of the query around a subquery whose sources are being lowered: queries among them may name its columns.
-  var rowAround: OuterRow?
+  package var rowAround: OuterRow?
   /// See `besideText`.
   var isBesideText = false
   /// Gets the symbols and references of a text that is analysed; nil for one that runs.
-  var recorder: SymbolRecorder?
+  package var recorder: SymbolRecorder?
   /// Whether functions and SQL that DolphinDB does not have are errors.
-  let isPortable: Bool
+  package let isPortable: Bool
   let isReceived: Bool
   /// The innermost statement or query that is being lowered; nil unless `isPortable`.
-  var checkedStatement: Statement?
+  package var checkedStatement: Statement?
   /// See `probing`.
   private(set) var isProbing = false
 
@@ -73,13 +73,13 @@ package final class Lowerer {
     methodNames = session.methodNames
   }
 
-  func report(_ error: ScriptError) { if !isProbing { errors.append(error) } }
+  package func report(_ error: ScriptError) { if !isProbing { errors.append(error) } }
 
   /// See `AnalysisOptions.isEditing`.
   var isEditing: Bool { session.modules.analysis?.isEditing == true }
 
   /// Lowers only to learn what names mean: errors are dropped, and unknown names are allowed.
-  func probing<Value>(_ body: () -> Value) -> Value {
+  package func probing<Value>(_ body: () -> Value) -> Value {
     let outer = (isProbing, allowsLateNames)
     (isProbing, allowsLateNames) = (true, true)
     defer { (isProbing, allowsLateNames) = outer }
@@ -102,22 +102,22 @@ package final class Lowerer {
   }
 
   /// A stand-in for what could not be lowered; the unit does not run.
-  func failed(_ kind: ScriptError.Kind, _ text: String, at span: SourceSpan, hint: String? = nil) -> Node {
+  package func failed(_ kind: ScriptError.Kind, _ text: String, at span: SourceSpan, hint: String? = nil) -> Node {
     report(ScriptError(kind, text, at: span, hint: hint))
     return ConstantNode(.void, span: span)
   }
 
-  func failedAction(_ kind: ScriptError.Kind, _ text: String, at span: SourceSpan, hint: String? = nil) -> Action {
+  package func failedAction(_ kind: ScriptError.Kind, _ text: String, at span: SourceSpan, hint: String? = nil) -> Action {
     report(ScriptError(kind, text, at: span, hint: hint))
     return EmptyAction(span: span)
   }
 
-  func failed(_ error: ScriptError) -> Node {
+  package func failed(_ error: ScriptError) -> Node {
     report(error)
     return ConstantNode(.void, span: error.span)
   }
 
-  func failedAction(_ error: ScriptError) -> Action {
+  package func failedAction(_ error: ScriptError) -> Action {
     report(error)
     return EmptyAction(span: error.span)
   }
@@ -151,7 +151,7 @@ package final class Lowerer {
 
   /// Hands the unit's functions and imports to the module that it defines, or to the session.
   /// - Precondition: there are no errors.
-  func publish() {
+  package func publish() {
     session.methodNames.formUnion(methodNames)
     if let module {
       module.functions = unitFunctions
@@ -169,7 +169,7 @@ package final class Lowerer {
   }
 
   /// The function called `name` of the module that is defined, or of one in use.
-  func functionOfModules(named name: String) -> Function? {
+  package func functionOfModules(named name: String) -> Function? {
     if let own = functionOfModule(named: name) { return own }
     for module in imports { if let function = module.functions[name] { return function } }
     return nil
@@ -197,5 +197,5 @@ package final class Lowerer {
 
   /// A built-in that a construct of the language stands for.
   /// - Precondition: the catalog holds the functions of `OperatorFunctions`.
-  func languageFunction(_ name: String) -> Function? { session.catalog.function(name) }
+  package func languageFunction(_ name: String) -> Function? { session.catalog.function(name) }
 }

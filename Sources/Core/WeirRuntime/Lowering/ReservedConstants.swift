@@ -1,8 +1,8 @@
 import WeirTables
 
 /// Words that stand for a value wherever no variable has their name.
-enum ReservedConstants {
-  static func value(_ name: String) -> Cell? {
+package enum ReservedConstants {
+  package static func value(_ name: String) -> Cell? {
     if let number = numbers[name] { return .int(number) }
     if rights.contains(name) { return .string(name) }
     if let type = ElementType(named: name) { return .int(TypeDesignator.constant(type)) }

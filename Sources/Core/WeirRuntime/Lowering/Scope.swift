@@ -4,11 +4,11 @@ import WeirTables
 /// The names of a function, or of the script around all functions, and their slots.
 package final class Scope {
   /// The function whose text stands around this one's; nil for the script itself and for functions defined at its top.
-  let enclosing: Scope?
+  package let enclosing: Scope?
   /// The script itself: its variables are the session's.
   let isTopLevel: Bool
   /// The module whose text this is part of; nil for a script.
-  let module: Module?
+  package let module: Module?
   private(set) var slots: [String: Int] = [:]
   /// For each parameter, the span from the first to the last place at which the function names it.
   private var parameterUses: [String: SourceSpan] = [:]
@@ -18,7 +18,7 @@ package final class Scope {
   /// the value there.
   private(set) var captures: [(name: String, slot: Int, node: Node)] = []
   /// Slot 0 is the returned value.
-  private(set) var frameSize = 1
+  package private(set) var frameSize = 1
   /// Local variables that `const` gave their values.
   var constants: Set<String> = []
   var tableParameters = TableParameters()
@@ -29,17 +29,17 @@ package final class Scope {
   /// For the scope of a method: its class.
   var classContext: ClassContext?
   /// Functions that were defined inside this one.
-  var functions: [String: Node] = [:]
+  package var functions: [String: Node] = [:]
   /// The functions that the text of this function has named, also within its lambdas.
   private(set) var namedFunctions: [String: Function] = [:]
   /// The columns of the query whose expressions are being lowered.
-  var columns: QueryColumns?
+  package var columns: QueryColumns?
   /// The tables of `with` around the query that is being lowered or run.
-  var commonTables: [String: Node] = [:]
+  package var commonTables: [String: Node] = [:]
   /// For each subquery, the columns of the query around it that variables hide.
-  var hiddenColumns: [SourceSpan: Set<String>] = [:]
+  package var hiddenColumns: [SourceSpan: Set<String>] = [:]
   /// While the expressions of a query are bound, long after the function around it was lowered: its frame has its size.
-  var isSealed = false
+  package var isSealed = false
   /// The parameters and variables, while a text is analysed.
   var symbols: [String: ScriptSymbol] = [:]
 
@@ -68,16 +68,16 @@ package final class Scope {
   }
 
   /// Whether the name is a parameter that the function names only within a span.
-  func isParameter(_ name: String, namedOnlyAt span: SourceSpan) -> Bool {
+  package func isParameter(_ name: String, namedOnlyAt span: SourceSpan) -> Bool {
     guard !isTopLevel, let uses = parameterUses[name], uses != .none else { return false }
     return span.start <= uses.start && uses.end <= span.end
   }
 
-  func slot(of name: String) -> Int? { slots[name] }
+  package func slot(of name: String) -> Int? { slots[name] }
 
   /// The slot of a local variable, made at its first assignment. A parameter that is assigned as a whole becomes a
   /// variable of its own.
-  func makeSlot(_ name: String) -> Int {
+  package func makeSlot(_ name: String) -> Int {
     readOnly.remove(name)
     if let slot = slots[name] { return slot }
     let slot = frameSize
@@ -93,7 +93,7 @@ package final class Scope {
     return slot
   }
 
-  func isCaptured(_ name: String) -> Bool { captures.contains { $0.name == name } }
+  package func isCaptured(_ name: String) -> Bool { captures.contains { $0.name == name } }
 
   /// The names that are visible here, for suggestions.
   var visibleNames: [String] { slots.keys + (enclosing?.visibleNames ?? []) }
@@ -101,5 +101,5 @@ package final class Scope {
 
 extension Scope {
   /// The table of `with` called `name` around this scope.
-  func commonTableNode(_ name: String) -> Node? { commonTables[name] ?? enclosing?.commonTableNode(name) }
+  package func commonTableNode(_ name: String) -> Node? { commonTables[name] ?? enclosing?.commonTableNode(name) }
 }

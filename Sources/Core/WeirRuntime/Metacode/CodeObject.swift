@@ -112,7 +112,7 @@ extension Expression {
   }
 
   /// Whether this is a vector that is written out, such as `1 2 3` or `[1, 2, 3]`, or comes from a variable.
-  var isConstantVector: Bool {
+  package var isConstantVector: Bool {
     switch kind {
     case .constants: true
     case .vector(let elements): elements.allSatisfy { if case .constant? = $0?.kind { true } else { false } }

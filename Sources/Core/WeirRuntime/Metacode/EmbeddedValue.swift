@@ -8,7 +8,7 @@ package final class EmbeddedValue: @unchecked Sendable {
   /// The variable name of a table: the code prints with this name, and columns can be qualified with it.
   package let name: String?
   /// The captured variable that it stands for. A column of that name hides it, as it hides the variable.
-  let variable: String?
+  package let variable: String?
   /// Set for the function of a call that stands for an operator of time-series tables.
   var seriesCall: SeriesCall?
 
@@ -39,7 +39,7 @@ package typealias CapturedVariables = [String: EmbeddedValue]
 
 extension Expression {
   /// The word that an expression is in the text: a name, or the name that an embedded value goes by.
-  var plainName: String? {
+  package var plainName: String? {
     switch kind {
     case .name(let name): name.text
     case .embedded(let object): (object as? EmbeddedValue)?.name
@@ -48,7 +48,7 @@ extension Expression {
   }
 
   /// The embedded function, when the expression is one.
-  var embeddedFunction: Function? {
+  package var embeddedFunction: Function? {
     guard case .embedded(let object) = kind, let value = object as? EmbeddedValue else { return nil }
     return value.cell.function
   }
@@ -56,7 +56,7 @@ extension Expression {
 
 extension Expression {
   /// A value in the place of a variable, the same for all rows.
-  var isEmbeddedScalar: Bool {
+  package var isEmbeddedScalar: Bool {
     guard case .embedded(let object) = kind, let value = object as? EmbeddedValue else { return false }
     return value.cell.isScalar
   }

@@ -62,7 +62,7 @@ final class MetacodeNode: Node {
 
 extension NameCollector {
   /// The names that stand anywhere in metacode.
-  mutating func visit(_ metacode: Metacode) {
+  package mutating func visit(_ metacode: Metacode) {
     switch metacode {
     case .expression(let expression): visit(expression)
     case .item(let item): visit(item.expression)

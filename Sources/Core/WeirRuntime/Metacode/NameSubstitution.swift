@@ -4,22 +4,22 @@ import WeirSyntax
 /// functions, and within lambdas.
 ///
 ///     try NameSubstitution { name, _, span in … }.rewriter.rewrite(content)
-struct NameSubstitution {
+package struct NameSubstitution {
   /// The place in which a name stands.
-  enum Use { case operand, called, inLambda }
+  package enum Use { case operand, called, inLambda }
 
   /// Gives the value of a name; nil to keep the name. A name that is called takes only a function.
   let value: (Name, Use, SourceSpan) throws -> Expression?
   /// Selects from the names in a lambda those for which `value` is asked.
-  var captures: ([String], FunctionDefinition) -> [String] = { names, _ in names }
+  package var captures: ([String], FunctionDefinition) -> [String] = { names, _ in names }
   /// Gives the final form of a lambda with values, from the call that makes it and from its definition.
-  var closing: (Expression, FunctionDefinition) throws -> Expression = { call, _ in call }
+  package var closing: (Expression, FunctionDefinition) throws -> Expression = { call, _ in call }
 
   var rewriter: TreeRewriter { TreeRewriter { try replacement($0, operands: self.rewriter.rewrite) } }
 
   /// Nil for an expression whose parts are to be rewritten.
   /// - Parameter operands: rewrites the operands of a call.
-  func replacement(_ expression: Expression, operands: (Expression) throws -> Expression) throws -> Expression? {
+  package func replacement(_ expression: Expression, operands: (Expression) throws -> Expression) throws -> Expression? {
     let span = expression.span
     func callee(_ name: Name) throws -> Expression? {
       try value(name, .called, span).flatMap { $0.embeddedFunction == nil ? nil : $0 }

@@ -27,7 +27,7 @@ extension SessionContext {
   }
 
   /// Lowers a part of `code` and runs `body` with it, in a frame that holds the variables of `code`.
-  func run<Lowered>(
+  package func run<Lowered>(
     _ code: CodeObject, lowered lower: (Lowerer, Scope) -> Lowered, _ body: (Lowered, Frame, Scope) throws -> Cell
   ) throws -> Cell {
     try state.pointee.check()
@@ -104,12 +104,12 @@ extension SessionContext {
 }
 
 /// Metacode ready to run.
-enum RunnableCode {
+package enum RunnableCode {
   case value(Node)
   case list([Node])
   case statement(Action)
 
-  func run(_ frame: Frame) throws -> Cell {
+  package func run(_ frame: Frame) throws -> Cell {
     switch self {
     case .value(let node): return try node.eval(frame)
     case .list(let nodes):

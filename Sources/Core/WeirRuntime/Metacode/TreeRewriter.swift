@@ -109,7 +109,7 @@ package struct TreeRewriter {
 
   // MARK: Queries
 
-  func rewrite(_ items: [SelectItem]) throws -> [SelectItem] {
+  package func rewrite(_ items: [SelectItem]) throws -> [SelectItem] {
     try items.flatMap { item in
       if let expand { return try expand(item, self) }
       var rewritten = item
@@ -233,7 +233,7 @@ package struct TreeRewriter {
     return rewritten
   }
 
-  func rewrite(_ statement: Statement) throws -> Statement {
+  package func rewrite(_ statement: Statement) throws -> Statement {
     switch statement.kind {
     case .expression(let expression): return Statement(.expression(try rewrite(expression)), span: statement.span)
     case .update(var update):

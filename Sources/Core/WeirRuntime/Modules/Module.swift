@@ -1,11 +1,11 @@
 import WeirSyntax
 
 /// The parsed text of a module. Each session lowers it for itself.
-struct ModuleText: Sendable {
+package struct ModuleText: Sendable {
   /// The words of its name, outermost first; also its place among the files.
-  let path: [String]
+  package let path: [String]
   /// Those of the file, the declaration included.
-  let statements: [Statement]
+  package let statements: [Statement]
   /// The syntax errors; only an analysis goes on with such a text.
   var errors: [ScriptError] = []
   /// Whether it stands for built-ins such as `mqtt::connect`, and has no statements.
@@ -28,7 +28,7 @@ package final class Module {
   /// The file that this session has read the module from; nil for a module from anywhere else.
   var file: ModuleFile?
 
-  init(_ text: ModuleText) { self.text = text }
+  package init(_ text: ModuleText) { self.text = text }
 
   package var name: String { text.name }
 

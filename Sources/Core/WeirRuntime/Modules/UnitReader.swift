@@ -18,7 +18,7 @@ package struct UnitReader {
   }
 
   /// - Throws: `UnitErrors` with every syntax error of the text and of what it includes.
-  func read(_ source: SourceText) throws -> [Statement] {
+  package func read(_ source: SourceText) throws -> [Statement] {
     let (statements, errors) = readSound(source)
     guard errors.isEmpty else { throw UnitErrors(errors) }
     return statements

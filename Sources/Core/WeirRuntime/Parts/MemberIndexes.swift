@@ -57,7 +57,7 @@ extension SessionContext {
   }
 
   /// Runs a statement whose parts share the indexes of their lists.
-  func sharingMemberIndexes(_ body: () throws -> Void) rethrows {
+  package func sharingMemberIndexes(_ body: () throws -> Void) rethrows {
     let before = memberIndexes
     memberIndexes = before ?? MemberIndexes()
     defer { memberIndexes = before }

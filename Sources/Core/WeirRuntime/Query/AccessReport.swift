@@ -4,7 +4,7 @@ package struct AccessReport {
     case scan, keyLookup, prefixLookup, prefixRange
 
     /// Why a query takes this way.
-    var reason: String {
+    package var reason: String {
       switch self {
       case .scan: "no key"
       case .keyLookup: "a value for each column of the key"

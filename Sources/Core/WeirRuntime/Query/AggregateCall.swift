@@ -2,7 +2,7 @@ import WeirSyntax
 import WeirTables
 
 /// A call that needs the rows of a group, and what its function has to run over all groups at once.
-struct AggregateCall {
+package struct AggregateCall {
   let call: PlannedExpression
   /// `count(*)`
   let isRowCount: Bool

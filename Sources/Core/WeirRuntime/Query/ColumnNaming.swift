@@ -2,15 +2,15 @@ import WeirSyntax
 import WeirTables
 
 /// The name of a result column that has no alias.
-struct ColumnNaming {
+package struct ColumnNaming {
   /// The text of an expression that has no better name.
-  let text: (Expression) -> String
+  package let text: (Expression) -> String
   /// Whether a word names a column of the query.
-  let isColumn: (String) -> Bool
+  package let isColumn: (String) -> Bool
 
   /// The default name of a result column: the column itself; `f_column` for a call (with the first plain column among
   /// its arguments, `f` without one); an operator by its function's name; a constant by its text.
-  func name(_ expression: Expression) -> String {
+  package func name(_ expression: Expression) -> String {
     if let written = expression.seriesCall?.written { return name(written) }
     switch expression.kind {
     case .name(let name): return ScriptParameters.columnName(of: name.text)

@@ -15,7 +15,7 @@ package enum JoinMethod: String, CaseIterable, Sendable {
   case prefix = "pj"
 
   /// Nil for a join of time-series tables.
-  init?(_ kind: JoinKind) {
+  package init?(_ kind: JoinKind) {
     switch kind {
     case .inner: self = .equal
     case .left: self = .left
@@ -31,7 +31,7 @@ package enum JoinMethod: String, CaseIterable, Sendable {
   package var hasWindow: Bool { self == .window || self == .prevailingWindow }
 
   /// The parameters of the function, in order.
-  var parameters: [String] {
+  package var parameters: [String] {
     switch self {
     case .cross: ["leftTable", "rightTable"]
     case .window, .prevailingWindow: ["leftTable", "rightTable", "window", "aggs", "matchingCols", "rightMatchingCols"]

@@ -4,7 +4,7 @@ import WeirTables
 /// included.
 ///
 /// Values do not matter: a plan reads them at each run.
-struct NameMeanings {
+package struct NameMeanings {
   private let definitionChanges: Int
   private let shareChanges: Int
   /// Of the session's variables, which only the script itself sees; empty for a query in a function.
@@ -16,7 +16,7 @@ struct NameMeanings {
   /// - Parameters:
   ///   - names: the words of the query.
   ///   - scope: of the function that the query stands in.
-  init(_ names: Set<String>, _ scope: Scope, _ session: SessionContext) {
+  package init(_ names: Set<String>, _ scope: Scope, _ session: SessionContext) {
     definitionChanges = session.definitionChanges
     shareChanges = session.leases.changeCount
     constantChanges = session.globals.constantChanges
@@ -26,7 +26,7 @@ struct NameMeanings {
   }
 
   /// Whether the words mean the same in the session now.
-  func hold(in session: SessionContext) -> Bool {
+  package func hold(in session: SessionContext) -> Bool {
     guard definitionChanges == session.definitionChanges, shareChanges == session.leases.changeCount else {
       return false
     }

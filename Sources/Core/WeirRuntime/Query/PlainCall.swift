@@ -2,12 +2,12 @@ import WeirSyntax
 
 extension Expression {
   /// `f(x)` and `c` of `f(x) filter (where c)`.
-  var withoutFilter: (call: Expression, condition: Expression?) {
+  package var withoutFilter: (call: Expression, condition: Expression?) {
     if case .filtered(let call, let condition) = kind { (call, condition) } else { (self, nil) }
   }
 
   /// A constant, or a pair of two.
-  var isLiteral: Bool {
+  package var isLiteral: Bool {
     switch kind {
     case .constant: true
     case .pair(let first, let second): first?.isLiteral ?? false && second?.isLiteral ?? false
@@ -22,7 +22,7 @@ extension Expression {
 
 extension BinaryOperator {
   /// Computes each element of the result from the elements at its place.
-  var isElementwise: Bool {
+  package var isElementwise: Bool {
     switch self {
     case .range, .at, .join, .cast, .matrixMultiply: false
     default: true
@@ -44,13 +44,13 @@ package struct PlainCall {
   }
 
   /// Whether the expression is `count(*)`, which needs no column.
-  static func isRowCount(_ expression: Expression) -> Bool {
+  package static func isRowCount(_ expression: Expression) -> Bool {
     guard let call = PlainCall(expression) else { return false }
     return call.name == "count" && call.arguments.count == 1 && call.arguments[0].isStar
   }
 
   /// Whether the expression is `grouping(a, b)`, which asks for the keys that a set lacks.
-  static func isGrouping(_ expression: Expression) -> Bool {
+  package static func isGrouping(_ expression: Expression) -> Bool {
     guard let call = PlainCall(expression) else { return false }
     return call.name.lowercased() == "grouping" && !call.arguments.isEmpty
   }

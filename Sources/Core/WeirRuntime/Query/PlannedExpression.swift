@@ -44,7 +44,7 @@ package final class PlannedExpression {
   private var properties: ExpressionProperties?
   private var check: RowCheck?
 
-  init(_ expression: Expression) { self.expression = expression }
+  package init(_ expression: Expression) { self.expression = expression }
 
   /// The column at `index`, whichever other columns have its name.
   init(_ expression: Expression, column index: Int, name: String) {
@@ -53,7 +53,7 @@ package final class PlannedExpression {
     key = ExpressionKey(column: index)
   }
 
-  var span: SourceSpan { expression.span }
+  package var span: SourceSpan { expression.span }
 
   /// - Throws: the first error that lowering found.
   func bound(_ query: QueryExecution) throws -> BoundExpression {

@@ -3,9 +3,9 @@ import WeirTables
 
 /// An expression of a query, lowered against the columns of its source.
 package struct BoundExpression {
-  let node: Node
+  package let node: Node
   /// The columns that it reads, and those that its subqueries may read.
-  let columns: [Int]
+  package let columns: [Int]
   /// The columns that it reads outside of its subqueries.
   var ownColumns: [Int] = []
   package var subqueries: [Subquery] = []
@@ -19,7 +19,7 @@ package final class QueryBinder {
 
   /// - Parameter scope: of the function that the query stands in; it is lent, with the query's columns on top, for the
   ///   life of the binder.
-  init(session: SessionContext, scope: Scope, columns: QueryColumns) {
+  package init(session: SessionContext, scope: Scope, columns: QueryColumns) {
     lowerer = Lowerer(session: session, module: scope.module)
     lowerer.allowsLateNames = false
     self.scope = scope
@@ -27,7 +27,7 @@ package final class QueryBinder {
   }
 
   /// - Throws: the first error that lowering found: a name that is no column, variable or function.
-  func bind(_ expression: Expression) throws -> BoundExpression {
+  package func bind(_ expression: Expression) throws -> BoundExpression {
     let outer = (scope.columns, scope.isSealed)
     scope.columns = columns
     scope.isSealed = true
@@ -47,7 +47,7 @@ package final class QueryBinder {
       subqueries: columns.subqueries)
   }
 
-  func column(_ expression: Expression) -> Int? { columns.index(of: expression) }
+  package func column(_ expression: Expression) -> Int? { columns.index(of: expression) }
 
   var naming: ColumnNaming {
     ColumnNaming(text: { TreePrinter.metacode.text($0) }, isColumn: { [columns] in columns.index(of: $0) != nil })
@@ -79,5 +79,5 @@ extension QueryBinder {
   }
 
   /// See `ExpressionProperties.isElementwise`.
-  func isElementwise(_ expression: Expression) -> Bool { ExpressionProperties(expression, self).isElementwise }
+  package func isElementwise(_ expression: Expression) -> Bool { ExpressionProperties(expression, self).isElementwise }
 }

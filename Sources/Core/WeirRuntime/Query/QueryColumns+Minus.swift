@@ -3,7 +3,7 @@ import WeirSyntax
 // `size -1` is parsed as a call, before the columns are known. A subtraction would group the expression differently.
 extension QueryColumns {
   /// - Throws: `.syntax` where the function of a call such as `size -1` is also a column.
-  func refuseMinus(after callee: Expression, aliases: [String] = []) throws {
+  package func refuseMinus(after callee: Expression, aliases: [String] = []) throws {
     guard case .name(let name) = callee.kind, name.isCalledWithMinus,
       index(of: callee) != nil || aliases.contains(where: { $0.lowercased() == name.text.lowercased() })
     else { return }

@@ -1,5 +1,5 @@
 /// The functions that only queries have: they stand in no catalog, and scripts may define others of their names.
-enum QueryFunction: String, CaseIterable {
+package enum QueryFunction: String, CaseIterable {
   /// A key of `group by`: windows without a gap.
   case interval
   /// The first item of a query with `context by`: a row for each window.

@@ -13,13 +13,13 @@ package struct NameCollector {
   /// Names with a `.` between them: `t.price`.
   package private(set) var members: [(table: String, column: String)] = []
   /// An `over` occurs.
-  private(set) var hasWindowFunction = false
+  package private(set) var hasWindowFunction = false
   /// A range of columns occurs: `price1...price5`.
   package private(set) var hasColumnRange = false
 
   /// The queries that occur in an expression, or as a table, the outer ones first.
   package private(set) var subqueries: [SelectStatement] = []
-  var hasSubquery: Bool { !subqueries.isEmpty }
+  package var hasSubquery: Bool { !subqueries.isEmpty }
   /// A function with statements occurs, whose names are not collected.
   package private(set) var hasFunctionBody = false
   /// A name with a module occurs.
@@ -31,7 +31,7 @@ package struct NameCollector {
   /// The names that stand in the place of a function.
   package private(set) var calledNames: Set<String> = []
   /// The functions of calls such as `abs -x`.
-  private(set) var calledWithMinus: [Expression] = []
+  package private(set) var calledWithMinus: [Expression] = []
 
   package init() {}
 
@@ -178,7 +178,7 @@ package struct NameCollector {
 
   /// Visits a query, or an `insert`, `update` or `delete`.
   @inline(never)
-  mutating func visit(_ statement: Statement) {
+  package mutating func visit(_ statement: Statement) {
     switch statement.kind {
     case .expression(let expression): visit(expression)
     case .update(let update):

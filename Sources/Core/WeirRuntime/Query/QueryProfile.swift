@@ -25,7 +25,7 @@ package final class QueryProfile {
     path = [root]
   }
 
-  func run<Result: ~Copyable>(_ name: String, _ body: () throws -> Result) rethrows -> Result {
+  package func run<Result: ~Copyable>(_ name: String, _ body: () throws -> Result) rethrows -> Result {
     let parent = path[path.count - 1]
     let step = parent.children.first { $0.name == name } ?? Step(name)
     if step.runs == 0 { parent.children.append(step) }
@@ -42,7 +42,7 @@ package final class QueryProfile {
   }
 
   /// The number of steps that have begun and not ended.
-  var depth: Int { path.count }
+  package var depth: Int { path.count }
 
   /// Runs `body` as a part of an enclosing step.
   fileprivate func resume(_ depth: Int, _ body: () throws -> Void) rethrows {
@@ -62,13 +62,13 @@ package final class QueryProfile {
   }
 
   /// Adds to the rows that the present step gives on.
-  func add(rows: Int) {
+  package func add(rows: Int) {
     let step = path[path.count - 1]
     step.rows = (step.rows ?? 0) + rows
   }
 
   /// Says how the present step does its work.
-  func note(_ text: String) { path[path.count - 1].note = text }
+  package func note(_ text: String) { path[path.count - 1].note = text }
 
   // MARK: Text
 
@@ -104,7 +104,7 @@ package final class QueryProfile {
 
   private static func time(_ nanoseconds: Int64) -> String { "\(thousandths(nanoseconds / 1_000)) ms" }
 
-  static func memory(_ bytes: Int) -> String { "\(thousandths(Int64(bytes) / 1_000)) MB" }
+  package static func memory(_ bytes: Int) -> String { "\(thousandths(Int64(bytes) / 1_000)) MB" }
 
   private static func thousandths(_ value: Int64) -> String {
     let digits = String(value % 1_000)
@@ -114,14 +114,14 @@ package final class QueryProfile {
 
 extension SessionContext {
   /// Runs a step of a query, and adds it to the profile when there is one.
-  func step<Result: ~Copyable>(_ name: @autoclosure () -> String, _ body: () throws -> Result) rethrows -> Result {
+  package func step<Result: ~Copyable>(_ name: @autoclosure () -> String, _ body: () throws -> Result) rethrows -> Result {
     guard let profile else { return try body() }
     return try profile.run(name(), body)
   }
 
   /// Runs the work that a step does with a part, which one of its inputs has handed to it.
   /// - Parameter depth: that of the profile in the step.
-  func atStep(_ depth: Int, _ body: () throws -> Void) rethrows {
+  package func atStep(_ depth: Int, _ body: () throws -> Void) rethrows {
     guard let profile else { return try body() }
     try profile.resume(depth, body)
   }

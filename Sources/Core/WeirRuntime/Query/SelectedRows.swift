@@ -82,15 +82,15 @@ package final class SelectedRows {
 }
 
 /// The columns of some rows, of which expressions see one stretch at a time. The slices share the columns' memory.
-final class RowSlices {
-  let cells: UnsafeMutablePointer<Cell>
+package final class RowSlices {
+  package let cells: UnsafeMutablePointer<Cell>
   private let cellCount: Int
   private let columns: [(index: Int, vector: Vector)]
 
   /// - Parameters:
   ///   - columnCount: of the whole query.
   ///   - columns: the columns that expressions read.
-  init(columnCount: Int, _ columns: [(index: Int, vector: Vector)]) {
+  package init(columnCount: Int, _ columns: [(index: Int, vector: Vector)]) {
     self.columns = columns
     cellCount = max(columnCount, 1)
     cells = .allocate(capacity: cellCount)
@@ -107,7 +107,7 @@ final class RowSlices {
     cells.deallocate()
   }
 
-  func show(_ range: Range<Int>) {
+  package func show(_ range: Range<Int>) {
     for (index, vector) in columns { cells[index] = .vector(vector.slice(range.lowerBound, range.count)) }
   }
 }

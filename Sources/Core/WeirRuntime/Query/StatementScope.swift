@@ -18,11 +18,11 @@ package final class StatementScope {
   /// The rows of objects that are no tables, such as engines.
   fileprivate var readRows: [ObjectIdentifier: (object: EmbeddedValue, rows: TableSnapshot)] = [:]
   /// Whether the whole statement runs again when another process has replaced a file that it reads.
-  let rereads: Bool
+  package let rereads: Bool
   /// The snapshots of time-series tables, which a module above takes.
   package var seriesVersions: AnyObject?
   /// See `Frame.unreadRows`.
-  var unreadRows: [(source: any UnreadRowsSource, rows: (any UnreadRows)?)] = []
+  package var unreadRows: [(source: any UnreadRowsSource, rows: (any UnreadRows)?)] = []
 
   fileprivate init(_ owner: UnsafeMutablePointer<Cell>, rereads: Bool) {
     self.owner = owner
@@ -30,7 +30,7 @@ package final class StatementScope {
   }
 
   /// Lets go of the versions when the statement has read all it needs, so that its write need not copy their columns.
-  func endReading() {
+  package func endReading() {
     exchange(&versions, with: StatementVersions()).end()
     readRows = [:]
   }
@@ -56,7 +56,7 @@ package final class StatementScope {
   }
 
   /// Runs `body`, in which a subquery of the statement has a frame of its own.
-  func lending(to frame: Frame, _ body: () throws -> Cell) rethrows -> Cell {
+  package func lending(to frame: Frame, _ body: () throws -> Cell) rethrows -> Cell {
     let own = exchange(&owner, with: frame.locals)
     defer { owner = own }
     return try body()
@@ -65,14 +65,14 @@ package final class StatementScope {
 
 extension Frame {
   /// The scope of the statement that runs in this frame; nil for none.
-  var statement: StatementScope? {
+  package var statement: StatementScope? {
     state.pointee.session._withUnsafeGuaranteedRef { $0.statement?.owner == locals ? $0.statement : nil }
   }
 
   /// Runs `body` as a statement with a scope, or as a part of the running one.
   /// - Parameter isNeeded: false for a statement that opens one table at most.
   @inline(__always)
-  func inStatement<Value: ~Copyable>(
+  package func inStatement<Value: ~Copyable>(
     if isNeeded: Bool = true, rereads: Bool = false, _ body: () throws -> Value
   ) rethrows -> Value {
     guard isNeeded, statement == nil else { return try body() }
@@ -88,7 +88,7 @@ extension Frame {
   private func endStatement(within outer: StatementScope?) { exchange(&session.statement, with: outer)?.versions.end() }
 
   /// Evaluates a table of the statement. A name means the same table wherever the statement has it.
-  func table(_ node: Node) throws -> Cell {
+  package func table(_ node: Node) throws -> Cell {
     guard let statement else { return try node.eval(self) }
     Simulation.offerTurn()
     if let call = ((node as? StableCallNode)?.call ?? node) as? CallNode { return try call.table(in: statement, self) }
@@ -100,7 +100,7 @@ extension Frame {
   }
 
   /// The statement's version of `Cell.readableRows`.
-  func readableRows(of value: borrowing Cell) throws -> TableSnapshot? {
+  package func readableRows(of value: borrowing Cell) throws -> TableSnapshot? {
     guard value.heapKind == .resource, let statement else { return try value.readableRows() }
     let object = value.object
     if let known = statement.readRows[ObjectIdentifier(object)] { return known.rows }
@@ -110,30 +110,30 @@ extension Frame {
   }
 
   /// The statement's version of a table in memory. The caller tells a transaction which of its rows it reads.
-  func unnotedSnapshot(of table: Table) throws -> TableSnapshot {
+  package func unnotedSnapshot(of table: Table) throws -> TableSnapshot {
     try table.requireReadable()
     return statement?.versions.snapshot(of: table) ?? table.unnotedSnapshot
   }
 
   /// The statement's version of a table in memory, all of whose rows count as read.
-  func snapshot(of table: Table) throws -> TableSnapshot {
+  package func snapshot(of table: Table) throws -> TableSnapshot {
     let snapshot = try unnotedSnapshot(of: table)
     table.trackingTransaction?.noteRead(nil, of: snapshot, in: table)
     return snapshot
   }
 
   /// Whether other sessions may change a table, and the statement or its transaction depends on its version.
-  func needsSnapshot(of value: borrowing Cell) -> Bool {
+  package func needsSnapshot(of value: borrowing Cell) -> Bool {
     guard let table = value.table ?? value.partitionedTable?.parts[0], table.waitsForWriters else { return false }
     // The lock of one partition says nothing about the others.
     return statement != nil || table.trackingTransaction != nil || value.table == nil
   }
 
   /// The statement's version of a partitioned table; nil for another value.
-  func partitions(of value: borrowing Cell) throws -> (any PartitionView)? {
+  package func partitions(of value: borrowing Cell) throws -> (any PartitionView)? {
     try value.segmentedTable.map { try statement?.versions.partitions(of: $0) ?? $0.partitions() }
   }
 
   /// Makes `view` the statement's version of the table that it changes.
-  func pin(_ view: any PartitionView, of table: any SegmentedTable) { statement?.versions.pin(view, of: table) }
+  package func pin(_ view: any PartitionView, of table: any SegmentedTable) { statement?.versions.pin(view, of: table) }
 }

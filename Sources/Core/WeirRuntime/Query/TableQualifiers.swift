@@ -1,3 +1,5 @@
+import WeirSyntax
+
 /// The tables of a query by name or alias, with the columns that each contributes: what `t.price` means.
 ///
 /// Tables and columns are found by their exact name, or else without regard to case.
@@ -9,7 +11,7 @@ package struct TableQualifiers: Equatable {
     let indices: [Int]?
     fileprivate var shift = 0
 
-    init(_ names: [String], at indices: [Int]? = nil) {
+    package init(_ names: [String], at indices: [Int]? = nil) {
       self.names = names
       self.indices = indices
     }
@@ -23,7 +25,7 @@ package struct TableQualifiers: Equatable {
     }
 
     /// Each name with the index of its first column.
-    var all: [(name: String, index: Int)] {
+    package var all: [(name: String, index: Int)] {
       var seen: Set<String> = []
       return names.indices.filter { seen.insert(names[$0]).inserted }.map { (names[$0], index(at: $0)) }
     }
@@ -37,7 +39,7 @@ package struct TableQualifiers: Equatable {
   private var entries: [Entry] = []
 
   /// Whether a table has exactly this name.
-  func hasTable(named name: String) -> Bool { entries.contains { $0.table == name } }
+  package func hasTable(named name: String) -> Bool { entries.contains { $0.table == name } }
 
   /// The columns of a table; nil where there is no such table.
   package func columns(of table: String) -> Columns? {
@@ -46,27 +48,27 @@ package struct TableQualifiers: Equatable {
     return entries.filter { $0.table.lowercased() == lowered }.min { $0.table < $1.table }?.columns
   }
 
-  func index(of column: String, in table: String) -> Int? { columns(of: table)?.index(of: column) }
+  package func index(of column: String, in table: String) -> Int? { columns(of: table)?.index(of: column) }
 
-  mutating func add(_ table: String, _ columns: Columns) {
+  package mutating func add(_ table: String, _ columns: Columns) {
     entries.removeAll { $0.table == table }
     entries.append(Entry(table: table, columns: columns))
   }
 
   /// Adds the tables of the right side of a join, whose columns stand `shift` places further on. A name that both sides
   /// have means the table on the left.
-  mutating func add(_ right: TableQualifiers, shiftedBy shift: Int) {
+  package mutating func add(_ right: TableQualifiers, shiftedBy shift: Int) {
     entries += right.shifted(by: shift).entries.filter { !hasTable(named: $0.table) }
   }
 
-  func shifted(by shift: Int) -> TableQualifiers {
+  package func shifted(by shift: Int) -> TableQualifiers {
     var result = self
     for place in entries.indices { result.entries[place].columns.shift += shift }
     return result
   }
 
   /// The same tables with other places for some columns, by their index.
-  func moving(_ places: [Int: Int]) -> TableQualifiers {
+  package func moving(_ places: [Int: Int]) -> TableQualifiers {
     var result = self
     for (entry, columns) in entries.map(\.columns).enumerated() {
       let indices = columns.names.indices.map(columns.index(at:))
@@ -76,9 +78,60 @@ package struct TableQualifiers: Equatable {
   }
 
   /// The same tables, all with these columns.
-  func replacingColumns(by names: [String]) -> TableQualifiers {
+  package func replacingColumns(by names: [String]) -> TableQualifiers {
     var result = self
     for place in entries.indices { result.entries[place].columns = Columns(names) }
     return result
+  }
+}
+
+extension TableSource {
+  /// Whether a subquery among the tables has `as t (a, b)`.
+  package var renamesColumns: Bool {
+    switch kind {
+    case .table(let table):
+      guard case .select(let query) = table.kind else { return false }
+      return !columnNames.isEmpty || query.source?.renamesColumns == true
+    case .join(_, let left, let right, _, _), .product(let left, let right):
+      return left.renamesColumns || right.renamesColumns
+    }
+  }
+
+  /// Whether one of the tables has the name: exactly, or in another case if the query around has no table of exactly
+  /// that name.
+  package func hasTable(named name: String, unlessIn outer: TableQualifiers) -> Bool {
+    let names = tableNames
+    if names.contains(name) { return true }
+    return !outer.hasTable(named: name) && names.contains { $0.lowercased() == name.lowercased() }
+  }
+
+  /// The names of the tables; behind `t x` only `x` is one.
+  private var tableNames: Set<String> { Set(tables.compactMap { $0.alias ?? $0.name }) }
+
+  /// The variables that have other names here, with these names.
+  package var renamedTables: [String: [String]] {
+    let names = tableNames
+    var renamed: [String: [String]] = [:]
+    for case (let name?, let alias?) in tables where !names.contains(name) { renamed[name, default: []].append(alias) }
+    return renamed
+  }
+
+  /// What each table is called, as a variable and in the query.
+  private var tables: [(name: String?, alias: String?)] {
+    let own = alias?.text
+    switch kind {
+    case .table(let expression):
+      switch expression.kind {
+      case .name(let name): return [(name.text, own)]
+      case .call(_, let arguments):
+        return arguments.reduce(into: [(nil, own)]) { tables, argument in
+          guard let value = argument.value else { return }
+          tables += TableSource(.table(value), alias: argument.aliases.first, span: span).tables
+        }
+      default: return [(nil, own)]
+      }
+    case .join(_, let left, let right, _, _), .product(let left, let right):
+      return [(nil, own)] + left.tables + right.tables
+    }
   }
 }

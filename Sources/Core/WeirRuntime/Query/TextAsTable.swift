@@ -1,9 +1,9 @@
 import WeirTables
 
 /// A string used as a table: the files that it names, or a hint.
-enum TextAsTable {
+package enum TextAsTable {
   /// The table of the files that a value after `from` names; nil for other values, and for a word that names no file.
-  static func files(_ value: borrowing Cell, _ session: SessionContext) throws -> Cell? {
+  package static func files(_ value: borrowing Cell, _ session: SessionContext) throws -> Cell? {
     guard let text = value.stringValue, !text.isEmpty, !text.hasPrefix(databasePrefix), let open = session.catalog.files
     else { return nil }
     // A remote session may be refused to look.
@@ -12,7 +12,7 @@ enum TextAsTable {
   }
 
   /// - Parameter value: the value after `from`.
-  static func hint(_ value: borrowing Cell) -> String? {
+  package static func hint(_ value: borrowing Cell) -> String? {
     guard let text = value.stringValue else { return messageHint(value) }
     if text.hasPrefix(databasePrefix) {
       let parts = text.dropFirst(databasePrefix.count).split(separator: "/")

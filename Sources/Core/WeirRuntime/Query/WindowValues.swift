@@ -1,9 +1,9 @@
 import WeirTables
 
 /// Collects the values of windows into a column.
-enum WindowValues {
+package enum WindowValues {
   /// Scalars as a vector of their type, lists as an array vector.
-  static func column(_ values: AnyVector) throws -> Vector {
+  package static func column(_ values: AnyVector) throws -> Vector {
     guard values.count > 0 else { return try Vector.empty(.double) }
     guard (0..<values.count).contains(where: { values.cell(at: $0).vector != nil }) else {
       return try ResultAssembly.collapsed(values)

@@ -1,11 +1,11 @@
 import WeirSyntax
 
 /// A call, however it is written: `f(x)`, `x.f()`, `f x`, `x f y`.
-struct WrittenCall {
-  let callee: Expression
-  let arguments: [Argument]
+package struct WrittenCall {
+  package let callee: Expression
+  package let arguments: [Argument]
 
-  init?(_ expression: Expression) {
+  package init?(_ expression: Expression) {
     switch expression.kind {
     case .call(let function, let given): (callee, arguments) = (function, given)
     case .methodCall(let target, let method, let given):
@@ -20,7 +20,7 @@ struct WrittenCall {
   }
 
   /// The arguments; nil when one has a keyword or is left out.
-  var positional: [Expression]? {
+  package var positional: [Expression]? {
     let values = arguments.compactMap { $0.keyword == nil ? $0.value : nil }
     return values.count == arguments.count ? values : nil
   }

@@ -13,20 +13,20 @@ package enum SeriesOperation: Hashable, Sendable {
 }
 
 /// The operators of time-series tables as functions, for one query of the script language. See `SeriesOperatorRewrite`.
-final class SeriesOperators {
+package final class SeriesOperators {
   /// A query on time-series tables from which the rows come. It tells the precision of their timestamps.
-  let origin: SelectStatement
+  package let origin: SelectStatement
   private let series: any TimeSeriesStatements
   /// Equal expressions have to call the same function.
   private var functions: [SeriesOperation: BuiltinFunction] = [:]
 
-  init(of origin: SelectStatement, _ series: any TimeSeriesStatements) {
+  package init(of origin: SelectStatement, _ series: any TimeSeriesStatements) {
     self.origin = origin
     self.series = series
   }
 
   /// - Parameter written: the expression of the query that the call computes, or computes a part of.
-  func call(
+  package func call(
     _ operation: SeriesOperation, _ left: Expression, _ right: Expression, for written: Expression
   ) -> Expression {
     let callee = EmbeddedValue(.function(function(operation)))
@@ -54,8 +54,8 @@ final class SeriesOperators {
 }
 
 /// Marks a call of one of the `SeriesOperators`.
-final class SeriesCall {
-  let operation: SeriesOperation
+package final class SeriesCall {
+  package let operation: SeriesOperation
   /// The expression of the query, which gives a result column its name.
   let written: Expression
 
@@ -66,13 +66,13 @@ final class SeriesCall {
 }
 
 extension Expression {
-  var seriesCall: SeriesCall? {
+  package var seriesCall: SeriesCall? {
     guard case .call(let callee, _) = kind, case .embedded(let value as EmbeddedValue) = callee.kind else { return nil }
     return value.seriesCall
   }
 
   /// The operator of the script language with the operands of a `SeriesCall`; nil for other expressions.
-  var withScriptOperator: Expression? {
+  package var withScriptOperator: Expression? {
     guard let operation = seriesCall?.operation, let operands = WrittenCall(self)?.positional else { return nil }
     switch operation {
     case .binary(let own): return Expression(.binary(own, operands[0], operands[1]), span: span)

@@ -15,7 +15,7 @@ struct TableParameters {
 
 extension Lowerer {
   /// Lowers an expression whose reader takes `UnreadRows`.
-  func takingUnreadRows(_ expression: Expression, _ scope: Scope, _ lower: () -> Node) -> Node {
+  package func takingUnreadRows(_ expression: Expression, _ scope: Scope, _ lower: () -> Node) -> Node {
     guard case .name = expression.kind else { return lower() }
     let node = withoutReading(scope, lower)
     if !scope.isSealed, let local = node as? LocalNode { scope.tableParameters.sources.insert(local.name) }
@@ -26,7 +26,7 @@ extension Lowerer {
   }
 
   /// Runs `body`, which looks variables up and does not evaluate them.
-  func withoutReading<Value>(_ scope: Scope, _ body: () throws -> Value) rethrows -> Value {
+  package func withoutReading<Value>(_ scope: Scope, _ body: () throws -> Value) rethrows -> Value {
     let values = scope.tableParameters.values
     defer { scope.tableParameters.values = values }
     return try body()
@@ -47,7 +47,7 @@ extension Lowerer {
 }
 
 /// One of the `TableParameters` as a value in the clauses of a query, which are lowered after their function.
-final class WholeTableNode: Node {
+package final class WholeTableNode: Node {
   let parameter: LocalNode
 
   init(_ parameter: LocalNode) {
@@ -58,7 +58,7 @@ final class WholeTableNode: Node {
   override func eval(_ frame: Frame) throws -> Cell { try Self.whole(try parameter.eval(frame)) }
 
   /// The value of a local variable, with a table in memory for `UnreadRows`.
-  static func whole(_ value: borrowing Cell) throws -> Cell {
+  package static func whole(_ value: borrowing Cell) throws -> Cell {
     guard value.heapKind == .resource, value.object is any UnreadRows, let table = try value.readableTable() else {
       return value.copy()
     }

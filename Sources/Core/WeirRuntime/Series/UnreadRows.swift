@@ -24,23 +24,3 @@ package struct RowBound {
   /// Whether the query compares by the rules of time-series tables.
   package let followsSeries: Bool
 }
-
-extension Frame {
-  /// Evaluates a table after `from`. Time-series rows may come as `UnreadRows`.
-  func unreadTable(_ node: Node) throws -> Cell {
-    let rows: (any UnreadRows)? =
-      try (node as? CommonTableNode)?.unread ?? (node as? TimeSeriesTableNode)?.unreadRows(self)
-    guard let rows else { return try table(node) }
-    return Cell(object: rows, kind: .resource)
-  }
-
-  /// The statement's version of the time-series rows that a value stands for; nil for other values.
-  func unreadRows(of value: borrowing Cell) throws -> (any UnreadRows)? {
-    guard value.heapKind == .resource else { return nil }
-    guard let source = value.object as? any UnreadRowsSource else { return value.object as? any UnreadRows }
-    if let known = statement?.unreadRows.first(where: { $0.source === source }) { return known.rows }
-    let rows = try source.unreadRows()
-    statement?.unreadRows.append((source, rows))
-    return rows
-  }
-}

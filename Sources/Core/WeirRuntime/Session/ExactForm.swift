@@ -19,10 +19,10 @@ package enum ExactForm {
   /// The name of the variable with the exact form of another one. No script can write it.
   package static func variable(of name: String) -> String { name + mark }
 
-  static func isVariable(_ name: String) -> Bool { name.hasSuffix(mark) }
+  package static func isVariable(_ name: String) -> Bool { name.hasSuffix(mark) }
 
   /// The name of the variable that has the value of a parameter for a NANOTIMESTAMP column.
-  static func finerVariable(of name: String) -> String { name + "^" }
+  package static func finerVariable(of name: String) -> String { name + "^" }
 
   /// The value for a NANOTIMESTAMP column. A `Date` is a TIMESTAMP in UTC, and only its exact form has all digits.
   static func finer(_ value: borrowing Cell, _ exact: borrowing Cell) -> Cell {
@@ -31,7 +31,7 @@ package enum ExactForm {
   }
 
   /// Some names in ascending order, each parameter followed by its further variables.
-  static func withVariables(of names: Set<String>) -> [String] {
+  package static func withVariables(of names: Set<String>) -> [String] {
     names.sorted().flatMap { name -> [String] in
       ScriptParameters.isVariableName(name) ? [name, variable(of: name), finerVariable(of: name)] : [name]
     }
@@ -40,7 +40,7 @@ package enum ExactForm {
 
 extension Expression {
   /// The name in the tree of a `?` or `$name`; nil for any other expression.
-  var parameterName: String? {
+  package var parameterName: String? {
     guard case .name(let name) = kind, ScriptParameters.isVariableName(name.text) else { return nil }
     return name.text
   }

@@ -22,7 +22,7 @@ extension SessionContext {
 extension Frame {
   /// Runs `body` as the statement that a report of a crash names.
   @inline(__always)
-  func running<Value: ~Copyable>(at span: SourceSpan, _ body: () throws -> Value) rethrows -> Value {
+  package func running<Value: ~Copyable>(at span: SourceSpan, _ body: () throws -> Value) rethrows -> Value {
     let outer = exchange(&state.pointee.statementSpan, with: span)
     defer { state.pointee.statementSpan = outer }
     return try body()

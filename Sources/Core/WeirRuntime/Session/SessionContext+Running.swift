@@ -162,7 +162,7 @@ extension ParserOptions {
 
 extension Lowerer {
   /// The statements of a unit in order; one that begins with `module` defines that module.
-  func lowerUnit(_ statements: [Statement], _ scope: Scope = Scope(enclosing: nil, isTopLevel: true)) -> [Action] {
+  package func lowerUnit(_ statements: [Statement], _ scope: Scope = Scope(enclosing: nil, isTopLevel: true)) -> [Action] {
     announce(statements)
     checkLimits(of: .unit(statements))
     var rest = statements[...]
@@ -188,7 +188,7 @@ extension Lowerer {
 }
 
 extension Statement {
-  var isGo: Bool {
+  package var isGo: Bool {
     if case .go = kind { return true }
     return false
   }

@@ -74,7 +74,7 @@ package final class SessionContext: TableReader {
   /// How the last query accessed its rows; set only while `explainAccess` asks for it.
   package var access: AccessReport?
   /// The profile of the running queries; nil when none was requested.
-  var profile: QueryProfile?
+  package var profile: QueryProfile?
   /// The number of rows that the last statement added, removed or matched.
   package var matchedRowCount = 0
   /// The probes of the site's debugger, profiler or coverage; nil without such a tool.
@@ -82,11 +82,11 @@ package final class SessionContext: TableReader {
   /// The topic and the rows that a handler is working on in this session; nil while no debugger is on.
   package var batch: (topic: String, rows: EmbeddedValue)?
   /// What calls and loops look at.
-  let state: UnsafeMutablePointer<ExecutionState>
+  package let state: UnsafeMutablePointer<ExecutionState>
   /// The shared objects of the site.
   package var shared: SharedObjects { site.shared }
   /// The pinned shared objects of this session.
-  private(set) lazy var leases = SharedLeases(site.shared)
+  package private(set) lazy var leases = SharedLeases(site.shared)
   /// Readers for built-ins that look up a column by key, one row per call.
   package let pointReaders = PointReaders()
   /// The site: state that several sessions share.
@@ -119,7 +119,7 @@ package final class SessionContext: TableReader {
   /// Whether a function that came from another session could not be lowered here.
   var hasFailedDefinitions = false
   /// The innermost query that runs in memory and may still go in parts.
-  var queryAttempt: AnyObject?
+  package var queryAttempt: AnyObject?
   /// The innermost running statement that opens several tables.
   package internal(set) var statement: StatementScope?
   /// Nil unless a statement runs in parts.
@@ -163,7 +163,7 @@ package final class SessionContext: TableReader {
   }
 
   /// Takes over what functions beside this session have made of its vectors.
-  func synchronizeVectors() { exchangedVectors.synchronize(isOwner: ownsVectors) }
+  package func synchronizeVectors() { exchangedVectors.synchronize(isOwner: ownsVectors) }
 
   /// Removes the variables, the functions and the helper sessions, which may refer back to this session.
   package func forgetDefinitions() {
@@ -231,7 +231,7 @@ package final class SessionContext: TableReader {
     }
   }
 
-  func argumentCountError(_ function: Function, _ count: Int) -> KernelError {
+  package func argumentCountError(_ function: Function, _ count: Int) -> KernelError {
     let parameters = function.parameters.withoutImplicit
     let count = count - function.parameters.implicit
     if let name = parameters.missingLater(count) {
@@ -278,7 +278,7 @@ package final class SessionContext: TableReader {
   /// - Parameters:
   ///   - known: the names that it could be a slip of.
   ///   - standsAlone: it may be that of a column.
-  func hint(for name: String, among known: [String], standsAlone: Bool = false) -> String? {
+  package func hint(for name: String, among known: [String], standsAlone: Bool = false) -> String? {
     let guess =
       site.network?.hint(forUnknownName: name) ?? catalog.foreignHint(name, standsAlone: standsAlone)
       ?? Suggestion.nearest(to: name, among: known).map { "did you mean `\($0)`?" }

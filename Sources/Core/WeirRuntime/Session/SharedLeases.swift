@@ -4,7 +4,7 @@ import WeirTables
 ///
 /// Sessions on several threads that counted a reference for every look at one object would fight for the count, which
 /// takes longer than what they look for. So each session counts one for all its looks.
-final class SharedLeases {
+package final class SharedLeases {
   private let objects: SharedObjects
   private var leases: [String: SharedLease] = [:]
   private let held = Held()
@@ -26,7 +26,7 @@ final class SharedLeases {
   @inline(__always) var changeCount: Int { objects.changeCount }
 
   /// Gives everything back.
-  func end() {
+  package func end() {
     guard !held.leases.isEmpty else { return }
     let all = held.leases
     held.leases = []

@@ -100,7 +100,7 @@ package struct Configuration: Sendable {
   /// The most memory that the process may hold, in GB: `maxMemSize`.
   package private(set) var memoryMax: Double?
   /// `spillThreshold` in bytes.
-  private(set) var spillThreshold: Int?
+  package private(set) var spillThreshold: Int?
   /// `queryBlockRows`.
   private(set) var blockRows = RowBlocks.defaultBlockRows
   package private(set) var outboundHosts = OutboundHosts()
@@ -242,7 +242,7 @@ package struct Configuration: Sendable {
 
 extension Configuration {
   /// The bytes of a setting in GB; nil when it is not set.
-  func bytes(of name: String) -> Int? { values[name].flatMap { Double($0) }.map { Int(min($0, 1e9) * 1_073_741_824) } }
+  package func bytes(of name: String) -> Int? { values[name].flatMap { Double($0) }.map { Int(min($0, 1e9) * 1_073_741_824) } }
 
   /// - Throws: `.value` for what is no such number.
   package func number(_ name: String, default usual: Int, least: Int = 1) throws -> Int {

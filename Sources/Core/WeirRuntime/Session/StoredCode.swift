@@ -15,7 +15,7 @@ enum StoredCode {
 
 extension SessionContext {
   /// Runs a time-series statement by the rules of the code that it stands in.
-  func followingRules<Value: ~Copyable>(at span: SourceSpan, _ body: () throws -> Value) rethrows -> Value {
+  package func followingRules<Value: ~Copyable>(at span: SourceSpan, _ body: () throws -> Value) rethrows -> Value {
     try following(legacy.combined(with: sources[span]?.legacy ?? .current), body)
   }
 

@@ -5,7 +5,7 @@ import WeirTables
 package final class TrialRun: Sendable {
   private static let current = TaskLocal<TrialRun>(isInherited: true)
 
-  static var isUnderWay: Bool { current.value != nil }
+  package static var isUnderWay: Bool { current.value != nil }
 
   /// Runs `body`, in which the functions of metrics print nothing.
   package static func silently<Result: ~Copyable>(_ body: () throws -> Result) rethrows -> Result {
@@ -16,7 +16,7 @@ package final class TrialRun: Sendable {
 extension SessionContext {
   /// Runs `body`, in which no function of a script or of the host program runs: it could have side effects.
   /// - Returns: nil when `body` has tried to call one.
-  func withoutUserFunctions<Result>(_ body: () throws -> Result) throws -> Result? {
+  package func withoutUserFunctions<Result>(_ body: () throws -> Result) throws -> Result? {
     let outer = (state.pointee.refusesUserFunctions, hasRefusedCall, canSpread)
     (state.pointee.refusesUserFunctions, hasRefusedCall, canSpread) = (true, false, false)
     defer { (state.pointee.refusesUserFunctions, hasRefusedCall, canSpread) = outer }

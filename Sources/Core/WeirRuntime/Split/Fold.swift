@@ -6,14 +6,14 @@ package struct Fold {
   /// The declaration of a fold.
   package struct Form: Sendable {
     /// The number of leading arguments that are columns.
-    let columnCount: Int
+    package let columnCount: Int
     /// Gets a call with valid arguments. Its columns have the types of the parts, and their rows do not count.
-    let make: @Sendable (borrowing Call) throws -> Fold
+    package let make: @Sendable (borrowing Call) throws -> Fold
   }
 
   /// Takes at least one row.
-  let add: ([Vector]) throws -> Void
-  let value: () throws -> Cell
+  package let add: ([Vector]) throws -> Void
+  package let value: () throws -> Cell
 
   package init(add: @escaping ([Vector]) throws -> Void, value: @escaping () throws -> Cell) {
     self.add = add

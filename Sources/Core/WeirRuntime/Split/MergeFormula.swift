@@ -6,13 +6,13 @@
 /// The columns of the call are `X`, `Y` and `W`. In `merged`, each partial aggregate is a vector in the order of the
 /// parts.
 package final class MergeFormula: Sendable {
-  let columnCount: Int
-  let partials: [(name: String, call: String)]
+  package let columnCount: Int
+  package let partials: [(name: String, call: String)]
   /// The number of leading partial aggregates that the others may name. Each row has the value of its group then.
-  let originCount: Int
-  let merged: String
+  package let originCount: Int
+  package let merged: String
   /// The defaults of the scalars that may follow the columns, which the formulas call `option` and `option2`.
-  let options: [String]
+  package let options: [String]
 
   /// - Parameter partials: each is one call of an aggregate, and has a value also for no rows.
   package init(
@@ -26,5 +26,5 @@ package final class MergeFormula: Sendable {
     self.options = options
   }
 
-  func takes(_ argumentCount: Int) -> Bool { (0...options.count).contains(argumentCount - columnCount) }
+  package func takes(_ argumentCount: Int) -> Bool { (0...options.count).contains(argumentCount - columnCount) }
 }

@@ -45,7 +45,7 @@ struct CheckSchedule {
 extension UnsafeMutablePointer<ExecutionState> {
   /// Counts a run, and tells whether to check it. Runs on made-up rows are never checked.
   /// - Parameter subject: the runs of each subject are counted separately.
-  func isCheckDue(at span: SourceSpan, for subject: UInt64 = 0) -> Bool {
+  package func isCheckDue(at span: SourceSpan, for subject: UInt64 = 0) -> Bool {
     guard !pointee.isHelper else { return false }
     let key = (UInt64(span.file) << 32 | UInt64(span.start)) ^ (subject &* 0xD6E8_FEB8_6659_FD93)
     return (pointee.failsOnWarnings || CheckSchedule.includes(pointee.checks.countRun(key)))

@@ -5,13 +5,13 @@ import WeirTables
 ///
 /// Only a sample is sorted: evenly spaced rows, and those before each descent. So a finding is certain, a small table
 /// is checked whole, and a large one costs one pass over one column.
-enum SortCheck {
+package enum SortCheck {
   private static let spacedRowCount = 2048
   private static let descentsMax = 2048
 
   /// Whether a value is less than an earlier one with the same keys. Null values are skipped.
   /// - Parameter scannedMax: the number of rows that are searched for descents.
-  static func findsDisorder(in values: Vector, by keys: [Vector], scannedMax: Int = .max) throws -> Bool {
+  package static func findsDisorder(in values: Vector, by keys: [Vector], scannedMax: Int = .max) throws -> Bool {
     let isSortable = (keys + [values]).allSatisfy { column in
       let type = column.type
       return !column.storage.isNested && (type.isNumeric || type.isTemporal || type.isLiteral || type.isDecimal)

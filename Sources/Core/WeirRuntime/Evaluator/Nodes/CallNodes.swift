@@ -51,7 +51,7 @@ enum ArgumentBinding {
 }
 
 /// A call of a function that is known when the script is lowered.
-final class CallNode: Node {
+package final class CallNode: Node {
   let function: Function
   private let arguments: ChildList<Node>
   /// Which arguments the function may change; empty when none.
@@ -67,7 +67,7 @@ final class CallNode: Node {
   private let fuses: Bool
 
   /// - Parameter ownsArguments: whether no other node evaluates the arguments, which may then give chains.
-  init(_ function: Function, _ arguments: [Node?], names: ArgumentNames?, ownsArguments: Bool = false, span: SourceSpan)
+  package init(_ function: Function, _ arguments: [Node?], names: ArgumentNames?, ownsArguments: Bool = false, span: SourceSpan)
   {
     self.function = function
     self.arguments = ChildList(arguments.map { $0 ?? ConstantNode(.missing, span: span) })
@@ -90,7 +90,7 @@ final class CallNode: Node {
   override var isCall: Bool { true }
 
   /// The function and the arguments, for assertions.
-  var parts: (function: Function, arguments: [Node]) {
+  package var parts: (function: Function, arguments: [Node]) {
     (function, (0..<arguments.count).map { arguments[$0].takeUnretainedValue() })
   }
 

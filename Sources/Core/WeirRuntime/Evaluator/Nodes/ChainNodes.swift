@@ -41,7 +41,7 @@ enum ChainEvaluation {
 }
 
 /// A call with one argument of a built-in that has a fast path for a scalar, or knows chains.
-final class UnaryCallNode: Node {
+package final class UnaryCallNode: Node {
   private let function: BuiltinFunction
   /// Not optional: one that may be nil is counted with every call.
   let scalar: ScalarFunction
@@ -68,7 +68,7 @@ final class UnaryCallNode: Node {
   override var isCall: Bool { true }
 
   /// The function and the argument, for assertions.
-  var parts: (function: Function, arguments: [Node]) { (function, [argument.node]) }
+  package var parts: (function: Function, arguments: [Node]) { (function, [argument.node]) }
 
   override func eval(_ frame: Frame) throws -> Cell {
     let known = argument.words(frame)

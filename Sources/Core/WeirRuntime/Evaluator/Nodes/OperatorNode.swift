@@ -108,12 +108,12 @@ final class LogicalNode: Node {
 }
 
 /// Any other operator of `OperatorKernel` between two operands.
-final class KernelOperatorNode: Node {
+package final class KernelOperatorNode: Node {
   let operation: BinaryOperation
   let left: Node
   let right: Node
 
-  init(_ operation: BinaryOperation, left: Node, right: Node, span: SourceSpan) {
+  package init(_ operation: BinaryOperation, left: Node, right: Node, span: SourceSpan) {
     self.operation = operation
     self.left = left
     self.right = right

@@ -1,10 +1,10 @@
 import WeirSyntax
 import WeirTables
 
-final class ConstantNode: Node {
-  let value: Cell
+package final class ConstantNode: Node {
+  package let value: Cell
 
-  init(_ value: consuming Cell, span: SourceSpan) {
+  package init(_ value: consuming Cell, span: SourceSpan) {
     self.value = value
     super.init(span: span)
   }
@@ -34,7 +34,7 @@ final class ForgetLocalNode: Node {
 }
 
 /// A local variable or parameter.
-final class LocalNode: Node {
+package final class LocalNode: Node {
   let slot: Int
   let name: String
   let isConstant: Bool
@@ -64,7 +64,7 @@ final class LocalNode: Node {
 }
 
 /// A variable of the session.
-final class GlobalNode: Node {
+package final class GlobalNode: Node {
   let slot: Int
   let name: String
   let isConstant: Bool
@@ -134,7 +134,7 @@ package final class LateNameNode: Node {
   private var originChanges = 0
   private var place = LeasePlace()
 
-  init(name: String, span: SourceSpan) {
+  package init(name: String, span: SourceSpan) {
     self.name = name
     super.init(span: span)
   }
@@ -163,11 +163,11 @@ package final class LateNameNode: Node {
 }
 
 /// A column of the query in whose scope this expression stands.
-final class ColumnNode: Node {
-  let index: Int
+package final class ColumnNode: Node {
+  package let index: Int
   let name: String
 
-  init(index: Int, name: String, span: SourceSpan) {
+  package init(index: Int, name: String, span: SourceSpan) {
     self.index = index
     self.name = name
     super.init(span: span)

@@ -72,7 +72,7 @@ func replace(_ place: UnsafeMutablePointer<Cell>, _ value: consuming Cell) {
 
 /// Empties `count` cells, of which most hold scalars.
 @inline(__always)
-func emptyCells(_ cells: UnsafeMutablePointer<Cell>, count: Int) {
+package func emptyCells(_ cells: UnsafeMutablePointer<Cell>, count: Int) {
   var index = 0
   while index < count {
     if cells[index].isHeap { (cells + index).deinitialize(count: 1) }

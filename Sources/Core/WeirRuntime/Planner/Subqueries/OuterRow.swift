@@ -6,11 +6,11 @@ import WeirTables
 /// Whether a name without a table is a column of the outer query is known only when the subquery has opened its own
 /// tables. So a subquery first runs without an outer row, and runs again with the columns that it has missed.
 package final class OuterRow {
-  let columns: QueryColumns
+  package let columns: QueryColumns
   /// The columns that expressions of the subquery have named so far.
-  var named: Set<Int> = []
+  package var named: Set<Int> = []
   /// The index of the row. Nil for a row of nulls, which shows what type a subquery gives where there are no rows.
-  var row: Int? {
+  package var row: Int? {
     get { state.row }
     set { state.row = newValue }
   }
@@ -25,14 +25,14 @@ package final class OuterRow {
 
   private var state = State()
 
-  init(_ columns: QueryColumns) { self.columns = columns }
+  package init(_ columns: QueryColumns) { self.columns = columns }
 
   /// Whether a subquery is being run for a row of this query, or of one around it.
-  var isActive: Bool { !state.available.isEmpty || columns.outer?.isActive == true }
+  package var isActive: Bool { !state.available.isEmpty || columns.outer?.isActive == true }
 
   /// Runs `body` with some columns of the query that `frame` is evaluating.
   /// - Returns: nil when `body` has asked for another column. `named` has that column then.
-  func attempt<Value>(with available: [Int], _ frame: Frame, _ body: () throws -> Value) throws -> Value? {
+  package func attempt<Value>(with available: [Int], _ frame: Frame, _ body: () throws -> Value) throws -> Value? {
     guard let profile = frame.session.profile else { return try run(with: available, frame, body) }
     return try profile.trying { try run(with: available, frame, body) }
   }
@@ -52,7 +52,7 @@ package final class OuterRow {
   }
 
   /// - Throws: the error that makes `attempt` give nil, unless the column is available.
-  func require(_ column: Int, at span: SourceSpan) throws {
+  package func require(_ column: Int, at span: SourceSpan) throws {
     guard !state.available.contains(column) else { return }
     named.insert(column)
     state.hasMissed = true
@@ -85,7 +85,7 @@ final class OuterColumnNode: Node {
 
 extension Lowerer {
   /// The columns of the query around a subquery that it names: `t.price` where `t` is no table of its own.
-  func outerColumns(of statement: SelectStatement, _ collector: NameCollector, _ columns: QueryColumns) -> [Int] {
+  package func outerColumns(of statement: SelectStatement, _ collector: NameCollector, _ columns: QueryColumns) -> [Int] {
     let found = collector.members.compactMap { table, column -> Int? in
       let isOwn = statement.source?.hasTable(named: table, unlessIn: columns.qualifiers) ?? false
       return isOwn ? nil : columns.qualifiers.index(of: column, in: table)

@@ -4,21 +4,21 @@ import WeirTables
 /// A query inside an expression. An uncorrelated one runs once in each run of the query around it.
 package final class Subquery {
   /// The answer of a subquery for the present run of the query around it.
-  enum Resolution {
+  package enum Resolution {
     case constant(EmbeddedValue)
     /// It depends on these columns of the query around.
     case correlated([Int])
   }
 
-  let query: Node
-  let span: SourceSpan
+  package let query: Node
+  package let span: SourceSpan
   /// Whether the expression computes with the subquery's one value, and not with its list or its count of rows.
   let isValue: Bool
   /// Nil when no word of the subquery can be a column of the query around.
-  let outer: OuterRow?
+  package let outer: OuterRow?
   /// The columns of the query around that it names with their table.
   private let qualified: [Int]
-  let results: SubqueryResults?
+  package let results: SubqueryResults?
 
   fileprivate struct Origin: Hashable {
     let start: UInt32
@@ -28,7 +28,7 @@ package final class Subquery {
   /// Equal for the subqueries that are lowered from one place in a script; nil when that is unknown.
   fileprivate let origin: Origin?
 
-  init(
+  package init(
     _ query: Node, isValue: Bool, outer: OuterRow? = nil, qualified: [Int] = [], results: SubqueryResults? = nil,
     key: ExpressionKey? = nil, span: SourceSpan
   ) {
@@ -42,9 +42,9 @@ package final class Subquery {
   }
 
   /// Whether it names a column of the query around with its table, and so is correlated in every run.
-  var namesOuterTable: Bool { !qualified.isEmpty }
+  package var namesOuterTable: Bool { !qualified.isEmpty }
 
-  func resolution(_ frame: Frame) throws -> Resolution {
+  package func resolution(_ frame: Frame) throws -> Resolution {
     if let known = results?[self] { return known }
     let found: Resolution
     if namesOuterTable {
@@ -60,12 +60,12 @@ package final class Subquery {
   }
 
   /// The columns of the query around that it is known to read; none for an uncorrelated subquery.
-  func outerColumns(_ frame: Frame) throws -> [Int] {
+  package func outerColumns(_ frame: Frame) throws -> [Int] {
     if case .correlated(let columns) = try resolution(frame) { columns } else { [] }
   }
 
   /// Whether all rows of the query around get the same answer. It may run the subquery, whose result the run keeps.
-  func isUncorrelated(_ frame: Frame) throws -> Bool {
+  package func isUncorrelated(_ frame: Frame) throws -> Bool {
     guard outer != nil else { return true }
     if case .constant = try resolution(frame) { return true }
     return false
@@ -73,12 +73,12 @@ package final class Subquery {
 
   /// Whether each row of the query around gets its own answer, or all get the same. Otherwise the subquery has several
   /// rows, which an operator compares with those of the query by position.
-  func isOfOneRow(_ frame: Frame) throws -> Bool {
+  package func isOfOneRow(_ frame: Frame) throws -> Bool {
     guard isValue, case .constant(let value) = try resolution(frame) else { return true }
     return Subquery.value(value.cell, as: .single).isScalar
   }
 
-  enum Form {
+  package enum Form {
     /// One value as a scalar.
     case plain
     /// As `plain`, and no rows as a null: the operand of an operator.
@@ -88,7 +88,7 @@ package final class Subquery {
   }
 
   /// The values of the only column of a result. A result of several columns stays a table.
-  static func value(_ result: borrowing Cell, as form: Form) -> Cell {
+  package static func value(_ result: borrowing Cell, as form: Form) -> Cell {
     guard let columns = result.table.map({ $0.snapshot.columns }) ?? result.vector.map({ [$0] }), columns.count == 1
     else { return result.copy() }
     let values = columns[0]
@@ -99,7 +99,7 @@ package final class Subquery {
 }
 
 /// The answers of a query's subqueries in its present run, and the time of that run.
-final class SubqueryResults {
+package final class SubqueryResults {
   private struct Run {
     var known: [ObjectIdentifier: (subquery: Subquery, resolution: Subquery.Resolution)] = [:]
     /// The uncorrelated results by `Subquery.origin`. The planner binds an expression several times.
@@ -112,7 +112,7 @@ final class SubqueryResults {
   private var run: Run?
 
   /// Runs `body` as one run. A query that calls itself gets its answers back afterwards.
-  func inRun<Value: ~Copyable>(_ body: () throws -> Value) rethrows -> Value {
+  package func inRun<Value: ~Copyable>(_ body: () throws -> Value) rethrows -> Value {
     let before = run
     run = Run()
     defer { run = before }
@@ -120,7 +120,7 @@ final class SubqueryResults {
   }
 
   /// Makes the subqueries of this run read their tables again.
-  func forgetAnswers() { run = run.map { Run(time: $0.time) } }
+  package func forgetAnswers() { run = run.map { Run(time: $0.time) } }
 
   /// The time at which this run first asked for it.
   func time(or now: Int64) -> Int64 {
@@ -129,12 +129,12 @@ final class SubqueryResults {
     return time
   }
 
-  subscript(groupsOf subquery: Subquery) -> AnyObject? {
+  package subscript(groupsOf subquery: Subquery) -> AnyObject? {
     get { run?.groups[ObjectIdentifier(subquery)]?.answers }
     set { run?.groups[ObjectIdentifier(subquery)] = newValue.map { (subquery, $0) } }
   }
 
-  subscript(subquery: Subquery) -> Subquery.Resolution? {
+  package subscript(subquery: Subquery) -> Subquery.Resolution? {
     get {
       run?.known[ObjectIdentifier(subquery)]?.resolution
         ?? subquery.origin.flatMap { run?.constants[$0] }.map { .constant($0) }
