@@ -38,9 +38,15 @@ let package = Package(
       name: "WeirRuntime",
       dependencies: ["WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost", "CKernels"]),
     .target(
+      name: "WeirQueries",
+      dependencies: ["WeirRuntime", "CKernels", "WeirHost", "WeirStorage", "WeirSyntax", "WeirTables"]),
+    .target(name: "WeirRunning", dependencies: ["WeirQueries", "WeirRuntime", "WeirHost", "WeirSyntax", "WeirTables"]),
+    .target(
       name: "WeirBuiltins",
       dependencies: [
-        "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost", "CKernels",
+        "WeirRunning", "WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirLog",
+        "WeirTables", "WeirHost",
+        "CKernels",
       ]),
     .target(
       name: "WeirScience",
@@ -48,14 +54,19 @@ let package = Package(
     .target(
       name: "WeirAdmin",
       dependencies: [
-        "WeirBuiltins", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirTables", "WeirHost",
+        "WeirBuiltins", "WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirTables",
+        "WeirHost",
         "CKernels",
       ]),
-    .target(name: "WeirDistributed", dependencies: ["WeirRuntime", "WeirSyntax", "WeirTables"]),
-    .target(name: "WeirPortability", dependencies: ["WeirSeries", "WeirRuntime", "WeirAnalytics", "WeirSyntax"]),
+    .target(name: "WeirDistributed", dependencies: ["WeirQueries", "WeirRuntime", "WeirSyntax", "WeirTables"]),
+    .target(
+      name: "WeirPortability",
+      dependencies: ["WeirSeries", "WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirSyntax"]),
     .target(
       name: "WeirStreams",
-      dependencies: ["WeirRuntime", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost"]),
+      dependencies: [
+        "WeirQueries", "WeirRunning", "WeirRuntime", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost",
+      ]),
     .target(
       name: "WeirCluster",
       dependencies: [
@@ -64,7 +75,8 @@ let package = Package(
     .target(
       name: "WeirSeries",
       dependencies: [
-        "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost", "CKernels",
+        "WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost",
+        "CKernels",
       ]),
     .target(
       name: "WeirWide",
@@ -72,24 +84,27 @@ let package = Package(
     .target(
       name: "WeirSearch",
       dependencies: [
-        "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost", "CKernels",
+        "WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost",
+        "CKernels",
       ]),
     .target(
       name: "WeirWire",
       dependencies: ["WeirRuntime", "WeirAnalytics", "WeirLog", "WeirTables", "WeirHost", "CKernels"]),
     .target(
       name: "WeirEvents",
-      dependencies: ["WeirWire", "WeirStreams", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"]),
+      dependencies: ["WeirWire", "WeirStreams", "WeirQueries", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"]),
     .target(name: "WeirBacktest", dependencies: ["WeirStreams", "WeirRuntime", "WeirTables", "WeirHost", "CKernels"]),
     .target(
       name: "WeirConnect", dependencies: ["WeirStreams", "WeirRuntime", "WeirAnalytics", "WeirTables", "WeirHost"]),
     .target(name: "CWeir", exclude: ["README.md", "Topics"]),
     .target(
-      name: "WeirArrow", dependencies: ["WeirRuntime", "WeirAnalytics", "WeirLog", "WeirTables", "WeirHost", "CWeir"]),
+      name: "WeirArrow",
+      dependencies: ["WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirLog", "WeirTables", "WeirHost", "CWeir"]),
     .target(
       name: "Weir",
       dependencies: [
-        "WeirSeries", "WeirCluster", "WeirStreams", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables",
+        "WeirSeries", "WeirCluster", "WeirStreams", "WeirBuiltins", "WeirQueries", "WeirRuntime", "WeirSyntax",
+        "WeirTables",
         "WeirHost", "WeirWide", "WeirSearch", "WeirWire", "WeirArrow", "WeirEvents", "WeirBacktest", "WeirConnect",
         "WeirStorage", "CWeir", "WeirScience", "WeirAdmin", "WeirPortability",
       ]),
@@ -106,11 +121,12 @@ let package = Package(
     .target(
       name: "WeirEditor",
       dependencies: ["Weir", "WeirSeries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirTables", "WeirHost"]),
-    .target(name: "WeirFlinkInput", dependencies: ["WeirRuntime", "WeirAnalytics", "WeirTables", "WeirHost"]),
+    .target(
+      name: "WeirFlinkInput", dependencies: ["WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirTables", "WeirHost"]),
     .target(
       name: "WeirFlink",
       dependencies: [
-        "WeirServer", "WeirWire", "WeirSeries", "WeirStreams", "WeirRuntime", "WeirAnalytics",
+        "WeirServer", "WeirWire", "WeirSeries", "WeirStreams", "WeirQueries", "WeirRuntime", "WeirAnalytics",
         "WeirSyntax", "WeirTables", "WeirHost", "WeirFlinkInput",
       ]),
     .target(name: "WeirCommandIO", dependencies: ["WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirTables"]),
@@ -147,14 +163,17 @@ let package = Package(
     .testTarget(
       name: "WeirUnitTests",
       dependencies: [
-        "WeirAnalytics", "WeirLog", "WeirStorage", "WeirBuiltins", "WeirAdmin", "WeirRuntime", "WeirTables", "WeirHost",
+        "WeirAnalytics", "WeirLog", "WeirStorage", "WeirBuiltins", "WeirAdmin", "WeirQueries", "WeirRuntime",
+        "WeirTables", "WeirHost",
       ]),
     .testTarget(
       name: "WeirScriptTests",
       dependencies: ["Weir", "WeirStreams", "WeirSeries", "WeirRuntime", "WeirBuiltins", "WeirSyntax"]),
     .testTarget(
       name: "WeirGeneratedTests",
-      dependencies: ["WeirCommand", "Weir", "WeirTables", "WeirBuiltins", "WeirScience", "WeirRuntime", "WeirHost"]),
+      dependencies: [
+        "WeirCommand", "Weir", "WeirTables", "WeirBuiltins", "WeirScience", "WeirQueries", "WeirRuntime", "WeirHost",
+      ]),
     .testTarget(
       name: "WeirDocsTests",
       dependencies: [
@@ -173,7 +192,8 @@ let package = Package(
 // Debug builds check at run time that no two accesses to a property overlap. In the engine's release builds the checks
 // would slow inner loops and the compiler. Only from tools version 6.2 on can a package with this flag be a dependency.
 let hotModules: Set = [
-  "WeirTables", "WeirStorage", "WeirAnalytics", "WeirRuntime", "WeirBuiltins", "WeirStreams", "WeirSeries", "WeirRaft",
+  "WeirTables", "WeirStorage", "WeirAnalytics", "WeirRuntime", "WeirQueries", "WeirRunning", "WeirBuiltins",
+  "WeirStreams", "WeirSeries", "WeirRaft",
   "WeirSearch", "WeirWide", "WeirWire", "WeirArrow", "WeirEvents", "WeirBacktest", "WeirSyntax", "WeirCluster",
   "WeirScience", "WeirAdmin", "WeirPortability", "WeirDistributed", "Weir",
 ]
@@ -263,7 +283,8 @@ if Context.environment["WEIR_FUZZ"] != nil {
 // The folders of `Sources`, which ARCHITECTURE.md describes.
 let groups: [String: [String]] = [
   "Core": [
-    "WeirHost", "WeirSyntax", "WeirLog", "WeirTables", "WeirStorage", "WeirAnalytics", "WeirRuntime", "WeirBuiltins",
+    "WeirHost", "WeirSyntax", "WeirLog", "WeirTables", "WeirStorage", "WeirAnalytics", "WeirRuntime", "WeirQueries",
+    "WeirRunning", "WeirBuiltins",
     "CKernels", "CLibrary", "CZlib",
   ],
   "Streaming": ["WeirStreams", "WeirEvents", "WeirBacktest", "WeirConnect", "WeirRaft", "WeirCluster"],

@@ -1,6 +1,7 @@
 import Testing
 import WeirBuiltins
 import WeirHost
+import WeirQueries
 import WeirRuntime
 import WeirTables
 

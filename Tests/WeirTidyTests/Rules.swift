@@ -146,7 +146,10 @@ extension RepositoryFile {
     guard line.code.has("public"), line.words.contains("public") else { return nil }
     let isInlined =
       ["WeirTables", "WeirHost"].contains(module) && line.words.contains { Self.inlinedTypes.contains(String($0)) }
-    return isInlined ? nil : "`public` outside of the front door"
+    // The nodes of queries override methods that have these types in their signatures.
+    let overridden: Set<Substring> = ["Frame", "Completion", "NodeOperation", "SourceSpan"]
+    let isOverridden = ["WeirRuntime", "WeirSyntax"].contains(module) && line.words.contains(where: overridden.contains)
+    return isInlined || isOverridden ? nil : "`public` outside of the front door"
   }
 
   /// Types that the evaluator's hot paths inline: the compiler does that for public types only.

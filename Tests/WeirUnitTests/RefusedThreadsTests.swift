@@ -2,6 +2,7 @@ import Testing
 import WeirAdmin
 import WeirBuiltins
 import WeirHost
+import WeirQueries
 import WeirRuntime
 import WeirTables
 

@@ -1,3 +1,4 @@
+import WeirQueries
 import WeirRuntime
 
 /// The built-in functions of the core, family by family; a family is a file of declarations. To add a function,

@@ -6,6 +6,7 @@ import WeirCluster
 import WeirConnect
 import WeirEvents
 import WeirPortability
+import WeirQueries
 import WeirRuntime
 import WeirScience
 import WeirSearch

@@ -1,4 +1,5 @@
 import WeirAnalytics
+import WeirQueries
 import WeirRuntime
 import WeirSeries
 import WeirSyntax

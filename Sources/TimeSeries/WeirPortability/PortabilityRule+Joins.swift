@@ -1,3 +1,4 @@
+import WeirQueries
 import WeirRuntime
 import WeirSeries
 import WeirSyntax

@@ -1,4 +1,5 @@
 import WeirHost
+import WeirQueries
 import WeirRuntime
 import WeirSyntax
 import WeirTables

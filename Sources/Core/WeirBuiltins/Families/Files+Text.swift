@@ -1,5 +1,6 @@
 import WeirAnalytics
 import WeirHost
+import WeirQueries
 import WeirRuntime
 import WeirTables
 

@@ -1,4 +1,5 @@
 import WeirAnalytics
+import WeirRunning
 import WeirRuntime
 import WeirTables
 

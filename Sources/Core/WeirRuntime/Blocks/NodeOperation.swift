@@ -19,8 +19,13 @@ public struct NodeOperation {
   /// Makes the same node over other operands.
   let make: ([Node]) -> Node
 
+  package static func choice(among values: [Int], of operands: [Node], make: @escaping ([Node]) -> Node) -> Self {
+    NodeOperation(kind: .choice(among: values), operands: operands, make: make)
+  }
+
   /// A call; nil for a function that may look at its arguments in another way than by their values.
-  package static func call(_ function: Function, _ operands: [Node], make: @escaping ([Node]) -> Node) -> NodeOperation? {
+  package static func call(_ function: Function, _ operands: [Node], make: @escaping ([Node]) -> Node) -> NodeOperation?
+  {
     guard !function.changesArguments else { return nil }
     guard let declaration = (function as? BuiltinFunction)?.declaration else {
       return function is ScriptFunction ? NodeOperation(kind: .call(function), operands: operands, make: make) : nil

@@ -62,7 +62,9 @@ public struct Frame {
 
   /// Whether a report of how queries run is being made.
   @inline(__always)
-  package var isWatched: Bool { state.pointee.session._withUnsafeGuaranteedRef { $0.access != nil || $0.profile != nil } }
+  package var isWatched: Bool {
+    state.pointee.session._withUnsafeGuaranteedRef { $0.access != nil || $0.profile != nil }
+  }
 
   /// Costs a reference count; hot paths pass `state` on.
   package var session: SessionContext { state.pointee.session.takeUnretainedValue() }

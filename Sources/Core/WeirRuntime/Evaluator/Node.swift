@@ -7,7 +7,7 @@ import WeirTables
 open class Node {
   package let span: SourceSpan
 
-  package init(span: SourceSpan) { self.span = span }
+  public init(span: SourceSpan) { self.span = span }
 
   open func eval(_ frame: Frame) throws -> Cell { preconditionFailure("eval is not overridden in \(type(of: self))") }
 
@@ -42,7 +42,7 @@ open class Node {
   func lease(_ frame: Frame) -> Unmanaged<SharedLease>? { nil }
 
   /// The node as an operation on its operands, for `BlockEvaluator`; nil for a node that evaluates them itself.
-  func asOperation(_ frame: Frame) throws -> NodeOperation? { nil }
+  open func asOperation(_ frame: Frame) throws -> NodeOperation? { nil }
 
   /// A call, whose function may end without a result.
   var isCall: Bool { false }
@@ -86,7 +86,7 @@ open class Action {
   /// The span of the whole statement, for the probes; `.none` where `span` is all that is known.
   private var statementSpan = SourceSpan.none
 
-  package init(span: SourceSpan) { self.span = span }
+  public init(span: SourceSpan) { self.span = span }
 
   final var location: SourceSpan { statementSpan == .none ? span : statementSpan }
 
@@ -96,7 +96,9 @@ open class Action {
     return self
   }
 
-  open func run(_ frame: Frame) throws -> Completion { preconditionFailure("run is not overridden in \(type(of: self))") }
+  open func run(_ frame: Frame) throws -> Completion {
+    preconditionFailure("run is not overridden in \(type(of: self))")
+  }
 
   @inline(never)
   package final func placed(_ error: any Error) -> ScriptError { ScriptError(error, at: span) }

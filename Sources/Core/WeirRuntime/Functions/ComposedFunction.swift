@@ -8,9 +8,9 @@ package final class ComposedFunction: Function, @unchecked Sendable {
   // Cells, so that a long chain of functions is released without recursion: see `ReleaseQueue`.
   private let firstCell: Cell
   private let secondCell: Cell
-  override var runsScript: Bool { partsRunScript }
+  package override var runsScript: Bool { partsRunScript }
   private let partsRunScript: Bool
-  override var changesArguments: Bool { partsChangeArguments }
+  package override var changesArguments: Bool { partsChangeArguments }
   private let partsChangeArguments: Bool
 
   package init(_ first: Function, _ second: Function) {

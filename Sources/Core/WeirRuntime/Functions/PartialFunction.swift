@@ -8,9 +8,9 @@ package final class PartialFunction: Function, @unchecked Sendable {
   package var target: Function { targetCell.unsafeObject(as: Function.self) }
   /// A cell, so that a long chain of functions is released without recursion: see `ReleaseQueue`.
   private let targetCell: Cell
-  override var runsScript: Bool { targetRunsScript }
+  package override var runsScript: Bool { targetRunsScript }
   private let targetRunsScript: Bool
-  override var changesArguments: Bool { targetChangesArguments }
+  package override var changesArguments: Bool { targetChangesArguments }
   private let targetChangesArguments: Bool
   /// In the order of the parameters of `target`; `Cell.missing` is a hole that a call fills, `Cell.useDefault` a
   /// parameter kept at its default.

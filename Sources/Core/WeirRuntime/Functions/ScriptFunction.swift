@@ -71,7 +71,7 @@ package final class ScriptFunction: Function, @unchecked Sendable {
   }
 
   package var definition: FunctionDefinition { code.definition }
-  override var runsScript: Bool { true }
+  package override var runsScript: Bool { true }
 
   /// The captured values by the names that the body has for them.
   package func capturedValues() -> [(name: String, value: EmbeddedValue)] {

@@ -8,8 +8,8 @@ package final class TemplateFunction: Function, @unchecked Sendable {
   package let template: FunctionTemplate
   /// How many templates follow one another, this one counted.
   private let templateCount: Int
-  override var runsScript: Bool { base.runsScript }
-  override var changesArguments: Bool { base.changesArguments }
+  package override var runsScript: Bool { base.runsScript }
+  package override var changesArguments: Bool { base.changesArguments }
 
   private init(base: Function, template: FunctionTemplate) {
     self.base = base

@@ -23,9 +23,11 @@ package final class HabitCallNode: Node {
   override var isCall: Bool { true }
 
   /// The function and the arguments; nil when the second one is a column, which may need a notice.
-  package var parts: (function: Function, arguments: [Node])? { second is ColumnNode ? nil : (function, [first, second]) }
+  package var parts: (function: Function, arguments: [Node])? {
+    second is ColumnNode ? nil : (function, [first, second])
+  }
 
-  override func eval(_ frame: Frame) throws -> Cell {
+  package override func eval(_ frame: Frame) throws -> Cell {
     let left = try first.eval(frame)
     let right = try second.eval(frame)
     if !isConcat {
@@ -49,7 +51,7 @@ package final class HabitCallNode: Node {
     } catch { throw placed(error) }
   }
 
-  override func asOperation(_ frame: Frame) -> NodeOperation? {
+  package override func asOperation(_ frame: Frame) -> NodeOperation? {
     .call(function, [first, second]) { [self] in
       HabitCallNode(function, $0, span: span) ?? CallNode(function, $0, names: nil, span: span)
     }

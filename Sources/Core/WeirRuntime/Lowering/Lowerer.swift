@@ -107,7 +107,9 @@ package final class Lowerer {
     return ConstantNode(.void, span: span)
   }
 
-  package func failedAction(_ kind: ScriptError.Kind, _ text: String, at span: SourceSpan, hint: String? = nil) -> Action {
+  package func failedAction(
+    _ kind: ScriptError.Kind, _ text: String, at span: SourceSpan, hint: String? = nil
+  ) -> Action {
     report(ScriptError(kind, text, at: span, hint: hint))
     return EmptyAction(span: span)
   }

@@ -15,11 +15,14 @@ package struct NameSubstitution {
   /// Gives the final form of a lambda with values, from the call that makes it and from its definition.
   package var closing: (Expression, FunctionDefinition) throws -> Expression = { call, _ in call }
 
+  package init(value: @escaping (Name, Use, SourceSpan) throws -> Expression?) { self.value = value }
+
   var rewriter: TreeRewriter { TreeRewriter { try replacement($0, operands: self.rewriter.rewrite) } }
 
   /// Nil for an expression whose parts are to be rewritten.
   /// - Parameter operands: rewrites the operands of a call.
-  package func replacement(_ expression: Expression, operands: (Expression) throws -> Expression) throws -> Expression? {
+  package func replacement(_ expression: Expression, operands: (Expression) throws -> Expression) throws -> Expression?
+  {
     let span = expression.span
     func callee(_ name: Name) throws -> Expression? {
       try value(name, .called, span).flatMap { $0.embeddedFunction == nil ? nil : $0 }

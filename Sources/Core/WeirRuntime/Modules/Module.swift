@@ -11,6 +11,9 @@ package struct ModuleText: Sendable {
   /// Whether it stands for built-ins such as `mqtt::connect`, and has no statements.
   var isBuiltIn = false
 
+  /// A module without statements.
+  package static func empty(_ name: String) -> ModuleText { ModuleText(path: [name], statements: []) }
+
   var name: String { path.joined(separator: "::") }
 }
 

@@ -55,7 +55,7 @@ package final class WholeTableNode: Node {
     super.init(span: parameter.span)
   }
 
-  override func eval(_ frame: Frame) throws -> Cell { try Self.whole(try parameter.eval(frame)) }
+  package override func eval(_ frame: Frame) throws -> Cell { try Self.whole(try parameter.eval(frame)) }
 
   /// The value of a local variable, with a table in memory for `UnreadRows`.
   package static func whole(_ value: borrowing Cell) throws -> Cell {

@@ -23,4 +23,6 @@ package struct RowBound {
   package let bound: ColumnBound
   /// Whether the query compares by the rules of time-series tables.
   package let followsSeries: Bool
+
+  package init(bound: ColumnBound, followsSeries: Bool) { (self.bound, self.followsSeries) = (bound, followsSeries) }
 }

@@ -162,7 +162,9 @@ extension ParserOptions {
 
 extension Lowerer {
   /// The statements of a unit in order; one that begins with `module` defines that module.
-  package func lowerUnit(_ statements: [Statement], _ scope: Scope = Scope(enclosing: nil, isTopLevel: true)) -> [Action] {
+  package func lowerUnit(
+    _ statements: [Statement], _ scope: Scope = Scope(enclosing: nil, isTopLevel: true)
+  ) -> [Action] {
     announce(statements)
     checkLimits(of: .unit(statements))
     var rest = statements[...]

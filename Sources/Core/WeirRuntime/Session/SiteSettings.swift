@@ -242,7 +242,9 @@ package struct Configuration: Sendable {
 
 extension Configuration {
   /// The bytes of a setting in GB; nil when it is not set.
-  package func bytes(of name: String) -> Int? { values[name].flatMap { Double($0) }.map { Int(min($0, 1e9) * 1_073_741_824) } }
+  package func bytes(of name: String) -> Int? {
+    values[name].flatMap { Double($0) }.map { Int(min($0, 1e9) * 1_073_741_824) }
+  }
 
   /// - Throws: `.value` for what is no such number.
   package func number(_ name: String, default usual: Int, least: Int = 1) throws -> Int {

@@ -32,7 +32,7 @@ extension SessionContext {
   }
 
   /// Gives a warning about the way in which code is written. Trees that were built without a text get none.
-  func reportHabit(
+  package func reportHabit(
     _ warning: Warning, at span: SourceSpan, _ text: @autoclosure () -> String, hint: @autoclosure () -> String
   ) throws {
     guard span != .none, !givenWarnings.has(GivenWarnings.Key(warning: warning, span: span)) else { return }
@@ -127,7 +127,7 @@ extension SourceLibrary {
 
 extension Lowerer {
   /// Gives a warning about the text. When warnings are errors, the unit does not run.
-  func warn(_ warning: Warning, at span: SourceSpan, _ text: String, hint: String) {
+  package func warn(_ warning: Warning, at span: SourceSpan, _ text: String, hint: String) {
     // Stored code has to load under any setting.
     guard !isReceived || !session.failsOnWarnings else { return }
     do { try session.reportHabit(warning, at: span, text, hint: hint) } catch { report(ScriptError(error, at: span)) }

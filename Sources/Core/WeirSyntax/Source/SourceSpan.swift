@@ -1,7 +1,7 @@
 /// A range of a source text in UTF-8 bytes.
 ///
 /// `file` identifies the text among those in use (modules, `#include`, `run`); a `SourceLibrary` assigns the numbers.
-package struct SourceSpan: Sendable, Hashable {
+public struct SourceSpan: Sendable, Hashable {
   package var start: UInt32
   package var end: UInt32
   package var file: UInt32

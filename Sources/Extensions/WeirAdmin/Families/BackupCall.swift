@@ -1,6 +1,7 @@
 import WeirAnalytics
 import WeirBuiltins
 import WeirHost
+import WeirQueries
 import WeirRuntime
 import WeirStorage
 import WeirTables

@@ -1,4 +1,5 @@
 import WeirBuiltins
+import WeirQueries
 import WeirRuntime
 import WeirTables
 

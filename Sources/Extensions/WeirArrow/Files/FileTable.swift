@@ -1,5 +1,6 @@
 import Synchronization
 import WeirHost
+import WeirQueries
 import WeirRuntime
 import WeirTables
 

@@ -1,6 +1,7 @@
 import WeirAnalytics
 import WeirFlinkInput
 import WeirHost
+import WeirQueries
 import WeirRuntime
 import WeirTables
 

@@ -1,5 +1,6 @@
 import WeirFlinkInput
 import WeirHost
+import WeirQueries
 import WeirRuntime
 import WeirStreams
 import WeirSyntax

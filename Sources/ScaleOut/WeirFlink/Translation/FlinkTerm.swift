@@ -1,4 +1,5 @@
 import WeirFlinkInput
+import WeirQueries
 import WeirRuntime
 import WeirTables
 

@@ -1,3 +1,4 @@
+import WeirQueries
 import WeirRuntime
 import WeirSyntax
 import WeirTables

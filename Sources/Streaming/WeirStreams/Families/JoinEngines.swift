@@ -1,3 +1,5 @@
+import WeirQueries
+import WeirRunning
 import WeirRuntime
 import WeirTables
 

@@ -67,8 +67,9 @@ package final class CallNode: Node {
   private let fuses: Bool
 
   /// - Parameter ownsArguments: whether no other node evaluates the arguments, which may then give chains.
-  package init(_ function: Function, _ arguments: [Node?], names: ArgumentNames?, ownsArguments: Bool = false, span: SourceSpan)
-  {
+  package init(
+    _ function: Function, _ arguments: [Node?], names: ArgumentNames?, ownsArguments: Bool = false, span: SourceSpan
+  ) {
     self.function = function
     self.arguments = ChildList(arguments.map { $0 ?? ConstantNode(.missing, span: span) })
     self.names = names
@@ -94,7 +95,7 @@ package final class CallNode: Node {
     (function, (0..<arguments.count).map { arguments[$0].takeUnretainedValue() })
   }
 
-  override func eval(_ frame: Frame) throws -> Cell {
+  package override func eval(_ frame: Frame) throws -> Cell {
     if mayLookAtShared, let lease = arguments[0].lease(frame), let value = try callOnShared(lease, frame) {
       return value
     }
@@ -212,7 +213,7 @@ package final class CallNode: Node {
     return result
   }
 
-  override func asOperation(_ frame: Frame) -> NodeOperation? {
+  package override func asOperation(_ frame: Frame) -> NodeOperation? {
     .call(function, parts.arguments) { [self] in
       CallNode(function, $0, names: names, ownsArguments: fuses, span: span)
     }

@@ -70,7 +70,7 @@ package final class UnaryCallNode: Node {
   /// The function and the argument, for assertions.
   package var parts: (function: Function, arguments: [Node]) { (function, [argument.node]) }
 
-  override func eval(_ frame: Frame) throws -> Cell {
+  package override func eval(_ frame: Frame) throws -> Cell {
     let known = argument.words(frame)
     let value = known.isPlain ? Cell(owning: known) : try argument.node.eval(frame)
     let result = scalar(value.raw)
@@ -107,7 +107,7 @@ package final class UnaryCallNode: Node {
     return try function.invoke(Call(slab, count: 1, state: frame.state, function: function))
   }
 
-  override func asOperation(_ frame: Frame) -> NodeOperation? {
+  package override func asOperation(_ frame: Frame) -> NodeOperation? {
     .call(function, [argument.node]) { [self] in
       UnaryCallNode(function, $0[0], span: span) ?? CallNode(function, $0, names: nil, span: span)
     }

@@ -122,7 +122,7 @@ package final class KernelOperatorNode: Node {
     right.feedChain()
   }
 
-  override func eval(_ frame: Frame) throws -> Cell {
+  package override func eval(_ frame: Frame) throws -> Cell {
     let leftValue = try left.eval(frame)
     let rightValue = try right.eval(frame)
     try DateComparison.check(operation, leftValue, left, rightValue, right, frame)
@@ -131,7 +131,7 @@ package final class KernelOperatorNode: Node {
     }
   }
 
-  override func asOperation(_ frame: Frame) -> NodeOperation? {
+  package override func asOperation(_ frame: Frame) -> NodeOperation? {
     NodeOperation(kind: .binary(operation), operands: [left, right]) { [self] in
       KernelOperatorNode(operation, left: $0[0], right: $0[1], span: span)
     }

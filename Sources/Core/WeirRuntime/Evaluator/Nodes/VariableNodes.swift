@@ -10,7 +10,7 @@ package final class ConstantNode: Node {
   }
 
   /// A constant vector is copied, so that changing the variable that it was assigned to does not change the script.
-  override func eval(_ frame: Frame) throws -> Cell { value.copiedForAssignment() }
+  package override func eval(_ frame: Frame) throws -> Cell { value.copiedForAssignment() }
 
   override func evalCondition(_ frame: Frame) throws -> Bool {
     if value.tag == Cell.boolTag { return value.rawInteger == 1 }
@@ -46,7 +46,7 @@ package final class LocalNode: Node {
     super.init(span: span)
   }
 
-  override func eval(_ frame: Frame) throws -> Cell {
+  package override func eval(_ frame: Frame) throws -> Cell {
     if frame.locals[slot].isMissing { throw unset() }
     return try frame.locals[slot].copy().upToDate(frame, at: span)
   }
@@ -77,7 +77,7 @@ package final class GlobalNode: Node {
     super.init(span: span)
   }
 
-  override func eval(_ frame: Frame) throws -> Cell {
+  package override func eval(_ frame: Frame) throws -> Cell {
     let cell = frame.sessionVariables + slot
     if cell.pointee.isMissing {
       return try frame.session.lookUpShared(name, &place, at: span).upToDate(frame, at: span)
@@ -139,7 +139,7 @@ package final class LateNameNode: Node {
     super.init(span: span)
   }
 
-  override func eval(_ frame: Frame) throws -> Cell {
+  package override func eval(_ frame: Frame) throws -> Cell {
     let session = frame.session
     return try (own(session) ?? session.lookUpShared(name, &place, at: span)).upToDate(frame, at: span)
   }
@@ -173,7 +173,7 @@ package final class ColumnNode: Node {
     super.init(span: span)
   }
 
-  override func eval(_ frame: Frame) throws -> Cell {
+  package override func eval(_ frame: Frame) throws -> Cell {
     guard let columns = frame.columns else {
       throw ScriptError(.name, "the column `\(name)` is not in scope", at: span)
     }

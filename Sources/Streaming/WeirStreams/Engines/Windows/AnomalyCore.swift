@@ -1,4 +1,5 @@
 import WeirHost
+import WeirRunning
 import WeirRuntime
 import WeirTables
 

@@ -1,0 +1,46 @@
+import WeirRuntime
+import WeirSyntax
+import WeirTables
+
+/// The checks of an `update` or `delete` on an ordinary table that need its columns. They run before any row changes.
+final class ChangeGuard {
+  private let conditions: [Expression]
+  private let settings: [UpdateStatement.Setting]
+  private let span: SourceSpan
+  /// The plan that was checked last, and the parts of its conditions that may be numbers.
+  private var checked: (plan: QueryPlan, suspects: [PlannedExpression])?
+
+  init(conditions: [Expression], settings: [UpdateStatement.Setting] = [], at span: SourceSpan) {
+    self.conditions = conditions
+    self.settings = settings
+    self.span = span
+  }
+
+  /// Checks the names of a new plan.
+  /// - Throws: as `HiddenVariables.check`.
+  func checkNames(_ columns: QueryColumns, _ scope: Scope, _ session: SessionContext) throws {
+    let lowerer = Lowerer(session: session, module: scope.module)
+    try HiddenVariables(
+      column: { columns.index(of: $0) }, isVariable: { lowerer.isVariable($0, scope) },
+      isUnusedParameter: { [span] in scope.isParameter($0, namedOnlyAt: span) }
+    ).check(conditions: conditions, settings: settings)
+  }
+
+  /// Checks the values of conditions that may be numbers.
+  /// - Throws: as `NumericCondition.requireFlags`.
+  func checkNumbers(_ plan: QueryPlan, _ source: SourceRows, _ frame: Frame) throws {
+    if checked?.plan !== plan {
+      let suspects = NumericCondition.suspects(in: plan.statement.conditions) { part in
+        plan.columns.index(of: part).map { source.columns[$0].type }.map(\.isIntegerLike) ?? false
+      }
+      checked = (plan, suspects.map { PlannedExpression($0) })
+    }
+    for suspect in checked?.suspects ?? [] {
+      let value = try QueryExecution(plan, source, frame).value(of: suspect)
+      // A vector of integers in a variable is a flag, as a column is.
+      if case .name = suspect.expression.kind, value.vector?.type.isIntegerLike == true { continue }
+      guard let values = try value.isScalar ? Vector.repeating(value, count: 1) : value.vector else { continue }
+      try NumericCondition.requireFlags(values, at: suspect.span)
+    }
+  }
+}

@@ -1,0 +1,125 @@
+import WeirRuntime
+import WeirStorage
+import WeirSyntax
+import WeirTables
+
+/// `delete from t [where …]`, `delete t from ej(t, u, …) [where …]`.
+final class DeleteAction: Action {
+  let statement: DeleteStatement
+  let table: Node
+  let qualifier: String?
+  /// A join whose first table is the one that loses rows.
+  let source: QuerySource?
+  let scope: Scope
+  /// Of the query that finds the rows.
+  private let plans: QueryPlans
+  /// Whether the statement has a join or a subquery.
+  private let isCompound: Bool
+
+  /// - Parameter words: all words of the statement.
+  init(
+    _ statement: DeleteStatement, table: Node, qualifier: String?, source: QuerySource?, scope: Scope,
+    words: NameCollector, span: SourceSpan
+  ) {
+    self.statement = statement
+    self.table = table
+    self.qualifier = qualifier
+    self.source = source
+    self.scope = scope
+    var query = SelectStatement(span: span)
+    query.conditions = statement.conditions
+    if let grouping = statement.grouping {
+      query.grouping = [grouping]
+      query.having = statement.having
+      query.items = [SelectItem(expression: Expression(.quotedColumn(RowNumberColumn.name)))]
+    }
+    plans = QueryPlans(query, scope, names: words.names)
+    isCompound = source != nil || words.hasSubquery
+    plans.changeGuard = ChangeGuard(conditions: statement.conditions + [statement.having].compactMap(\.self), at: span)
+    super.init(span: span)
+  }
+
+  override func run(_ frame: Frame) throws -> Completion {
+    try frame.running(at: span) { try frame.inStatement(if: isCompound) { try change(frame) } }
+  }
+
+  private func change(_ frame: Frame) throws -> Completion {
+    let value = isCompound ? try frame.table(table) : try table.eval(frame)
+    do {
+      try source?.requireFirst(value, of: "delete", frame)
+      try source?.requireEqualOrLeftJoin()
+      if let segmented = value.segmentedTable {
+        try plans.subqueryResults.inRun { try delete(from: segmented, frame) }
+        return .normal
+      }
+      guard let table = value.table else {
+        throw ScriptError(
+          .type, "`delete` takes rows from a table, got \(ValueDescription.short(value))", at: self.table.span)
+      }
+      let isPlain = !isCompound && statement.grouping == nil
+      let removed =
+        try isPlain
+        ? plans.withKey(of: table, name: qualifier, frame) { try table.removeRow(withKey: $0, count: $1) } : nil
+      frame.session.matchedRowCount =
+        try removed
+        ?? table.removeRows { snapshot in
+          defer { if isCompound { frame.statement?.endReading() } }
+          return try chosenRows(of: SourceRows(snapshot, of: table, name: qualifier), isPartitioned: false, frame)
+        }
+    } catch { throw placed(error) }
+    return .normal
+  }
+
+  private func delete(from table: any SegmentedTable, _ frame: Frame) throws {
+    let chooser = PartitionChooser(table, plans, frame)
+    let choose = { try chooser.partitions(of: $0, name: self.qualifier, prunes: self.source == nil) }
+    frame.session.matchedRowCount = 0
+    if let table = table as? DatabaseTable { return try delete(from: table, choosing: choose, frame) }
+    try table.update(.delete, choosing: choose) { snapshot in
+      let chosen = try chosenRows(of: SourceRows(snapshot, name: qualifier), isPartitioned: true, frame)
+      let kept = Self.rows(below: snapshot.rowCount, without: chosen)
+      frame.session.matchedRowCount = snapshot.rowCount - kept.count
+      return kept
+    }
+  }
+
+  private func delete(
+    from table: DatabaseTable, choosing choose: (any PartitionView) throws -> [Int], _ frame: Frame
+  )
+    throws
+  {
+    var count = 0
+    try table.edit(.delete, choosing: choose) { editor in
+      let change = StoredChange(editor, name: qualifier, plans, frame) { partition, rows, _ in
+        let kept = Self.rows(below: partition.rowCount, without: rows)
+        count += partition.rowCount - kept.count
+        return .keep(kept)
+      }
+      try change.run(isJoined: source != nil) { rows, _ in ([], try chosenRows(of: rows, isPartitioned: true, frame)) }
+    }
+    frame.session.matchedRowCount = count
+  }
+
+  /// - Parameter gone: nil for all rows.
+  private static func rows(below count: Int, without gone: [Int]?) -> [Int] {
+    guard let gone else { return [] }
+    var isGone = [Bool](repeating: false, count: count)
+    for row in gone where row >= 0 { isGone[row] = true }
+    return isGone.indices.filter { !isGone[$0] }
+  }
+
+  /// The rows of the table that go; nil for all. In a join a row can be met more than once, and -1 stands for none.
+  /// - Parameter isPartitioned: the conditions have chosen partitions already.
+  private func chosenRows(of own: SourceRows, isPartitioned: Bool, _ frame: Frame) throws -> [Int]? {
+    var rows = try source?.rows(frame, first: own) ?? own
+    if statement.grouping == nil {
+      let execution = QueryExecution(try plans.plan(changing: rows, frame, isPartitioned: isPartitioned), rows, frame)
+      try execution.filterSource()
+      return execution.rows.parts[0]
+    }
+    // `context by … having`: the rows that `having` leaves.
+    rows.append(RowNumberColumn.name, try RowNumberColumn.make(for: rows))
+    let plan = try plans.plan(changing: rows, frame, isPartitioned: isPartitioned)
+    return try RowNumberColumn.rows(try QueryExecution(plan, rows, frame).run().columns[0])
+  }
+}

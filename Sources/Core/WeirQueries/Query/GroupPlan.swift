@@ -1,0 +1,140 @@
+import WeirRuntime
+import WeirSyntax
+import WeirTables
+
+/// `group by` for one shape of the source: keys, and how each value of a group is computed.
+struct GroupPlan {
+  struct Key {
+    let value: PlannedExpression
+    let name: String
+    /// Stands before the items, because none of them is this key.
+    let isShown: Bool
+  }
+
+  /// One value for each group.
+  struct Item {
+    let names: [String]
+    let step: GroupStep
+    /// Whether it reads keys beside aggregates. A function of them may give its value for each row of a group.
+    let mayRepeat: Bool
+    /// The key that the item is.
+    var key: Int?
+
+    var value: PlannedExpression { step.value }
+  }
+
+  enum SortKey {
+    case resultColumn(Int)
+    case value(Item)
+  }
+
+  private(set) var keys: [Key] = []
+  private(set) var items: [Item] = []
+  let having: Item?
+  /// How many columns the result shows: the keys that are no items, and the items.
+  let shownCount: Int
+  /// The column of the result that has the first key.
+  private(set) var firstKeyColumn: Int?
+  /// As many as `order by` has.
+  let order: [SortKey]
+  let analysis = ItemAnalysis()
+  /// Columns of which several aggregates need the sums.
+  let summed: [Int]
+
+  init(_ query: QueryExecution, _ clause: GroupingClause) throws {
+    let matcher = KeyMatcher(query, clause)
+    let written = try query.items()
+    for (index, key) in matcher.keys.enumerated() {
+      let isItem = written.contains { matcher.isKey($0.value, index) }
+      keys.append(Key(value: key.value, name: key.name, isShown: !isItem))
+    }
+    var names = keys.filter(\.isShown).map(\.name)
+    if keys.first?.isShown == true { firstKeyColumn = 0 }
+    let binder = query.binder
+    var known = ItemAnalysis.Known(
+      role: { matcher.key($0).map { .key($0) } }, readsOnlyKeys: matcher.readsOnlyKeys)
+    func split(_ value: PlannedExpression, names: [String] = [""], by analysis: ItemAnalysis) throws -> Item {
+      // The members of one value get several names, so no key stands for them.
+      let step = try analysis.split(value, binder, known: names.count > 1 ? .init() : known)
+      let mayRepeat = try step.role == nil && !step.parts.isEmpty && matcher.readsOnlyKeys(step.rest)
+      return Item(names: names, step: step, mayRepeat: mayRepeat, key: matcher.key(value))
+    }
+    for item in written {
+      query.place(item, at: names.count)
+      let own = matcher.names(of: item)
+      items.append(try split(item.value, names: own, by: analysis))
+      if firstKeyColumn == nil, !keys.isEmpty, matcher.isKey(item.value, 0) { firstKeyColumn = names.count }
+      names += own.count > 1 ? own.filter { !$0.isEmpty } : own
+    }
+    shownCount = names.count
+    known.role = { [names] value in
+      matcher.key(value).map { .key($0) } ?? query.resultColumn(value.expression, in: names).map { .resultColumn($0) }
+    }
+    order = try query.statement.order.map { [analysis] item in
+      try query.sortColumn(item.expression, in: names).map { .resultColumn($0) }
+        ?? .value(try split(PlannedExpression(item.expression), by: analysis))
+    }
+    having = try query.statement.having.map { [analysis] in try split(PlannedExpression($0), by: analysis) }
+    summed = try written.compactMap { try GroupPlan.summedColumn($0.value.expression, binder) }
+  }
+
+  /// The items, and the values of `having` and `order by`.
+  var allItems: [Item] {
+    items + [having].compactMap(\.self) + order.compactMap { if case .value(let item) = $0 { item } else { nil } }
+  }
+
+  /// The column of a call that is computed from the column's sums.
+  private static func summedColumn(_ expression: Expression, _ binder: QueryBinder) throws -> Int? {
+    guard let call = PlainCall(expression), call.arguments.count == 1,
+      let builtin = binder.lowerer.function(named: call.name) as? BuiltinFunction,
+      builtin.declaration.merge?.readsSums == true
+    else { return nil }
+    return try (binder.bind(call.arguments[0]).node as? ColumnNode)?.index
+  }
+}
+
+/// Tells which expressions are keys of `group by`: by their names, or because they compute the same.
+private struct KeyMatcher {
+  private let query: QueryExecution
+  let keys: [PlannedKey]
+
+  init(_ query: QueryExecution, _ clause: GroupingClause) {
+    self.query = query
+    keys = query.keys(of: clause)
+  }
+
+  func isKey(_ expression: PlannedExpression, _ index: Int) -> Bool {
+    let key = keys[index]
+    switch expression.expression.kind {
+    case .name(let name) where name.text == key.name: return true
+    case .quotedColumn(let name) where name == key.name: return true
+    default: return expression.key(query.binder) == key.value.key(query.binder)
+    }
+  }
+
+  func key(_ expression: PlannedExpression) -> Int? { keys.indices.first { isKey(expression, $0) } }
+
+  /// Whether an expression reads keys, and no column besides.
+  func readsOnlyKeys(_ expression: Expression) throws -> Bool {
+    var hasKey = false
+    let rewriter = TreeRewriter { part in
+      guard key(PlannedExpression(part)) != nil else { return nil }
+      hasKey = true
+      return Expression(.tuple([]), span: part.span)
+    }
+    let rest = try rewriter.rewrite(expression)
+    var collector = NameCollector()
+    collector.visit(rest)
+    let columns = query.binder.columns
+    return hasKey && !collector.names.contains { columns.index(of: $0) != nil }
+      && !collector.members.contains { columns.qualifiers.index(of: $0.column, in: $0.table) != nil }
+  }
+
+  /// A key goes by its own name; only its case is that of the item.
+  func names(of item: PlannedItem) -> [String] {
+    guard !item.isNamed, let key = key(item.value).map({ keys[$0].name }),
+      key.lowercased() != item.names[0].lowercased()
+    else { return item.names }
+    return [key]
+  }
+}

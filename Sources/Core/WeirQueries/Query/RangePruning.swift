@@ -1,0 +1,77 @@
+import WeirRuntime
+import WeirTables
+
+/// Leaves out the partitions whose least and greatest values of a column exclude a test, as the statistics of a Parquet
+/// file do.
+struct RangePruning {
+  let view: any PartitionView
+  let session: SessionContext
+
+  /// The longest list of `in` whose values are compared one by one.
+  private static let listMax = 1000
+
+  /// The partitions that may have rows for all tests, ascending.
+  func partitions(_ tests: [PartitionPruning.Test]) throws -> [Int] {
+    var left = view.all
+    for test in tests {
+      guard let ranges = try view.valueRanges(of: test.target.column) else { continue }
+      // The query reports a comparison that fails.
+      guard let mask = try? mask(test, ranges.low, ranges.high) else { continue }
+      left = left.filter { mask[$0] }
+    }
+    return left
+  }
+
+  /// Nil for a test that says nothing about ranges.
+  private func mask(_ test: PartitionPruning.Test, _ least: Vector, _ greatest: Vector) throws -> [Bool]? {
+    var (low, high) = (least, greatest)
+    if let function = test.target.function {
+      guard function.declaration.ascendsOver == least.type.temporalLine,
+        let first = try FunctionCall.apply(function, session, .vector(least)).vector,
+        let last = try FunctionCall.apply(function, session, .vector(greatest)).vector
+      else { return nil }
+      (low, high) = (first, last)
+    }
+    let isKey = test.target.function == nil && KeyComparisons.isKey(view.shape.columns[test.target.column])
+    let comparable = { (values: Vector) in isKey ? try KeyComparisons.numbers(values) : values }
+    switch test.test {
+    case .equal(let given), .isIn(let given):
+      let values = try comparable(given)
+      guard values.count <= Self.listMax else { return nil }
+      var mask = [Bool](repeating: false, count: view.count)
+      for index in 0..<values.count {
+        let value = values.slice(index, 1)
+        mask = zip(mask, try overlaps(low, high, from: value, to: value, isOpen: false)).map { $0 || $1 }
+      }
+      return mask
+    case .range(let first, let last, let isOpen):
+      return try overlaps(low, high, from: first.map(comparable), to: last.map(comparable), isOpen: isOpen)
+    case .partition, .sample: return nil
+    }
+  }
+
+  private func overlaps(
+    _ low: Vector, _ high: Vector, from first: Vector?, to last: Vector?, isOpen: Bool
+  ) throws
+    -> [Bool]
+  {
+    let reachesFirst = try holds(high, isAbove: true, first, isOpen: isOpen)
+    return zip(reachesFirst, try holds(low, isAbove: false, last, isOpen: isOpen)).map { $0 && $1 }
+  }
+
+  /// True also where an end is unknown, and for a limit of another kind, whose order may differ.
+  private func holds(_ ends: Vector, isAbove: Bool, _ limit: Vector?, isOpen: Bool) throws -> [Bool] {
+    guard let limit, Self.haveOneOrder(ends.type, limit.type) else { return Array(repeating: true, count: ends.count) }
+    let answers =
+      isAbove
+      ? try OperatorKernel.apply(isOpen ? .greater : .greaterOrEqual, .vector(ends), limit.cell(at: 0))
+      : try OperatorKernel.apply(isOpen ? .less : .lessOrEqual, .vector(ends), limit.cell(at: 0))
+    let mask = try SelectionVector.mask(answers, count: ends.count)
+    return (0..<ends.count).map { mask[$0] || ends.isNull(at: $0) }
+  }
+
+  private static func haveOneOrder(_ left: ElementType, _ right: ElementType) -> Bool {
+    left.isLiteral && right.isLiteral || left.isNumeric && right.isNumeric
+      || left.temporalLine != nil && left.temporalLine == right.temporalLine
+  }
+}

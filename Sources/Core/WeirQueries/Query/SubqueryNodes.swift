@@ -1,0 +1,183 @@
+import WeirHost
+import WeirRuntime
+import WeirSyntax
+import WeirTables
+
+/// A query as an operand: the values of its only column. A correlated one gives one value for each outer row.
+final class SubqueryValueNode: Node {
+  let subquery: Subquery
+  private let form: Subquery.Form
+
+  init(_ subquery: Subquery, as form: Subquery.Form = .plain) {
+    self.subquery = subquery
+    self.form = form
+    super.init(span: subquery.span)
+  }
+
+  /// The same query in another form.
+  func `as`(_ form: Subquery.Form) -> SubqueryValueNode { SubqueryValueNode(subquery, as: form) }
+
+  override func eval(_ frame: Frame) throws -> Cell {
+    do {
+      return try subquery.evaluate(frame, constant: { Subquery.value($0, as: form) }, correlated: { try $0.values() })
+    } catch { throw placed(error) }
+  }
+}
+
+/// `exists (select …)`.
+final class ExistsNode: Node {
+  private let subquery: Subquery
+
+  init(_ subquery: Subquery) {
+    self.subquery = subquery
+    super.init(span: subquery.span)
+  }
+
+  override func eval(_ frame: Frame) throws -> Cell {
+    do {
+      return try subquery.evaluate(frame, constant: { .bool(ExistsNode.hasRows($0)) }, correlated: { try $0.exists() })
+    } catch { throw placed(error) }
+  }
+
+  static func hasRows(_ result: borrowing Cell) -> Bool {
+    if let snapshot = result.table?.snapshot { return snapshot.rowCount > 0 }
+    return result.vector.map { $0.count > 0 } ?? !result.isVoid
+  }
+}
+
+/// `x >= all(1 2 3)`: a comparison with every value of a list.
+final class QuantifiedNode: Node {
+  let operation: BinaryOperation
+  let quantifier: Quantifier
+  let operand: Node
+  let list: Node
+
+  init(_ operation: BinaryOperation, _ quantifier: Quantifier, operand: Node, list: Node, span: SourceSpan) {
+    self.operation = operation
+    self.quantifier = quantifier
+    self.operand = operand
+    self.list = list
+    super.init(span: span)
+  }
+
+  override func eval(_ frame: Frame) throws -> Cell {
+    let left = try operand.eval(frame)
+    let right = try list.eval(frame)
+    do { return try QuantifiedNode.compare(operation, quantifier, left, right) } catch { throw placed(error) }
+  }
+
+  static func compare(
+    _ operation: BinaryOperation, _ quantifier: Quantifier, _ left: borrowing Cell, _ right: borrowing Cell
+  ) throws -> Cell {
+    var result = Cell.bool(quantifier == .all)
+    let values = try QuantifiedNode.values(right)
+    for index in 0..<values.count {
+      let comparison = try OperatorKernel.apply(operation, left, values.cell(at: index))
+      result = try OperatorKernel.apply(quantifier == .all ? .and : .or, result, comparison)
+    }
+    return result
+  }
+
+  /// The values without repetitions.
+  private static func values(_ value: borrowing Cell) throws -> Vector {
+    let vector: Vector
+    if let column = value.vector {
+      vector = column
+    } else if let snapshot = value.table?.snapshot, snapshot.columns.count == 1 {
+      vector = snapshot.columns[0]
+    } else {
+      guard value.isScalar else {
+        throw KernelError.type("a list of values is expected, got \(ValueDescription.short(value))")
+      }
+      return try Vector.repeating(value, count: 1)
+    }
+    return try vector.gather(try RowGrouping.make(keys: [vector], threads: SerialThreads()).firstRows)
+  }
+}
+
+/// `x in (select …)`, `x < any(select …)`. With a correlated subquery each row is compared with a list of its own.
+final class SubqueryTestNode: Node {
+  private let operand: Node
+  private let subquery: Subquery
+  private let membership: Bool?
+  private let test: (Frame, borrowing Cell, borrowing Cell) throws -> Cell
+
+  /// - Parameters:
+  ///   - membership: true for `in`, false for `not in`, nil for other tests.
+  ///   - test: compares values with one list.
+  init(
+    _ operand: Node, _ subquery: Subquery, membership: Bool? = nil, span: SourceSpan,
+    test: @escaping (Frame, borrowing Cell, borrowing Cell) throws -> Cell
+  ) {
+    self.operand = operand
+    self.subquery = subquery
+    self.membership = membership
+    self.test = test
+    super.init(span: span)
+  }
+
+  override func eval(_ frame: Frame) throws -> Cell {
+    let left = EmbeddedValue(try operand.eval(frame))
+    do {
+      return try subquery.evaluate(frame) { result in
+        try test(frame, left.cell, Subquery.value(result, as: .list))
+      } correlated: { run in
+        try run.tests(of: left.cell, membership: membership) { try test(frame, $0, $1) }
+      }
+    } catch { throw placed(error) }
+  }
+
+  override func asOperation(_ frame: Frame) throws -> NodeOperation? {
+    guard let membership, let function = frame.session.catalog.function(membership ? "in" : "notIn"),
+      try subquery.isUncorrelated(frame)
+    else { return nil }
+    return .call(function, [operand, SubqueryValueNode(subquery, as: .list)]) { [span] in
+      CallNode(function, $0, names: nil, span: span)
+    }
+  }
+}
+
+/// `case when a then b … else c end`: the value of the first branch whose condition holds, element by element. A null
+/// does not hold.
+final class CaseNode: Node {
+  let branches: [(condition: Node, value: Node)]
+  let otherwise: Node?
+  /// Picks element by element: the function `iif`.
+  let choice: Function
+
+  init(_ branches: [(condition: Node, value: Node)], otherwise: Node?, choice: Function, span: SourceSpan) {
+    self.branches = branches
+    self.otherwise = otherwise
+    self.choice = choice
+    super.init(span: span)
+  }
+
+  override func eval(_ frame: Frame) throws -> Cell {
+    var result = try otherwise?.eval(frame) ?? .void
+    for branch in branches.reversed() {
+      let condition = try branch.condition.eval(frame)
+      let value = try branch.value.eval(frame)
+      if condition.isScalar {
+        if try Node.isTrue(condition, at: branch.condition.span) { result = consume value }
+        continue
+      }
+      if result.isVoid { result = .null(value.elementType, scale: value.scale) }
+      do {
+        let holds =
+          try condition.vector.map { Cell.vector($0.hasNull ? try RowMask.truths($0) : $0) } ?? condition.copy()
+        result = try frame.choose(by: choice, holds, value, result)
+      } catch { throw placed(error) }
+    }
+    return result
+  }
+
+  override func asOperation(_ frame: Frame) -> NodeOperation? {
+    let first = otherwise == nil ? 0 : 1
+    let operands = (otherwise.map { [$0] } ?? []) + branches.reversed().flatMap { [$0.condition, $0.value] }
+    let values = operands.indices.filter { $0 % 2 != first }
+    return .choice(among: values, of: operands) { [self] nodes in
+      let own = stride(from: first, to: nodes.count, by: 2).reversed().map { (nodes[$0], nodes[$0 + 1]) }
+      return CaseNode(own, otherwise: first == 0 ? nil : nodes[0], choice: choice, span: span)
+    }
+  }
+}
