@@ -77,7 +77,7 @@ struct LayoutWriter {
 
   /// - Returns: the offset after the comment.
   private mutating func writeComment(at start: Int, after blanksStart: Int, before index: Int) -> Int {
-    let isBlock = source[start + 1] == UInt8(ascii: "*")
+    let isBlock = source[start...].starts(with: "/*".utf8)
     let end =
       (isBlock ? source[(start + 2)...].firstRange(of: "*/".utf8)?.upperBound : source[start...].firstIndex(of: 10))
       ?? source.count

@@ -7,9 +7,9 @@ extension SessionContext {
   ///
   /// - Throws: `UnitErrors` with all syntax errors and undefined names of a unit, before any of its statements run; a
   ///   `ScriptError` when a statement fails.
-  package func run(_ text: String, name: String, linesBefore: Int = 0) throws {
+  package func run(_ text: String, name: String, linesBefore: Int = 0, reading: TextReading? = nil) throws {
     try runningText {
-      let source = addSource(text, name: name, linesBefore: linesBefore)
+      let source = addSource(text, name: name, linesBefore: linesBefore, reading: reading)
       let outer = entry
       entry = outer ?? source
       defer { entry = outer }
@@ -104,16 +104,19 @@ try StopFlag.watching(cancellation.flag, body)
     names.isDatabaseInUse = timeSeriesDatabase != nil || prefersTimeSeries
     names.isDatabase = { session.timeSeries?.hasDatabase($0) == true }
     names.isVariable = { session.globals.isDefined($0) || session.shared.value($0) != nil }
+    names.isSchema = { Lowerer(session: session).isSchema($0) }
+    names.isTable = { session.timeSeries?.hasTable($0, in: session) == true }
     return names
   }
 
   /// Registers a source text, for the locations of its errors.
   /// - Parameter linesBefore: how many lines of the file stand before the text.
   package func addSource(
-    _ text: String, name: String, linesBefore: Int = 0, legacy: LegacyRules = .current
+    _ text: String, name: String, linesBefore: Int = 0, legacy: LegacyRules = .current, reading: TextReading? = nil
   ) -> SourceText {
     scriptName = scriptName ?? name
-    let source = sources.add(text, name: name, linesBefore: linesBefore, isRemote: isRemote, legacy: legacy)
+    let source = sources.add(
+      text, name: name, linesBefore: linesBefore, isRemote: isRemote, legacy: legacy, reading: reading)
     if peer != nil, requestSources.count < 8 { requestSources.append(source) }
     return source
   }

@@ -17,6 +17,12 @@ extension Lexer {
         skipBlockComment()
       } else if next == UInt8(ascii: "-") && startsDashComment() || next == UInt8(ascii: "#") && startsShellLine() {
         skipLine()
+      } else if next == UInt8(ascii: "#") || next == UInt8(ascii: "\\"), skipShellMark() {
+        continue
+      } else if next == 0x0C, source.reading != .script {
+        trial?.differsFromScript = true
+        flags.insert(.blankBefore)
+        position += 1
       } else if next >= 0xC2, let length = wideBlankLength() {
         flags.insert(.blankBefore)
         position += length
@@ -26,7 +32,7 @@ extension Lexer {
     }
   }
 
-  private mutating func skipLine() {
+  mutating func skipLine() {
     while position < bytes.count, bytes[position] != UInt8(ascii: "\n") { position += 1 }
     flags.insert(.blankBefore)
   }
@@ -51,6 +57,11 @@ extension Lexer {
   /// and `(`. Elsewhere `a -- 1` stays `a - -1`, except in SQL.
   private mutating func startsDashComment() -> Bool {
     guard byte(1) == UInt8(ascii: "-") else { return false }
+    if trial != nil {
+      // Only after its table does a statement show whether it has the rules of scripts.
+      if !tokens.isEmpty, tokens[0].keyword != .select { trial?.differsFromScript = true }
+      return true
+    }
     let after = byte(2)
     let hasBlankAfter = isBlank(after) || after == UInt8(ascii: "\n") || position + 2 >= bytes.count
     if let sql {

@@ -11,7 +11,8 @@ extension Lexer {
       !flags.contains(.newlineBefore)
     else { return false }
     let beginsStatement = last.hasNewlineBefore || tokens.dropLast().last?.kind == .semicolon
-    guard last.kind == .shiftRight ? sql.kind != nil : beginsStatement && flags.contains(.blankBefore) else {
+    let isInSQL = sql.kind != nil || trial != nil
+    guard last.kind == .shiftRight ? isInSQL : beginsStatement && flags.contains(.blankBefore) else {
       return false
     }
     let path = bytes[position...].prefix { isNamePart($0) || "/.-~+@".utf8.contains($0) }

@@ -7,7 +7,8 @@ extension Lexer {
     position += 1
     var isClosed = skipToClosing(quote)
     // In a statement on time-series tables a doubled quote is one quote; elsewhere it begins the next string.
-    while isClosed, byte() == quote, sql?.isTimeSeries == true {
+    while isClosed, byte() == quote, trial != nil || sql?.isTimeSeries == true {
+      trial?.differsFromScript = true
       position += 1
       isClosed = skipToClosing(quote)
     }
@@ -63,7 +64,12 @@ extension Lexer {
   /// grammar: backquoted
   mutating func scanBackquote() {
     let start = position
-    if let closing = closingBackquote() {
+    var closing = closingBackquote()
+    if closing == nil, trial != nil {
+      closing = closingSeriesBackquote()
+      trial?.differsFromScript = true
+    }
+    if let closing {
       position = closing + 1
       append(.closedWord, from: start)
       return

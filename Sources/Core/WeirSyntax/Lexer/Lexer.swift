@@ -11,11 +11,15 @@ struct Lexer {
   var errors: [SyntaxError] = []
   /// The offsets of the `--` that are comments only if their statement is one on time-series tables.
   var tightComments: [UInt32] = []
-  var flags: Token.Flags = []
+  var flags: Token.Flags = [.newlineBefore, .blankBefore]
   /// Nil for a text of format 2, in which SQL statements have no rules of their own.
   var sql: SQLTracker?
   /// In such a file `--` opens a comment everywhere.
   let isSQLFile: Bool
+  /// Nil for a text that is only read as a script.
+  var seriesScope: SeriesScope?
+  /// Nil while the rules of scripts hold.
+  var trial: Trial?
 
   /// Splits `source` into tokens, the last one `.endOfText`, and collects errors. `isStopped` is asked now and then,
   /// and ends the text early with an error.
@@ -25,7 +29,7 @@ struct Lexer {
     source.bytes.withUnsafeBufferPointer { bytes in
       var lexer = Lexer(source: source, bytes: bytes, options)
       lexer.tokens.reserveCapacity(bytes.count / 4 + 8)
-      lexer.run(options.isStopped)
+      lexer.run(options)
       if options.takesParameters { lexer.tokens = ParameterMarker.mark(lexer.tokens, in: source) }
       return (lexer.tokens, lexer.tightComments, lexer.errors)
     }
@@ -34,27 +38,35 @@ struct Lexer {
   private init(source: SourceText, bytes: UnsafeBufferPointer<UInt8>, _ options: ParserOptions) {
     self.source = source
     self.bytes = bytes
-    isSQLFile = source.isSQLFile
+    isSQLFile = source.reading.hasShellLines
+    seriesScope = source.reading.triesSeriesSQL ? SeriesScope(options.timeSeries) : nil
     var names = options.timeSeries
     names.isDatabaseInUse = names.isDatabaseInUse || isSQLFile
     sql = options.legacy.lexesSQLAsScript ? nil : SQLTracker(names)
   }
 
-  private mutating func run(_ isStopped: (() -> Bool)?) {
-    flags = [.newlineBefore, .blankBefore]
-    while true {
+  mutating func run(_ options: ParserOptions, toSemicolon: Bool = false) {
+    while !toSemicolon || tokens.last?.kind != .semicolon {
       skipBlanks()
       guard position < bytes.count else { break }
+      if let scope = seriesScope, tokens.last?.kind ?? .semicolon == .semicolon, scope.braceDepth == 0 {
+        if options.isStopped?() == true {
+          report("interrupted", from: position)
+          break
+        }
+        if scanSeriesSQL(scope, options) { continue }
+      }
       if !scanPath() { scanToken() }
-      sql?.note(tokens, bytes, nextByte: position < bytes.count ? bytes[position] : 0)
+      if trial == nil { sql?.note(tokens, bytes, nextByte: position < bytes.count ? bytes[position] : 0) }
+      seriesScope?.noteScriptToken(of: self)
       if sql?.isTimeSeries == true { tokens[tokens.count - 1].flags.insert(.timeSeries) }
       flags = []
-      if tokens.count & 0xFFFF == 0, let isStopped, isStopped() {
+      if tokens.count & 0xFFFF == 0, options.isStopped?() == true {
         report("interrupted", from: position)
         break
       }
     }
-    append(.endOfText, from: bytes.count)
+    append(.endOfText, from: toSemicolon ? position : bytes.count)
   }
 
   /// The byte `distance` ahead; 0 behind the end, which begins no token.
@@ -99,6 +111,7 @@ struct Lexer {
     guard byte(1) == UInt8(ascii: "G"), let sql, !sql.isVariable("G") else { return false }
     let next = bytes[(position + 2)...].first { !isBlank($0) } ?? UInt8(ascii: ";")
     guard ";\r\n".utf8.contains(next) else { return false }
+    if trial != nil { return true }
     if sql.kind != nil { return sql.isTimeSeries && sql.kind != .storedDefinition }
     let first = tokens.indices.last { tokens[$0].hasNewlineBefore || $0 > 0 && tokens[$0 - 1].kind == .semicolon }
     return first.map { [.show, .describe, .desc].contains(tokens[$0].keyword) } ?? false
@@ -119,6 +132,10 @@ struct Lexer {
     let first = byte()
     if first < 128 {
       for sign in Punctuation.byFirstByte[Int(first)] where isNext(sign.rest) && !isLessThanNumber(sign.kind) {
+        if sign.kind == .joinSign, trial != nil {
+          trial?.differsFromScript = true
+          continue
+        }
         position += 1 + sign.rest.count
         append(sign.kind, from: start)
         return

@@ -177,7 +177,7 @@ struct SQLTracker {
     .union, .all, .case, .when, .then, .else,
   ]
 
-  private static let continuingWords = Parser.clauseWords.union(Parser.clauseCalls).union(Parser.clauseWordPairs.keys)
+  static let continuingWords = Parser.clauseWords.union(Parser.clauseCalls).union(Parser.clauseWordPairs.keys)
     .union(Parser.operatorWords).union(Parser.caseWords)
     .union([.not, .case, .start, .period, .trigger, .ignore, .fillHistory, .add, .modify, .rename, .except, .intersect])
 }

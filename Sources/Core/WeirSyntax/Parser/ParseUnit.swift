@@ -50,9 +50,13 @@ package func parseUnit(_ source: SourceText, options: ParserOptions) -> ParsedUn
   return parsed
 }
 
-/// The tokens of a text; the last one is `.endOfText`.
+/// The tokens of a text, for tools: each one that begins a line has `newlineBefore`. The last one is `.endOfText`.
 package func tokenize(_ source: SourceText, _ names: TimeSeriesNames) -> [Token] {
-  Lexer.tokenize(source, ParserOptions(names)).tokens
+  Lexer.tokenize(source, ParserOptions(names)).tokens.map { token in
+    var token = token
+    if token.flags.contains(.joinedLine) { token.flags.insert(.newlineBefore) }
+    return token
+  }
 }
 
 /// Parses a text with a single expression or query (`parseExpr`), optionally followed by `as` and a name.

@@ -25,6 +25,7 @@ extension Parser {
   /// grammar: userOption
   private mutating func parseUserOption() throws(SyntaxError) -> AccountStatement.Option {
     guard isAt(.identifier), !isAtStatementEnd else { throw expected("an option such as `pass 'password'`") }
+    try requireSQL(isSQLOption(current))
     let name = try parseIdentifier("an option")
     let token = current
     guard [.number, .singleQuoted, .doubleQuoted].contains(token.kind) else {

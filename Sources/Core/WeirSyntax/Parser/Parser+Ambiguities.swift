@@ -50,7 +50,8 @@ extension Parser {
 
   /// Sets the reading for the SQL statement that begins here. The caller restores the mode.
   mutating func beginSQL() -> SQLMark {
-    mode.reading = mode.isStored ? .timeSeries : readings[current.start] ?? .script
+    let assumed: SQLReading = current.flags.contains(.seriesSQL) ? .timeSeries : .script
+    mode.reading = mode.isStored ? .timeSeries : readings[current.start] ?? assumed
     mode.isTable = false
     defer { twoMinuses = nil }
     return SQLMark(start: current.start, placeCount: ambiguousPlaceCount, outerMinuses: twoMinuses)

@@ -38,6 +38,7 @@ extension Parser {
       all.append(try parseConstant())
     }
     guard maySubtract, readingOfAmbiguousPlace() == .timeSeries else {
+      try requireSQL(false)
       return Expression(.constants(all), span: span(from: start))
     }
     index = second

@@ -4,6 +4,7 @@ extension Parser {
   /// grammar: create
   mutating func parseCreate() throws(SyntaxError) -> Statement.Kind {
     let start = advance().start
+    let reading = storedReading
     let saved = mode
     enterQueryStatement()
     defer { mode = saved }
@@ -18,7 +19,10 @@ extension Parser {
       guard isAt(.table) else { throw expected("`table`") }
       return try parseCreateTable(.temporary)
     case .database: return .createDatabase(try parseCreateDatabase())
-    case .stream: return .createStream(try parseCreateStream(from: start))
+    case .stream:
+      var statement = try parseCreateStream(from: start)
+      statement.reading = reading
+      return .createStream(statement)
     case .snode: return .placeNode(try parseNodePlacement())
     case .catalog, .schema, .topic, .view, .index: return .createNamed(try parseCreateNamed())
     case .or where isNext(.replace):
@@ -150,11 +154,13 @@ extension Parser {
   ///
   /// grammar: createNamed
   private mutating func parseCreateNamed() throws(SyntaxError) -> CreateNamedStatement {
+    let reading = storedReading
     let kind = advance().keyword.rawValue
     beginStoredDefinition()
     let ifNotExists = takeIfNotExists()
     let name = try parseQualifiedName("a name")
     var statement = CreateNamedStatement(kind: kind, ifNotExists: ifNotExists, name: name)
+    statement.reading = reading
     if kind == "index", startsIndexedTag() {
       advance()
       let table = try parseQualifiedName("a table's name")

@@ -6,6 +6,7 @@ extension Parser {
     after left: Expression, _ level: OperatorLevel = .multiplicative
   ) throws(SyntaxError) -> Expression {
     let start = current.start
+    try requireSQL(Self.seriesOperators.contains(text(current).lowercased()))
     let isAt = text(current) == "at" && !isTemplate(1)
     var function = Expression(.name(try parseName()), span: span(from: start))
     if isAt {

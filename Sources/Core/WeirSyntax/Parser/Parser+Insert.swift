@@ -40,9 +40,10 @@ extension Parser {
 
   /// How many tokens the dotted name here takes.
   private func namePathEnd() -> Int? {
-    guard isName(current) || isAt(.closedWord) else { return nil }
+    func isPart(_ token: Token) -> Bool { isName(token) || token.kind == .closedWord || isTableString(token) }
+    guard isPart(current) else { return nil }
     var end = 1
-    while peek(end).kind == .dot, isName(peek(end + 1)) || peek(end + 1).kind == .closedWord { end += 2 }
+    while peek(end).kind == .dot, isPart(peek(end + 1)) { end += 2 }
     return end
   }
 
@@ -114,8 +115,29 @@ extension Parser {
     }
   }
 
+  private func isTableString(_ token: Token) -> Bool {
+    token.flags.contains(.seriesSQL) && (token.kind == .singleQuoted || token.kind == .doubleQuoted)
+  }
+
+  /// `'t'`, `'d.t'` or `d.'t'`: TDengine reads the text of a string as a name without quotes.
+  private mutating func parseTableString() throws(SyntaxError) -> Expression {
+    let name = try parseQualifiedName("a table's name")
+    let parts = name.parts.flatMap { part -> [Identifier] in
+      if source.bytes[Int(part.span.start)] == UInt8(ascii: "`") { return [part] }
+      return part.text.split(separator: ".", omittingEmptySubsequences: false).map {
+        Identifier(String($0), span: part.span)
+      }
+    }
+    guard parts.count < 3 else { throw SyntaxError("a table's name has a database at most before it", at: name.span) }
+    let quoted = Constant.string(StringLiteral(parts[0].text, style: .closedWord))
+    let first = Expression(parts[0].isQuoted ? .constant(quoted) : .name(Name(parts[0].text)), span: parts[0].span)
+    return parts.count == 1 ? first : Expression(.member(first, .name(parts[1])), span: name.span)
+  }
+
   /// A dotted name in front of columns, or any expression that gives a table.
   private mutating func parseInsertTable() throws(SyntaxError) -> Expression {
+    if isTableString(current) || peek(1).kind == .dot && isTableString(peek(2)) { return try parseTableString() }
+    let first = index
     guard let end = namePathEnd(), isColumnList(end) || startsSubquery(end), !isCallOfFunction(end) else {
       return try parseTableReference()
     }
@@ -124,6 +146,7 @@ extension Parser {
       let name = try parseIdentifier("a table's name")
       table = Expression(.member(table, .name(name)), span: span(from: table.span.start))
     }
+    try requireSQL(namesSeriesTable(from: first))
     return table
   }
 

@@ -39,11 +39,13 @@ extension Parser {
   ///
   /// grammar: qualifiedName
   mutating func parseQualifiedName(_ what: String) throws(SyntaxError) -> QualifiedName {
+    let first = index
     var parts = [try parseIdentifier(what)]
     while isAt(.dot), parts.count < 4 {
       advance()
       parts.append(try parseIdentifier(what))
     }
+    try requireSQL(parts.count > 2 || namesSeriesTable(from: first))
     return QualifiedName(parts: parts)
   }
 

@@ -4,6 +4,7 @@ extension Parser {
   /// grammar: partitionedBy
   mutating func parsePartitionedBy() throws(SyntaxError) -> [Expression] {
     guard take(.partitioned) else { return [] }
+    try requireSQL(false)
     try expect(.by)
     var result = [try parseExpression()]
     while isAt(.comma), !isAssignedOption(1) {
@@ -44,6 +45,7 @@ extension Parser {
   }
 
   private mutating func parseAssignedOption() throws(SyntaxError) -> Argument {
+    try requireSQL(false)
     let name = advance()
     advance()
     return Argument(keyword: Identifier(text(name), span: span(name)), value: try parseExpression())
@@ -59,6 +61,7 @@ extension Parser {
   }
 
   mutating func parseWordOption() throws(SyntaxError) -> Argument {
+    try requireSQL(isSQLOption(current))
     let word = advance()
     return Argument(keyword: Identifier(text(word), span: span(word)), value: try parseOptionValue())
   }

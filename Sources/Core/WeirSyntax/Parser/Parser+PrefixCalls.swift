@@ -100,6 +100,7 @@ extension Parser {
     if case .name(let name) = function.kind, name.text == "lambda", isUnknown(name.text) {
       throw SyntaxError("there is no `lambda` here", at: function.span, hint: "write `x -> …`")
     }
+    try requireSQL(false)
     var function = function
     if isAt(.subtract), case .name(var name) = function.kind, !name.isFunction, !options.legacy.ignoresAmbiguities {
       name.isCalledWithMinus = true

@@ -32,9 +32,10 @@ extension Parser {
   ///
   /// grammar: export
   mutating func parseExport(of query: Expression) -> Expression {
-    guard startsExport() else { return query }
+    guard startsExport(), case .select(var select) = query.kind else { return query }
     advance()
-    return parseFileCall("saveText", [query], from: query.span.start)
+    select.isExported = true
+    return parseFileCall("saveText", [Expression(.select(select), span: query.span)], from: query.span.start)
   }
 
   func startsKill() -> Bool {

@@ -52,7 +52,10 @@ extension Parser {
     {
       try parseShowPart(&statement)
     }
-    if identifierHere() != nil, !endsLine(current) { statement.names.append(try parseQualifiedName("a name")) }
+    if identifierHere() != nil, !endsLine(current) {
+      try requireSQL(statement.words.first == "create")
+      statement.names.append(try parseQualifiedName("a name"))
+    }
     return statement
   }
 
@@ -66,6 +69,7 @@ extension Parser {
     } else if take(.like) {
       statement.pattern = try parseExpression()
     } else {
+      try requireSQL(current.keyword != .none || isShowWord(current) || text(current).lowercased() == "privileges")
       statement.words.append(text(advance()).lowercased())
     }
   }

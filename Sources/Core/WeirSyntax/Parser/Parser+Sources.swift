@@ -126,8 +126,11 @@ extension Parser {
     defer { mode = saved }
     mode.isTable = true
     if !mode.isStored { mode.reading = nil }
-    if isAt(.closedWord) || isAt(.doubleQuoted) || isAt(.word) { return try parseQuotedTable() }
-    return try parsePostfix(try parsePrimary())
+    let first = index
+    let isQuoted = isAt(.closedWord) || isAt(.doubleQuoted) || isAt(.word)
+    let table = try isQuoted ? parseQuotedTable() : parsePostfix(try parsePrimary())
+    try requireSQL(namesSeriesTable(from: first))
+    return table
   }
 
   /// A single quoted word, so that constants in a row do not swallow what follows it.

@@ -40,6 +40,8 @@ struct Parser {
   var cuttingComment: UInt32?
   /// See `Ambiguity.Choices.readings`; empty when a text is first read.
   var readings: [UInt32: SQLReading] = [:]
+  /// Set while the parser accepts only SQL on time-series tables: see `requireSQL`.
+  var trialScope: SeriesScope?
 
   /// The context that decides how tokens are read.
   struct Mode {

@@ -42,6 +42,10 @@ package struct TimeSeriesNames: Sendable {
   package var isDatabase: @Sendable (String) -> Bool = { _ in false }
   /// A variable or shared table hides a time-series table of its name.
   package var isVariable: @Sendable (String) -> Bool = { _ in false }
+  /// A schema of the current catalog, whose tables are ordinary ones.
+  package var isSchema: @Sendable (String) -> Bool = { _ in false }
+  /// A table of the database in use.
+  package var isTable: @Sendable (String) -> Bool = { _ in false }
 
   /// For a text that is only looked at, or that names no table before a `use`.
   package static let withoutSession = TimeSeriesNames()

@@ -9,8 +9,14 @@ package final class SourceText: Sendable {
   private let linesBefore: Int
   /// The former meanings that the text keeps, if it is stored code.
   package let legacy: LegacyRules
+  package let reading: TextReading
 
-  package init(name: String, text: String, file: UInt32 = 0, linesBefore: Int = 0, legacy: LegacyRules = .current) {
+  /// - Parameter reading: nil to choose it by the name.
+  package init(
+    name: String, text: String, file: UInt32 = 0, linesBefore: Int = 0, legacy: LegacyRules = .current,
+    reading: TextReading? = nil
+  ) {
+    self.reading = reading ?? Self.reading(ofFile: name)
     self.legacy = legacy
     self.linesBefore = linesBefore
     self.name = name
@@ -22,6 +28,7 @@ package final class SourceText: Sendable {
   package init(name: String, bytes: [UInt8], file: UInt32 = 0) {
     linesBefore = 0
     legacy = .current
+    reading = Self.reading(ofFile: name)
     self.name = name
     self.bytes = bytes
     self.file = file
@@ -90,5 +97,9 @@ package final class SourceText: Sendable {
 
 extension SourceText {
   /// Whether it is a file of TDengine's SQL.
-  package var isSQLFile: Bool { name.lowercased().hasSuffix(".sql") }
+  package var isSQLFile: Bool { reading == .sqlFile }
+
+  private static func reading(ofFile name: String) -> TextReading {
+    name.lowercased().hasSuffix(".sql") ? .sqlFile : .script
+  }
 }

@@ -23,6 +23,10 @@ package struct Token: Sendable {
     package static let path = Flags(rawValue: 16)
     /// An identifier that is `?` or `$name`, and stands for a value: see `ParameterMarker`.
     package static let parameter = Flags(rawValue: 32)
+    /// The token was read by the rules of TDengine's SQL: see `Lexer.scanSeriesSQL`.
+    package static let seriesSQL = Flags(rawValue: 64)
+    /// A newline precedes this token, and counts as a blank.
+    package static let joinedLine = Flags(rawValue: 128)
   }
 
   package var hasNewlineBefore: Bool { flags.contains(.newlineBefore) }

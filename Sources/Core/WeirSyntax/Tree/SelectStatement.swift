@@ -3,6 +3,8 @@ package struct SelectStatement: Sendable {
   // What the clauses of every query have
   /// `exec`: a vector, scalar or matrix instead of a table.
   package var isExec = false
+  /// Whether `>> 'file'` follows it.
+  package var isExported = false
   /// `with n as (select …), …` before it.
   package var commonTables: [CommonTable] = []
   /// `[HINT_KEEPORDER]`, `[128]`: the words and numbers as written.

@@ -1,6 +1,8 @@
 /// `create stream [if not exists] s [options] into t [(columns)] [tags (…)] [subtable(e)] as select …`, or with `event`
 /// and without `options` the form in which the query does not say when it runs.
 package struct CreateStreamStatement: Sendable {
+  /// The rules by which its stored text is parsed again.
+  package var reading = TextReading.script
   package var ifNotExists: Bool
   package var name: Identifier
   /// The database before the name.

@@ -206,6 +206,8 @@ package struct CreateDatabaseStatement: Sendable {
 
 /// `create catalog c`, `create schema s`, `create view v as select …`.
 package struct CreateNamedStatement: Sendable {
+  /// The rules by which its stored text is parsed again.
+  package var reading = TextReading.script
   /// The word after `create`, in lower case.
   package var kind: String
   package var ifNotExists: Bool

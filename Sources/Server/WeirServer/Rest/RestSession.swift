@@ -80,7 +80,7 @@ final class RestSession: Sendable {
         try asJob(text, in: session) {
           let statement = Self.withoutFinalComma(text)
           guard try !SeriesSite.insertLiterals(statement, name: "statement", in: session) else { return }
-          try declared.recording { try session.run(statement, name: "statement") }
+          try declared.recording { try session.run(statement, name: "statement", reading: .request) }
         }
         guard let value = output.last else { return try encode(.update(session.matchedRowCount)) }
         return try encode(.rows(try Self.columns(of: value.cell, declared, in: session)))

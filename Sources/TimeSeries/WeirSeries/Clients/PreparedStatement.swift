@@ -26,7 +26,7 @@ package struct PreparedStatement {
     guard parameterCount <= Self.parametersMax else {
       throw KernelError.range("a statement has \(Self.parametersMax) parameters at most")
     }
-    let source = session.addSource(joined(with: Self.name), name: "statement")
+    let source = session.addSource(joined(with: Self.name), name: "statement", reading: .request)
     let parsed = parseUnit(source, options: session.parserOptions())
     if let error = parsed.diagnostics.first { throw ScriptError(error, at: .none) }
     guard parameterCount == 0 || !parsed.unit.statements.contains(where: Self.isDefinition) else {

@@ -67,6 +67,11 @@ extension JournalStatement {
     variables.first { $0.name == name + JournalStatement.settingMark }?.value.text(at: 0)
   }
 
+  static let readingName = "reading"
+
+  /// The rules by which the text was split into tokens; nil for those of a newer release.
+  var reading: TextReading? { TextReading(rawValue: setting(Self.readingName) ?? TextReading.script.rawValue) }
+
   mutating func keep(setting name: String, _ value: String) throws {
     variables.append((name + JournalStatement.settingMark, try JournalStatement.single(.string(value))))
   }

@@ -111,7 +111,7 @@ extension SeriesSite {
     _ body: (CapturedVariables) throws -> Cell
   ) throws -> Cell {
     guard hasHome else { return try body(variables) }
-    let kept = try definition(session.text(of: statement.span), variables, session).scriptVariables()
+    let kept = try definition(session.text(of: statement.span), .script, variables, session).scriptVariables()
     do { return try body(kept) } catch {
       throw SeriesSite.explained(error, missing: variables.keys.filter { kept[$0] == nil })
     }
@@ -127,11 +127,14 @@ extension SeriesSite {
   }
 
   /// The text of a stream or view, with everything that binding it needs.
-  func definition(_ text: String, _ variables: CapturedVariables, _ session: SessionContext) throws -> JournalStatement
-  {
-    JournalStatement(
+  func definition(
+    _ text: String, _ reading: TextReading, _ variables: CapturedVariables, _ session: SessionContext
+  ) throws -> JournalStatement {
+    var definition = JournalStatement(
       text: text, now: now, zone: zone(of: session).name, database: session.timeSeriesDatabase ?? "",
       variables: try JournalStatement.scriptValues(of: text, variables, in: session), rules: rules)
+    if reading != .script { try definition.keep(setting: JournalStatement.readingName, reading.rawValue) }
+    return definition
   }
 
   /// Makes a record as durable as the databases want it.

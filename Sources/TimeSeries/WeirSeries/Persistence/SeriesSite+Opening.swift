@@ -219,7 +219,7 @@ extension SeriesSite {
     _ recorded: JournalStatement, with results: BindingResults = BindingResults(),
     _ body: (StatementRun, Statement) throws -> Value
   ) throws -> Value {
-    guard recorded.rules <= JournalStatement.currentRules else {
+    guard recorded.rules <= JournalStatement.currentRules, let reading = recorded.reading else {
       throw KernelError(.io, "`\(Secrets.masked(recorded.text))` was stored by a newer Weir")
     }
     let session = SessionFactory(catalog: catalog).makeSession(at: site)
@@ -229,7 +229,7 @@ extension SeriesSite {
     let variables = try recorded.scriptVariables()
     var options = session.parserOptions(knowing: recorded.defineFunctions(in: session))
     options.legacy = legacy
-    let source = session.addSource(recorded.text, name: "journal")
+    let source = session.addSource(recorded.text, name: "journal", reading: reading)
     guard let statement = parseUnit(source, options: options).unit.statements.first else {
       throw KernelError.value("the stored statement cannot be read: \(Secrets.masked(recorded.text))")
     }

@@ -62,7 +62,7 @@ extension CreateStreamStatement {
 extension SeriesSite.LostStream {
   /// The database that its statement names or uses; nil if the name of the stream is one of the whole site.
   var database: String? {
-    let source = SourceText(name: "", text: definition.text)
+    let source = SourceText(name: "", text: definition.text, reading: definition.reading)
     let statement = parseUnit(source, options: ParserOptions(.withoutSession)).unit.statements.first
     guard case .createStream(let create)? = statement?.kind, create.event != nil else { return nil }
     return create.database?.seriesText ?? (definition.database.isEmpty ? nil : definition.database)

@@ -28,7 +28,8 @@ extension StatementRun {
       throw ScriptError(.name, "Topic already exists: \(name)", at: create.name.span)
     }
     let database = try scope(ofTopic: create).scope.database
-    let topic = SeriesTopic(name: name, database: database, definition: try site.definition(text, variables, session))
+    let definition = try site.definition(text, create.reading, variables, session)
+    let topic = SeriesTopic(name: name, database: database, definition: definition)
     try site.commit([.addTopic(topic)])
   }
 

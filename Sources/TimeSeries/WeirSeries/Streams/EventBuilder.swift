@@ -29,7 +29,7 @@ final class EventBuilder {
       try site.requireFree(target, for: plan.source, hasTrigger: true)
       try requireOthers(target)
     }
-    var definition = try site.definition(run.session.text(of: create.span), run.variables, run.session)
+    var definition = try site.definition(run.session.text(of: create.span), create.reading, run.variables, run.session)
     if plan.notice != nil { try format.store(in: &definition) }
     return SeriesStream(
       create.name.seriesText, definition, options(plan), plan.source, core, target, created: site.now)

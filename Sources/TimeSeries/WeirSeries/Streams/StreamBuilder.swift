@@ -63,7 +63,7 @@ struct StreamBuilder {
     target.findSecondKey(computation.keyPlaces)
     let streamSource = try StreamSource(source, used: computation.used)
     try site.requireFree(target, for: streamSource)
-    let definition = try site.definition(run.session.text(of: create.span), run.variables, run.session)
+    let definition = try site.definition(run.session.text(of: create.span), create.reading, run.variables, run.session)
     return SeriesStream(
       create.name.seriesText, definition, options, streamSource, computation.core, target, created: site.now)
   }
