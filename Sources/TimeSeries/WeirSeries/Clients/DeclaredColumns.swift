@@ -36,6 +36,9 @@ package final class DeclaredColumns {
 
   package init() {}
 
+  /// Whether the task answers a client on TDengine's port.
+  static var isRecording: Bool { ofTask.value != nil }
+
   /// Runs `body`, and records its queries.
   package func recording<Value>(_ body: () throws -> Value) rethrows -> Value { try Self.ofTask.withValue(self, body) }
 

@@ -80,22 +80,28 @@ package struct InformationSchema {
     let columns = [
       text("name"), time("create_time"), number("ntables"), text("precision"), number("vgroups"), number("replica"),
       text("status"), number("wal_level"), text("duration"), text("keep"), text("cachemodel"),
-      number("wal_fsync_period"),
+      number("wal_fsync_period"), text("strict"), number("minrows"), number("maxrows"), number("comp"),
     ]
+    // taosdump takes no null for these or for `keep`, so clients get TDengine's defaults and its longest `keep`.
+    let isForClient = DeclaredColumns.isRecording
+    let defaults: [Scalar] = [.text("on"), .integer(100), .integer(4096), .integer(2)].map { isForClient ? $0 : .null }
     let system = Self.names.sorted().map { name -> [Scalar] in
       let known: [Scalar] = [.text(name), .null, .integer(Int64(Self.tableNames(in: name).count)), .text("ms")]
-      return known + [.null, .null, .text("ready")] + [Scalar](repeating: .null, count: 5)
+      return known + [.null, .null, .text("ready")] + [Scalar](repeating: .null, count: 9)
     }
     let rows = site.databases.map { database -> [Scalar] in
       // TDengine has a `keep` for each of three tiers of storage.
-      let keep = database.retention.keepMilliseconds.map { [String](repeating: Retention.text($0), count: 3) }
-      return [
+      let longest: String? = isForClient ? "\(database.precision.keepDaysMax)d" : nil
+      let length: String? = database.retention.keepMilliseconds.map(Retention.text) ?? longest
+      let keep = length.map { [String](repeating: $0, count: 3) }
+      let own: [Scalar] = [
         .text(database.name), moment(database.created), .integer(Int64(database.tables.count)),
         .text(database.precision.rawValue), .integer(1), .integer(1), .text("ready"),
         .integer(database.syncDelay == nil ? 1 : 2), .text(Retention.text(database.retention.spanMilliseconds)),
         keep.map { .text($0.joined(separator: ",")) } ?? .null, .text("none"),
         database.syncDelay.map { .integer($0 / 1_000_000) } ?? .null,
       ]
+      return own + defaults
     }
     return (columns, system + rows)
   }

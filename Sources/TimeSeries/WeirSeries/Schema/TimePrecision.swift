@@ -20,6 +20,9 @@ package enum TimePrecision: String, Sendable, Comparable {
     left.ticksPerSecond < right.ticksPerSecond
   }
 
+  /// The longest `keep` that TDengine accepts.
+  package var keepDaysMax: Int { self == .nanoseconds ? 106_580 : 365_000 }
+
   var nanosecondsPerTick: Int64 { 1_000_000_000 / ticksPerSecond }
   var ticksPerDay: Int64 { 86_400 * ticksPerSecond }
 
