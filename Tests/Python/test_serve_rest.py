@@ -86,7 +86,9 @@ def test_errors_have_codes(server):
         0x2602: ["select w from d.t", "insert into d.t (ts, w) values (now, 1)"],
         0x2603: ["select * from d.u", "insert into d.u values (now, 1)", "describe d.u", "drop table d.u"],
         0x0388: ["use e", "select * from `e`.`t`", "create table e.t (ts timestamp, v int)", "drop database e"],
-        0xFFFF: ["create database d", "insert into d.t values (now, 'x')"],
+        0x0381: ["create database d"],
+        0x0216: ["insert into d.t values (now, 'x')"],
+        0xFFFF: ["throw 'x1'"],
     }
     for code, statements in codes.items():
         assert {text: server.sql(text)["code"] for text in statements} == dict.fromkeys(statements, code)

@@ -254,8 +254,8 @@ package final class SeriesSite: @unchecked Sendable {
     guard let name else {
       throw KernelError(
         .name,
-        "Database not specified or available: write `use` and the name of a time-series database before. For the tables of the script there are `schema(t)`, `objs()` and `v = select …`"
-      )
+        "Database not specified or available: write `use` and the name of a time-series database before. For the tables of the script there are `schema(t)`, `objs()` and `v = select …`",
+        rule: .databaseInUse)
     }
     guard let database = database(name) else { throw KernelError(missing: .database, "Database not exist: \(name)") }
     if !isRepeating { try database.requireReadable() }

@@ -16,6 +16,14 @@ package enum ErrorCause: Sendable, Equatable {
   case missingLibrary
   /// A time-series object does not exist. Clients get a code for each kind.
   case missing(Object)
+  /// A time-series object of that name exists already.
+  case existing(Object)
+  /// A time-series statement violates a rule for which clients know a code.
+  case violated(Rule)
+  /// A value is not of the type of its time-series column. The type has the number that clients know.
+  case unfitValue(typeCode: UInt8)
+  /// A number is outside the range of its time-series column.
+  case overflowingValue(typeCode: UInt8)
   /// No variable, function or module has the name.
   case unknownName
   /// A subquery names a column of the outer query, and has no row of it.
@@ -31,7 +39,17 @@ package enum ErrorCause: Sendable, Equatable {
   /// The setting `warningsAsErrors` has turned a warning into this error.
   case warning
 
-  package enum Object: Sendable { case database, table, column }
+  package enum Object: Sendable {
+    case database, table, superTable, column, tag, stream, topic, view, user, function
+  }
+
+  /// The requirements of time-series definitions, writes and queries.
+  package enum Rule: Sendable {
+    case databaseInUse, databaseOption, nameLength, distinctColumns, firstColumn, columnCount, tagCount, typeName
+    case typeLength, jsonColumn, singleJSONTag, keyPosition, keyType, alteration, keptTimestamp, keptColumn
+    case longerType, unusedByStreams, ownSuperTable, rowSyntax, timestampColumn, timestampValue, timeRange
+    case valueLength, deleteCondition, unambiguousColumn, singleGroup, windowAggregate
+  }
 }
 
 /// An error that can have a cause.

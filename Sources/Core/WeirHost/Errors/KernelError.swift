@@ -35,6 +35,12 @@ package struct KernelError: CausedError, Sendable {
     self.init(.name, text, hint: hint, cause: .missing(missing))
   }
 
+  @inline(never)
+  package init(existing: ErrorCause.Object, _ text: String) { self.init(.name, text, cause: .existing(existing)) }
+
+  @inline(never)
+  package init(_ kind: Kind, _ text: String, rule: ErrorCause.Rule) { self.init(kind, text, cause: .violated(rule)) }
+
   package static func type(_ text: String) -> KernelError { KernelError(.type, text) }
   package static func operation(_ text: String) -> KernelError { KernelError(.operation, text) }
   package static func shape(_ text: String) -> KernelError { KernelError(.shape, text) }

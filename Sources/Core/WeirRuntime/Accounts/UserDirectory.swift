@@ -122,7 +122,7 @@ package final class UserDirectory: Sendable {
   }
 
   private static func unknownUser(_ name: String) -> KernelError {
-    KernelError(.name, "The user [\(name)] does not exist.")
+    KernelError(missing: .user, "The user [\(name)] does not exist.")
   }
 
   // MARK: Users and groups
@@ -153,7 +153,7 @@ package final class UserDirectory: Sendable {
     try change { state in
       let stored = isStartScript && state.undeclaredUsers.contains(name) ? state.accounts.users[name] : nil
       guard stored != nil || state.accounts.users[name] == nil, name != Self.administrator, !isFixed(name) else {
-        throw KernelError(.name, "The user [\(name)] already exists.")
+        throw KernelError(existing: .user, "The user [\(name)] already exists.")
       }
       for group in groups { try Self.require(group, in: state) }
       var account = stored ?? Account(created: host.clock.wallNanoseconds())

@@ -112,7 +112,7 @@ final class RestSession: Sendable {
   ) throws -> Int {
     try remote.perform { session in
       guard let database = database ?? session.timeSeriesDatabase else {
-        throw KernelError(missing: .database, "Database not specified")
+        throw KernelError(.name, "Database not specified", rule: .databaseInUse)
       }
       var batch = try parse(bytes, as: format, now: session.host.clock.wallNanoseconds())
       batch.tableNameKey = tableNameKey.isEmpty ? nil : tableNameKey
@@ -169,19 +169,13 @@ final class RestSession: Sendable {
     // A first word that nothing defines begins no statement.
     let start = source?.bytes.firstIndex { $0 > UInt8(ascii: " ") }
     let isUnknown = error is UnitErrors && errors.contains { $0.kind == .name && Int($0.span.start) == start }
-    let code =
-      switch errors[0].cause {
-      case .missing(.database): RestFailure.noDatabase
-      case .missing(.table): RestFailure.noTable
-      case .missing(.column): RestFailure.noColumn
-      case .noPrivilege: RestFailure.noPrivilege
-      default: errors[0].kind == .syntax || isUnknown ? RestFailure.syntax : RestFailure.other
-      }
     let position = source.map { $0.position(of: errors[0].span.start) }.map {
       " (line \($0.line), column \($0.column))"
     }
-    let kind = code == RestFailure.syntax ? "syntax error: " : ""
-    return RestFailure(code: code, kind + errors[0].description + (position ?? ""))
+    let explanation = errors[0].description + (position ?? "")
+    if let failure = errors[0].cause.flatMap({ RestFailure($0, explanation) }) { return failure }
+    guard errors[0].kind == .syntax || isUnknown else { return RestFailure(explanation) }
+    return RestFailure(code: RestFailure.syntax, "syntax error: " + explanation)
   }
 }
 

@@ -202,7 +202,7 @@ package struct RestFailure: Error {
   package let code: Int
   package let message: String
 
-  package static let (syntax, noColumn, noTable, noDatabase, other) = (0x2600, 0x2602, 0x2603, 0x0388, 0xFFFF)
+  package static let (syntax, other) = (0x2600, 0xFFFF)
   package static let noPrivilege = 0x2644
   package static let authentication = RestFailure(code: 0x0357, "Authentication failure")
   package static let noCredentials = RestFailure(code: 0x1105, "no auth info input")

@@ -118,7 +118,7 @@ package final class PreparedInsert {
       let column = isTag ? tags[index] : columns[index]
       guard let value else { throw KernelError.arguments("`\(column.name)` gets no value") }
       guard !(isTag ? layout.tags : layout.columns).contains(where: { $0.index == index }) else {
-        throw KernelError(.name, "a column is named twice")
+        throw KernelError(.name, "a column is named twice", rule: .rowSyntax)
       }
       let isBound = PreparedStatement.isParameter(value.seriesName)
       if isBound { layout.fields.append(ParameterField(column, isTag ? .tag : .column, precision)) }
@@ -129,7 +129,7 @@ package final class PreparedInsert {
     if let clause = target.subtable, family != nil {
       let names = clause.tagNames.isEmpty ? tags.map(\.name) : clause.tagNames.map(\.seriesText)
       guard names.count == clause.tagValues.count else {
-        throw KernelError.arguments("\(names.count) tags get \(clause.tagValues.count) values")
+        throw KernelError(.arguments, "\(names.count) tags get \(clause.tagValues.count) values", rule: .tagCount)
       }
       for (name, value) in zip(names, clause.tagValues) {
         guard let index = tags.index(of: name) else { throw KernelError.noColumn(name, among: tags.map(\.name)) }
@@ -138,7 +138,7 @@ package final class PreparedInsert {
     }
     let names = target.columns.isEmpty ? columns.map(\.name) : target.columns.map(\.seriesText)
     guard names.count == values.count else {
-      throw KernelError.shape("a row of \(values.count) values for \(names.count) columns")
+      throw KernelError(.shape, "a row of \(values.count) values for \(names.count) columns", rule: .columnCount)
     }
     for (position, name) in names.enumerated() {
       if position == nameIndex {

@@ -15,7 +15,7 @@ enum SeriesFunctions {
       if AggregateFunction.names.contains(name) || SequenceFunction.names.contains(name) {
         throw KernelError.value("`\(name)` looks at several rows, and has no place here")
       }
-      throw KernelError(.name, "there is no function `\(name)` for time-series tables")
+      throw KernelError(missing: .function, "there is no function `\(name)` for time-series tables")
     }
     guard function.counts.contains(arguments.count) else {
       throw KernelError.arguments("`\(name)` does not take \(arguments.count) argument(s)")

@@ -99,7 +99,8 @@ extension QueryBinding {
           at: part.written.span,
           hint: isMixed
             ? "to get a result for each row, write `over ()` after the aggregate, as in `v - avg(v) over ()`"
-            : "add it to `partition by` or `group by`, or choose one value with `first(\(text))`")
+            : "add it to `partition by` or `group by`, or choose one value with `first(\(text))`",
+          cause: .violated(.singleGroup))
         let input = scope.inputs.add(overRows(part.bound, reading: item.values, scope))
         let labelsRow =
           isMixed

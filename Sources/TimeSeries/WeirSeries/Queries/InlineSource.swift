@@ -59,12 +59,14 @@ struct InlineSource {
 
   private mutating func append(_ row: [Expression?]) throws {
     guard row.count == columns.count else {
-      throw KernelError.shape("a row of \(row.count) values for \(columns.count) columns")
+      throw KernelError(.shape, "a row of \(row.count) values for \(columns.count) columns", rule: .columnCount)
     }
     let reader = ValueReader(context)
     for (index, column) in columns.enumerated() {
       let value = try reader.value(row[index], for: column)
-      guard index > 0 || !value.isNull else { throw KernelError.value("a row needs a timestamp") }
+      guard index > 0 || !value.isNull else {
+        throw KernelError(.value, "a row needs a timestamp", rule: .timestampValue)
+      }
       try column.type.append(value, to: &stored[index], context.clock.precision)
     }
   }
@@ -79,7 +81,9 @@ struct InlineSource {
     }
     let width = (positions.max() ?? 0) + 1
     try file.forEachRow { cells in
-      guard cells.count >= width else { throw KernelError.shape("a row of \(cells.count) values for \(width) columns") }
+      guard cells.count >= width else {
+        throw KernelError(.shape, "a row of \(cells.count) values for \(width) columns", rule: .columnCount)
+      }
       try append(zip(positions, columns).map { ValueFile.value(cells[$0], for: $1) })
     }
   }

@@ -14,7 +14,7 @@ extension QueryBinding {
     let (bound, bareColumns) = try windowItems(scope, hidden)
     let items = givingValuesToTags(bound)
     guard statement.window == nil || scope.hasAggregates || !readsRows(items, scope) else {
-      throw KernelError.value("a query over windows needs an aggregate among its items")
+      throw KernelError(.value, "a query over windows needs an aggregate among its items", rule: .windowAggregate)
     }
     let constants = constants(among: bareColumns, scope)
     let pool = TextPool()

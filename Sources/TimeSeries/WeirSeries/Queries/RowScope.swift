@@ -59,7 +59,8 @@ final class RowScope: ExpressionScope {
     }
     if let index = found.first {
       guard table != nil || found.allSatisfy({ source.columns[$0].table == source.columns[index].table }) else {
-        throw KernelError(.name, "several tables have a column `\(wanted)`: write its table before it")
+        throw KernelError(
+          .name, "several tables have a column `\(wanted)`: write its table before it", rule: .unambiguousColumn)
       }
       return use(index)
     }

@@ -212,7 +212,7 @@ final class WindowScope: ExpressionScope {
     }
     let isCountOfAll = first.isStar || (name == "count" && first.isConstantValue)
     guard let function = try AggregateFunction(name, parameters: parameters, isStar: isCountOfAll) else {
-      throw KernelError(.name, "there is no aggregate `\(name)`")
+      throw KernelError(missing: .function, "there is no aggregate `\(name)`")
     }
     // All rows are counted by any input.
     if isCountOfAll, inputs.expressions.isEmpty { _ = try self.input(.integer(1, at: .none)) }

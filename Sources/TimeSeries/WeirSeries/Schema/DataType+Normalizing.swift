@@ -50,7 +50,8 @@ extension DataType {
       throw KernelError.value("`\(text)` has no bytes: two hexadecimal digits stand for each")
     }
     guard digits.utf8.count / 2 <= length else {
-      throw KernelError.value("\(digits.utf8.count / 2) bytes are more than \(declaration) can hold")
+      throw KernelError(
+        .value, "\(digits.utf8.count / 2) bytes are more than \(declaration) can hold", rule: .valueLength)
     }
     return "\\x" + digits
   }

@@ -113,7 +113,7 @@ extension DataType {
       return
     }
     guard let length = Int(written), length >= 1, length <= DataType.lengthMax else {
-      throw KernelError.range("a text has 1 to \(DataType.lengthMax) letters, not \(written)")
+      throw KernelError(.range, "a text has 1 to \(DataType.lengthMax) letters, not \(written)", rule: .typeLength)
     }
     self.length = length
   }
@@ -135,7 +135,8 @@ extension DataType {
   }
 
   private static func unknown(_ name: TypeName) -> KernelError {
-    .type("there is no type `\(name.words.joined(separator: " "))` in a time-series database")
+    KernelError(
+      .type, "there is no type `\(name.words.joined(separator: " "))` in a time-series database", rule: .typeName)
   }
 
   /// As `describe` shows it, without the length.

@@ -37,7 +37,7 @@ struct BulkInsert {
     _ rows: TableSnapshot, _ names: [String], _ columns: [SeriesColumn], _ precision: TimePrecision
   ) throws -> NewRows {
     guard names.count == rows.columns.count else {
-      throw KernelError.shape("\(rows.columns.count) columns for \(names.count) of the table")
+      throw KernelError(.shape, "\(rows.columns.count) columns for \(names.count) of the table", rule: .columnCount)
     }
     var given: [Int: Vector] = [:]
     for (name, values) in zip(names, rows.columns) {
@@ -78,7 +78,7 @@ struct BulkInsert {
         continue
       }
       guard family.database.table(name) == nil else {
-        throw KernelError(.name, "`\(name)` is no child of \(family.name)")
+        throw KernelError(.name, "`\(name)` is no child of \(family.name)", rule: .ownSuperTable)
       }
       try family.database.requireNew(name)
       firstRows.append(row)
@@ -103,7 +103,9 @@ extension NewRows {
   /// - Parameter given: stored values, by the index of their column.
   /// - Throws: `.value` or `.range` for a row without a valid timestamp.
   init(_ given: [Int: Vector], of columns: [SeriesColumn], count: Int, _ precision: TimePrecision) throws {
-    guard let times = given[0], !times.hasNull else { throw KernelError.value("a row needs a timestamp") }
+    guard let times = given[0], !times.hasNull else {
+      throw KernelError(.value, "a row needs a timestamp", rule: .timestampValue)
+    }
     let ticks = times.pointer(Int64.self)
     guard !(0..<times.count).contains(where: { ticks[$0] < 0 }) else { throw KernelError.timeOutOfRange }
     let vectors = try columns.indices.map { try given[$0] ?? columns[$0].type.storage(precision).nulls(count: count) }

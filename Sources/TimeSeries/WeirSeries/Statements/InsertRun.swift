@@ -220,7 +220,7 @@ final class InsertRun {
     let earlier = created[ObjectIdentifier(family.database), default: [:]]
       .updateValue((family, child), forKey: child.name)
     guard let earlier, earlier.family !== family, conflict == nil else { return }
-    conflict = KernelError(.name, "`\(child.name)` is no child of \(family.name)")
+    conflict = KernelError(.name, "`\(child.name)` is no child of \(family.name)", rule: .ownSuperTable)
   }
 
   /// The last draft of a store if it takes such rows, else a new one. So the rows of a store keep their order, and
@@ -251,7 +251,9 @@ final class InsertRun {
     let namePosition = namesChildren ? position(ofTableNameIn: names) : nil
     let tags = namesChildren ? target.tags : []
     let stored = names.indices.filter { $0 != namePosition && tags.index(of: names[$0]) == nil }
-    guard !stored.isEmpty else { throw KernelError.shape("a row of 0 values for \(columns.count) columns") }
+    guard !stored.isEmpty else {
+      throw KernelError(.shape, "a row of 0 values for \(columns.count) columns", rule: .columnCount)
+    }
     let slots = try stored.map { position -> (position: Int, column: Int) in
       let name = names[position]
       guard let column = columns.index(of: name) else {
@@ -259,8 +261,12 @@ final class InsertRun {
       }
       return (position, column)
     }
-    guard Set(slots.map(\.column)).count == slots.count else { throw KernelError(.name, "a column is named twice") }
-    guard slots.contains(where: { $0.column == 0 }) else { throw KernelError.value("a row needs a timestamp") }
+    guard Set(slots.map(\.column)).count == slots.count else {
+      throw KernelError(.name, "a column is named twice", rule: .rowSyntax)
+    }
+    guard slots.contains(where: { $0.column == 0 }) else {
+      throw KernelError(.value, "a row needs a timestamp", rule: .timestampColumn)
+    }
     return slots
   }
 
@@ -271,7 +277,8 @@ final class InsertRun {
   /// `insert into s (tbname, tag, ts, c) values ('t1', …)`
   private func addNamedRows(_ rows: Range<Int>, _ target: InsertValues.Target, to family: SuperTable) throws {
     guard let position = Self.position(ofTableNameIn: target.columns) else {
-      throw KernelError.value("a super table has no rows of its own: name a child, or give `tbname` with each row")
+      throw KernelError(
+        .value, "a super table has no rows of its own: name a child, or give `tbname` with each row", rule: .rowSyntax)
     }
     let reader = ValueReader(owner.context(family.database.precision))
     let nameColumn = SeriesColumn(name: SeriesSource.tableName, type: .text)
@@ -289,7 +296,9 @@ final class InsertRun {
       }
       var tags = [Scalar](repeating: .null, count: family.tags.count)
       do {
-        guard known == nil else { throw KernelError(.name, "`\(name)` is no child of \(family.name)") }
+        guard known == nil else {
+          throw KernelError(.name, "`\(name)` is no child of \(family.name)", rule: .ownSuperTable)
+        }
         for case (let index, let tag?) in tagIndices.enumerated() {
           tags[tag] = try value(at: first + index, for: family.tags[tag], reader)
         }
@@ -354,7 +363,9 @@ final class InsertRun {
       for (position, column) in draft.slots {
         let read = try value(at: first + position, for: columns[column], draft.reader, isCell: isOfFile)
         if column == 0 {
-          guard case .integer(let tick) = read else { throw KernelError.value("a row needs a timestamp") }
+          guard case .integer(let tick) = read else {
+            throw KernelError(.value, "a row needs a timestamp", rule: .timestampValue)
+          }
           // Only the key begins with 1970.
           guard tick >= 0 else {
             throw ScriptError(KernelError.timeOutOfRange, at: written.expression(first + position)?.span ?? run.span)
@@ -369,7 +380,9 @@ final class InsertRun {
   /// - Throws: `.shape` unless the row has `width` values.
   private func firstValue(of row: Int, width: Int) throws -> Int {
     let count = written.rowStarts[row + 1] - written.rowStarts[row]
-    guard count == width else { throw KernelError.shape("a row of \(count) values for \(width) columns") }
+    guard count == width else {
+      throw KernelError(.shape, "a row of \(count) values for \(width) columns", rule: .columnCount)
+    }
     return written.rowStarts[row]
   }
 

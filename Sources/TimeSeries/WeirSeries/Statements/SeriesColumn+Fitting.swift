@@ -126,12 +126,19 @@ extension SeriesColumn {
     return result
   }
 
-  private func mismatch(_ text: String?) -> KernelError { .type("`\(text ?? "")` is no \(type.name) for `\(name)`") }
+  private func mismatch(_ text: String?) -> KernelError {
+    KernelError(
+      .type, "`\(text ?? "")` is no \(type.name) for `\(name)`", cause: .unfitValue(typeCode: UInt8(type.clientCode)))
+  }
 
-  private var tooLong: KernelError { .value("a text is longer than `\(name)` can hold: \(type.declaration)") }
+  private var tooLong: KernelError {
+    KernelError(.value, "a text is longer than `\(name)` can hold: \(type.declaration)", rule: .valueLength)
+  }
 
   private var outOfRange: KernelError {
-    .range("a number is out of the range of `\(name)`, which is \(type.name)")
+    KernelError(
+      .range, "a number is out of the range of `\(name)`, which is \(type.name)",
+      cause: .overflowingValue(typeCode: UInt8(type.clientCode)))
   }
 
   /// - Throws: `.type` where a value gets lost.

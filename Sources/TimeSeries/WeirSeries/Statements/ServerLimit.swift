@@ -1,3 +1,4 @@
+import WeirHost
 import WeirRuntime
 import WeirSyntax
 
@@ -15,7 +16,20 @@ package struct ServerLimit: Sendable {
   }
 
   package func refusal(at span: SourceSpan) -> ScriptError {
-    ScriptError(.unsupported, "TDengine refuses this (rule \(name)): \(text)", at: span)
+    ScriptError(.unsupported, "TDengine refuses this (rule \(name)): \(text)", at: span, cause: cause)
+  }
+
+  private var cause: ErrorCause? {
+    switch name {
+    case "expired-row": .violated(.timeRange)
+    case "ungrouped-column": .violated(.singleGroup)
+    case "ambiguous-column": .violated(.unambiguousColumn)
+    case "keep", "database-option": .violated(.databaseOption)
+    case "name-length", "name-letters": .violated(.nameLength)
+    case "super-table-change", "stable-word": .violated(.alteration)
+    case "json-tag": .violated(.singleJSONTag)
+    default: nil
+    }
   }
 
   package static let equalTimestamps = Self(

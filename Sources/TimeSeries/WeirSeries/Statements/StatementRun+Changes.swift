@@ -26,7 +26,8 @@ extension StatementRun {
         try site.commit(try changes(change, of: found.altered).map { .alter(SeriesPath(table), $0) })
       case (.family(let family), _):
         try site.commit(try changes(change, of: family).map { .alter(SeriesPath(family), $0) })
-      default: throw KernelError.unsupported("the columns of a child table are those of its super table")
+      default: throw KernelError(
+        .unsupported, "the columns of a child table are those of its super table", rule: .alteration)
       }
     }
   }
@@ -43,11 +44,13 @@ extension StatementRun {
       if let store = found.ownStore, case .dropColumns = change,
         let stream = site.network.streams.first(where: { $0.writes(to: store) && !($0.core is EventStreamCore) })
       {
-        throw KernelError.value("Stream must be dropped first: `\(stream.name)` writes to \(alter.table.last.text)")
+        throw KernelError(
+          .value, "Stream must be dropped first: `\(stream.name)` writes to \(alter.table.last.text)", rule: .unusedByStreams)
       }
       for name in names {
         if let stream = site.network.streams.first(where: { $0.reads(name.seriesText, of: found) }) {
-          throw KernelError.value("Stream must be dropped first: `\(stream.name)` reads `\(name.text)`")
+          throw KernelError(
+            .value, "Stream must be dropped first: `\(stream.name)` reads `\(name.text)`", rule: .unusedByStreams)
         }
       }
     }
@@ -61,7 +64,9 @@ extension StatementRun {
       do {
         let found = try site.tableOrFamily(name, in: session, for: .describe)
         guard found.isVirtual || !alter.isVirtual else { throw Self.notVirtual(name) }
-        guard case .table(let table) = found else { throw KernelError.unsupported("tags are set for one child table") }
+        guard case .table(let table) = found else {
+          throw KernelError(.unsupported, "tags are set for one child table", rule: .alteration)
+        }
         guard seen.insert(ObjectIdentifier(table)).inserted else { throw KernelError(.name, "a table is named twice") }
         effects += try virtualEffects(of: .setTags(settings), on: found) ?? tagEffects(settings, of: table)
       } catch { throw ScriptError(error, at: name.span) }
@@ -70,11 +75,11 @@ extension StatementRun {
   }
 
   private func tagEffects(_ settings: [UpdateStatement.Setting], of table: SeriesTable) throws -> [SeriesEffect] {
-    guard let family = table.family else { throw KernelError.value("a normal table has no tags") }
+    guard let family = table.family else { throw KernelError(.value, "a normal table has no tags", rule: .alteration) }
     let reader = ValueReader(context(table.database.precision))
     let values = try settings.map { setting in
       guard let name = setting.column.seriesName, let tag = family.tags.index(of: name) else {
-        throw ScriptError(missing: .column, "there is no such tag", at: setting.column.span)
+        throw ScriptError(missing: .tag, "there is no such tag", at: setting.column.span)
       }
       return (tag, try reader.value(setting.value, for: family.tags[tag]))
     }
@@ -95,7 +100,8 @@ extension StatementRun {
         names.map { name in
           let place = try self.place(name, in: table.columns)
           guard place > (table.hasSecondKey ? 1 : 0), table.columns.count - names.count > 1 else {
-            throw KernelError.value("`\(name.text)` cannot be dropped")
+            throw KernelError(
+              .value, "`\(name.text)` cannot be dropped", rule: place == 0 ? .keptTimestamp : .keptColumn)
           }
           return place
         })
@@ -105,7 +111,9 @@ extension StatementRun {
     case .renameColumn(let old, let new): return [try renamed(old, to: new, in: table, isTag: false)]
     case .modifyColumn(let definition): return [try lengthened(definition, in: table.columns, isTag: false)]
     default:
-      guard let family = table as? SuperTable else { throw KernelError.value("a normal table has no tags") }
+      guard let family = table as? SuperTable else {
+        throw KernelError(.value, "a normal table has no tags", rule: .alteration)
+      }
       return try tagChanges(change, of: family)
     }
   }
@@ -117,16 +125,16 @@ extension StatementRun {
       guard
         legacy.acceptsAnyJSONTag || !(family.tags + changes.map(\.column)).contains(where: { $0.type.kind == .json })
       else {
-        throw KernelError.value("a JSON tag is the only tag of its super table")
+        throw KernelError(.value, "a JSON tag is the only tag of its super table", rule: .singleJSONTag)
       }
       return changes
     case .dropTag(let name):
-      let place = try self.place(name, in: family.tags)
-      guard family.tags.count > 1 else { throw KernelError.value("a super table has tags") }
+      let place = try self.place(name, in: family.tags, isTag: true)
+      guard family.tags.count > 1 else { throw KernelError(.value, "a super table has tags", rule: .alteration) }
       return [SchemaChange(operation: .drop, isTag: true, index: place, column: family.tags[place])]
     case .renameTag(let old, let new): return [try renamed(old, to: new, in: family, isTag: true)]
     case .modifyTag(let definition): return [try lengthened(definition, in: family.tags, isTag: true)]
-    default: throw KernelError.unsupported("tags are set for one child table")
+    default: throw KernelError(.unsupported, "tags are set for one child table", rule: .alteration)
     }
   }
 
@@ -134,7 +142,7 @@ extension StatementRun {
     _ definitions: [ColumnDefinition], to table: any AlteredTable, isTag: Bool
   ) throws -> [SchemaChange] {
     let columns = try self.columns(definitions)
-    try requireDifferent(table.columns + table.tags + columns)
+    try requireDifferent(table.columns + table.tags + columns, in: table as? SuperTable)
     return zip((isTag ? table.tags : table.columns).count..., columns).map {
       SchemaChange(operation: .add, isTag: isTag, index: $0, column: $1)
     }
@@ -143,9 +151,10 @@ extension StatementRun {
   private func renamed(
     _ old: Identifier, to new: Identifier, in table: any AlteredTable, isTag: Bool
   ) throws -> SchemaChange {
-    try requireDifferent(table.columns + table.tags + [SeriesColumn(name: new.seriesText, type: .int)])
+    try requireDifferent(
+      table.columns + table.tags + [SeriesColumn(name: new.seriesText, type: .int)], in: table as? SuperTable)
     let columns = isTag ? table.tags : table.columns
-    let place = try place(old, in: columns)
+    let place = try place(old, in: columns, isTag: isTag)
     let column = SeriesColumn(name: new.seriesText, type: columns[place].type)
     return SchemaChange(operation: .rename, isTag: isTag, index: place, column: column)
   }
@@ -153,14 +162,14 @@ extension StatementRun {
   private func lengthened(
     _ definition: ColumnDefinition, in columns: [SeriesColumn], isTag: Bool
   ) throws -> SchemaChange {
-    let place = try place(definition.name, in: columns)
+    let place = try place(definition.name, in: columns, isTag: isTag)
     let column = SeriesColumn(name: columns[place].name, type: try longer(definition, than: columns[place]))
     return SchemaChange(operation: .changeType, isTag: isTag, index: place, column: column)
   }
 
-  func place(_ name: Identifier, in columns: [SeriesColumn]) throws -> Int {
+  func place(_ name: Identifier, in columns: [SeriesColumn], isTag: Bool = false) throws -> Int {
     guard let place = columns.index(of: name) else {
-      throw ScriptError(missing: .column, "there is no column `\(name.text)`", at: name.span)
+      throw ScriptError(missing: isTag ? .tag : .column, "there is no column `\(name.text)`", at: name.span)
     }
     return place
   }
@@ -169,7 +178,7 @@ extension StatementRun {
   private func longer(_ definition: ColumnDefinition, than old: SeriesColumn) throws -> DataType {
     let type = try DataType(definition.type)
     guard type.kind == old.type.kind, type.length > old.type.length else {
-      throw KernelError.type("`\(old.name)` can only become a longer text")
+      throw KernelError(.type, "`\(old.name)` can only become a longer text", rule: .longerType)
     }
     return type
   }

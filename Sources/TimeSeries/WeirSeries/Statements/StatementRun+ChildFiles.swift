@@ -19,7 +19,7 @@ extension StatementRun {
     if family.options.isVirtual { throw KernelError.virtualTable(family.name, "gets children by `create vtable`") }
     let tags = try fields.indices.filter { $0 != namePosition }.map { position in
       guard let index = family.tags.index(of: fields[position]) else {
-        throw ScriptError(missing: .column, "there is no tag `\(fields[position].text)`", at: fields[position].span)
+        throw ScriptError(missing: .tag, "there is no tag `\(fields[position].text)`", at: fields[position].span)
       }
       return (position: position, index: index)
     }
@@ -33,7 +33,7 @@ extension StatementRun {
     try ValueFile(path, session, delimiter: ",", hasHeader: false).forEachRow { cells in
       defer { isFirst = false }
       guard cells.count == fields.count else {
-        throw KernelError.shape("a row of \(cells.count) values for \(fields.count) columns")
+        throw KernelError(.shape, "a row of \(cells.count) values for \(fields.count) columns", rule: .columnCount)
       }
       guard case .text(let name) = try reader.value(cells[namePosition], for: nameColumn), !name.isEmpty else {
         throw KernelError.value("`tbname` is the name of a child table")
@@ -42,7 +42,7 @@ extension StatementRun {
       if isFirst, name.lowercased() == SeriesSource.tableName { return }
       let isNew = names.insert(name).inserted
       if create.ifNotExists, !isNew || database.hasTable(name) { return }
-      guard isNew else { throw KernelError(.name, "Table already exists: \(name)") }
+      guard isNew else { throw KernelError(existing: .table, "Table already exists: \(name)") }
       try database.requireNew(name)
       var values = [Scalar](repeating: .null, count: family.tags.count)
       for tag in tags {

@@ -163,7 +163,8 @@ private final class DeletionScope: ExpressionScope {
     let isTime = wanted == "_rowts" || wanted == "_c0"
     guard let index = isTime ? 0 : source.columns.firstIndex(where: { $0.name == wanted }) else { return nil }
     guard index == 0 || index >= source.valueCount else {
-      throw KernelError.value("rows are deleted by their time and by tags, not by `\(wanted)`")
+      throw KernelError(
+        .value, "rows are deleted by their time and by tags, not by `\(wanted)`", rule: .deleteCondition)
     }
     named.insert(index)
     return .column(index, source.columns[index].type)

@@ -37,16 +37,21 @@ extension StatementRun {
       do {
         let one = try site.tableOrFamily(name, in: session, for: .drop)
         if let store = one.ownStore, let stream = site.network.streams.first(where: { $0.writes(to: store) }) {
-          throw KernelError.value("Stream must be dropped first: `\(stream.name)` writes to \(name.last.text)")
+          throw KernelError(
+            .value, "Stream must be dropped first: `\(stream.name)` writes to \(name.last.text)", rule: .unusedByStreams)
         }
         if case .table = one, drop.kind == .superTable {
-          throw KernelError(missing: .table, "STable not exist: \(name.last.text)")
+          throw KernelError(missing: .superTable, "STable not exist: \(name.last.text)")
         }
         if drop.kind == .virtualTable {
           guard case .table(let table) = one, table.isVirtual else { throw Self.notVirtual(name) }
         }
         found.append(one)
-      } catch let error as KernelError where error.kind == .name && drop.ifExists { continue }
+      } catch let error as KernelError where error.kind == .name {
+        if drop.ifExists { continue }
+        let isSuperTable = drop.kind == .superTable && error.cause == .missing(.table)
+        throw isSuperTable ? error.caused(by: .missing(.superTable)) : error
+      }
     }
     try self.drop(found)
   }
@@ -129,13 +134,15 @@ extension StatementRun {
     case ["user", "databases"]: return try list("name", site.databases.map(\.name), show)
     case ["system", "databases"]: return try list("name", InformationSchema.names.sorted(), show)
     case ["create", "database"]:
-      guard let name = show.names.first, let database = site.database(name.last.seriesText) else { break }
+      guard !show.names.isEmpty else { break }
+      let database = try shownDatabase(show)
       return try declared(
         database.name,
         "CREATE DATABASE `\(database.name)`\(database.retention.options) PRECISION '\(database.precision.rawValue)'"
           + (database.syncDelay.map { " WAL_LEVEL 2 WAL_FSYNC_PERIOD \($0 / 1_000_000)" } ?? ""))
     case ["alive"], ["cluster", "alive"]:
-      return .table(try Table(names: ["status"], columns: [try ValueForm.integer.vector([1], TextPool())]))
+      let status = try ValueForm.integer.vector([1], TextPool())
+      return .table(try Table(names: ["status"], columns: [session.prefersTimeSeries ? status.cast(to: .int) : status]))
     case ["table", "tags"]:
       guard let name = show.table else { break }
       return try tagTable(of: name)
@@ -162,10 +169,10 @@ extension StatementRun {
     case ["create", "view"]:
       guard let name = show.names.first else { break }
       guard let view = try site.database(of: name, in: session).view(name.last.seriesText) else {
-        throw KernelError(.name, "View not exist: \(name.last.text)")
+        throw KernelError(missing: .view, "View not exist: \(name.last.text)")
       }
       try site.require(.read, to: view.secured)
-      return try declared(view.name, view.definition.text)
+      return try declared(view.name, view.definition.text, isView: true)
     case ["tags"]:
       guard let name = show.table else { break }
       return try tags(of: name)
@@ -284,11 +291,13 @@ extension StatementRun {
     return try declared(found.name, text + found.options.declaration + (found.isVirtual ? " VIRTUAL 1" : ""))
   }
 
-  func declared(_ name: String, _ statement: String) throws -> Cell {
+  func declared(_ name: String, _ statement: String, isView: Bool = false) throws -> Cell {
     let isDatabase = statement.hasPrefix("CREATE DATABASE")
+    let kind = isDatabase ? "Database" : isView ? "View" : "Table"
+    let own = isDatabase ? ["database", "create_database"] : ["table", "create_table"]
     return .table(
       try Table(
-        names: isDatabase ? ["database", "create_database"] : ["table", "create_table"],
+        names: session.prefersTimeSeries ? [kind, "Create " + kind] : own,
         columns: [try StringVector([name]), try StringVector([statement])]))
   }
 }

@@ -21,7 +21,7 @@ extension StatementRun {
     }
     if ifExists { return nil }
     throw KernelError(
-      .name, "Stream not exist: \(name.parts.map(\.text).joined(separator: "."))",
+      missing: .stream, "Stream not exist: \(name.parts.map(\.text).joined(separator: "."))",
       hint: named.first.map { "did you mean `\($0.database).\($0.name)`?" })
   }
 

@@ -30,7 +30,7 @@ extension StatementRun {
     }
     if hasStream(namedBy: create) {
       if create.ifNotExists { return true }
-      throw KernelError(.name, "Stream already exists: \(create.name.text)")
+      throw KernelError(existing: .stream, "Stream already exists: \(create.name.text)")
     }
     let stream = try StreamBuilder(self, create).build()
     try site.requireRights(for: stream)

@@ -25,7 +25,7 @@ extension StatementRun {
     let name = create.name.last.seriesText
     if site.topics.contains(where: { $0.name == name }) {
       if create.ifNotExists { return }
-      throw ScriptError(.name, "Topic already exists: \(name)", at: create.name.span)
+      throw ScriptError(.name, "Topic already exists: \(name)", at: create.name.span, cause: .existing(.topic))
     }
     let database = try scope(ofTopic: create).scope.database
     let definition = try site.definition(text, create.reading, variables, session)
@@ -35,7 +35,7 @@ extension StatementRun {
 
   func dropTopics(_ drop: DropStatement) throws {
     for name in drop.names where !drop.ifExists && !site.topics.contains(where: { $0.name == name.last.seriesText }) {
-      throw KernelError(.name, "Topic not exist: \(name.last.text)")
+      throw KernelError(missing: .topic, "Topic not exist: \(name.last.text)")
     }
     try site.commit(drop.names.map { .dropTopic($0.last.seriesText) })
   }
@@ -45,7 +45,7 @@ extension StatementRun {
     let (group, name) = (drop.names[0].last.seriesText, drop.names[1].last.seriesText)
     guard let topic = site.topic(named: name) else {
       if drop.ifExists { return }
-      throw KernelError(.name, "Topic not exist: \(name)")
+      throw KernelError(missing: .topic, "Topic not exist: \(name)")
     }
     try site.require(.drop, to: .series(topic.database, topic.name))
     try site.journalForWriting()

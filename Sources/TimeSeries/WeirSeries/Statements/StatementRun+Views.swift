@@ -18,7 +18,7 @@ extension StatementRun {
     let name = create.name.last.seriesText
     let old = database.view(name)
     if old != nil, create.ifNotExists { return }
-    guard old == nil || create.replaces else { throw KernelError(.name, "View already exists: \(name)") }
+    guard old == nil || create.replaces else { throw KernelError(existing: .view, "View already exists: \(name)") }
     try site.require(.create, to: .series(database.name, name))
     let view = try view(create, try site.definition(text, create.reading, variables, session))
     database.setView(view, name)
@@ -64,7 +64,7 @@ extension StatementRun {
       let database = try site.database(of: name, in: session)
       if database.view(name.last.seriesText) != nil { return (database, name.last.seriesText) }
       if drop.ifExists { return nil }
-      throw KernelError(.name, "View not exist: \(name.last.text)")
+      throw KernelError(missing: .view, "View not exist: \(name.last.text)")
     }
     try site.commit(found.map { .setView(SeriesPath($0.name, $1), nil) })
   }

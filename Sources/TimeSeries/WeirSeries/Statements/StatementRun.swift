@@ -1,3 +1,4 @@
+import WeirHost
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -82,13 +83,13 @@ struct StatementRun {
     }
     if site.isListed(name) {
       if create.ifNotExists { return }
-      throw KernelError(.name, "Database already exists: \(name)")
+      throw KernelError(existing: .database, "Database already exists: \(name)")
     }
     var precision = TimePrecision.milliseconds
     for option in create.options where option.keyword?.text.lowercased() == "precision" {
       guard let value = option.value, case .constant(.string(let literal)) = value.kind,
         let written = TimePrecision(rawValue: literal.text.lowercased())
-      else { throw KernelError.value("the precision of a database is 'ms', 'us' or 'ns'") }
+      else { throw KernelError(.value, "the precision of a database is 'ms', 'us' or 'ns'", rule: .databaseOption) }
       precision = written
     }
     try site.commit([
@@ -113,7 +114,8 @@ struct StatementRun {
     func number(_ name: String, _ range: ClosedRange<Int64>) throws -> Int64? {
       guard let option = options.last(where: { $0.keyword?.text.lowercased() == name }) else { return nil }
       guard let number = option.value?.wholeNumber, range.contains(Int64(number)) else {
-        throw KernelError.value("`\(name)` is a number from \(range.lowerBound) to \(range.upperBound)")
+        throw KernelError(
+          .value, "`\(name)` is a number from \(range.lowerBound) to \(range.upperBound)", rule: .databaseOption)
       }
       return Int64(number)
     }
@@ -156,14 +158,19 @@ struct StatementRun {
     let database = try site.database(of: create.name, in: session)
     let name = create.name.last.seriesText
     if create.ifNotExists, database.hasTable(name) { return }
+    if !create.tags.isEmpty, database.superTable(name) != nil {
+      throw KernelError(existing: .superTable, "Table already exists: \(database.name).\(name)")
+    }
     try database.requireNew(name)
     let columns = try self.columns(create.columns)
     guard let first = columns.first, first.type.form == .time else {
-      throw KernelError.type("the first column of a table is of the type TIMESTAMP")
+      throw KernelError(.type, "the first column of a table is of the type TIMESTAMP", rule: .firstColumn)
     }
-    guard columns.count > 1 else { throw KernelError.value("a table has a column beside its timestamps") }
+    guard columns.count > 1 else {
+      throw KernelError(.value, "a table has a column beside its timestamps", rule: .columnCount)
+    }
     if let json = columns.first(where: { $0.type.kind == .json }) {
-      throw KernelError.type("`\(json.name)`: only a tag can be of the type JSON")
+      throw KernelError(.type, "`\(json.name)`: only a tag can be of the type JSON", rule: .jsonColumn)
     }
     let hasSecondKey = try self.hasSecondKey(create.columns, columns)
     let path = SeriesPath(database.name, name)
@@ -194,21 +201,23 @@ struct StatementRun {
     return columns
   }
 
-  func requireDifferent(_ columns: [SeriesColumn]) throws {
+  /// - Parameter family: the super table that is altered, for whose columns and tags clients know other codes.
+  func requireDifferent(_ columns: [SeriesColumn], in family: SuperTable? = nil) throws {
     var seen: Set<String> = [SeriesSource.tableName]
     for column in columns where !seen.insert(column.name).inserted {
-      throw KernelError(.name, "Column already exists: \(column.name)")
+      let cause = family.map { ErrorCause.existing($0.tags.contains { $0.name == column.name } ? .tag : .column) }
+      throw KernelError(.name, "Column already exists: \(column.name)", cause: cause ?? .violated(.distinctColumns))
     }
   }
 
   private func hasSecondKey(_ definitions: [ColumnDefinition], _ columns: [SeriesColumn]) throws -> Bool {
     guard let place = definitions.firstIndex(where: \.isKey) else { return false }
     guard definitions.filter(\.isKey).count == 1, place <= 1 else {
-      throw KernelError.value("only the second column can belong to the key")
+      throw KernelError(.value, "only the second column can belong to the key", rule: .keyPosition)
     }
     guard place == 1 else { return false }
     guard columns[1].type.form.isInteger || columns[1].type.form == .text else {
-      throw KernelError.type("the second column of a key is an integer or a text")
+      throw KernelError(.type, "the second column of a key is an integer or a text", rule: .keyType)
     }
     return true
   }
@@ -228,7 +237,7 @@ struct StatementRun {
       }
       try database.requireNew(name)
       guard !planned.contains(where: { $0.name == name && $0.family.database === database }) else {
-        throw KernelError(.name, "Table already exists: \(name)")
+        throw KernelError(existing: .table, "Table already exists: \(name)")
       }
       let (family, tags, options) = try child(table, in: database)
       planned.append((name, family, tags))
@@ -260,12 +269,12 @@ struct StatementRun {
       ? Array(family.tags.indices)
       : clause.tagNames.map { name in
         guard let place = family.tags.index(of: name) else {
-          throw ScriptError(missing: .column, "there is no tag `\(name.text)`", at: name.span)
+          throw ScriptError(missing: .tag, "there is no tag `\(name.text)`", at: name.span)
         }
         return place
       }
     guard places.count == clause.tagValues.count, Set(places).count == places.count else {
-      throw KernelError.arguments("\(places.count) tags get \(clause.tagValues.count) values")
+      throw KernelError(.arguments, "\(places.count) tags get \(clause.tagValues.count) values", rule: .tagCount)
     }
     var tags = [Scalar](repeating: .null, count: family.tags.count)
     let reader = ValueReader(context(database.precision))

@@ -55,7 +55,7 @@ final class UpdateRun {
   func run() throws {
     let settings = try statement.settings.map(setting)
     guard Set(settings.map(\.index)).count == settings.count else {
-      throw KernelError(.name, "a column is named twice")
+      throw KernelError(.name, "a column is named twice", rule: .rowSyntax)
     }
     switch settings.count(where: { $0.index >= source.valueCount }) {
     case 0: try updateRows(settings)
@@ -71,7 +71,7 @@ final class UpdateRun {
       throw ScriptError(KernelError.noColumn(wanted, among: source.columns.dropLast().map(\.name)), at: span)
     }
     guard !statement.setsTags || index >= source.valueCount else {
-      throw ScriptError(missing: .column, "there is no such tag", at: span)
+      throw ScriptError(missing: .tag, "there is no such tag", at: span)
     }
     guard !source.orderingColumns.contains(index) else {
       throw ScriptError(.value, "Cannot update primary key column '\(wanted)'", at: span)

@@ -85,7 +85,7 @@ struct ValueReader {
 }
 
 extension KernelError {
-  static let timeOutOfRange = KernelError.range("Timestamp data out of range")
+  static let timeOutOfRange = KernelError(.range, "Timestamp data out of range", rule: .timeRange)
 }
 
 extension DataType {

@@ -22,7 +22,8 @@ package struct Retention: Equatable {
       let length = try days ?? value.map { try TickSpan($0, .milliseconds).ticks } ?? 0
       guard length > 0, length <= Self.daysMax * Self.dayMilliseconds else {
         throw ScriptError(
-          .value, "`\(word.text)` is a number of days up to \(Self.daysMax), or a length such as 12h", at: word.span)
+          .value, "`\(word.text)` is a number of days up to \(Self.daysMax), or a length such as 12h", at: word.span,
+          cause: .violated(.databaseOption))
       }
       if word.text.lowercased() == "keep" { keepMilliseconds = length } else { spanMilliseconds = length }
     }

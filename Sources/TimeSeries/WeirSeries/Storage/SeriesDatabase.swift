@@ -88,9 +88,9 @@ package final class SeriesDatabase {
 
   /// - Throws: `.name` when the name is taken.
   func requireNew(_ name: String) throws {
-    guard !hasTable(name) else { throw KernelError(.name, "Table already exists: \(self.name).\(name)") }
+    guard !hasTable(name) else { throw KernelError(existing: .table, "Table already exists: \(self.name).\(name)") }
     guard !name.isEmpty, name.utf8.count <= SeriesDatabase.nameLengthMax else {
-      throw KernelError(.name, "a table's name has 1 to \(SeriesDatabase.nameLengthMax) letters")
+      throw KernelError(.name, "a table's name has 1 to \(SeriesDatabase.nameLengthMax) letters", rule: .nameLength)
     }
   }
 

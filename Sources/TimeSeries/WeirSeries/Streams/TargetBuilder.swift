@@ -88,7 +88,8 @@ final class TargetBuilder {
       for (index, column) in create.columns.enumerated() { columns[index].name = column.name.seriesText }
       if let place = create.columns.firstIndex(where: \.isKey), place > 0 {
         guard place == 1, [.integer, .unsigned, .text].contains(columns[1].type.form) else {
-          throw KernelError.value("only the second column, an integer or a text, can belong to the key")
+          throw KernelError(
+            .value, "only the second column, an integer or a text, can belong to the key", rule: .keyPosition)
         }
         hasSecondKey = true
       }

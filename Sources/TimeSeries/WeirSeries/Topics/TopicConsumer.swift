@@ -89,7 +89,9 @@ package final class TopicConsumer: @unchecked Sendable {
   package func leave() { for subscription in subscriptions { subscription.log.release(group, by: id) } }
 
   private static func subscription(_ name: String, _ site: SeriesSite) throws -> Subscription {
-    guard let topic = site.topic(named: name) else { throw KernelError(.name, "Topic not exist: \(name.prefix(200))") }
+    guard let topic = site.topic(named: name) else {
+      throw KernelError(missing: .topic, "Topic not exist: \(name.prefix(200))")
+    }
     let (scope, query) = try site.binding(topic.definition) { run, statement in
       guard case .createNamed(let create) = statement.kind else {
         throw KernelError.value("a topic is stored without its statement: \(topic.definition.text)")

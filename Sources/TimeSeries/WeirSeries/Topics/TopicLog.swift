@@ -220,7 +220,7 @@ final class TopicLog: @unchecked Sendable {
   // MARK: Reading
 
   private func requirePresent() throws {
-    if isRemoved { throw KernelError(.name, "Topic not exist: it was dropped") }
+    if isRemoved { throw KernelError(missing: .topic, "Topic not exist: it was dropped") }
   }
 
   /// From the oldest message that is kept to the offset of the next one.

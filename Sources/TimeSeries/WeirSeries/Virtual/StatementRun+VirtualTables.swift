@@ -13,7 +13,7 @@ extension StatementRun {
     options.ownTags = try self.columns(create.tags)
     try requireDifferent(columns + options.ownTags)
     guard options.ownTags.count == 1 || !options.ownTags.contains(where: { $0.type.kind == .json }) else {
-      throw KernelError.type("a JSON tag is the only tag of its table")
+      throw KernelError(.type, "a JSON tag is the only tag of its table", rule: .singleJSONTag)
     }
     if let source = create.columns[0].source { throw Self.timeHasNoSource(at: source.span) }
     try addSources(of: create.columns, to: &options, of: nil, in: database)
@@ -93,7 +93,7 @@ extension StatementRun {
       var values = table.tags
       for setting in settings {
         guard let index = setting.column.seriesName.flatMap({ table.tagColumns.index(of: $0) }) else {
-          throw ScriptError(missing: .column, "there is no such tag", at: setting.column.span)
+          throw ScriptError(missing: .tag, "there is no such tag", at: setting.column.span)
         }
         values[index] = try setTag(
           table.tagColumns[index], to: setting.value, from: setting.value.sourceName, in: &options, of: table, database)
@@ -124,7 +124,7 @@ extension StatementRun {
       options.ownTags.append(tag)
       try requireDifferent(table.columns + options.ownTags)
       guard !options.ownTags.contains(where: { $0.type.kind == .json }) else {
-        throw KernelError.type("a JSON tag is the only tag of its table, and is made with it")
+        throw KernelError(.type, "a JSON tag is the only tag of its table, and is made with it", rule: .singleJSONTag)
       }
       let value = try setTag(
         tag, to: definition.value, from: definition.source, in: &options, of: table, table.database)
