@@ -42,33 +42,36 @@ struct GroupPlan {
   let summed: [Int]
 
   init(_ query: QueryExecution, _ clause: GroupingClause) throws {
-    let matcher = KeyMatcher(query, clause)
+    let matcher = try KeyMatcher(query, clause)
     let written = try query.items()
     for (index, key) in matcher.keys.enumerated() {
-      let isItem = written.contains { matcher.isKey($0.value, index) }
+      let isItem = try written.contains {
+        try matcher.isKey($0.value, index) || matcher.respelledKey($0.value) == index
+      }
       keys.append(Key(value: key.value, name: key.name, isShown: !isItem))
     }
     var names = keys.filter(\.isShown).map(\.name)
     if keys.first?.isShown == true { firstKeyColumn = 0 }
     let binder = query.binder
     var known = ItemAnalysis.Known(
-      role: { matcher.key($0).map { .key($0) } }, readsOnlyKeys: matcher.readsOnlyKeys)
+      role: { try matcher.key($0).map { .key($0) } }, readsOnlyKeys: matcher.readsOnlyKeys)
     func split(_ value: PlannedExpression, names: [String] = [""], by analysis: ItemAnalysis) throws -> Item {
       // The members of one value get several names, so no key stands for them.
       let step = try analysis.split(value, binder, known: names.count > 1 ? .init() : known)
       let mayRepeat = try step.role == nil && !step.parts.isEmpty && matcher.readsOnlyKeys(step.rest)
-      return Item(names: names, step: step, mayRepeat: mayRepeat, key: matcher.key(value))
+      return Item(names: names, step: step, mayRepeat: mayRepeat, key: try matcher.key(value))
     }
     for item in written {
       query.place(item, at: names.count)
-      let own = matcher.names(of: item)
+      let own = try matcher.names(of: item)
       items.append(try split(item.value, names: own, by: analysis))
-      if firstKeyColumn == nil, !keys.isEmpty, matcher.isKey(item.value, 0) { firstKeyColumn = names.count }
+      if firstKeyColumn == nil, try matcher.key(item.value) == 0 { firstKeyColumn = names.count }
       names += own.count > 1 ? own.filter { !$0.isEmpty } : own
     }
     shownCount = names.count
     known.role = { [names] value in
-      matcher.key(value).map { .key($0) } ?? query.resultColumn(value.expression, in: names).map { .resultColumn($0) }
+      try matcher.key(value).map { .key($0) }
+        ?? query.resultColumn(value.expression, in: names).map { .resultColumn($0) }
     }
     order = try query.statement.order.map { [analysis] item in
       try query.sortColumn(item.expression, in: names).map { .resultColumn($0) }
@@ -97,10 +100,14 @@ struct GroupPlan {
 private struct KeyMatcher {
   private let query: QueryExecution
   let keys: [PlannedKey]
+  /// The keys by `looseKey`. It is empty if all keys are columns.
+  private var looseKeys: [ExpressionKey] = []
 
-  init(_ query: QueryExecution, _ clause: GroupingClause) {
+  init(_ query: QueryExecution, _ clause: GroupingClause) throws {
     self.query = query
     keys = query.keys(of: clause)
+    guard keys.contains(where: { query.binder.column($0.value.expression) == nil }) else { return }
+    looseKeys = try keys.map { try looseKey(of: $0.value.expression) }
   }
 
   func isKey(_ expression: PlannedExpression, _ index: Int) -> Bool {
@@ -112,13 +119,38 @@ private struct KeyMatcher {
     }
   }
 
-  func key(_ expression: PlannedExpression) -> Int? { keys.indices.first { isKey(expression, $0) } }
+  /// The identity of an expression, whichever way it writes a range, and whether a generated integer is an INT or not.
+  private func looseKey(of expression: Expression) throws -> ExpressionKey {
+    func loosened(_ part: Expression) throws -> Expression? {
+      if case .infix(let operand, let function, let range) = part.kind, function.plainName == "between",
+        case .pair(let low?, let high?) = range.kind
+      {
+        return try TreeRewriter(replace: loosened).rewrite(Expression(.between(operand, low: low, high: high)))
+      }
+      guard case .embedded(let value as EmbeddedValue) = part.kind, value.cell.isScalar, !value.cell.isNull,
+        [.short, .long].contains(value.cell.elementType), query.binder.column(part) == nil
+      else { return nil }
+      return Int32(exactly: value.cell.rawInteger).map { .integer($0, at: part.span) }
+    }
+    return query.binder.key(of: try TreeRewriter(replace: loosened).rewrite(expression))
+  }
+
+  /// The key that an item repeats in another spelling, where the item would have no value for a group otherwise.
+  func respelledKey(_ item: PlannedExpression) throws -> Int? {
+    guard !looseKeys.isEmpty else { return nil }
+    guard let index = looseKeys.firstIndex(of: try looseKey(of: item.expression)) else { return nil }
+    return try readsOnlyKeys(item.expression) ? nil : index
+  }
+
+  func key(_ expression: PlannedExpression) throws -> Int? { try equalKey(expression) ?? respelledKey(expression) }
+
+  private func equalKey(_ expression: PlannedExpression) -> Int? { keys.indices.first { isKey(expression, $0) } }
 
   /// Whether an expression reads keys, and no column besides.
   func readsOnlyKeys(_ expression: Expression) throws -> Bool {
     var hasKey = false
     let rewriter = TreeRewriter { part in
-      guard key(PlannedExpression(part)) != nil else { return nil }
+      guard equalKey(PlannedExpression(part)) != nil else { return nil }
       hasKey = true
       return Expression(.tuple([]), span: part.span)
     }
@@ -131,8 +163,8 @@ private struct KeyMatcher {
   }
 
   /// A key goes by its own name; only its case is that of the item.
-  func names(of item: PlannedItem) -> [String] {
-    guard !item.isNamed, let key = key(item.value).map({ keys[$0].name }),
+  func names(of item: PlannedItem) throws -> [String] {
+    guard !item.isNamed, let key = try key(item.value).map({ keys[$0].name }),
       key.lowercased() != item.names[0].lowercased()
     else { return item.names }
     return [key]
