@@ -239,12 +239,22 @@ final class GroupExecution {
     let sources = plan.keys.map { query.binder.column($0.value.expression) }
     let columns = query.plan.columns.replaced(by: names, like: sources)
     let binder = QueryBinder(session: query.session, scope: query.plan.scope, columns: columns)
-    let bound = try binder.bind(try rewriter.rewrite(expression.expression))
-    let cells = ArgumentList(capacity: keys.count)
-    for key in keys { cells.push(.vector(key)) }
-    let value = try query.frame.evaluate(bound.node, over: cells.base)
-    guard let vector = value.vector, vector.count == groupCount else {
-      return try Vector.repeating(value, count: groupCount)
+    let ofKeys = try rewriter.rewrite(expression.expression)
+    let bound = try binder.bind(ofKeys)
+    func value(over keys: [Vector]) throws -> Cell {
+      let cells = ArgumentList(capacity: keys.count)
+      for key in keys { cells.push(.vector(key)) }
+      return try query.frame.evaluate(bound.node, over: cells.base)
+    }
+    guard groupCount <= 1 || bound.columns.isEmpty || ExpressionProperties(ofKeys, binder).isRowwise else {
+      // `k[0]` must not see the keys of other groups.
+      let values = AnyVector(capacity: groupCount)
+      for group in 0..<groupCount { values.push(try Self.single(try value(over: keys.map { try $0.gather([group]) }))) }
+      return try ResultAssembly.collapsed(values)
+    }
+    let all = try value(over: keys)
+    guard let vector = all.vector, vector.count == groupCount else {
+      return try Vector.repeating(all, count: groupCount)
     }
     return vector
   }
