@@ -205,7 +205,7 @@ package final class RowProgramBuilder {
     of expression: Expression, _ binder: QueryBinder,
     _ make: () throws -> (RowProgram.Operation, samples: [EmbeddedValue], isStateful: Bool)
   ) throws -> Range<Int> {
-    let key = StateKey(expression, binder)
+    let key = StateKey(expression, binder, occurrence: results.count)
     if let slots = known[key] { return slots }
     let (operation, values, isStateful) = try make()
     let slots = names.count..<names.count + values.count

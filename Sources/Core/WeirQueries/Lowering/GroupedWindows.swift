@@ -5,9 +5,8 @@ import WeirSyntax
 /// that makes the groups, and around it one with the window functions.
 struct GroupedWindows {
   private let isFunction: (String) -> Bool
-  /// What the inner query computes for each group, and the columns' names by the keys of their expressions.
+  /// What the inner query computes for each group. That query decides which of them are computed once.
   private var items: [SelectItem] = []
-  private var names: [ExpressionKey: String] = [:]
 
   /// The two queries; nil for a query that needs no second one.
   /// - Parameter isFunction: whether a name that is called is that of a function.
@@ -116,14 +115,9 @@ struct GroupedWindows {
 
   /// The column of the inner query that has the value of `expression` for each group.
   private mutating func column(_ expression: Expression) -> Expression {
-    let key = ExpressionKey(written: expression)
-    let name = names[key] ?? "_group\(items.count)"
-    if names[key] == nil {
-      names[key] = name
-      items.append(
-        SelectItem(
-          expression: expression, aliases: [Identifier(name, span: expression.span)], span: expression.span))
-    }
+    let name = "_group\(items.count)"
+    items.append(
+      SelectItem(expression: expression, aliases: [Identifier(name, span: expression.span)], span: expression.span))
     return Expression(.quotedColumn(name), span: expression.span)
   }
 }

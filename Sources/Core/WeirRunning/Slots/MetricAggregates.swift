@@ -49,7 +49,9 @@ struct MetricAggregates {
   func readsRows(_ item: GroupStep) throws -> Bool { try !binder.bind(try analysis.withoutParts(item)).columns.isEmpty }
 
   /// For each aggregate its identity.
-  var keys: [StateKey] { analysis.parts.map { StateKey($0.value.expression, binder, tellsValuesApart: false) } }
+  var keys: [StateKey] {
+    analysis.parts.enumerated().map { StateKey($1.value.expression, binder, occurrence: $0, tellsValuesApart: false) }
+  }
 
   /// The metrics to which release 0.5.0 gave the aggregate of an earlier one, because both printed alike. Empty unless
   /// the engine has the rules of that release.
