@@ -430,7 +430,7 @@ extension SelectStatement {
   }
 
   /// How often a name occurs, not counting where it stands before a column; nil when that cannot be told.
-  fileprivate func mentions(of name: String) -> Int? {
+  func mentions(of name: String) -> Int? {
     var count: Int? = 0
     let counter = TreeRewriter { part in
       switch part.kind {

@@ -59,6 +59,7 @@ extension Lowerer {
     let outer = allowsLateNames
     allowsLateNames = true
     defer { allowsLateNames = outer }
+    if case .embedded(let filled as FilledTable) = expression.kind { return filled.node }
     if let table = lowerTimeSeriesTable(expression, scope) { return table }
     if case .name(let name) = expression.kind {
       if let table = scope.commonTable(name.text) {

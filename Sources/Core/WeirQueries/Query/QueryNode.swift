@@ -253,9 +253,14 @@ package final class CommonTableNode: Node {
   /// The first query on time-series tables from which its rows come; nil for none.
   var seriesOrigin: SelectStatement?
 
+  /// Whether it has several readers, and a second run of its query could give other rows.
+  var mustRunOnce: Bool = false
+
   /// Its query, if that reads only time-series tables and names the columns.
   var seriesQuery: SelectStatement? {
-    guard columns.isEmpty, seriesOrigin != nil, let node = query as? TimeSeriesQueryNode else { return nil }
+    guard columns.isEmpty, !mustRunOnce, seriesOrigin != nil, let node = query as? TimeSeriesQueryNode else {
+      return nil
+    }
     return node.readsOrdinaryTables || node.query.isExec ? nil : node.query
   }
 
@@ -288,7 +293,7 @@ package final class CommonTableNode: Node {
   }
 
   private func fill(_ frame: Frame, seeing tables: [String: Node]) throws {
-    unread = try (query as? TimeSeriesQueryNode)?.unreadRows(frame, naming: names)
+    unread = mustRunOnce ? nil : try (query as? TimeSeriesQueryNode)?.unreadRows(frame, naming: names)
     if isInline { visibleTables = tables } else { table = unread == nil ? try rows(frame) : nil }
   }
 

@@ -11,11 +11,22 @@ extension Lowerer {
     return statement.commonTables.map { table in
       let query = lowerSelect(table.query, scope, outer: nil, at: table.query.span)
       let node = CommonTableNode(table.name.text, query, columns: table.columns.map(\.text), span: table.name.span)
-      definitions.append(table)
+      node.mustRunOnce = mayBeVolatile(table.query) && statement.mentions(of: node.name) != 1
+      definitions.append(node.mustRunOnce ? FilledTable(node).definition(as: table.name) : table)
       node.definitions = definitions
       if keepsRulesOfTables(statement) { node.seriesOrigin = query.seriesOrigin(isInWith: true) }
       scope.commonTables[table.name.text] = node
       return node
+    }
+  }
+
+  /// Whether a query calls a volatile built-in, or a function of a script.
+  private func mayBeVolatile(_ query: SelectStatement) -> Bool {
+    var words = NameCollector()
+    words.visit(query)
+    return words.calledNames.contains { name in
+      guard let function = function(named: name) ?? function(named: name.lowercased()) else { return false }
+      return (function as? BuiltinFunction).map { $0.declaration.stability == .volatile } ?? true
     }
   }
 
@@ -153,6 +164,21 @@ extension QuerySource {
     guard case .join(let join) = self else { return [] }
     let own: [JoinFilter] = if case .on(let filters) = join.condition { filters } else { [] }
     return own + join.left.filters + join.right.filters
+  }
+}
+
+/// A table of `with` in a syntax tree. A subquery that repeats the `with` reads its rows, and does not run its query.
+final class FilledTable: @unchecked Sendable {
+  // Unchecked: the tree belongs to one session. The node holds the tree among its definitions.
+  unowned let node: CommonTableNode
+
+  fileprivate init(_ node: CommonTableNode) { self.node = node }
+
+  fileprivate func definition(as name: Identifier) -> CommonTable {
+    var query = SelectStatement(span: name.span)
+    query.items = [SelectItem(expression: Expression(.star, span: name.span), span: name.span)]
+    query.source = TableSource(.table(Expression(.embedded(self), span: name.span)), span: name.span)
+    return CommonTable(name: name, columns: [], query: query)
   }
 }
 
