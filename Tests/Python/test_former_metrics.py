@@ -46,3 +46,17 @@ def test_new_snapshots_keep_each_metric_apart(tmp_path):
         "[27.5,1625]",
         "[7576,7576,2001,4002]",
     ]
+
+
+@pytest.mark.parametrize("metric", ["<cumsum(x * gain)>", "scaled(gain)", "makeCall(cumsum, expr(<x>, *, gain))"])
+def test_a_snapshot_of_other_values_gives_a_notice(tmp_path, metric):
+    def notices(gain):
+        script = f"""gain = {gain}; x = rand(1.0, 1); t = table([1] as k, [1.0] as x)
+            def scaled(factor) {{ return <cumsum(x * factor)> }}
+            engine = createReactiveStateEngine("e", {metric}, t, table(1:0, `k`y, [INT, DOUBLE]), `k,
+                snapshotDir="{tmp_path}", snapshotIntervalInMsgCount=1)
+            appendMsg(engine, t, 0)"""
+        return subprocess.run([BINARY, "-c", script], capture_output=True, text=True).stderr
+
+    assert notices(1.5) == notices(1.5) == ""
+    assert "snapshot" in notices(1.500000001)

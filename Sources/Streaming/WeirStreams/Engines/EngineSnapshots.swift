@@ -12,6 +12,8 @@ final class EngineSnapshots {
   /// The rules by which the engine computes. States do not record their types, so an engine that resumes keeps the
   /// rules of its snapshot.
   let rules: LegacyRules
+  /// See `MetricValues`.
+  var valuesChecksum: UInt64 = 0
   private let file: StateFile
   private let host: Host
   private var rowsSinceLast = 0
@@ -26,6 +28,8 @@ final class EngineSnapshots {
   private static let rulesMark = "rules of format "
   /// Precedes that entry since format 7, in which different metrics never share a state.
   private static let distinctMark = "distinct states"
+  /// May precede both, with `valuesChecksum`.
+  private static let valuesMark = "values of checksum "
 
   /// - Parameter rules: for an engine without a snapshot.
   /// - Throws: `.io` when there is no such directory, and for a snapshot that is damaged or of a newer format.
@@ -71,8 +75,10 @@ final class EngineSnapshots {
   }
 
   private func header(_ signature: [String]) throws -> Vector {
-    try StringVector(signature + [EngineSnapshots.distinctMark, "\(EngineSnapshots.rulesMark)\(rules.format)"])
+    try StringVector(signature + [valuesEntry, Self.distinctMark, "\(Self.rulesMark)\(rules.format)"])
   }
+
+  private var valuesEntry: String { Self.valuesMark + String(valuesChecksum) }
 
   /// Gives a new engine the states of the last snapshot, if there is one.
   /// - Parameter notify: gets the notice about metrics whose states were wrong.
@@ -80,13 +86,20 @@ final class EngineSnapshots {
   /// - Throws: `.io` for a damaged file, `.value` for the snapshot of another engine.
   func restore(_ states: any SavedStates, signature: [String], notify: (String) -> Void) throws -> [Int]? {
     guard let columns = try file.read() else { return nil }
-    let saved = try EngineSnapshots.header(of: columns).signature
+    var saved = try EngineSnapshots.header(of: columns).signature
+    let values = saved.lastIndex { $0.hasPrefix(Self.valuesMark) }.map { saved.remove(at: $0) }
     guard saved == signature || saved == signature + [EngineSnapshots.distinctMark] else {
       throw KernelError.value(
         "The snapshot of '\(engine)' has the states of other metrics, columns or keys. Remove it, or choose another name."
       )
     }
     try states.decode(Array(columns[2...]))
+    if let values, values != valuesEntry {
+      notify(
+        "weir: the engine `\(engine)` resumes from a snapshot that was computed with other values of the variables in "
+          + "its metrics, so its next results mix both. To start afresh, drop the engine and remove its snapshot from "
+          + "\(directory).")
+    }
     if saved == signature, !states.formerCollisions.isEmpty {
       notify(
         "weir: the snapshot of the engine `\(engine)` is from release 0.5.0 or earlier, which gave "

@@ -30,6 +30,7 @@ extension Call {
       definition.settings[setting.column] = EmbeddedValue(shown)
     }
     definition.snapshots = try snapshots(of: name)
+    definition.snapshots?.valuesChecksum = try MetricValues(of: self, over: inputs).checksum
     definition.signature = signature(kind, inputs, metrics: definition.metrics)
     let made = try session.following(definition.snapshots?.rules ?? session.legacy) {
       try TrialRun.silently { try core(self) }

@@ -200,6 +200,7 @@ struct EnginePipeline {
       (definition.metrics, definition.pipeline) = (part.metrics, name)
       if index == 0 {
         definition.snapshots = snapshots
+        snapshots?.valuesChecksum = try MetricValues(of: call, over: [part.input]).checksum
         definition.signature = parts.flatMap { call.signature($0.kind, [$0.input], metrics: $0.metrics) }
         definition.statesBehind = parts.dropFirst().map(\.core)
       }
