@@ -386,7 +386,9 @@ extension RowProgramBuilder {
       throw ScriptError(session.argumentCountError(function, arguments.count), at: span)
     }
     switch function.definition.body {
-    case .expression(let body): return try plain(body, inner)
+    case .expression(let body):
+      session.probes?.countCompiled(at: body.span, in: function.definition.source)
+      return try plain(body, inner)
     case .block(let statements):
       var body = StateFunctionBody(builder: self, function: function, names: inner)
       guard case .returned(let value) = try body.run(statements) else {

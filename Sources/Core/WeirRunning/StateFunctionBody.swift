@@ -36,6 +36,7 @@ struct StateFunctionBody {
   }
 
   private mutating func run(_ statement: Statement) throws -> End {
+    builder.session.probes?.countCompiled(at: statement.span, in: function.definition.source)
     switch statement.kind {
     case .returnValues(let values):
       if values.count == 1 { return .returned(try returned(values[0])) }

@@ -19,6 +19,11 @@ struct Breakpoint: Sendable {
   let title: String
   let condition: String?
   var hitCount = 0
+  /// Why the debugger may pass it without a stop.
+  var remark: String?
+
+  static let stateRemark: String =
+    "an engine compiles this `@state` function and does not stop here; call the function directly to debug it"
 
   /// A breakpoint at the first statement of a function.
   /// - Throws: for an invalid name or condition.
@@ -36,11 +41,13 @@ struct Breakpoint: Sendable {
   /// - Throws: when the file cannot be read or has no such statement, and for an invalid condition.
   init(line: Int, in file: String, condition: String?, on disk: any Disk) throws {
     let source = SourceText(name: file, text: try disk.text(of: file))
-    guard line > 0, let first = StatementLines(source).statementLine(from: line) else {
+    let lines = StatementLines(source)
+    guard line > 0, let first = lines.statementLine(from: line) else {
       throw KernelError.value("\(file) has no statement at or after line \(line)")
     }
     target = .line(first, path: try disk.canonical(file))
     title = "\(file):\(first)"
+    if lines.ofStateFunctions.contains(first) { remark = Self.stateRemark }
     self.condition = try Self.checked(condition)
   }
 
@@ -71,6 +78,10 @@ struct Breakpoint: Sendable {
   }
 }
 
+extension FunctionDefinition {
+  var isState: Bool { annotations.contains { $0.name.text == "state" } }
+}
+
 extension SourceText {
   var parsedWithoutSession: ParsedUnit {
     parseUnit(
@@ -86,6 +97,7 @@ private final class StatementLines {
   private let source: SourceText
   private let hasErrors: Bool
   private var starts: Set<Int> = []
+  private(set) var ofStateFunctions: Set<Int> = []
   /// The lines of each statement that contains no other one.
   private var simple: [ClosedRange<Int>] = []
 
@@ -133,6 +145,8 @@ private final class StatementLines {
   }
 
   private func add(_ definition: FunctionDefinition) {
+    let before: Set<Int>? = definition.isState ? starts : nil
+    defer { if let before { ofStateFunctions.formUnion(starts.subtracting(before)) } }
     switch definition.body {
     case .block(let statements): add(statements)
     case .expression(let expression): starts.insert(line(at: expression.span.start))

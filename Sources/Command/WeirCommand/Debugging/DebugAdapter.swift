@@ -42,6 +42,7 @@ final class DebugAdapter: @unchecked Sendable {
   private var isDisconnected = false
   private var launch: AdapterLaunch?
   private let isRunning = Atomic(false)
+  private let hasTerminated = Atomic(false)
   private let isSignalled = Atomic(false)
   private let lastSequence = Mutex(0)
   private let stop = Mutex<Stop?>(nil)
@@ -84,7 +85,9 @@ final class DebugAdapter: @unchecked Sendable {
         }
       }
     }
-    return isSignalled.load(ordering: .relaxed) ? .interrupted : .success
+    // nvim-dap ends the adapter with SIGINT after the script has ended.
+    let isOver: Bool = isDisconnected || hasTerminated.load(ordering: .acquiring)
+    return isSignalled.load(ordering: .relaxed) && !isOver ? .interrupted : .success
   }
 
   /// Makes `serve` return. A signal handler may call it.
@@ -229,8 +232,10 @@ final class DebugAdapter: @unchecked Sendable {
     let answers = wanted.map { request -> JSONValue in
       do {
         let added = debugger.add(try make(request, request.member("condition")?.text))
+        if let remark = added.remark { output("weir: \(added.title): \(remark)", category: "console") }
         return [
           "id": .whole(added.number), "verified": true, "line": added.line.map { .whole($0 - 1 + client.firstLine) },
+          "message": added.remark.map { .string($0) },
         ]
       } catch { return ["verified": false, "message": .string(ScriptError.list(error)[0].description)] }
     }
@@ -252,6 +257,7 @@ final class DebugAdapter: @unchecked Sendable {
   }
 
   private func end(with status: ExitCode) {
+    hasTerminated.store(true, ordering: .releasing)
     event("exited", ["exitCode": .whole(Int(status.rawValue))])
     event("terminated")
     isRunning.store(false, ordering: .releasing)

@@ -180,7 +180,10 @@ final class DebugDialogue: @unchecked Sendable {
     let digits = target.reversed().prefix(while: \.isNumber).count
     let path = target.dropLast(digits)
     guard let line = Int(target.suffix(digits)), path.isEmpty || path.hasSuffix(":") else {
-      let added = debugger.add(try Breakpoint(function: target, condition: condition))
+      var added = debugger.add(try Breakpoint(function: target, condition: condition))
+      if (session.function(named: target) as? ScriptFunction)?.definition.isState == true {
+        added.remark = Breakpoint.stateRemark
+      }
       let isKnown = target.contains("::") || session.function(named: target) is ScriptFunction
       return added.confirmation + (isKnown ? "" : "; no script has defined a function of this name yet")
     }
@@ -275,7 +278,7 @@ final class DebugDialogue: @unchecked Sendable {
 
 extension Breakpoint {
   fileprivate var description: String { ControlCharacters.escaped(title + (condition.map { " if " + $0 } ?? "")) }
-  fileprivate var confirmation: String { "Breakpoint \(number) at \(description)" }
+  fileprivate var confirmation: String { "Breakpoint \(number) at \(description)" + (remark.map { "; " + $0 } ?? "") }
 }
 
 extension SessionContext {

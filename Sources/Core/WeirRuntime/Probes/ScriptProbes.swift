@@ -76,6 +76,18 @@ package final class ScriptProbes: Sendable {
     }
   }
 
+  /// Counts a statement of a `@state` function as run, when an engine compiles it.
+  package func countCompiled(at span: SourceSpan, in source: SourceText) {
+    guard case .counting = mode else { return }
+    let start: Int = source.startOfLine(at: span.start)
+    let line: Int = source.position(of: UInt32(start)).line
+    known.withLock { known in
+      for (location, point) in known where location.line == line && location.function != nil {
+        if location.file == source.name { point.hits.wrappingAdd(1, ordering: .relaxed) }
+      }
+    }
+  }
+
   /// Records that the debugger stops the tasks, or lets them continue.
   package func setPaused(_ isPaused: Bool, on clock: any Clock) {
     hasPaused.store(true, ordering: .sequentiallyConsistent)
