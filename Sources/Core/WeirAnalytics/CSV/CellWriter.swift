@@ -15,6 +15,7 @@ struct CellWriter {
   private let column: Unmanaged<Vector>
   private let strings: Unmanaged<StringVector>?
   private let delimiter: UInt8
+  private let hasISOTimes: Bool
   /// For a SYMBOL column: the written texts of all codes, concatenated, and the offset of each.
   private var symbolTexts: ByteBuffer?
   private var symbolStarts: UnsafeMutablePointer<Int>?
@@ -22,7 +23,8 @@ struct CellWriter {
   /// - Parameters:
   ///   - delimiter: its first byte.
   ///   - keepsStringsExact: also quotes the strings that `ValueRecords` would read as other values.
-  init(_ column: Vector, delimiter: UInt8, keepsStringsExact: Bool) {
+  init(_ column: Vector, delimiter: UInt8, keepsStringsExact: Bool, hasISOTimes: Bool) {
+    self.hasISOTimes = hasISOTimes
     form = keepsStringsExact && column.storage == .string ? .exactString : CellWriter.form(column)
     type = column.type
     raw = column.raw
@@ -88,7 +90,10 @@ struct CellWriter {
 
   @inline(__always)
   private func appendMoment<Integer: VectorElement & FixedWidthInteger>(_ value: Integer, to text: inout ByteBuffer) {
-    if !value.isNull { text.append(upTo: TemporalText.bytesMax) { TemporalText.write(Int64(value), type, to: $0) } }
+    if value.isNull { return }
+    text.append(upTo: TemporalText.bytesMax) {
+      hasISOTimes ? ISOTimes.write(Int64(value), type, to: $0) : TemporalText.write(Int64(value), type, to: $0)
+    }
   }
 
   private func appendBool(_ value: Int8, to text: inout ByteBuffer) {
@@ -122,7 +127,10 @@ struct CellWriter {
         return own.withUTF8 { append($0, to: &text) }
       }
       text.append("\"")
-      text.append((0..<values.count).map { values.text(at: $0) }.joined(separator: ","))
+      let elements = (0..<values.count).map {
+        (hasISOTimes ? ISOTimes.text(values.cell(at: $0)) : nil) ?? values.text(at: $0)
+      }
+      text.append(elements.joined(separator: ","))
       text.append("\"")
     }
   }

@@ -34,17 +34,24 @@ struct ColumnSample {
   mutating func add(_ field: TextField) {
     let bytes = field.trimmed
     guard !bytes.isEmpty, !CellKind.isNullMark(bytes) else { return }
-    let own = CellKind(bytes)
-    dates.add(bytes)
+    var own = CellKind(bytes)
+    // A workbook knows its types: a string stays one, and a number is no date.
+    let isString: Bool = rules.isSheet && !rules.hasGivenTypes && field.isQuoted
+    if isString { own = .text } else if rules.isSheet, own == .digitDate { own = .integer }
+    dates.add(isString ? UnsafeBufferPointer(start: nil, count: 0) : bytes)
+    if LooseDate.beginsWithShortYear(bytes) {
+      evidence.shortYear = evidence.shortYear ?? .init(field)
+      evidence.shortYearCount += 1
+    }
     if evidence.first == nil { evidence.first = .init(field) }
-    if bytes.count < field.count, evidence.padded == nil, field.start[field.count] != FieldScanner.quote {
+    if bytes.count < field.count, evidence.padded == nil, !field.isQuoted {
       evidence.padded = .init(field)
     }
-    if own == .text, rules.hasGivenTypes || kind != .text, addWrittenNumber(field) { return }
+    if own == .text, !isString, rules.hasGivenTypes || kind != .text, addWrittenNumber(field) { return }
     if own == .text { evidence.stringCount += 1 } else { evidence.valueCount += 1 }
     if own == .text, texts != nil { countText(bytes) }
     if own == .floating, bytes.contains(UInt8(ascii: ".")) {
-      if !ColumnSample.mayHoldThousands(bytes) {
+      if !ColumnSample.mayHoldThousands(bytes) || rules.isSheet && !field.isQuoted {
         provesDecimalPoint = true
       } else if evidence.ambiguous == nil {
         evidence.ambiguous = .init(field)
@@ -106,6 +113,12 @@ struct ColumnSample {
       && digits.allSatisfy { $0 &- 48 <= 9 || $0 == UInt8(ascii: ".") }
   }
 
+  /// A date with a two-digit year, unless other cells prove that the year comes last.
+  var shortYear: SampleEvidence.Example? {
+    let isYearLast: Bool = kind == .text && dates.pattern != nil
+    return isYearLast && evidence.shortYearCount < evidence.valueCount + evidence.stringCount ? nil : evidence.shortYear
+  }
+
   private var isNumeric: Bool { (kind.isNumber || kind == .empty || kind == .digitDate) && !hasLeadingZero }
 
   /// Whether a type holds all cells as they are: texts hold any, and digits that are a date are a number as well.
@@ -155,6 +168,7 @@ struct SampleRules {
   /// The user gives the types, so that signs around numbers are passed over.
   var hasGivenTypes = false
   var countsTexts = false
+  var isSheet: Bool = false
 }
 
 /// How the numbers of a text are written, as all its columns together tell.

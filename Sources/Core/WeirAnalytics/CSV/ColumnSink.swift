@@ -25,6 +25,7 @@ struct ColumnSink {
   private(set) var misfit: TextField?
   /// The forms of all cells that do not fit, in a sampled column.
   private(set) var misfits: ColumnSample?
+  private(set) var losses = CellLossCounts()
   var day = DayCache()
   var symbols: ByteDictionary
   var strings: ByteBuffer
@@ -114,10 +115,15 @@ extension ColumnSink {
 
   /// A moment of nanoseconds after the beginning of a day, cut off at the unit of the type.
   @inline(__always)
-  mutating func storeMoment(day: Int64, nanoseconds: Int64, _ row: Int) -> Bool {
+  mutating func storeMoment(
+    day: Int64, nanoseconds: Int64, _ row: Int, _ start: UnsafePointer<UInt8>, _ end: UnsafePointer<UInt8>
+  ) -> Bool {
     // Most dates have no time: no division for them.
     let clock = nanoseconds == 0 || nanosecondsPerUnit == 1 ? nanoseconds : nanoseconds / nanosecondsPerUnit
-    if isSampled, clock &* nanosecondsPerUnit != nanoseconds { return false }
+    if clock &* nanosecondsPerUnit != nanoseconds {
+      if isSampled { return false }
+      losses.add(.rounded, start: start, length: end - start)
+    }
     guard hasDate else { return storeTemporal(clock, row) }
     let (days, overflow) = day.multipliedReportingOverflow(by: unitsPerDay)
     return storeTemporal(overflow ? .null : days &+ clock, row)
@@ -146,11 +152,12 @@ extension ColumnSink {
 
 extension ColumnSink {
   /// Parses a cell that the fast path cannot. A cell that does not fit the type is null and is noted.
-  mutating func store(_ field: TextField, _ row: Int, _ format: TextFormat) throws {
+  @discardableResult
+  mutating func store(_ field: TextField, _ row: Int, _ format: TextFormat) throws -> CellLoss? {
     let bytes = field.trimmed
     let fits: Bool
     switch kind {
-    case .skipped: return
+    case .skipped: return nil
     case .short:
       let value = whole(bytes).flatMap { Int16(exactly: $0) } ?? .null
       storeShort(value, row)
@@ -166,15 +173,29 @@ extension ColumnSink {
       storeDouble(value ?? .null, row)
       fits = value != nil
     case .temporal: fits = storeTemporal(try temporal(bytes, format.zone) ?? .null, row)
-    case .symbol: return storeCode(symbolCode(field), row)
-    case .string: return storeText(field, row)
+    case .symbol:
+      storeCode(symbolCode(field), row)
+      return nil
+    case .string:
+      storeText(field, row)
+      return nil
+    case .other where column.isArray: return try storeArray(field, format)
     case .other:
-      let isForeign = isSampled && column.type == .bool && CellKind(bytes) != .boolean
-      fits = try storeOther(field, format) && !isForeign
+      let value = try scalar(field.text)
+      try others?.append(value)
+      fits = !value.isNull && !(isSampled && column.type == .bool && CellKind(bytes) != .boolean)
     }
-    guard !fits, !bytes.isEmpty, !CellKind.isNullMark(bytes) else { return }
-    // NaN is a null of each type of numbers.
-    if !column.type.isNumber || CellKind(bytes) != .missing { note(field) }
+    if bytes.isEmpty || fits && isSampled { return nil }
+    if !fits, !CellLoss.isMissing(bytes, as: column.type) { note(field) }
+    return try countLoss(of: field, fits: fits)
+  }
+
+  private mutating func countLoss(of field: TextField, fits: Bool) throws -> CellLoss? {
+    let loss = try CellLoss(
+      field.trimmed, isNull: !fits, as: column.type, scale: column.scale, pattern: column.pattern,
+      decimalComma: column.hasDecimalComma)
+    if let loss { losses.add(loss, start: field.start, length: field.count) }
+    return loss
   }
 
   private mutating func note(_ field: TextField) {
@@ -247,20 +268,18 @@ extension ColumnSink {
     bytes.withUnsafeBufferPointer { storeBytes($0, row) }
   }
 
-  private func storeOther(_ field: TextField, _ format: TextFormat) throws -> Bool {
-    guard let others else { return true }
-    guard column.isArray else {
-      let value = try scalar(field.text)
-      try others.append(value)
-      return !value.isNull
-    }
+  private mutating func storeArray(_ field: TextField, _ format: TextFormat) throws -> CellLoss? {
     let values = try Vector.empty(column.type, scale: column.scale)
+    var loss: CellLoss?
     // An empty cell is a row of one null, as the language has it.
     for part in field.bytes.split(separator: format.arrayDelimiter, omittingEmptySubsequences: false) {
-      try values.append(try scalar(ForeignBytes.text(Array(part))))
+      let element = TextField(start: field.start + part.startIndex, count: part.count, end: field.end)
+      let value = try scalar(element.text)
+      try values.append(value)
+      loss = try countLoss(of: element, fits: !value.isNull) ?? loss
     }
-    try others.append(.vector(values))
-    return true
+    try others?.append(.vector(values))
+    return loss
   }
 
   private func scalar(_ text: String) throws -> Cell {

@@ -13,6 +13,11 @@ enum LooseDate {
     return TemporalParser.parse(bytes, as: .date, isExact: true)
   }
 
+  /// Whether the text is `yy.MM.dd`, maybe with a time after it.
+  static func beginsWithShortYear(_ bytes: UnsafeBufferPointer<UInt8>) -> Bool {
+    (bytes.count == 8 || bytes.count > 8 && bytes[8] == 32) && shortYear(.init(rebasing: bytes[..<8])) != nil
+  }
+
   /// `yyMMdd`, or `yy.MM.dd` with any of the three separators.
   private static func shortYear(_ bytes: UnsafeBufferPointer<UInt8>) -> Int64? {
     let step = bytes.count == 8 ? 3 : 2

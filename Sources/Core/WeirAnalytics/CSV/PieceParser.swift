@@ -7,6 +7,7 @@ struct PieceParser {
   struct Failure {
     var record: UnsafePointer<UInt8>
     var text: String
+    var hint: String?
   }
 
   let piece: TextPiece
@@ -21,11 +22,13 @@ struct PieceParser {
   private let hasShortDelimiter: Bool
   private let powersOfTen: UnsafePointer<Double>
   private let markers: (open: UInt8, close: UInt8)?
+  private let screen: RecordScreen
 
   init(
     _ piece: TextPiece, _ format: TextFormat, _ sinks: UnsafeMutablePointer<ColumnSink>, cellCount: Int,
-    header: HeaderRecord?, powersOfTen: UnsafePointer<Double>
+    header: HeaderRecord?, powersOfTen: UnsafePointer<Double>, screen: RecordScreen
   ) {
+    self.screen = screen
     self.header = header
     self.piece = piece
     self.format = format
@@ -63,9 +66,15 @@ struct PieceParser {
         told = position
       }
       do {
+        if format.rejectsRecords, let next = try screen.reject(position) {
+          try Interruption.check()
+          position = next
+          continue
+        }
         position = try parseRecord(position, row)
       } catch {
-        return (row, Failure(record: record, text: (error as? KernelError)?.text ?? "\(error)"))
+        let known = error as? KernelError
+        return (row, Failure(record: record, text: known?.text ?? "\(error)", hint: known?.hint))
       }
       row += 1
     }
@@ -99,9 +108,23 @@ struct PieceParser {
       }
       cell += 1
       if cell == cellCount { return try finishRecord(start, position) }
-      guard position < piece.end, scanner.isDelimiter(position) else { throw countError(cell, start) }
+      guard position < piece.end, scanner.isDelimiter(position) else {
+        return try pad(start, position, from: cell, row)
+      }
       position += scanner.delimiterCount
     }
+  }
+
+  /// Stores nulls for the missing cells of a short record.
+  @inline(never)
+  private func pad(
+    _ start: UnsafePointer<UInt8>, _ lastEnd: UnsafePointer<UInt8>, from cell: Int, _ row: Int
+  ) throws -> UnsafePointer<UInt8> {
+    guard format.padsShortRecords else { throw countError(cell, start) }
+    screen.noteShort(start)
+    let empty = TextField(start: lastEnd, count: 0, end: lastEnd)
+    for index in cell..<cellCount { try sinks[index].store(empty, row, format) }
+    return lastEnd + (lastEnd.pointee == 13 ? 2 : 1)
   }
 
   /// Additional empty cells at the end are allowed: some programs end every record with a delimiter.
@@ -129,6 +152,8 @@ struct PieceParser {
     let end = min(ByteScan.nextLine(record, piece.end) - 1, record + PieceParser.shownBytesMax)
     let line = ForeignBytes.text(Array(UnsafeBufferPointer(start: record, count: end - record).filter { $0 != 13 }))
     return .value("\(count) cell\(count == 1 ? "" : "s") where the first record has \(cellCount): '\(line)'\(hint)")
+      .hinting(
+        "`loadText` skips such rows with `rejects`" + (count < cellCount ? ", or pads them with `nullPadding=true`" : ""))
   }
 
   /// Of a record in an error.
@@ -159,7 +184,7 @@ struct PieceParser {
     case .int:
       guard let (value, end) = NumberScan.integer(start), endsCell(end) else { return nil }
       if NumberScan.isCode(start), sink.pointee.isSampled { return nil }
-      return sink.pointee.storeInt(value, row) || !sink.pointee.isSampled ? end : nil
+      return sink.pointee.storeInt(value, row) ? end : nil
     case .long:
       guard let (value, end) = NumberScan.integer(start), endsCell(end) else { return nil }
       if NumberScan.isCode(start), sink.pointee.isSampled { return nil }
@@ -195,7 +220,7 @@ struct PieceParser {
     guard sink.pointee.isPlainTemporal else { return nil }
     guard sink.pointee.hasDate else {
       guard let (nanoseconds, end) = TemporalScan.clock(start), endsCell(end) else { return nil }
-      return sink.pointee.storeMoment(day: 0, nanoseconds: nanoseconds, row) || !sink.pointee.isSampled ? end : nil
+      return sink.pointee.storeMoment(day: 0, nanoseconds: nanoseconds, row, start, end) ? end : nil
     }
     guard let day = TemporalScan.day(start, &sink.pointee.day) else { return nil }
     var end = start + 10
@@ -204,7 +229,7 @@ struct PieceParser {
       (nanoseconds, end) = clock
     }
     guard endsCell(end) else { return nil }
-    return sink.pointee.storeMoment(day: day, nanoseconds: nanoseconds, row) || !sink.pointee.isSampled ? end : nil
+    return sink.pointee.storeMoment(day: day, nanoseconds: nanoseconds, row, start, end) ? end : nil
   }
 
   /// A text of up to 16 bytes without quotes, as two words.

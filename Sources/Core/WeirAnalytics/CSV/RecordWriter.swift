@@ -6,6 +6,7 @@ import WeirTables
 package struct RecordWriter {
   private let delimiter: [UInt8]
   private let keepsStringsExact: Bool
+  private let hasISOTimes: Bool
 
   /// Rows that one thread writes at a time.
   private static let blockRows = 1 << 13
@@ -13,6 +14,7 @@ package struct RecordWriter {
   /// - Parameter keepsStringsExact: also quotes the strings that `ValueRecords` would read as other values.
   package init(_ format: TextFormat, keepsStringsExact: Bool = false) {
     delimiter = format.delimiter
+    hasISOTimes = format.hasISOTimes
     self.keepsStringsExact = keepsStringsExact
   }
 
@@ -24,7 +26,9 @@ package struct RecordWriter {
     throws
   {
     let rows = columns.first?.count ?? 0
-    let writers = columns.map { CellWriter($0, delimiter: delimiter[0], keepsStringsExact: keepsStringsExact) }
+    let writers = columns.map {
+      CellWriter($0, delimiter: delimiter[0], keepsStringsExact: keepsStringsExact, hasISOTimes: hasISOTimes)
+    }
     let blocks = min(threads.parallelism, (rows + RecordWriter.blockRows - 1) / RecordWriter.blockRows)
     let texts = UnsafeMutableBufferPointer<ByteBuffer>.allocate(capacity: blocks)
     for index in 0..<blocks { texts.initializeElement(at: index, to: ByteBuffer()) }

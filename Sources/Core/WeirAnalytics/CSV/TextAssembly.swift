@@ -15,8 +15,11 @@ final class TextAssembly {
   private var rows: [Int]
   /// The first row of every piece.
   private let starts: [Int]
+  /// One for every piece.
+  let screens: [RecordScreen]
 
-  init(_ columns: [TextColumn], _ pieces: [TextPiece], cellCount: Int) throws {
+  init(_ columns: [TextColumn], _ pieces: [TextPiece], _ format: TextFormat, cellCount: Int) throws {
+    screens = try pieces.map { try RecordScreen($0, format, columns, cellCount: cellCount) }
     self.columns = columns
     self.pieces = pieces
     self.cellCount = cellCount
@@ -82,7 +85,7 @@ final class TextAssembly {
           threads.perform(count: pieces.count) { piece in
             let parser = PieceParser(
               pieces[piece], format, sinks + piece * cellCount, cellCount: cellCount, header: header,
-              powersOfTen: powers)
+              powersOfTen: powers, screen: screens[piece])
             (rows[piece], failures[piece]) = parser.run()
           }
         }
@@ -108,6 +111,9 @@ final class TextAssembly {
     }
     return first
   }
+
+  /// The losses of a column in each piece.
+  func losses(of column: TextColumn) -> [CellLossCounts] { pieces.indices.map { sink($0, column).pointee.losses } }
 
   var rowCount: Int { rows.reduce(0, +) }
 

@@ -30,6 +30,9 @@ package final class TextBatches {
     }
   }
 
+  /// The faults that the last call of `forEach` has found.
+  package private(set) var faults = TextFaults()
+  package var warnings: [TextWarning] { TextLoader.warnings(loaders, columns[0]) }
   package var notices: [String] { TextLoader.notices(loaders, columns[0]) }
 
   /// Runs `body` again as long as a late cell widens a type in its call of `forEach`.
@@ -44,6 +47,7 @@ package final class TextBatches {
   package func forEach(_ take: (Table) throws -> Void) throws {
     let names = columns[0].map { $0.name.isEmpty ? loaders[0].names[$0.index] : $0.name }
     var doubts: [Int: KernelError] = [:]
+    faults = TextFaults()
     var filled: Set<Int> = []
     var symbols = [Set<Int>](repeating: [], count: names.count)
     try WorkProgress.counting(to: parts.count) {
@@ -54,6 +58,7 @@ package final class TextBatches {
         let assembly = try loader.parse(columns[file])
         if widen(by: assembly, of: file) { throw WiderTypes() }
         let vectors = try assembly.vectors(loader.threads)
+        try faults.add(assembly, columns[file], of: loader)
         try loader.requireAllBytes()
         if replaceManySymbols(vectors, seen: &symbols) { throw WiderTypes() }
         doubts.merge(loader.strangeMoments(columns[file], vectors, assembly)) { first, _ in first }

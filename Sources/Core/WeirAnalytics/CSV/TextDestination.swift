@@ -38,14 +38,16 @@ package struct TextDestination {
 
   /// Appends the chunks of `produce`, after `head` when the file is empty; see `UserFile.append`. A last line without
   /// its end gets one.
+  /// - Parameter check: gets the ends of a file that is not empty, before anything is written.
   /// - Throws: `.io` when the file has an encoding in which the chunks would be other characters.
-  func append(head: [UInt8], _ produce: (UserFile.Sink) throws -> Void) throws {
+  func append(head: [UInt8], check: (TextEnds) throws -> Void, _ produce: (UserFile.Sink) throws -> Void) throws {
     // Each chunk is a gzip member of its own, because chunks of other writers may come between.
     let gzip = isCompressed ? try GzipStream(compressing: true) : nil
     func stored(_ bytes: [UInt8]) -> [UInt8] { bytes.withUnsafeBytes { gzip?.compress($0, endsMember: true) } ?? bytes }
     var ends: TextEnds?
     func joint(_ existing: any OpenFile) throws -> [UInt8] {
       let found = try TextEnds(existing, path: path, isCompressed: isCompressed)
+      try check(found)
       ends = found
       return found.lacksLineEnd ? stored([10]) : []
     }

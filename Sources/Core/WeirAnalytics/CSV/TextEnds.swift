@@ -31,6 +31,16 @@ struct TextEnds {
     if let name = DecodedText.wideEncoding(of: head) { throw encodingError(name) }
   }
 
+  /// The cells of the first record; none if it is longer than the head.
+  func firstRecord(_ format: TextFormat) -> [String] {
+    guard let end = head.firstIndex(of: 10) ?? (head.count < Self.endBytes ? head.count : nil) else { return [] }
+    let start: Int = head.starts(with: DecodedText.byteOrderMark) ? DecodedText.byteOrderMark.count : 0
+    let copy = head[start..<end].withUnsafeBufferPointer(TextPieces.padded)
+    defer { copy.deallocate() }
+    guard let base = copy.baseAddress else { return [] }
+    return FieldScanner(format.delimiter, limit: base + end - start + 1).record(at: base)?.fields.map(\.text) ?? []
+  }
+
   var lacksLineEnd: Bool { tail.last ?? 10 != 10 && tail != DecodedText.byteOrderMark }
 
   /// Accepts ASCII, which all code pages share, and bytes that a script has converted to a code page itself.

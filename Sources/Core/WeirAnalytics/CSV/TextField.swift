@@ -12,6 +12,8 @@ struct TextField {
 
   var bytes: UnsafeBufferPointer<UInt8> { UnsafeBufferPointer(start: start, count: count) }
 
+  var isQuoted: Bool { start[count] == FieldScanner.quote }
+
   /// Whether the text may be the name of a column: it begins with no digit and is no number. `inf` may be one.
   var mayBeName: Bool {
     guard count > 0 else { return true }

@@ -19,6 +19,9 @@ package struct TextFileSet: Sendable {
   package private(set) var columns: [TextColumn] = []
   package private(set) var parts: [Part] = []
   package private(set) var notices: [String] = []
+  package private(set) var warnings: [TextWarning] = []
+  /// The files whose samples have short records, and have given a warning. In other files such a record is an error.
+  private var padded: Set<String> = []
   private let format: TextFormat
   private let host: Host
   /// The name, size and time of each file.
@@ -41,9 +44,14 @@ package struct TextFileSet: Sendable {
     for path in paths {
       try Interruption.check()
       do {
-        let loader = try loader(of: path, isReadInParts: true)
+        let loader = try loader(of: path, isSampled: true)
         let indices = try first.map(loader.indices(ofColumnsIn:))
         let own = loader.sample(from: loader.body)
+        if let location = own.firstShort.flatMap({ loader.location(of: $0.address) }) {
+          let text: String = "\(location): rows such as this one have too few cells, and the missing ones are null"
+          if padded.isEmpty { warnings = [TextWarning(text: text, hint: "`loadText` has `nullPadding` and `rejects`")] }
+          padded.insert(path)
+        }
         if let indices { sample?.add(own, indices: indices) } else { (first, sample) = (loader, own) }
         let status = try host.disk.status(of: path)
         versions[path] = "\(status?.size ?? 0) \(status?.modified ?? 0) \(try host.disk.canonical(path))"
@@ -66,18 +74,21 @@ package struct TextFileSet: Sendable {
       }
     }
     notices = TextLoader.notices([first], columns)
+    warnings += TextLoader.warnings([first], columns)
   }
 
-  private func loader(of path: String, isReadInParts: Bool = false) throws -> TextLoader {
+  private func loader(of path: String, isSampled: Bool = false) throws -> TextLoader {
     var format = format
-    format.isReadInParts = isReadInParts
+    format.isReadInParts = isSampled
+    format.nullPadding = isSampled || padded.contains(path)
     return try TextLoader(TextInput(host.disk.map(path), path: path), format, threads: host.threads)
   }
 
   /// Some columns of a part. Without any, the rows are only counted.
   /// - Throws: an error with the cause `changedInput` for a cell that needs a wider type, which a new set then has.
   package func read(_ indices: [Int], of part: Part) throws -> (rowCount: Int, columns: [Vector]) {
-    let records = try part.records.get()
+    var records = try part.records.get()
+    records?.format.nullPadding = padded.contains(part.path)
     let loader = try records.map { try TextLoader($0, on: host.disk, threads: host.threads) } ?? loader(of: part.path)
     guard Set(loader.names) == Set(columns.map(\.name)) else { throw KernelError(.io, "'\(part.path)' has changed") }
     let columns = try loader.locating(columns, of: part.path)

@@ -6,7 +6,7 @@ package struct TextFormat: Sendable {
   /// The delimiter of cells: 1 to 8 bytes.
   package internal(set) var delimiter: [UInt8]
   /// Whether the user gave the delimiter. If not, `TextOpening` guesses it.
-  let isDelimiterGiven: Bool
+  var isDelimiterGiven: Bool
   /// The number of lines to skip at the beginning.
   package var skippedLines = 0
   /// Whether the first record holds names; nil leaves it to the text, see `TextLoader`.
@@ -15,6 +15,17 @@ package struct TextFormat: Sendable {
   package var zone: TimeZone?
   /// Whether the file is read part by part, so that scanning it must not keep it in memory.
   package var isReadInParts = false
+  /// Whether the missing cells of a short record are null. Nil pads them with a warning, unless records are rejected.
+  package var nullPadding: Bool? = false
+  /// Whether a record that cannot be loaded without loss is skipped and listed.
+  package var rejectsRecords: Bool = false
+  var padsShortRecords: Bool { nullPadding ?? !rejectsRecords }
+  /// The sheet of a workbook; nil for the first visible one.
+  package var sheet: SheetChoice?
+  /// Whether the text is a `SheetText`, whose quotes tell strings from values.
+  var isSheet: Bool = false
+  /// Whether times are written as `ISOTimes`.
+  package var hasISOTimes: Bool = false
   /// The delimiter of the values in an array cell.
   package var arrayDelimiter: UInt8 = UInt8(ascii: ",")
   /// Stand around an array cell.
@@ -58,6 +69,8 @@ package struct TextColumn: Sendable {
   private(set) var isPreferred = false
   /// `pattern` and `hasDecimalComma` are those of the whole text.
   var isFormKnown = false
+  /// A date whose two-digit year was guessed to be its first or its last part.
+  var shortYear: SampleEvidence.Example?
   /// The place of its cells in a record.
   package var index: Int
 
@@ -95,6 +108,7 @@ package struct TextColumn: Sendable {
   private mutating func follow(_ sample: ColumnSample) {
     let reading = sample.reading(marks)
     isPreferred = false
+    shortYear = sample.shortYear
     (type, pattern, hasDecimalComma) = (reading.type, reading.pattern, reading.hasDecimalComma)
   }
 }

@@ -7,19 +7,25 @@ package struct TextInput: Sendable {
   let text: DecodedText
   /// Whether the text was converted to a copy. Otherwise the file is mapped.
   let isCopy: Bool
+  /// The sheet that the text was made of; nil for a text file.
+  let sheet: SheetText?
 
   /// The number of bytes from which the kind of the file is guessed.
   private static let probeBytes = 64 << 10
 
-  /// - Parameter encoding: see `DecodedText`.
+  /// - Parameters:
+  ///   - encoding: see `DecodedText`.
+  ///   - format: chooses the sheet and the rows of a workbook.
   /// - Throws: `.io` when the file is no text.
-  package init(_ original: MappedFile, path: String, encoding: String? = nil) throws {
+  package init(_ original: MappedFile, path: String, encoding: String? = nil, format: TextFormat? = nil) throws {
     original.watch()
     if let advice = TextInput.advice(original.bytes.bindMemory(to: UInt8.self), path) {
       throw KernelError(.io, "'\(path)' is no text file: \(advice)")
     }
     self.path = path
-    text = try DecodedText(original, path: path, encoding: encoding)
+    sheet = ZipArchive.begins(original.bytes) ? try SheetText(original, path: path, format ?? TextFormat()) : nil
+    if sheet == nil, format?.sheet != nil { throw KernelError.value("'\(path)' is no workbook, so it has no `sheet`") }
+    text = try DecodedText(sheet?.file ?? original, path: path, encoding: sheet == nil ? encoding : "UTF-8")
     isCopy = text.file !== original
     guard let nul = probe.firstIndex(of: 0) else { return }
     if original.hasLostBytes { throw DecodedText.shorterError(path) }
@@ -30,10 +36,10 @@ package struct TextInput: Sendable {
 
   private var probe: Slice<TextBytes> { text.bytes.prefix(TextInput.probeBytes) }
 
-  /// Names a guessed code page.
+  /// Names a guessed code page, or the guesses about a workbook.
   /// - Parameter advice: how to correct a wrong guess.
   package func notices(advice: String = "if that is wrong, give `loadText` the `encoding`") -> [String] {
-    text.guessedCodePage.map { ["'\(path)' is not UTF-8 and is read as \($0); \(advice)"] } ?? []
+    text.guessedCodePage.map { ["'\(path)' is not UTF-8 and is read as \($0); \(advice)"] } ?? sheet?.notices ?? []
   }
 
   /// Whether the text is an array of JSON objects, or a sequence of such objects.
@@ -97,13 +103,9 @@ package struct TextInput: Sendable {
       ([0x28, 0xB5, 0x2F, 0xFD], "it is compressed; unpack it first: unzstd '\(path)'"),
       ([0xFD, 0x37, 0x7A, 0x58, 0x5A, 0x00], "it is compressed; unpack it first: unxz -k '\(path)'"),
       (Array("BZh91AY&SY".utf8), "it is compressed; unpack it first: bunzip2 -k '\(path)'"),
-      (
-        Array("PK\u{3}\u{4}".utf8),
-        "it is an Excel workbook or a zip archive; save the sheet as CSV, or unpack the archive"
-      ),
       (Array("ARROW1\0".utf8), "it is an Arrow IPC (Feather) file; read it with `feather::load`"),
       ([0xFF, 0xFF, 0xFF, 0xFF], "it is an Arrow IPC stream; read it with `feather::load`"),
-      ([0xD0, 0xCF, 0x11, 0xE0], "it is an old Excel workbook; save the sheet as CSV"),
+      ([0xD0, 0xCF, 0x11, 0xE0], "it is an old or encrypted Excel workbook; save it as .xlsx without a password"),
       (Array("PAR1\u{15}".utf8), "it is a Parquet file; read it with `parquet::loadParquet(\"\(path)\")`"),
     ]
     return kinds.first { bytes.starts(with: $0.mark) }?.advice

@@ -18,13 +18,14 @@ extension TextLoader {
   /// - Throws: as the method above.
   package static func load(
     _ loaders: [TextLoader], _ columns: [[TextColumn]]
-  ) throws -> (names: [String], columns: [Vector], described: [TextColumn]) {
+  ) throws -> (names: [String], columns: [Vector], described: [TextColumn], faults: TextFaults) {
     var columns = try zip(loaders, columns).map { loader, columns in try loader.read(columns) }
     while true {
       var wider = columns
       var isWider = false
       var vectors: [Vector] = []
       var doubts: [Int: KernelError] = [:]
+      let faults = TextFaults()
       for (index, loader) in loaders.enumerated() {
         let assembly = try loader.parse(columns[index])
         for (position, column) in columns[index].enumerated() {
@@ -37,6 +38,7 @@ extension TextLoader {
         // Rows with too narrow types are thrown away; the rest of the files can still have other misfits.
         if isWider { continue }
         let more = try assembly.vectors(loader.threads)
+        try faults.add(assembly, columns[index], of: loader)
         // Texts were read from the file until now.
         try loader.requireAllBytes()
         doubts.merge(loader.strangeMoments(columns[index], more, assembly)) { first, _ in first }
@@ -50,7 +52,7 @@ extension TextLoader {
         // Single cells that are no moments are null; a column of them alone has been described wrongly.
         let doubt = doubts.sorted { $0.key < $1.key }.first { isNull(vectors[$0.key]) }
         if let doubt { throw doubt.value }
-        return (columns[0].map { $0.name.isEmpty ? loaders[0].names[$0.index] : $0.name }, vectors, columns[0])
+        return (columns[0].map { $0.name.isEmpty ? loaders[0].names[$0.index] : $0.name }, vectors, columns[0], faults)
       }
       columns = wider
     }
@@ -58,13 +60,14 @@ extension TextLoader {
 
   /// - Parameter all: the columns of the file, if `columns` are only some of them.
   func parse(_ columns: [TextColumn], of all: [TextColumn]? = nil) throws -> TextAssembly {
-    let assembly = try TextAssembly(columns, pieces, cellCount: cellCount)
+    let assembly = try TextAssembly(columns, pieces, format, cellCount: cellCount)
     // A record like the header is data where all its cells fit their columns.
     let isData = (all ?? columns).allSatisfy { $0.type.isLiteral || !textNames.contains($0.index) }
     let failed = assembly.parse(format, header: isData ? nil : header, threads)
     try requireAllBytes()
     if let (piece, failure) = failed {
-      throw KernelError.value("'\(path)', line \(line(of: failure.record, piece)): \(failure.text)")
+      throw KernelError(
+        .value, "'\(path)', line \(line(of: failure.record, piece)): \(failure.text)", hint: failure.hint)
     }
     return assembly
   }
@@ -96,7 +99,13 @@ extension TextLoader {
         + "`\(names[column.index])`; \(advice)")
   }
 
+  /// The line of a file, or the row of a sheet.
   func line(of position: UnsafePointer<UInt8>, _ piece: Int) -> Int {
+    let line: Int = textLine(of: position, piece)
+    return input.sheet?.row(ofLine: line) ?? line
+  }
+
+  func textLine(of position: UnsafePointer<UInt8>, _ piece: Int) -> Int {
     let before = pieces[..<piece].reduce(linesBefore) { $0 + $1.rowsMax }
     return before + ByteScan.count(10, 0, from: pieces[piece].start, to: position).0 + 1
   }

@@ -2,12 +2,18 @@ import WeirTables
 
 // Notices about guesses, renamed columns, and about columns that stay strings although they look like values.
 extension TextLoader {
-  private static let noticesMax = 8
+  static let noticesMax = 8
 
   /// - Parameter columns: as they are read from each of the files.
   package static func notices(_ loaders: [TextLoader], _ columns: [TextColumn]) -> [String] {
     var notices: [String] = []
-    for column in columns where !column.isPreferred {
+    if let loader = loaders.first(where: \.hasRowNames) {
+      notices.append(
+        "'\(loader.path)': the header is one cell short, so the first column is read as row names, in "
+          + "`\(loader.names[0])`")
+    }
+    // A header among the data makes strings of all columns, and its warning names the remedy.
+    for column in columns where !column.isPreferred && loaders[0].doubtfulName == nil {
       let hasZone = loaders[0].format.zone != nil
       guard let (cell, text) = column.sample?.notice(name: column.name, column.marks, hasZone: hasZone) else {
         continue
@@ -36,7 +42,7 @@ extension TextLoader {
   }
 
   /// The file and line of a byte; nil when it belongs to another file.
-  private func location(of address: UInt) -> String? {
+  func location(of address: UInt) -> String? {
     guard let position = UnsafePointer<UInt8>(bitPattern: address),
       let piece = pieces.firstIndex(where: { $0.start <= position && position < $0.end })
     else { return nil }
@@ -46,7 +52,7 @@ extension TextLoader {
   /// Spreadsheets leave lines of delimiters after the data. They stay rows, because `saveText` writes a row of nulls in
   /// the same way.
   private var emptyRecordsNotice: String? {
-    guard let piece = pieces.last else { return nil }
+    guard let piece = pieces.last, !format.isSheet else { return nil }
     let bytes = UnsafeBufferPointer(start: piece.start, count: piece.end - piece.start)
     guard let last = bytes.lastIndex(where: { $0 > 32 && !format.delimiter.contains($0) }),
       let lineBreak = bytes[last...].firstIndex(of: 10), cellCount > 1,

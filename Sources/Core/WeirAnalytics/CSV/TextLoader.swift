@@ -12,7 +12,7 @@ import WeirTables
 /// - A cell that does not fit a type which the user gives is null. Where the type comes from the sample, the column
 ///   gets a wider one that holds the cell, too, and the file is read again.
 /// - `NA` and other marks of missing values are null, except among strings.
-/// - A record with more or fewer cells than the first is an error.
+/// - A record with more or fewer cells than the first is an error, unless the format pads or rejects it.
 package struct TextLoader {
   let input: TextInput
   package var path: String { input.path }
@@ -24,6 +24,11 @@ package struct TextLoader {
   package private(set) var names: [String]
   /// The cells of the header as they are written; none for a part of a file.
   private(set) var writtenNames: [[UInt8]] = []
+  /// The cell because of which a likely header is read as data.
+  private(set) var doubtfulName: String?
+  private(set) var hasRowNames: Bool = false
+  /// The format as it was given, if the delimiter was guessed from records of different lengths.
+  private var formatBeforeGuess: TextFormat?
   /// Where the first record that is data begins.
   let body: UnsafePointer<UInt8>
   /// Lines before the first piece.
@@ -50,6 +55,9 @@ package struct TextLoader {
     guard !bytes.isEmpty else { throw KernelError(.io, "'\(path)' is empty") }
     isPart = false
     var format = format
+    format.isSheet = input.sheet != nil
+    // The skipped rows of a sheet are empty lines already.
+    if format.isSheet { format.skippedLines = 0 }
     var start = input.text.start
     for _ in 0..<format.skippedLines {
       guard let lineBreak = bytes[start...].firstIndex(of: 10) else {
@@ -58,7 +66,8 @@ package struct TextLoader {
       start = lineBreak + 1
     }
     let opening = TextOpening(UnsafeBufferPointer(rebasing: bytes[min(start, bytes.count)...]), format)
-    format.delimiter = opening.delimiter
+    if opening.isUneven, opening.delimiter != format.delimiter { formatBeforeGuess = format }
+    format.delimiter = format.isSheet ? [UInt8(ascii: ",")] : opening.delimiter
     format.skippedLines += opening.skippedLines
     file.willReadOnce()
     text = TextPieces(file, start: start + opening.skippedBytes, format, threads: threads)
@@ -70,10 +79,21 @@ package struct TextLoader {
     var record = first.start
     while record < first.end, record.pointee == 10 || record.pointee == 13 { record += 1 }
     guard record < first.end else { throw KernelError(.io, "'\(path)' has no records") }
-    guard let (fields, next) = FieldScanner(format.delimiter, first).record(at: record) else {
+    guard case (var fields, let next)? = FieldScanner(format.delimiter, first).record(at: record) else {
       throw KernelError.value("'\(path)', line \(format.skippedLines + 1): a quoted cell is never closed")
     }
-    let hasHeader = format.hasHeader ?? TextLoader.areNames(fields, above: next, pieces, format)
+    var hasHeader: Bool =
+      format.hasHeader
+      ?? (opening.hasRowNames && fields.allSatisfy(\.isQuoted)
+        || format.isSheet && fields.allSatisfy { $0.count == 0 || $0.isQuoted }
+        || TextLoader.areNames(fields, above: next, pieces, format))
+    if !hasHeader, format.hasHeader == nil, TextLoader.resemblesHeader(fields, above: next, pieces, format) {
+      // DolphinDB's rule, by which such a line is data, is one for text files.
+      hasHeader = format.isSheet
+      if !hasHeader { doubtfulName = fields.first { !$0.mayBeName }.map { SampleEvidence.Example($0).text } }
+    }
+    hasRowNames = hasHeader && opening.hasRowNames
+    if hasRowNames { fields.insert(TextField(start: record, count: 0, end: record), at: 0) }
     header = hasHeader ? HeaderRecord(from: record, to: next) : nil
     textNames = Set(fields.indices.filter { CellKind(fields[$0].trimmed) == .text })
     endsWithDelimiter = hasHeader && fields.count > 1 && fields[fields.count - 1].count == 0
@@ -138,9 +158,19 @@ package struct TextLoader {
   }
 
   /// Where a schema has a column less than a header that ends with a delimiter, there is no column behind it: cells
-  /// there must be empty.
-  package mutating func expect(columnCount: Int) {
-    if endsWithDelimiter, names.count == columnCount + 1 { names.removeLast() }
+  /// there must be empty. A schema of one column that the header lacks stands for whole lines, rather than for an
+  /// uncertain delimiter.
+  package mutating func expect(_ columns: [String]) throws {
+    if endsWithDelimiter, names.count == columns.count + 1 { names.removeLast() }
+    guard var given = formatBeforeGuess, columns.count == 1, index(ofColumn: columns[0]) == nil else { return }
+    given.isDelimiterGiven = true
+    self = try TextLoader(input, given, threads: threads)
+  }
+
+  /// Finds a column by its name, in any case, or by its cell of the header.
+  package func index(ofColumn name: String) -> Int? {
+    names.firstIndex(of: name) ?? writtenNames.firstIndex(of: Array(name.utf8))
+      ?? names.firstIndex { $0.lowercased() == name.lowercased() }
   }
 
   private static func names(_ fields: [TextField], hasHeader: Bool) -> [String] {
@@ -220,10 +250,12 @@ package struct TextLoader {
   package func read(_ columns: [TextColumn]) throws -> [TextColumn] {
     guard columns.contains(where: { !$0.isFormKnown && $0.pattern == nil && ($0.type.isNumber || $0.type.isTemporal) })
     else { return columns }
-    var readings = sample(from: body, isBrief: true, hasGivenTypes: true).readings
+    var cells: TextSample = sample(from: body, isBrief: true, hasGivenTypes: true)
+    var readings = cells.readings
     // Only forms that need a closer look are worth the time.
     if columns.contains(where: { readings[$0.index].needsMoreThanType }) {
-      readings = sample(from: body, hasGivenTypes: true).readings
+      cells = sample(from: body, hasGivenTypes: true)
+      readings = cells.readings
     }
     return try columns.map { column in
       let reading = readings[column.index]
@@ -239,6 +271,7 @@ package struct TextLoader {
         ).caused(by: .unknownDateFormat)
       }
       column.pattern = reading.pattern
+      column.shortYear = cells.columns[column.index].shortYear
       return column
     }
   }

@@ -6,12 +6,18 @@ struct TextOpening {
   /// Bytes and lines above the names: titles, and the line `sep=;` that Excel takes as a hint.
   private(set) var skippedBytes = 0
   private(set) var skippedLines = 0
+  /// Whether the records have different numbers of cells, so that the guess is less certain.
+  private(set) var isUneven: Bool = false
+  /// Whether the header lacks a name for the first column, as R writes row names.
+  private(set) var hasRowNames: Bool = false
 
   private struct Record {
     var start: Int
     var cells: Int
     /// The number of cells that are not empty.
     var filled: Int
+    /// The number of cells up to the last one that is not empty.
+    var used: Int
     /// Whether each cell may be the name of a column.
     var mayBeNames: Bool
     /// Some cell is a number, a date or the like.
@@ -27,6 +33,7 @@ struct TextOpening {
   /// - Parameter text: from its first line on.
   init(_ text: UnsafeBufferPointer<UInt8>, _ format: TextFormat) {
     delimiter = format.delimiter
+    guard !format.isSheet else { return }
     var end = min(text.count, TextOpening.probeBytes)
     if end < text.count { end = text[..<end].lastIndex(of: 10).map { $0 + 1 } ?? end }
     // The scanner wants a line break at the end, and room behind it.
@@ -38,7 +45,7 @@ struct TextOpening {
     let bytes = UnsafeBufferPointer(rebasing: UnsafeBufferPointer(probe)[..<(end + 1)])
     let hint = takeHint(bytes)
     let candidates = format.isDelimiterGiven || hint ? [delimiter] : TextOpening.delimiters
-    choose(candidates, bytes, skipsTitles: format.hasHeader != false)
+    choose(candidates, bytes, format)
   }
 
   /// The line `sep=;`.
@@ -50,13 +57,21 @@ struct TextOpening {
     return true
   }
 
-  private mutating func choose(_ candidates: [[UInt8]], _ bytes: UnsafeBufferPointer<UInt8>, skipsTitles: Bool) {
+  private mutating func choose(_ candidates: [[UInt8]], _ bytes: UnsafeBufferPointer<UInt8>, _ format: TextFormat) {
+    let skipsTitles: Bool = format.hasHeader != false
     var best: (delimiter: [UInt8], titles: Int, start: Int)?
     for candidate in candidates {
       let records = TextOpening.records(bytes, from: skippedBytes, candidate)
       guard let titles = TextOpening.titles(in: records), titles == 0 || skipsTitles, titles < best?.titles ?? .max
       else { continue }
       best = (candidate, titles, records[titles].start)
+    }
+    for candidate in candidates where best == nil {
+      let records = TextOpening.records(bytes, from: skippedBytes, candidate)
+      hasRowNames = skipsTitles && TextOpening.haveRowNames(records)
+      guard let titles = hasRowNames ? 0 : TextOpening.titles(inUneven: records, format) else { continue }
+      best = (candidate, titles, records[titles].start)
+      isUneven = true
     }
     guard let best else { return }
     delimiter = best.delimiter
@@ -80,6 +95,7 @@ struct TextOpening {
       records.append(
         Record(
           start: position - base, cells: fields.count, filled: filled.count,
+          used: (fields.lastIndex { $0.count > 0 } ?? -1) + 1,
           mayBeNames: filled.allSatisfy(\.mayBeName),
           holdsValues: filled.contains { CellKind($0.trimmed) != .text }))
       position = next
@@ -100,6 +116,24 @@ struct TextOpening {
       return names
     }
     return records[..<first].allSatisfy { $0.filled <= 1 } && areNames(first, in: records) ? first : nil
+  }
+
+  /// The number of titles above records that lack their last cells. Nil unless most records have several cells.
+  private static func titles(inUneven records: [Record], _ format: TextFormat) -> Int? {
+    guard let first = records.firstIndex(where: { $0.cells > 1 }),
+      first == 0 || format.hasHeader != false && areNames(first, in: records)
+    else { return nil }
+    let rest: ArraySlice<Record> = records[(first + 1)...]
+    guard format.rejectsRecords || rest.allSatisfy({ $0.used <= records[first].cells }) else { return nil }
+    return 2 * rest.count { $0.cells > 1 } >= rest.count ? first : nil
+  }
+
+  /// Whether each record has one cell more than the header, and not merely a delimiter at its end.
+  private static func haveRowNames(_ records: [Record]) -> Bool {
+    guard records.count > 1, records[0].cells > 1, records[0].filled == records[0].cells, !areNames(1, in: records)
+    else { return false }
+    let width: Int = records[0].cells + 1
+    return records[1...].allSatisfy { $0.cells == width } && records.contains { $0.used == width }
   }
 
   /// Whether a record has a name in each cell, and values below.

@@ -14,6 +14,9 @@ struct TextSample {
 
   private(set) var columns: [ColumnSample]
   private let header: HeaderRecord?
+  private let format: TextFormat
+  /// The first cell of the first record that is padded.
+  private(set) var firstShort: SampleEvidence.Example?
   private var sawQuotedLineBreak = false
   private(set) var marks = NumberMarks()
 
@@ -31,8 +34,10 @@ struct TextSample {
     header: HeaderRecord? = nil, isBrief: Bool = false, hasGivenTypes: Bool = false
   ) {
     self.header = header
+    self.format = format
     let countsTexts = !isBrief && !hasGivenTypes && pieces.reduce(0) { $0 + $1.rowsMax } > TextSample.fewRecordsMax
-    let rules = SampleRules(delimiter: format.delimiter[0], hasGivenTypes: hasGivenTypes, countsTexts: countsTexts)
+    let rules = SampleRules(
+      delimiter: format.delimiter[0], hasGivenTypes: hasGivenTypes, countsTexts: countsTexts, isSheet: format.isSheet)
     columns = Array(repeating: ColumnSample(rules), count: columnCount)
     if isBrief {
       let end = start + min(pieces[0].end - start, TextSample.spotBytes)
@@ -76,20 +81,26 @@ struct TextSample {
     var spot = start
     while spot < scanner.limit {
       let end = spot + min(scanner.limit - spot, TextSample.spotBytes)
-      _ = add(from: spot == start ? start : ByteScan.nextLine(spot, end), until: end, scanner)
+      _ = add(from: spot == start ? start : ByteScan.nextLine(spot, end), until: end, scanner, isSpot: true)
       spot += min(step, scanner.limit - spot)
     }
   }
 
-  /// Adds the records that begin before `end`, those of another length left out; answers where the first one behind
-  /// begins.
+  /// Adds the records that begin before `end`, and returns the start of the next one.
+  /// - Parameter isSpot: `start` may lie within a quoted cell, so that a short record may be none.
   private mutating func add(
-    from start: UnsafePointer<UInt8>, until end: UnsafePointer<UInt8>, _ scanner: FieldScanner
+    from start: UnsafePointer<UInt8>, until end: UnsafePointer<UInt8>, _ scanner: FieldScanner, isSpot: Bool = false
   ) -> UnsafePointer<UInt8> {
     var position = start
     while position < end, let (fields, next) = scanner.record(at: position) {
-      if fields.count >= columns.count, header?.end(ofCopyAt: position, limit: scanner.limit) == nil {
-        for index in columns.indices { columns[index].add(fields[index]) }
+      let isShort: Bool = fields.count < columns.count
+      let isLoaded: Bool =
+        isShort
+        ? format.padsShortRecords && !isSpot && (fields.count > 1 || !fields[0].trimmed.isEmpty)
+        : !format.rejectsRecords || fields[columns.count...].allSatisfy { $0.count == 0 }
+      if isLoaded, header?.end(ofCopyAt: position, limit: scanner.limit) == nil {
+        if isShort, firstShort == nil { firstShort = .init(fields[0]) }
+        for index in 0..<min(fields.count, columns.count) { columns[index].add(fields[index]) }
       }
       if fields.contains(where: { $0.start > position && $0.start[-1] == FieldScanner.quote && $0.bytes.contains(10) })
       {

@@ -3,6 +3,9 @@ import WeirTables
 
 /// Writes columns as text: to a file, or as one text.
 package struct TextWriter {
+  /// Gets the first record of a file before rows are appended to it.
+  package var checkHeader: (([String]) throws -> Void)?
+  private let format: TextFormat
   private let records: RecordWriter
   private let threads: any Threads
   private let escapesFormulas: Bool
@@ -15,6 +18,7 @@ package struct TextWriter {
     threads: any Threads = SerialThreads()
   ) {
     records = RecordWriter(format, keepsStringsExact: keepsStringsExact)
+    self.format = format
     self.threads = threads
     self.escapesFormulas = escapesFormulas
   }
@@ -42,7 +46,8 @@ package struct TextWriter {
     func produce(_ sink: UserFile.Sink) throws {
       try withoutActuallyEscaping(sink) { sink in try parts { try records.write($0.map(escaped), threads, to: sink) } }
     }
-    if isAppending { try destination.append(head: head, produce) } else { try destination.replace(head: head, produce) }
+    guard isAppending else { return try destination.replace(head: head, produce) }
+    try destination.append(head: head, check: { try checkHeader?($0.firstRecord(format)) }, produce)
   }
 
   private func header(_ names: [String]?) throws -> [UInt8] {

@@ -51,7 +51,7 @@ extension StandardCatalog {
     },
     Builtin(
       "textChunkDS(filename, chunkSize, [delimiter], [schema], [skipRows=0], [arrayDelimiter], [containHeader], "
-        + "[arrayMarker])"
+        + "[arrayMarker], [sheet], [nullPadding])"
     ) { call in
       let size = try call.int(1)
       guard (1...2048).contains(size) else { throw call.invalid(1, "must be 1 to 2048 MB, got \(size)") }
@@ -61,10 +61,12 @@ extension StandardCatalog {
           throw KernelError(.io, "'\(inputs[0].path)' holds JSON, which `loadText` reads only whole")
         }
         var loaders = try TextArguments.loaders(inputs, call, .textChunkDS, isReadInParts: true)
-        let columns = try TextArguments.columns(call, .textChunkDS, &loaders)
+        let described = try TextArguments.columns(call, .textChunkDS, &loaders)
+        let columns: [[TextColumn]] = try zip(loaders, described).map { try $0.read($1) }
+        try TextArguments.report(TextLoader.warnings(loaders, columns[0]), nil, call)
         call.session.site.notifyOnce(TextLoader.notices(loaders, columns[0]))
-        let sources = try zip(loaders, columns).flatMap { loader, columns in
-          TextPartSource.make(loader.parts(of: size << 20), try loader.read(columns))
+        let sources = zip(loaders, columns).flatMap { loader, columns in
+          TextPartSource.make(loader.parts(of: size << 20), columns)
         }
         return .vector(DataSourceArguments.tuple(sources))
       }
@@ -218,7 +220,8 @@ private enum TextPartSource {
         try naming("textChunkDS") {
           let host = call.session.host
           let part = parts[try call.int(1)]
-          let loaded = try TextLoader(part, on: host.disk, threads: host.threads).load(columns)
+          let loaded = try TextLoader.load([TextLoader(part, on: host.disk, threads: host.threads)], [columns])
+          try TextArguments.report([], loaded.faults, call)
           return .table(try Table(names: loaded.names, columns: loaded.columns))
         }
       })

@@ -41,7 +41,7 @@ extension StandardCatalog {
     },
     Builtin(
       "loadTextEx(dbHandle, [tableName], [partitionColumns], [filename], [delimiter], [schema], [skipRows=0], [transform], [sortColumns], [atomic=false], [arrayDelimiter], "
-        + "[containHeader], [arrayMarker])"
+        + "[containHeader], [arrayMarker], [sheet], [nullPadding], [mutable rejects])"
     ) { call in
       try DatabaseLoading.text(call)
     },
@@ -112,12 +112,15 @@ private enum DatabaseLoading {
     guard database.sequenceCount == nil, !hasTransform(call),
       let batches = try TextArguments.batches(call, .loadTextEx, for: target)
     else { return try whole() }
-    do { return try batches.untilTypesFit { try body(.batches(batches)) } } catch let failure as KernelError
+    let table: DatabaseTable
+    do { table = try batches.untilTypesFit { try body(.batches(batches)) } } catch let failure as KernelError
       where failure.cause == .spillFailure || failure.cause == .diskFull
     {
       // Batches need room on disk besides that of the table.
       do { return try whole() } catch  where error.isOutOfMemory { throw failure }
     }
+    try TextArguments.store(batches.faults.rejects, call, .loadTextEx)
+    return table
   }
 
   /// Appends the records in one commit.
@@ -147,6 +150,7 @@ private enum DatabaseLoading {
       }
       guard let target else { preconditionFailure("a file gave no batch") }
       call.session.site.notifyOnce(batches.notices)
+      try TextArguments.report(batches.warnings, batches.faults, call)
       _ = try target.append.commit()
       return target.table
     }

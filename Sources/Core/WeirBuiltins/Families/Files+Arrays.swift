@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirHost
 import WeirRuntime
 import WeirTables
@@ -24,10 +25,16 @@ extension StandardCatalog {
     Builtin("loadNpz(fileName)") { call in
       let path = try call.string(0)
       return try naming(call.name) {
-        let archive = try ZipArchive(try bytes(of: path, call.session.host.disk), name: path)
+        let file = try bytes(of: path, call.session.host.disk).withUnsafeBytes { MappedFile(copying: $0) }
+        let archive = try ZipArchive(file, path: path)
         let names = archive.entries.map { $0.name.hasSuffix(".npy") ? String($0.name.dropLast(4)) : $0.name }
         let arrays = AnyVector(capacity: names.count)
-        for entry in archive.entries { arrays.push(try NumPyArray.decode(entry.bytes, name: entry.name)) }
+        for entry in archive.entries {
+          try BufferPool.checkRoom(bytes: 2 * entry.unpackedSize)
+          var content: [UInt8] = []
+          try archive.read(entry) { content += $0 }
+          arrays.push(try NumPyArray.decode(content[...], name: entry.name))
+        }
         return .dictionary(try DictionaryObject(keys: try StringVector(names), values: arrays, isOrdered: true))
       }
     },

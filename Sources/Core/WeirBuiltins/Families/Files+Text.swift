@@ -8,36 +8,45 @@ import WeirTables
 extension StandardCatalog {
   static let textFiles: [Builtin] = [
     Builtin(
-      "loadText(filename, [delimiter], [schema], [skipRows=0], [arrayDelimiter], [containHeader], [arrayMarker], [encoding])",
+      "loadText(filename, [delimiter], [schema], [skipRows=0], [arrayDelimiter], [containHeader], [arrayMarker], [encoding], "
+        + "[sheet], [nullPadding], [mutable rejects])",
       aliases: ["ploadText"]
     ) { call in
       try naming(call.name) {
         .table(try TextArguments.table(call, .loadText))
       }
     },
-    Builtin("extractTextSchema(filename, [delimiter], [skipRows=0])") { call in
+    Builtin("extractTextSchema(filename, [delimiter], [skipRows=0], [sheet])") { call in
       try naming(call.name) {
         let (names, types) = try TextArguments.schema(call, .extractTextSchema)
         return .table(try Table(names: ["name", "type"], columns: [try StringVector(names), try StringVector(types)]))
       }
     },
-    Builtin("saveText(obj, filename, [delimiter], [append=false], [header=true], [bom], [spreadsheet=false])") { call in
+    Builtin(
+      "saveText(obj, filename, [delimiter], [append=false], [header=true], [bom], [spreadsheet=false], [isoTimes=false])"
+    ) { call in
       try naming(call.name) {
         let spilled = call[0].spilledResult
         let (names, columns) = try spilled.map { ($0.names, []) } ?? TextArguments.columns(ofObject: call)
         let isSpreadsheet = try call.bool(6, default: false)
-        let writer = TextWriter(
-          try TextFormat(delimiter: try call.string(2, default: ",")), escapesFormulas: isSpreadsheet,
+        var format = try TextFormat(delimiter: try call.string(2, default: ","))
+        format.hasISOTimes = try call.bool(7, default: false)
+        func flat(_ column: Vector) throws -> Vector {
+          try ConsoleDisplay.flat(format.hasISOTimes ? ISOTimes.replaced(inTuple: column) : column)
+        }
+        var writer = TextWriter(
+          format, escapesFormulas: isSpreadsheet,
           keepsStringsExact: spilled?.isTimeSeries ?? (call[0].table?.snapshot.isTimeSeries == true),
           threads: call.session.host.threads)
         let bom = try call.string(5, default: "")
         guard bom.isEmpty || bom.lowercased() == "utf-8" else { throw call.invalid(5, "must be \"UTF-8\" or left out") }
+        try TextArguments.checkDestination(try call.string(1), of: &writer, names: names, call)
         try writer.write(
           names: try call.bool(4, default: true) ? names : nil, to: try call.string(1), on: call.session.host.disk,
           isAppending: try call.bool(3, default: false), byteOrderMark: isSpreadsheet || !bom.isEmpty
         ) { take in
-          guard let spilled else { return try take(try columns.map(ConsoleDisplay.flat)) }
-          try spilled.forEachPart { try take(try $0.map(ConsoleDisplay.flat)) }
+          guard let spilled else { return try take(try columns.map(flat)) }
+          try spilled.forEachPart { try take(try $0.map(flat)) }
         }
         return .missing
       }
@@ -57,12 +66,19 @@ enum TextArguments {
     var header: Int?
     var arrayMarker: Int?
     var encoding: Int?
+    var sheet: Int
+    var nullPadding: Int?
+    var rejects: Int?
 
-    static let loadText = Places(schema: 2, skipRows: 3, arrayDelimiter: 4, header: 5, arrayMarker: 6, encoding: 7)
-    static let extractTextSchema = Places(skipRows: 2)
-    static let textChunkDS = Places(delimiter: 2, schema: 3, skipRows: 4, arrayDelimiter: 5, header: 6, arrayMarker: 7)
+    static let loadText = Places(
+      schema: 2, skipRows: 3, arrayDelimiter: 4, header: 5, arrayMarker: 6, encoding: 7, sheet: 8, nullPadding: 9,
+      rejects: 10)
+    static let extractTextSchema = Places(skipRows: 2, sheet: 3)
+    static let textChunkDS = Places(
+      delimiter: 2, schema: 3, skipRows: 4, arrayDelimiter: 5, header: 6, arrayMarker: 7, sheet: 8, nullPadding: 9)
     static let loadTextEx = Places(
-      path: 3, delimiter: 4, schema: 5, skipRows: 6, arrayDelimiter: 10, header: 11, arrayMarker: 12)
+      path: 3, delimiter: 4, schema: 5, skipRows: 6, arrayDelimiter: 10, header: 11, arrayMarker: 12, sheet: 13,
+      nullPadding: 14, rejects: 15)
   }
 
   /// The records of a file, or of all files that a pattern such as `*.csv` stands for.
@@ -71,8 +87,10 @@ enum TextArguments {
     let inputs = try inputs(call, places)
     if try areJSON(inputs, call, places) { return try jsonTable(inputs, call, places) }
     let (loaders, described) = try describe(inputs, call, places, for: target)
-    let (names, columns, read) = try TextLoader.load(loaders, described)
+    let (names, columns, read, faults) = try TextLoader.load(loaders, described)
     call.session.site.notifyOnce(TextLoader.notices(loaders, read))
+    try report(TextLoader.warnings(loaders, read), faults, call)
+    try store(faults.rejects, call, places)
     // Reading takes several times the memory of what is read.
     if let rows = columns.first?.count, rows >= 1 << 20 { BufferPool.giveBackIdle() }
     return try Table(names: names, columns: columns)
@@ -81,7 +99,7 @@ enum TextArguments {
   /// The records of `table` in batches; nil for files that are read at once.
   static func batches(_ call: borrowing Call, _ places: Places, for target: TableSnapshot?) throws -> TextBatches? {
     let disk = call.session.host.disk
-    let bytes = try disk.paths(matching: try call.string(places.path)).reduce(0) {
+    let bytes = try disk.paths(matching: try path(call, places)).reduce(0) {
       $0 + (try disk.status(of: $1)?.size ?? 0)
     }
     guard let batchBytes = PartedAppend.partBytes(of: bytes, call.session) else { return nil }
@@ -115,6 +133,7 @@ enum TextArguments {
     let loaders = try loaders(inputs, call, places)
     let columns = try TextLoader.sniffedColumns(loaders)
     call.session.site.notifyOnce(TextLoader.notices(loaders, columns))
+    try report(TextLoader.warnings(loaders, columns), nil, call)
     return (columns.map(\.name), columns.map(\.type.name))
   }
 
@@ -134,6 +153,7 @@ enum TextArguments {
     guard try call.int(places.skipRows, default: 0) == 0 else {
       throw call.invalid(places.skipRows, "must be 0 for JSON")
     }
+    if let place = places.rejects, call.isGiven(place) { throw call.invalid(place, "is not supported for JSON") }
     var schema: Table?
     if let place = places.schema, hasSchema(call, places) { schema = try call.table(place) }
     var hasHeader = false
@@ -167,16 +187,30 @@ enum TextArguments {
     }
     let schema = try call.table(place)
     try call.checkDatePatterns(in: schema)
-    return try loaders.indices.map { try columns(schema, &loaders[$0]) }
+    let given: [[TextColumn]] = try loaders.indices.map { try columns(schema, &loaders[$0]) }
+    guard schema.snapshot.columnIndex("col") == nil, zip(given, loaders).contains(where: { $0.count < $1.cellCount })
+    else { return given }
+    // The columns that the schema leaves out get the types of the samples.
+    let sniffed: [TextColumn] = try TextLoader.sniffedColumns(loaders)
+    return try zip(loaders, given).map { loader, given in
+      try loader.locating(sniffed, of: loaders[0].path)
+        .map { column in given.first { $0.index == column.index } ?? column }
+    }
   }
 
   private static func hasSchema(_ call: borrowing Call, _ places: Places) -> Bool {
     places.schema.map { call.has($0) && !call[$0].isVoid } ?? false
   }
 
+  /// `-` stands for standard input, unless a file has that name.
+  private static func path(_ call: borrowing Call, _ places: Places) throws -> String {
+    let path: String = try call.string(places.path)
+    return try path == "-" && !call.session.isRemote && !call.session.host.disk.exists(path) ? "/dev/stdin" : path
+  }
+
   /// The texts of the files; at least one.
   static func inputs(_ call: borrowing Call, _ places: Places) throws -> [TextInput] {
-    let pattern = try call.string(places.path)
+    let pattern = try path(call, places)
     let paths = try call.session.host.disk.paths(matching: pattern)
     guard !paths.isEmpty else { throw KernelError(.io, "no file matches '\(pattern)'") }
     var encoding: String?
@@ -184,23 +218,37 @@ enum TextArguments {
       encoding = try CharacterSet(call, place).name
     }
     let disk = call.session.host.disk
-    return try paths.map { try TextInput(try disk.map($0), path: $0, encoding: encoding) }
+    let format: TextFormat = try format(call, places)
+    return try paths.map { try TextInput(try disk.map($0), path: $0, encoding: encoding, format: format) }
   }
 
   static func loaders(
     _ inputs: [TextInput], _ call: borrowing Call, _ places: Places, isReadInParts: Bool = false
   ) throws -> [TextLoader] {
+    var format: TextFormat = try format(call, places)
+    format.isReadInParts = isReadInParts
+    try readArrayFormat(call, places, &format)
+    try store([], call, places)
+    let threads = call.session.host.threads
+    return try inputs.map { try TextLoader($0, format, threads: threads) }
+  }
+
+  private static func format(_ call: borrowing Call, _ places: Places) throws -> TextFormat {
     let delimiter = try call.string(places.delimiter, default: "")
     var format = try TextFormat(delimiter: delimiter.isEmpty ? nil : delimiter)
-    format.isReadInParts = isReadInParts
     format.zone = call.session.timeSeriesZone
     format.skippedLines = try call.int(places.skipRows, default: 0)
     guard (0...1024).contains(format.skippedLines) else {
       throw call.invalid(places.skipRows, "must be 0 to 1024, got \(format.skippedLines)")
     }
-    try readArrayFormat(call, places, &format)
-    let threads = call.session.host.threads
-    return try inputs.map { try TextLoader($0, format, threads: threads) }
+    if let place = places.header, call.isGiven(place) { format.hasHeader = try call.bool(place, default: true) }
+    if call.isGiven(places.sheet) {
+      format.sheet = try call[places.sheet].stringValue.map(SheetChoice.named) ?? .index(call.int(places.sheet))
+    }
+    format.nullPadding = nil
+    if let place = places.nullPadding, call.isGiven(place) { format.nullPadding = try call.bool(place, default: true) }
+    if let place = places.rejects { format.rejectsRecords = call.isGiven(place) }
+    return format
   }
 
   private static func readArrayFormat(_ call: borrowing Call, _ places: Places, _ format: inout TextFormat) throws {
@@ -208,9 +256,6 @@ enum TextArguments {
       let text = Array(try call.string(place).utf8)
       guard text.count == 1 else { throw call.invalid(place, "must be one character") }
       format.arrayDelimiter = text[0]
-    }
-    if let place = places.header, call.has(place), !call[place].isVoid {
-      format.hasHeader = try call.bool(place, default: true)
     }
     guard let place = places.arrayMarker, call.has(place), !call[place].isVoid else { return }
     let markers = try arrayMarkers(call, place)
@@ -237,12 +282,10 @@ enum TextArguments {
     else { throw KernelError.value("the schema must have the columns `name` and `type`") }
     let names = rows.columns[nameIndex]
     let places = place.map { rows.columns[$0] }
-    if places == nil { loader.expect(columnCount: rows.rowCount) }
-    guard places != nil || rows.rowCount == loader.cellCount else {
-      throw KernelError.value("the schema has \(rows.rowCount) columns, the file has \(loader.cellCount)")
-    }
+    let texts: [String] = (0..<names.count).map(names.text)
+    if places == nil { try loader.expect(texts) }
     let patterns = format.map { rows.columns[$0] }
-    let indices = places == nil ? headerIndices((0..<names.count).map(names.text), loader) : nil
+    let indices = places == nil ? try headerIndices(texts, loader) : nil
     var columns: [TextColumn] = []
     for row in 0..<rows.rowCount {
       try Interruption.check(atRow: row)
@@ -261,8 +304,18 @@ enum TextArguments {
     return columns
   }
 
-  /// Where the header has the names of a schema in another order: the index of each.
-  private static func headerIndices(_ names: [String], _ loader: TextLoader) -> [Int]? {
+  /// Where a schema names some columns of the header, or all in another order: the index of each.
+  private static func headerIndices(_ names: [String], _ loader: TextLoader) throws -> [Int]? {
+    guard names.count == loader.cellCount else {
+      let indices: [Int] = names.compactMap(loader.index(ofColumn:))
+      if Set(indices).count == names.count { return indices }
+      let fault: String =
+        names.first { loader.index(ofColumn: $0) == nil }.map { "`\($0)` is none of" } ?? "it repeats one of"
+      throw KernelError(
+        .value, "the schema has \(names.count) columns, the file has \(loader.cellCount)",
+        hint: "a schema for some columns finds them by name, but \(fault) "
+          + loader.names.prefix(20).joined(separator: ", ") + (loader.cellCount > 20 ? ", ..." : ""))
+    }
     guard loader.hasHeader, names != loader.names, Set(names) == Set(loader.names) else { return nil }
     return names.compactMap { loader.names.firstIndex(of: $0) }
   }

@@ -118,6 +118,7 @@ extension StandardCatalog {
       if schema != nil {
         _ = try JSONColumn.fill(columns, objects, isExact: isExact)
         try JSONColumn.checkKeys(columns, objects, isExact: isExact, call)
+        try JSONColumn.reportLosses(columns, call)
       }
       return .table(try Table(names: columns.map(\.name), columns: columns.map(\.values)))
     }

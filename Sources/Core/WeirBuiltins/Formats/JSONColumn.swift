@@ -14,6 +14,12 @@ struct JSONColumn {
   private let pattern: TemporalPattern?
   /// Timestamps with an offset become the wall clock of this zone; nil for UTC.
   var zone: TimeZone?
+  /// Nil for a type that was found in the values, and so holds them all.
+  private var losses: Losses?
+
+  private final class Losses {
+    var byKind: [Loss?] = CellLoss.allCases.map { _ in nil }
+  }
 
   /// - Throws: `.type` for an unknown type.
   init(_ name: String, typeName: String, format: String = "") throws {
@@ -37,9 +43,11 @@ struct JSONColumn {
     }
     let formats = rows.columnIndex("format").map { rows.columns[$0] }
     return try (0..<rows.rowCount).mapRows { row in
-      try JSONColumn(
+      var column = try JSONColumn(
         rows.columns[names].text(at: row), typeName: rows.columns[types].text(at: row),
         format: formats?.text(at: row) ?? "")
+      if !column.type.isLiteral { column.losses = Losses() }
+      return column
     }
   }
 
@@ -62,6 +70,13 @@ struct JSONColumn {
       for column in columns where try !column.add(members, isExact: isExact) { fits = false }
     }
     return fits
+  }
+
+  /// Reports the values that the types of a schema have not kept.
+  static func reportLosses(_ columns: [JSONColumn], _ call: borrowing Call) throws {
+    for column in columns {
+      for case let loss? in column.losses?.byKind ?? [] { try call.report(loss) }
+    }
   }
 
   /// Warns of an object that has filled a column with a null because it misspells the key.
@@ -146,6 +161,7 @@ struct JSONColumn {
       return fits(value)
     }
     guard case .array(let elements) = value else {
+      if !value.isNull { count(.nulled, value) }
       try values.append(.void)
       return value.isNull
     }
@@ -161,6 +177,36 @@ struct JSONColumn {
   }
 
   private func cell(_ value: JSONValue) throws -> Cell {
+    let cell: Cell = try converted(value)
+    guard losses != nil, !value.isNull else { return cell }
+    guard var text = value.text ?? value.number else {
+      if cell.isNull { count(.nulled, value) }
+      return cell
+    }
+    let isNull: Bool = cell.isNull
+    // A cast reads only the digits that a string begins with, and an integer has no exponent.
+    let isCut: Bool =
+      type.isFloating
+      ? value.number == nil && Double(text.filter { $0 != " " }) == nil
+      : type.category == .integral && type != .char && text.utf8.contains { $0 > 57 || $0 == UInt8(ascii: ",") }
+    let loss: CellLoss? =
+      try isCut && !isNull
+      ? .cut : text.withUTF8 { try CellLoss($0, isNull: isNull, as: type, scale: scale, pattern: pattern) }
+    if let loss { count(loss, value) }
+    return cell
+  }
+
+  @inline(never)
+  private func count(_ kind: CellLoss, _ value: JSONValue) {
+    guard let losses else { return }
+    if losses.byKind[kind.rawValue] == nil {
+      let example: String = "\(Loss.quoted(value.text ?? StandardJSON.text(of: value))) in object \(values.count + 1)"
+      losses.byKind[kind.rawValue] = kind.loss(count: 0, column: name, type: type, example: example)
+    }
+    losses.byKind[kind.rawValue]?.count += 1
+  }
+
+  private func converted(_ value: JSONValue) throws -> Cell {
     if let zone, pattern == nil, type.isTemporal, let text = value.text,
       let time = Array(text.utf8).withUnsafeBufferPointer({ TemporalParser.parse($0, as: type, zone: zone) }),
       time != .min

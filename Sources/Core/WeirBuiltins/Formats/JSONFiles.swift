@@ -26,6 +26,7 @@ enum JSONFiles {
     guard !columns.isEmpty else { throw KernelError(.io, "'\(inputs[0].path)' has no records") }
     _ = try JSONColumn.fill(columns, objects, isExact: true)
     if schema != nil { try JSONColumn.checkKeys(columns, objects, isExact: true, call) }
+    try JSONColumn.reportLosses(columns, call)
     if schema == nil { notices += mixedColumnNotices(objects, path: inputs[0].path) }
     let vectors = try columns.map { column -> Vector in
       guard schema == nil, let (values, shiftedRow) = try TemporalKind.column(of: column.values, zone: zone) else {

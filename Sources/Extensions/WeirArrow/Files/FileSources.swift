@@ -11,6 +11,7 @@ package enum FileSources {
   /// The files as a table. All of them are reached through the session's disk, so its rules hold.
   /// - Throws: `.io` when there is no such file.
   package static func open(_ name: String, in session: SessionContext) throws -> Cell {
+    if name == "-" { return try loadWhole(name, in: session) }
     let disk = session.host.disk
     let paths = try paths(name, on: disk)
     let files: any FileParts
@@ -19,7 +20,7 @@ package enum FileSources {
     } else if try isArrow(paths[0], on: disk) {
       guard paths.count == 1 else { throw KernelError.unsupported("'\(name)' matches several Arrow files; name one") }
       files = try ArrowParts(paths[0], in: session)
-    } else if try isJSON(paths[0], on: disk) {
+    } else if try isReadWhole(paths[0], on: disk) {
       return try loadWhole(name, in: session)
     } else {
       files = try TextParts(paths, in: session)
@@ -113,11 +114,13 @@ package enum FileSources {
     return withExtendedLifetime(file) { IPCFile.begins(file.bytes) }
   }
 
-  /// Also true for a pipe, which can be read only once.
-  private static func isJSON(_ path: String, on disk: any Disk) throws -> Bool {
+  /// True for JSON, for a workbook, and for a pipe, which can be read only once.
+  private static func isReadWhole(_ path: String, on disk: any Disk) throws -> Bool {
     guard try disk.status(of: path)?.kind == .file else { return true }
     guard !has(textEndings, path) else { return false }
-    let input = try TextInput(disk.map(path), path: path)
+    let file = try disk.map(path)
+    if withExtendedLifetime(file, { ZipArchive.begins(file.bytes) }) { return true }
+    let input = try TextInput(file, path: path)
     return input.isJSON || input.isJSONArrays
   }
 
@@ -140,6 +143,9 @@ private final class TextParts: FileParts {
     files = try TextFileSet(paths, format, on: session.host)
     shape = try TableSnapshot(names: files.columns.map(\.name), columns: files.columns.map { try .empty($0.type) })
     session.site.notifyOnce(files.notices)
+    for warning in files.warnings {
+      try session.warn(warning.kind, at: .none, warning.text, hint: warning.hint, subject: warning.text)
+    }
   }
 
   var paths: [String] { files.parts.map(\.path) }
