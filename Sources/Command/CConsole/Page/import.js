@@ -8,6 +8,7 @@ const sampleCount = 4;
 const types = `BOOL INT LONG FLOAT DOUBLE DECIMAL64(2) DECIMAL64(4) SYMBOL STRING DATE MONTH TIME MINUTE SECOND DATETIME
   TIMESTAMP NANOTIME NANOTIMESTAMP UUID IPADDR`.split(/\s+/);
 const delimiters = { "": "detect", ",": "comma", ";": "semicolon", "\t": "tab", "|": "|", " ": "space" };
+const headers = { "": "detect", true: "column names", false: "data" };
 const patterns = ["M/d/yyyy", "d/M/yyyy", "MMM d yyyy", "d MMM yyyy", "yyyyMMdd", "M/d/yyyy H:mm", "d/M/yyyy H:mm:ss"];
 
 const isTemporal = (type) => /DATE|MONTH|TIME|MINUTE|SECOND/.test(type);
@@ -43,7 +44,7 @@ export class Importer {
     this.showList(
       "Import a file",
       html("div", {}, html("button", { click: () => chooser.click() }, "Choose a file…"), chooser),
-      html("p", {}, `Or drop it on the page: CSV, JSON, Parquet or Arrow, of at most ${bytesMax >> 20} MiB.`),
+      html("p", {}, `Or drop it on the page: CSV, Excel, JSON, Parquet or Arrow, of at most ${bytesMax >> 20} MiB.`),
       html("p", { class: "bad", role: "alert" }, failure),
       ...[...this.#finished].map(([name, job]) =>
         html("p", {}, html("button", { click: () => this.#open(job) }, `Correct ${name}, from ${job.file.name}`)),
@@ -55,7 +56,7 @@ export class Importer {
     if (file.size > bytesMax) return this.#offer(`${file.name} is too large. Use loadText on the server.`);
     const name = html("input", { value: variableFor(file.name), required: true });
     // `guess` is the answer without a schema, and `made` is the variable of the last import.
-    this.#open({ file, name, delimiter: "", skipRows: 0, schema: [], guess: null, made: undefined });
+    this.#open({ file, name, layout: { delimiter: "", skipRows: 0 }, schema: [], guess: null, made: undefined });
   }
 
   async #open(job) {
@@ -76,9 +77,9 @@ export class Importer {
   }
 
   /** Returns `{answer}` or `{failure}`. */
-  async #send({ file, schema, delimiter, skipRows, made }, variable = undefined) {
+  async #send({ file, schema, layout, made }, variable = undefined) {
     try {
-      const members = { file: file.name, schema, delimiter, skipRows, variable, replaces: made };
+      const members = { file: file.name, schema, ...layout, variable, replaces: made };
       return { answer: await this.connection.upload("import", members, await file.arrayBuffer()) };
     } catch (error) {
       if (!(error instanceof RequestError || error instanceof DOMException)) throw error;
@@ -120,9 +121,10 @@ export class Importer {
     const fields = html(
       "fieldset",
       {},
-      (shown?.isText ?? true) && layoutFields(job, update),
+      (shown?.isText ?? true) && layoutFields(job, shown?.isWorkbook ?? /\.xls.$/i.test(job.file.name), update),
       shown && html("p", {}, `${counted(rowCount, "row")} × ${counted(columns.length, "column")}`),
-      answer?.notices.map((text) => html("pre", { class: "notice" }, text.replace(/^weir: /, ""))),
+      answer?.notices.map((text) => html("pre", { class: "notice" }, text.replace(/^weir: (import:\S+ )?/, ""))),
+      answer?.rejects.rowCount > 0 && rejectsNote(answer.rejects),
       html(
         "ul",
         {},
@@ -151,19 +153,46 @@ export class Importer {
   }
 }
 
-/** The delimiter and the skipped lines. They determine the columns, so a change discards the chosen types. */
-function layoutFields(job, update) {
-  const changing = (key, read) => ({ target }) => {
-    Object.assign(job, { [key]: read(target.value), schema: [] });
-    update(target.ariaLabel);
+/** The options of `loadText`. A change of one that determines the columns discards the chosen types. */
+function layoutFields(job, isWorkbook, update) {
+  const { layout } = job;
+  const field = (label, key, read, tag, attributes, options = []) => {
+    const change = ({ target }) => {
+      layout[key] = read(target.type === "checkbox" ? target.checked : target.value);
+      if (target.type !== "checkbox") job.schema = [];
+      update(label);
+    };
+    return html("label", {}, `${label} `, html(tag, { "aria-label": label, ...attributes, change }, options));
   };
-  const options = Object.entries(delimiters).map(([value, text]) =>
-    html("option", { value, selected: value === job.delimiter }, text),
-  );
-  const delimiter = html("select", { "aria-label": "Delimiter", change: changing("delimiter", String) }, options);
-  const limits = { type: "number", min: 0, max: 1024, value: job.skipRows };
-  const skipped = html("input", { "aria-label": "Lines to skip", ...limits, change: changing("skipRows", Number) });
-  return html("div", {}, html("label", {}, "Delimiter ", delimiter), html("label", {}, "Lines to skip ", skipped));
+  const choice = (label, key, read, texts) => {
+    const option = ([value, text]) => html("option", { value, selected: value === String(layout[key] ?? "") }, text);
+    return field(label, key, read, "select", {}, Object.entries(texts).map(option));
+  };
+  const flag = (label, key) =>
+    field(label, key, (isOn) => isOn || undefined, "input", { type: "checkbox", checked: layout[key] === true });
+  return [
+    html(
+      "div",
+      {},
+      isWorkbook
+        ? field("Sheet", "sheet", String, "input", { placeholder: "the first", value: layout.sheet ?? "" })
+        : choice("Delimiter", "delimiter", String, delimiters),
+      field("Lines to skip", "skipRows", Number, "input", { type: "number", min: 0, max: 1024, value: layout.skipRows }),
+    ),
+    html(
+      "div",
+      {},
+      choice("First line", "containHeader", (value) => (value ? value === "true" : undefined), headers),
+      !isWorkbook && flag("Pad short rows", "nullPadding"),
+      flag("Skip bad rows", "rejects"),
+    ),
+  ];
+}
+
+/** The number of skipped rows, and the reasons of the first ones. */
+function rejectsNote({ rowCount, rows }) {
+  const reasons = rows.slice(0, sampleCount).map(([line, , reason]) => `line ${line}: ${reason}`);
+  return html("pre", { class: "notice" }, [`${counted(rowCount, "row")} skipped`, ...reasons].join("\n"));
 }
 
 /** The type of a column, its date pattern, and its first values. */

@@ -19,12 +19,19 @@ struct FileImport {
   private let delimiter: String
   /// The lines that are skipped at the start of a text file.
   private let skippedRows: Int
+  /// The sheet of a workbook; empty for the first.
+  private let sheet: String
+  /// The arguments `containHeader` and `nullPadding`, where the request has them.
+  private let flags: [String]
+  /// Whether bad rows are skipped into a second table.
+  private let skipsBadRows: Bool
   /// The variable to make; nil for a preview.
   private let variable: String?
   /// Whether the variable may exist, because an earlier import of this file has made it.
   private let replaces: Bool
 
   static let bytesMax = 64 << 20
+  private static let emptyRejects: String = "table(1:0, `line`column`reason`text, [LONG, STRING, STRING, STRING])"
 
   /// - Throws: `.value` for an incomplete request, or a file that is too large.
   init(_ request: JSONValue, bytes: ArraySlice<UInt8>) throws {
@@ -39,6 +46,14 @@ struct FileImport {
       throw KernelError.value("`skipRows` must be a whole number")
     }
     self.skippedRows = skippedRows
+    sheet = request.member("sheet")?.text ?? ""
+    func flag(_ name: String) throws -> Bool? {
+      guard let value = request.member(name) else { return nil }
+      guard case .bool(let flag) = value else { throw KernelError.value("`\(name)` must be true or false") }
+      return flag
+    }
+    flags = try ["containHeader", "nullPadding"].compactMap { name in try flag(name).map { "\(name)=\($0)" } }
+    skipsBadRows = try flag("rejects") ?? false
     schema = try (request.member("schema")?.elements ?? []).map { column in
       guard let name = column.member("name")?.text, let type = column.member("type")?.text else {
         throw KernelError.value("a column of `schema` needs `name` and `type`")
@@ -55,6 +70,7 @@ struct FileImport {
   }
 
   private var isText: Bool { loader == "loadText" }
+  private var rejectsVariable: String? { isText && skipsBadRows ? variable.map { $0 + "Rejects" } : nil }
 
   /// The columns of the table that is passed as `schema`.
   private var schemaColumns: [(name: String, texts: [String])] {
@@ -69,7 +85,8 @@ struct FileImport {
     return try notices.actingByDefault {
       try remote.perform { session in
         if let variable { try requireFree(variable, in: session) }
-        let (table, path) = try load(for: session)
+        if let rejectsVariable { try requireFree(rejectsVariable, in: session) }
+        let ((table, rejects), path) = try load(for: session)
         guard let rows = table.cell.table?.snapshot, let result = try ConsoleResult(table.cell) else {
           throw KernelError.value("'\(fileName)' has no table")
         }
@@ -77,7 +94,10 @@ struct FileImport {
           column.storage == .array ? 0 : (0..<column.count).count { column.isNull(at: $0) }
         }
         if let variable { session.globals.set(variable, table.cell.copy()) }
+        if let rejectsVariable { session.globals.set(rejectsVariable, rejects.cell.copy()) }
         return [
+          "rejects": try ConsoleResult(rejects.cell)?.description(id: 0),
+          "isWorkbook": .bool(bytes.withUnsafeBytes(ZipArchive.begins)),
           "table": try result.description(id: 0), "nullCounts": .array(nullCounts.map(JSONValue.whole)),
           "notices": .array(notices.take().map { .string(namingFile(in: $0.text, insteadOf: path)) }),
           "isText": .bool(isText), "script": variable.map { .string(script(making: $0)) },
@@ -97,8 +117,10 @@ struct FileImport {
     }
   }
 
-  /// - Returns: the table, and the path that the file has had.
-  private func load(for session: SessionContext) throws -> (table: EmbeddedValue, path: String) {
+  private typealias Tables = (loaded: EmbeddedValue, rejects: EmbeddedValue)
+
+  /// - Returns: the tables, and the path that the file has had.
+  private func load(for session: SessionContext) throws -> (Tables, path: String) {
     let directory = try SystemProcess.makeTemporaryDirectory(prefix: "weir-import-")
     // The ending tells JSON Lines from JSON.
     let ending = fileName.reversed().prefix { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == ".") }.prefix(20)
@@ -112,7 +134,7 @@ struct FileImport {
     }
   }
 
-  private func read(at path: String, for session: SessionContext) throws -> EmbeddedValue {
+  private func read(at path: String, for session: SessionContext) throws -> Tables {
     try session.site.host.disk.write(Array(bytes), to: path)
     let reader = SessionFactory(catalog: session.catalog)
       .makeSession(at: session.site, cancellation: session.cancellation)
@@ -121,16 +143,22 @@ struct FileImport {
     reader.globals.set("filePath", .string(path))
     reader.globals.set("fieldDelimiter", .string(delimiter))
     reader.globals.set("columnTypes", .table(try Table(names: schemaColumns.map(\.name), columns: columns)))
-    try reader.run("loaded = " + call(path: "filePath", delimiter: "fieldDelimiter"), name: "import")
-    return EmbeddedValue(reader.globals.value("loaded") ?? .void)
+    reader.globals.set("sheetName", .string(sheet))
+    let load: String = call(path: "filePath", delimiter: "fieldDelimiter", sheet: "sheetName", rejects: "skipped")
+    try reader.run("skipped = \(Self.emptyRejects)\nloaded = \(load)", name: "import")
+    return (
+      EmbeddedValue(reader.globals.value("loaded") ?? .void), EmbeddedValue(reader.globals.value("skipped") ?? .void)
+    )
   }
 
   /// The parameters are the expressions that stand for these values in the script.
-  private func call(path: String, delimiter delimiterText: String) -> String {
+  private func call(path: String, delimiter delimiterText: String, sheet sheetText: String, rejects: String) -> String {
     var arguments = [path]
     if isText, !delimiter.isEmpty { arguments.append("delimiter=\(delimiterText)") }
     if !schema.isEmpty { arguments.append("schema=columnTypes") }
     if isText, skippedRows != 0 { arguments.append("skipRows=\(skippedRows)") }
+    if isText, !sheet.isEmpty { arguments.append("sheet=\(sheetText)") }
+    if isText { arguments += flags + (skipsBadRows ? ["rejects=\(rejects)"] : []) }
     return "\(loader)(\(arguments.joined(separator: ", ")))"
   }
 
@@ -138,8 +166,12 @@ struct FileImport {
     let lists = schemaColumns.map { "[\($0.texts.map(ConsoleCatalog.literal).joined(separator: ", "))] as \($0.name)" }
     let types = schema.isEmpty ? "" : "columnTypes = table(\(lists.joined(separator: ",\n    ")))\n"
     let quoted = delimiter == "\t" ? #""\t""# : ConsoleCatalog.literal(delimiter)
+    let rejects: String = rejectsVariable.map { "\($0) = \(Self.emptyRejects)\n" } ?? ""
+    let load: String = call(
+      path: ConsoleCatalog.literal(fileName), delimiter: quoted, sheet: ConsoleCatalog.literal(sheet),
+      rejects: rejectsVariable ?? "")
     return "// To correct this import, click \"Import\". To run this script, write the path at which the server can\n"
-      + "// read the file.\n\(types)\(variable) = \(call(path: ConsoleCatalog.literal(fileName), delimiter: quoted))\n"
+      + "// read the file.\n\(types)\(rejects)\(variable) = \(load)\n"
   }
 
   /// A message with the user's name of the file.
