@@ -7,7 +7,7 @@ package struct CommandOption: Sendable {
     case text, json, mode, check, moduleDirectory, home, readOnly, stay, simulate, configuration, noInit, completions,
       manual, cluster,
       version, help, simulateAt, portable, strict, licenses
-    case debug, profile, profileStacks, plain, fullHelp, warningsAsErrors
+    case debug, profile, profileStacks, plain, fullHelp, isoTimes, warningsAsErrors
   }
 
   /// What follows an option on the command line.
@@ -55,6 +55,9 @@ package struct CommandOption: Sendable {
       kind: .mode, names: ["--mode"], operand: .oneOf(ValueView.Mode.allCases.map(\.rawValue), name: "MODE"),
       summary: "print all rows of each value in the format MODE, which is one of \(modes). The spreadsheet format "
         + "is CSV whose strings Excel cannot run as formulas"),
+    CommandOption(
+      kind: .isoTimes, names: ["--iso-times"], operand: .none,
+      summary: "write dates and times as ISO 8601, such as 2024-03-15T09:30:00, in the modes for CSV and JSON"),
     CommandOption(
       kind: .check, names: ["--check"], operand: .files,
       summary: "report the errors and warnings of files and folders without running them. With --json, each is one "

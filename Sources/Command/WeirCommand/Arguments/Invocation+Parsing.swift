@@ -22,7 +22,7 @@ extension Invocation {
       case .noInit: readsInit = false
       // These are taken out before.
       case .moduleDirectory, .home, .readOnly, .stay, .simulate, .simulateAt, .configuration, .mode, .cluster,
-        .portable, .strict, .debug, .profile, .profileStacks, .warningsAsErrors, .plain:
+        .portable, .strict, .debug, .profile, .profileStacks, .warningsAsErrors, .plain, .isoTimes:
         throw UsageError(description: "'\(word)' stands too late")
       case .text: self = try Self.runText(&reader, format); return
       case .check: self = try Self.checkFiles(&reader, format); return

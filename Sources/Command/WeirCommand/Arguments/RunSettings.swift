@@ -25,12 +25,16 @@ package struct RunSettings: Equatable, Sendable {
   package var simulationStart: SimulationStart?
   /// How values are shown; nil for the way of the product.
   package var mode: ValueView.Mode?
+  package var hasISOTimes = false
   package var isDebugged = false
   package var isProfiled = false
   /// The file for the profiler's folded stacks.
   package var stacksPath: String?
 
   package init() {}
+
+  /// The layout of the values of a script.
+  var view: ValueView { mode.map { .whole($0, hasISOTimes: hasISOTimes) } ?? .standard }
 
   /// Takes the options that it reads out of those in front of the script.
   package init(taking words: inout [String]) throws(UsageError) {
@@ -48,6 +52,7 @@ package struct RunSettings: Equatable, Sendable {
       case .none where option.kind == .portable: isPortable = true
       case .none where option.kind == .warningsAsErrors: failsOnWarnings = true
       case .none where option.kind == .plain: isPlain = true
+      case .none where option.kind == .isoTimes: hasISOTimes = true
       case .none where option.kind == .strict: isStrict = true
       case .none where option.kind == .debug: isDebugged = true
       case .none where option.kind == .profile: isProfiled = true
@@ -71,7 +76,7 @@ package struct RunSettings: Equatable, Sendable {
   /// The kinds of options that these settings hold.
   static let kinds: Set<CommandOption.Kind> = [
     .moduleDirectory, .home, .readOnly, .stay, .simulate, .simulateAt, .configuration, .mode, .cluster, .portable,
-    .strict, .debug, .profile, .profileStacks, .warningsAsErrors, .plain,
+    .strict, .debug, .profile, .profileStacks, .warningsAsErrors, .plain, .isoTimes,
   ]
 
   static let usualSeed: UInt64 = 1

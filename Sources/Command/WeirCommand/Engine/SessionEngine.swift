@@ -20,6 +20,7 @@ final class SessionEngine: Engine, @unchecked Sendable {
   var session: SessionContext { nodes.current }
   private let sink = UnitSink()
   private let editing = EditingSession()
+  private var trailingOptions: TrailingOptions
   private let moduleDirectories: [String]
   private let errorStyle: @Sendable () -> DiagnosticStyle
 
@@ -27,13 +28,15 @@ final class SessionEngine: Engine, @unchecked Sendable {
     client = SessionFactory(catalog: LanguageCatalog.functions, moduleDirectories: settings.moduleDirectories)
       .makeSession(at: Site(on: settings.host, settings: settings.site), output: sink)
     client.scriptArguments = settings.arguments
+    trailingOptions = TrailingOptions(settings.arguments)
     nodes = NodeSessions(of: client)
     errorStyle = settings.errorStyle
     moduleDirectories = settings.moduleDirectories
   }
 
   func run(_ unit: SourceUnit, into output: any UnitOutput) -> Outcome {
-    run(unit, into: output) { session in
+    trailingOptions.note(script: unit.text)
+    return run(unit, into: output) { session in
       if unit.origin == .script { return try session.run(unit.text, name: unit.name, linesBefore: unit.linesBefore) }
       try editing.run(unit, in: session, lastValue: sink.last)
     }
@@ -111,7 +114,13 @@ final class SessionEngine: Engine, @unchecked Sendable {
         return session.site.services.finish(isWanted: isWanted && !client.cancellation.isRequested)
       }
     }
-    return (deadlocks + endings).map(ending) + sessions.flatMap(takeJobFailures)
+    var unread: [ScriptError] = []
+    do {
+      // A script that has failed may not have come to its call.
+      let hasCalledArgs: Bool = sessions.contains(where: \.hasReadArguments) || !isWanted && trailingOptions.mayReadAll
+      try trailingOptions.check(hasCalledArgs: hasCalledArgs, in: client)
+    } catch { unread = ScriptError.list(error) }
+    return (deadlocks + endings + unread).map(ending) + sessions.flatMap(takeJobFailures)
   }
 
   /// Runs `body` in the time of a session; `interrupt` stops it.
@@ -285,6 +294,7 @@ private final class UnitSink: ShellOutput {
   private(set) var last: EmbeddedValue?
   var isVertical = false
   var cellWidth: Int?
+  var isForPrograms: Bool { output?.view.mode.isForPrograms ?? false }
 
   func show(_ value: borrowing Cell, in session: SessionContext) throws {
     guard let output else { return }
@@ -307,7 +317,14 @@ private final class UnitSink: ShellOutput {
 
   func print(_ text: String, value: borrowing Cell, in session: SessionContext) {
     let held = value.copy()
-    output?.print(text, jsonValue: JSONDisplay.value(held))
+    guard let output else { return }
+    let isShortened: Bool =
+      output.format == .console && [.table, .matrix, .vector, .set, .dictionary].contains(value.heapKind)
+    let isWhole: Bool = isShortened && output.view.rows == .all
+    output.print(isWhole ? ValueView.whole(.console).console(value) : text, jsonValue: JSONDisplay.value(held))
+    if isShortened, !isWhole, output.view.sizeNote == nil, let size = ValueView.standard.omittedRows(of: value) {
+      output.noteOmittedRows(size)
+    }
   }
 
   func noteChangedRows(_ count: Int, _ verb: String) {

@@ -34,6 +34,12 @@ package final class PromptOutput: UnitOutput, @unchecked Sendable {
   private static let linesAroundResult = 2
 
   package var view: ValueView {
+    var view: ValueView = layout
+    view.hasISOTimes = tool.settings.hasISOTimes
+    return view
+  }
+
+  private var layout: ValueView {
     if let file = state.file ?? state.outputFile {
       let named = ValueView.Mode(fileName: file) ?? state.mode
       return .whole(named == .csv && state.mode == .spreadsheet ? .spreadsheet : named)

@@ -22,7 +22,7 @@ final class RemoteScriptRun {
 
   init(tool: CommandLineTool, engine: SessionEngine, verifies: Bool) {
     (self.tool, self.engine, self.verifies) = (tool, engine, verifies)
-    let view = tool.settings.mode.map(ValueView.whole) ?? .standard
+    let view = tool.settings.view
     console = ConsoleOutput(tool.streams.output, view: view, notify: tool.streams.report)
     clientOutput = RecordedOutput(echo: console, keepsPrints: verifies)
     client = SessionFactory.isolatedHelper(of: engine.session, output: clientOutput)

@@ -17,7 +17,7 @@ extension CommandLineTool {
     if source == .standardInput || settings.clusterPath != nil, DotCommand.stands(in: unit.text) {
       return runEntries(of: unit, on: engine)
     }
-    let view = settings.mode.map(ValueView.whole) ?? .standard
+    let view = settings.view
     let outcome = run(unit, on: engine, into: ConsoleOutput(streams.output, view: view, notify: streams.report))
     report(outcome)
     if settings.stays, outcome.exitCode == .success, !interrupts.isEnding { stay(engine) }

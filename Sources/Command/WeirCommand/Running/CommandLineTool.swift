@@ -39,6 +39,11 @@ package struct CommandLineTool: Sendable {
       }
       let invocation = try Invocation(parsing: rest, isScript: isScript)
       if tool.settings.isStrict { try invocation.requireChecking() }
+      if tool.settings.hasISOTimes, case .run(_, _, let format) = invocation,
+        format == .json || tool.settings.mode?.isForPrograms != true
+      {
+        throw UsageError(description: "'--iso-times' goes with '--mode' and csv, tsv, spreadsheet, json or jsonl")
+      }
       if let failure = tool.readConfiguration() { status = failure } else { status = try tool.runWithTools(invocation) }
     } catch {
       streams.report("weir: \(error)\nTry 'weir --help'.")

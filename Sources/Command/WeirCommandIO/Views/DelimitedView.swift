@@ -4,11 +4,16 @@ import WeirTables
 
 /// Values as records of text, as `saveText` writes them: all rows with every digit, and a header if there are columns.
 enum DelimitedView {
-  static func text(_ value: borrowing Cell, delimiter: String, escapesFormulas: Bool = false) throws -> String {
-    let writer = TextWriter(try TextFormat(delimiter: delimiter), escapesFormulas: escapesFormulas)
-    if let columns = try ValueColumns(value) {
-      return try writer.text(names: columns.names, columns.vectors.map(ConsoleDisplay.flat))
+  static func text(_ value: borrowing Cell, _ view: ValueView) throws -> String {
+    var format = try TextFormat(delimiter: view.mode == .tsv ? "\t" : ",")
+    format.hasISOTimes = view.hasISOTimes
+    let writer = TextWriter(format, escapesFormulas: view.mode == .spreadsheet)
+    func flat(_ column: Vector) throws -> Vector {
+      try ConsoleDisplay.flat(view.hasISOTimes ? ISOTimes.replaced(inTuple: column) : column)
     }
-    return try writer.text(names: nil, [ConsoleDisplay.flat(value.vector ?? Vector.repeating(value, count: 1))])
+    if let columns = try ValueColumns(value) {
+      return try writer.text(names: columns.names, columns.vectors.map(flat))
+    }
+    return try writer.text(names: nil, [flat(value.vector ?? Vector.repeating(value, count: 1))])
   }
 }

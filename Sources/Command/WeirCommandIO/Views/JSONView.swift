@@ -1,24 +1,27 @@
+import WeirAnalytics
 import WeirRuntime
 import WeirTables
 
 /// Values as other programs write them in JSON: an object for a dictionary and for each row of a table or matrix, an
 /// array for every other collection. What `--json` writes says more and is for the tools of this project.
-enum JSONView {
+struct JSONView {
+  let hasISOTimes: Bool
+
   /// Each row of a table has a line of its own.
-  static func text(_ value: borrowing Cell) throws -> String {
+  func text(_ value: borrowing Cell) throws -> String {
     guard let rows = try rows(value) else { return try nested(value) }
     return rows.isEmpty ? "[]" : "[\n" + rows.joined(separator: ",\n") + "\n]"
   }
 
   /// One object or element per line.
-  static func lines(_ value: borrowing Cell) throws -> String {
+  func lines(_ value: borrowing Cell) throws -> String {
     if let rows = try rows(value) { return rows.joined(separator: "\n") }
     guard let vector = value.vector else { return try nested(value) }
     return try elements(vector).joined(separator: "\n")
   }
 
   /// An object for each row; nil for what is no table or matrix.
-  private static func rows(_ value: borrowing Cell) throws -> [String]? {
+  private func rows(_ value: borrowing Cell) throws -> [String]? {
     guard value.dictionary == nil, let columns = try ValueColumns(value) else { return nil }
     let names = columns.names.map { JSONDisplay.string($0) }
     return try (0..<columns.rowCount).mapRows { row in
@@ -29,28 +32,33 @@ enum JSONView {
     }
   }
 
-  private static func elements(_ vector: Vector) throws -> [String] {
+  private func elements(_ vector: Vector) throws -> [String] {
     try (0..<vector.count).mapRows { try nested(vector.cell(at: $0)) }
   }
 
-  private static func list(_ members: [String]) -> String { "[" + members.joined(separator: ",") + "]" }
+  private func list(_ members: [String]) -> String { "[" + members.joined(separator: ",") + "]" }
 
   /// A value on one line.
-  private static func nested(_ value: borrowing Cell) throws -> String {
+  private func nested(_ value: borrowing Cell) throws -> String {
     switch value.heapKind {
     case .vector:
       let vector = value.unsafeObject(as: Vector.self)
-      guard vector.storage == .any else { return JSONDisplay.plain(value) }
+      guard vector.storage == .any || hasISOTimes && vector.type.isTemporal else { return JSONDisplay.plain(value) }
       return list(try elements(vector))
     case .set: return try nested(.vector(value.unsafeObject(as: SetObject.self).elements))
     case .pair: return try nested(.vector(value.unsafeObject(as: PairObject.self).elements))
     case .dictionary:
       let dictionary = value.unsafeObject(as: DictionaryObject.self)
       let (keys, values) = (try dictionary.keys, try elements(try dictionary.values))
-      let members = values.indices.map { JSONDisplay.string(keys.text(at: $0)) + ":" + values[$0] }
+      let members = values.indices.map {
+        JSONDisplay.string((hasISOTimes ? ISOTimes.text(keys.cell(at: $0)) : nil) ?? keys.text(at: $0)) + ":"
+          + values[$0]
+      }
       return "{" + members.joined(separator: ",") + "}"
     case .table, .matrix: return list(try rows(value) ?? [])
-    default: return JSONDisplay.plain(value)
+    default:
+      if hasISOTimes, let text = ISOTimes.text(value) { return JSONDisplay.string(text) }
+      return JSONDisplay.plain(value)
     }
   }
 }

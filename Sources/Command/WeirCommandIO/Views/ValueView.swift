@@ -6,6 +6,8 @@ package struct ValueView: Sendable {
   package enum Mode: String, CaseIterable, Sendable {
     case console, box, csv, tsv, json, jsonl, markdown, vertical, spreadsheet
 
+    package var isForPrograms: Bool { [.csv, .tsv, .json, .jsonl, .spreadsheet].contains(self) }
+
     /// The mode that the end of a file's name stands for, before a `.gz`.
     package init?(fileName: String) {
       let fileName = fileName.dropLast(fileName.lowercased().hasSuffix(".gz") ? 3 : 0)
@@ -33,6 +35,8 @@ package struct ValueView: Sendable {
   package var showsSeriesCells = false
   /// As of `DisplayOptions`. The mode `vertical` shows nulls but no types, and `markdown` shows neither.
   package var showsTypes = false
+  /// Whether the modes for programs write times as ISO 8601.
+  package var hasISOTimes: Bool = false
   /// The characters after which a cell of the mode `console` is cut.
   package var cellWidth = DisplayOptions.standard.cellWidth
 
@@ -47,7 +51,11 @@ package struct ValueView: Sendable {
   package static let standard = ValueView()
 
   /// Everything there is, for files and programs.
-  package static func whole(_ mode: Mode) -> ValueView { ValueView(mode: mode, rows: .all, width: .max) }
+  package static func whole(_ mode: Mode, hasISOTimes: Bool = false) -> ValueView {
+    var view = ValueView(mode: mode, rows: .all, width: .max)
+    view.hasISOTimes = hasISOTimes
+    return view
+  }
 
   /// `value` without a newline at its end.
   /// - Throws: `.interrupted`.
@@ -59,11 +67,9 @@ package struct ValueView: Sendable {
       return try RowsOfText(value, view).map { MarkdownView.text($0, view) }
         ?? MarkdownView.paragraph(view.console(value), of: value)
     case .vertical: return try RowsOfText(value, view).map { VerticalView.text($0, view) } ?? view.console(value)
-    case .csv: return try DelimitedView.text(value, delimiter: ",")
-    case .spreadsheet: return try DelimitedView.text(value, delimiter: ",", escapesFormulas: true)
-    case .tsv: return try DelimitedView.text(value, delimiter: "\t")
-    case .json: return try JSONView.text(value)
-    case .jsonl: return try JSONView.lines(value)
+    case .csv, .tsv, .spreadsheet: return try DelimitedView.text(value, view)
+    case .json: return try JSONView(hasISOTimes: view.hasISOTimes).text(value)
+    case .jsonl: return try JSONView(hasISOTimes: view.hasISOTimes).lines(value)
     }
   }
 
@@ -71,7 +77,8 @@ package struct ValueView: Sendable {
   /// - Parameter count: of the last rows, which are shown alone, because the heading was shown before; nil for all.
   /// - Throws: `.interrupted`.
   package func text(_ table: Table, lastRows count: Int?) throws -> String {
-    let view = ValueView(mode: mode, rows: .all, width: width)
+    var view: ValueView = .whole(mode, hasISOTimes: hasISOTimes)
+    view.width = width
     guard let count else { return try ValueView.text(.table(table), view) }
     switch mode {
     case .json, .jsonl, .vertical:
@@ -86,7 +93,8 @@ package struct ValueView: Sendable {
     }
   }
 
-  private func console(_ value: borrowing Cell) -> String {
+  /// `value` in the layout of the mode `console`.
+  package func console(_ value: borrowing Cell) -> String {
     var options = DisplayOptions(rowsMax: rowsMax(columnCount: 1), columnsWidth: width, sizeNote: sizeNote)
     // A cell that is wider than the screen would break every line.
     options.cellWidth = min(cellWidth, max(8, width - 4))

@@ -16,7 +16,10 @@ extension StandardCatalog {
       }
       return .missing
     },
-    Builtin("args()") { call in .vector(try StringVector(call.session.scriptArguments)) },
+    Builtin("args()") { call in
+      call.session.hasReadArguments = true
+      return .vector(try StringVector(call.session.scriptArguments))
+    },
     Builtin("sleep(milliseconds|X)") { call in
       let milliseconds = try call.double(0)
       guard milliseconds >= 0 else { throw call.invalid(0, "must not be negative") }

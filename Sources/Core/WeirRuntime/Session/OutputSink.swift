@@ -24,6 +24,8 @@ package protocol ShellOutput: OutputSink {
   var isVertical: Bool { get set }
   /// The value of `set max_binary_display_width`; nil before it.
   var cellWidth: Int? { get set }
+  /// Whether values are written as CSV or JSON.
+  var isForPrograms: Bool { get }
   /// A statement at the top level has updated or deleted rows, or inserted rows into time-series tables.
   /// - Parameter verb: "inserted", "updated" or "deleted".
   func noteChangedRows(_ count: Int, _ verb: String)

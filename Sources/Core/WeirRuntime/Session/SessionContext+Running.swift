@@ -184,7 +184,7 @@ extension Lowerer {
     if let action = lowerShellStatement(statement, scope) { return action }
     let action: Action =
       if case .expression(let expression) = statement.kind {
-        ShowAction(lower(expression, scope))
+        ShowAction(lower(expression, scope), isReceipt: expression.isSubscription)
       } else {
         lower(resolved: statement, scope)
       }
@@ -204,4 +204,10 @@ package struct UnitErrors: Error {
   package let errors: [ScriptError]
 
   package init(_ errors: [ScriptError]) { self.errors = errors }
+}
+
+extension Expression {
+  fileprivate var isSubscription: Bool {
+    if case .call(let callee, _) = kind { callee.plainName == "subscribeTable" } else { false }
+  }
 }

@@ -46,18 +46,19 @@ final class ExpressionAction: Action {
 /// An expression as a statement of a script: its value is shown.
 final class ShowAction: Action {
   let node: Node
-  /// Whether the value of the statement is not displayed, as for a call that changes a partitioned table.
-  let isQuiet: (borrowing Cell) -> Bool
+  /// Whether the value only confirms a call, as the topic of `subscribeTable` does. It stays out of CSV and JSON.
+  let isReceipt: Bool
 
-  init(_ node: Node, isQuiet: @escaping (borrowing Cell) -> Bool = { _ in false }) {
+  init(_ node: Node, isReceipt: Bool = false) {
     self.node = node
-    self.isQuiet = isQuiet
+    self.isReceipt = isReceipt
     super.init(span: node.span)
   }
 
   override func run(_ frame: Frame) throws -> Completion {
     let value = try node.eval(frame)
-    guard !value.isMissing, !isQuiet(value), !(value.isNothing && node.isCall) else { return .normal }
+    guard !value.isMissing, !(value.isNothing && node.isCall) else { return .normal }
+    if isReceipt, (frame.session.output as? any ShellOutput)?.isForPrograms == true { return .normal }
     // A call that returns a table or engine for further calls does not display it.
     if node.isCall, value.heapKind == .resource, value.rowTarget != nil {
       if frame.session.output.takesHandles { try frame.session.output.show(value, in: frame.session) }
