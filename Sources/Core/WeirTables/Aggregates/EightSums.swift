@@ -9,7 +9,7 @@ struct EightSums: AggregateState {
   private var folded = DoubleSum()
 
   mutating func add(_ value: Double) {
-    fold()
+    if rows > 0 { fold() }
     folded.add(value)
   }
 

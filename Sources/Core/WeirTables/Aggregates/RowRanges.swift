@@ -46,12 +46,29 @@ package struct RowRanges: StateRows {
   let starts: [Int]
   let ends: [Int]
   private let threads: any Threads
+  /// Whether each result must have the bits that the aggregate gives for a vector of the range.
+  private(set) var areSeparate = false
 
   /// - Precondition: `starts` and `ends` have equal length, and no start is greater than its end.
   package init(starts: [Int], ends: [Int], threads: any Threads) {
     self.starts = starts
     self.ends = ends
     self.threads = threads
+  }
+
+  /// The most rows of a separate range. Longer vectors are reduced in pieces, which rounds otherwise.
+  package static var separateRowsMax: Int { Reduction.morselRows }
+
+  /// Consecutive ranges that stand for separate vectors.
+  package init(separateAt offsets: [Int]) {
+    self.init(starts: offsets.dropLast(), ends: Array(offsets.dropFirst()), threads: SerialThreads())
+    areSeparate = true
+  }
+
+  func doubleSums(_ column: FixedVector) throws -> [DoubleSum] {
+    guard areSeparate else { return oneByOne(column) }
+    let values = column.pointer(Double.self)
+    return starts.indices.map { Aggregate.eightAtATime(values + starts[$0], ends[$0] - starts[$0]) }
   }
 
   /// Where the ranges begin when there is one for each row, which ends with it, and none begins before an earlier one;
@@ -70,7 +87,7 @@ package struct RowRanges: StateRows {
         ends.withUnsafeBufferPointer { ends in
           let bounds = RangeBounds(starts: starts, ends: ends)
           // From one thread, because the merging of floats must not depend on how many there are.
-          guard !bounds.areLongTails else { return bounds.fillBackwards(base, source) }
+          guard areSeparate || !bounds.areLongTails else { return bounds.fillBackwards(base, source) }
           guard !bounds.slideFar else { return bounds.fillSliding(base, source) }
           RowPieces.forEach(rows: starts.count, threads) { _, groups in bounds.fill(groups, base, source) }
         }

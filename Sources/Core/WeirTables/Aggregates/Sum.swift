@@ -77,13 +77,13 @@ extension Aggregate {
   } byGroup: { columns, grouping in
     try averages(columns[0], grouping)
   } byRange: { columns, ranges in
-    try averages(columns[0], ranges)
+    try averages(columns[0], ranges, isExact: ranges.areSeparate && columns[0].storage == .int64)
   }
 
   @inline(__always)
-  private static func averages(_ column: Vector, _ rows: some StateRows) throws -> Vector? {
+  private static func averages(_ column: Vector, _ rows: some StateRows, isExact: Bool = false) throws -> Vector? {
     if let integers = integers(column) {
-      guard sumsFit(integers) else {
+      guard !isExact, sumsFit(integers) else {
         let longs = IntegerRows(values: integers.pointer(Int64.self))
         return try withExtendedLifetime(integers) { try finished(rows.states(longs, LongAverage.self)) { $0.average } }
       }
@@ -154,7 +154,7 @@ extension Aggregate {
     return sums.reduce(into: DoubleSum()) { $0.merge($1) }
   }
 
-  private static func eightAtATime(_ values: UnsafeMutablePointer<Double>, _ count: Int) -> DoubleSum {
+  static func eightAtATime(_ values: UnsafeMutablePointer<Double>, _ count: Int) -> DoubleSum {
     var sums = EightSums()
     sums.add(values, count)
     return sums.total
