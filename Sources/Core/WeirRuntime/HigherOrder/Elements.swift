@@ -9,7 +9,7 @@ final class Elements: @unchecked Sendable {
     case constant
     case vector(Vector)
     case matrix(MatrixObject)
-    case table(TableSnapshot, names: Vector)
+    case table(TableSnapshot, RowDictionaries)
   }
 
   private let kind: Kind
@@ -32,7 +32,7 @@ final class Elements: @unchecked Sendable {
     case .matrix: kind = .matrix(value.unsafeObject(as: MatrixObject.self))
     case .table:
       let snapshot = value.unsafeObject(as: Table.self).snapshot
-      kind = .table(snapshot, names: try StringVector(snapshot.names))
+      kind = .table(snapshot, try RowDictionaries(names: snapshot.names))
     default: kind = .constant
     }
     switch kind {
@@ -55,10 +55,7 @@ final class Elements: @unchecked Sendable {
     case .vector(let vector): return vector.cell(at: index)
     case .constant: return value.copy()
     case .matrix(let matrix): return .vector(matrix.column(index))
-    case .table(let snapshot, let names):
-      let values = AnyVector(capacity: snapshot.columns.count)
-      for column in snapshot.columns { values.push(column.cell(at: index)) }
-      return .dictionary(try DictionaryObject(keys: names, values: values, isOrdered: true))
+    case .table(let snapshot, let rows): return .dictionary(try rows.row(index, of: snapshot))
     }
   }
 

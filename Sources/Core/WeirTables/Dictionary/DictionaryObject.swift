@@ -74,9 +74,9 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
   /// A dictionary that shares its keys and their index with others until one of them changes.
   /// - Precondition: `index` has all `keys`, which differ and which the caller no longer changes; `values` has as many
   ///   elements and no other holder.
-  package init(sharing keys: Vector, index: KeyIndex, values: Vector) {
+  package init(sharing keys: Vector, index: KeyIndex, values: Vector, isOrdered: Bool = false) {
     (keyVector, valueVector, self.index) = (keys, values, index)
-    (isOrdered, isSynchronized) = (false, false)
+    (self.isOrdered, isSynchronized) = (isOrdered, false)
     checkInvariants(from: 0)
   }
 
@@ -192,7 +192,18 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
 
   @inline(never)
   private func position(ofString key: RawCell) -> Int? {
-    var text = key.withObject(as: StringObject.self) { $0.value }
+    position(of: key.withObject(as: StringObject.self) { $0.value })
+  }
+
+  /// A fast path of `value(_:)` for `d.name`; nil also for a shared dictionary, and when the keys are no strings.
+  func value(named name: String) -> Cell? {
+    guard lock == nil, keyVector.type == .string, let position = position(of: name) else { return nil }
+    return valueVector.cell(at: position)
+  }
+
+  @inline(__always)
+  private func position(of key: String) -> Int? {
+    var text = key
     let keys = keyVector
     return text.withUTF8 { bytes in index.find(hash: KeyHash.hash(bytes)) { KeyHash.equals(keys, $0, bytes: bytes) } }
   }

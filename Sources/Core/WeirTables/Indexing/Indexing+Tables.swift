@@ -16,6 +16,9 @@ extension Indexing {
   static func readTable(_ table: Table, _ index: borrowing Cell) throws -> Cell {
     // ``t[`x]`` reads a stream table too, as the tests of DolphinDB's Python client do. `t.x` does not.
     if index.areNames, !table.kind.isStream { try requireDirectAccess(table) }
+    if index.tag == Cell.intTag || index.tag == Cell.longTag, index.rawInteger >= 0 {
+      return .dictionary(try table.dictionary(ofRow: Int(index.rawInteger), in: table.snapshot))
+    }
     return try readTable(table.snapshot, index)
   }
 
@@ -31,7 +34,9 @@ extension Indexing {
       return .vector(AnyVector(vectors: try columns(table, index).indexes.map { table.columns[$0].sharingHeader() }))
     }
     let selection = try ResolvedIndex(index, extent: table.rowCount)
-    if case .position(let row) = selection { return .dictionary(try rowDictionary(table, row)) }
+    if case .position(let row) = selection {
+      return .dictionary(try RowDictionaries(names: table.names).row(row, of: table))
+    }
     return .table(try rows(table, selection))
   }
 
@@ -84,13 +89,6 @@ extension Indexing {
 
   static func column(_ table: TableSnapshot, _ name: String) throws -> Vector {
     table.columns[try columnIndex(table, name)]
-  }
-
-  /// One row as an ordered dictionary from column name to value.
-  private static func rowDictionary(_ table: TableSnapshot, _ row: Int) throws -> DictionaryObject {
-    let values = AnyVector(capacity: table.columns.count)
-    for column in table.columns { values.push(column.element(row)) }
-    return try DictionaryObject(keys: try StringVector(table.names), values: values, isOrdered: true)
   }
 
   static func rows(_ table: TableSnapshot, _ selection: ResolvedIndex) throws -> Table {

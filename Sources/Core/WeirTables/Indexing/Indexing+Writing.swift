@@ -92,6 +92,7 @@ extension Indexing {
       return snapshot.columnIndex(name).map { .vector(snapshot.columns[$0].sharingHeader()) }
     case .dictionary:
       let dictionary = value.unsafeObject(as: DictionaryObject.self)
+      if let value = dictionary.value(named: name) { return value }
       return try dictionary.value(try key(name, of: dictionary)) ?? dictionary.nullValue
     case .resource:
       if value.segmentedTable != nil { throw KernelError.segmentedAccess }

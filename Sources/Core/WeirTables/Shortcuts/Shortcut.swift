@@ -23,8 +23,10 @@ package enum Shortcut: Int, CaseIterable, Sendable {
   case blocks
   /// A statement keeps its plan for its next run.
   case cachedPlans
-  /// Hot loops are compiled to typed instructions.
+  /// Hot loops and functions are compiled to typed instructions, and the cells of tables are accessed in place.
   case typedLoops
+  /// The body of a script function runs once for many calls.
+  case inlining
   /// A query finds its rows by the index of a key.
   case keyLookups
   /// Partitions, blocks and time ranges that the conditions exclude are not read.

@@ -198,6 +198,7 @@ package final class Table: HeapObject, Sendable {
   package let kind: TableKind
   /// Made by the first who needs it: most tables are results that nobody changes.
   let writerLock = MadeOnce<TableLock>()
+  let rowDictionaries = MadeOnce<RowDictionaries>()
   /// Columns into which no null is written; those of the rows that were there at first may have some.
   private let withoutNulls: Set<String>
   var hasColumnsWithoutNulls: Bool { !withoutNulls.isEmpty }
@@ -279,6 +280,12 @@ package final class Table: HeapObject, Sendable {
 
   /// The columns of `snapshot`, without a copy of the snapshot.
   package var columns: [Vector] { gate.read { isPlainToRead ? present.columns : nil } ?? snapshot.columns }
+
+  /// Calls `body` with the present rows, without a copy of the snapshot; nil when `snapshot` has to give them.
+  @inline(__always)
+  func readInPlace<Result>(_ body: (borrowing TableSnapshot) -> Result?) -> Result? {
+    gate.read { isPlainToRead ? body(present) : nil }
+  }
 
   /// Nil while there are gaps.
   private var wholeSnapshot: TableSnapshot? { gate.read { replacement?.snapshot ?? (gaps.isEmpty ? present : nil) } }

@@ -135,6 +135,7 @@ final class ElementNode: PartNode {
   private var isOperand = false
   /// Whether the target is a parameter without `mutable`, a captured variable or a constant.
   var isReadOnly = false
+  let tableCell: TableCell?
 
   init(_ target: Node, _ index: Node, span: SourceSpan) {
     self.target = Operand(target)
@@ -147,6 +148,7 @@ final class ElementNode: PartNode {
     isPlain = ends == nil
     isOfVariables = self.target.isInPlace && self.index.isInPlace
     hasConstantIndex = index is ConstantNode
+    tableCell = self.target.isInPlace ? nil : TableCell(target, [index])
     super.init(span: span)
   }
 
@@ -188,6 +190,7 @@ final class ElementNode: PartNode {
   @inline(never)
   private func evalStepByStep(_ frame: Frame) throws -> Cell {
     guard isPlain else { return feedsAggregate ? try evalForAggregate(frame) : try evalPart(frame) }
+    if let tableCell, let value = try tableCell.read(frame) { return value }
     let container = try target.load(frame, before: index)
     let position: LoadedOperand
     do {
@@ -284,10 +287,12 @@ final class ElementNode: PartNode {
 final class IndexNode: PartNode {
   let target: Node
   let indices: [Node?]
+  let tableCell: TableCell?
 
   init(_ target: Node, _ indices: [Node?], span: SourceSpan) {
     self.target = target
     self.indices = indices
+    tableCell = TableCell(target, indices)
     super.init(span: span)
   }
 
@@ -323,6 +328,7 @@ final class IndexNode: PartNode {
 
   override func eval(_ frame: Frame) throws -> Cell {
     let value = try target.eval(frame)
+    if value.heapKind == .table, let cell = try tableCell?.read(frame) { return cell }
     let slab = ArgumentSlab(count: indices.count)
     for (place, index) in indices.enumerated() { slab[place] = try index?.eval(frame) ?? .missing }
     if slab.count == 2, let element = value.raw.locate(row: slab[0].raw, column: slab[1].raw),
@@ -359,16 +365,21 @@ extension RawCell {
 final class MemberNode: PartNode {
   let target: Node
   let name: String
+  let tableCell: TableCell?
   /// For `MissingKey`.
   var isOperand = false
 
   init(_ target: Node, _ name: String, span: SourceSpan) {
     self.target = target
     self.name = name
+    tableCell = TableCell.make(target, member: name)
     super.init(span: span)
   }
 
-  override func eval(_ frame: Frame) throws -> Cell { try member(of: try target.eval(frame), frame) }
+  override func eval(_ frame: Frame) throws -> Cell {
+    if let tableCell, let value = try tableCell.read(frame) { return value }
+    return try member(of: try target.eval(frame), frame)
+  }
 
   override func locate(_ frame: Frame, _ path: MemberPath) throws -> Cell {
     let container = try locate(container: target, frame, path)

@@ -394,16 +394,24 @@ final class ElementAssignAction: Action {
   let target: AssignmentTarget
   let operation: BinaryOperation?
   let value: Node
+  private let tableCell: TableCell?
 
   init(_ target: AssignmentTarget, _ operation: BinaryOperation?, _ value: Node, span: SourceSpan) {
     self.target = target
     self.operation = operation
     self.value = value
+    switch target {
+    case .element(let container, let indices, _): tableCell = TableCell(container, indices)
+    case .member(let container, let name, _): tableCell = TableCell.make(container, member: name)
+    case .variable: tableCell = nil
+    }
     super.init(span: span)
   }
 
   override func run(_ frame: Frame) throws -> Completion {
-    try target.assign(frame, try value.eval(frame), operation, at: span)
+    let new = try value.eval(frame)
+    do { if try tableCell?.write(new, operation, frame) == true { return .normal } } catch { throw placed(error) }
+    try target.assign(frame, new, operation, at: span)
     return .normal
   }
 }
