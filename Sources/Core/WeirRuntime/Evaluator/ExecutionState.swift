@@ -164,6 +164,9 @@ package struct ExecutionState {
     return true
   }
 
+  /// Whether `checkCancellation` has something to do.
+  @inline(__always) var needsAttention: Bool { attention.pointee.load(ordering: .relaxed) }
+
   private static let turnsPerRest: UInt32 = 1 << 20
 
   /// Lets the other tasks of a simulation go on, and virtual time pass: a loop without end would stop them all.

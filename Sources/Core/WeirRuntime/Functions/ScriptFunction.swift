@@ -14,8 +14,12 @@ package final class FunctionCode {
       let only = statements.count == 1 ? statements[0] as? ReturnAction : nil
       resultReference = only.map { .passUnretained($0.node) }
       probedReference.store(nil, ordering: .releasing)
+      typed.reset()
     }
   }
+  let typed = TypedFunction()
+  /// False once the body is known to have no typed form.
+  let mayBeTyped = Atomic(true)
   /// The value of a body that only returns one: it needs neither a statement nor the return slot.
   private(set) var resultReference: Unmanaged<Node>?
   /// `body` without a reference count, for calls. It does not change after the unit was lowered.
@@ -143,6 +147,9 @@ package final class ScriptFunction: Function, @unchecked Sendable {
     try frame.state.pointee.check()
     if frame.state.pointee.watchesCalls { return try runWatched(frame, isComplete: isComplete) }
     try prepare(frame, isComplete: isComplete)
+    if code.mayBeTyped.load(ordering: .relaxed), case let result = code.typed.call(code, frame), !result.isMissing {
+      return Cell(owning: result)
+    }
     if let result = code.resultReference {
       do { return try result.eval(frame) } catch { throw name.isEmpty ? error : leaving(error, frame) }
     }

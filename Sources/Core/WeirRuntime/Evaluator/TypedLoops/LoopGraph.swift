@@ -45,6 +45,9 @@ struct LoopGraph {
   private(set) var cursorCount = 1
   private var errorSpan: SourceSpan?
 
+  /// A graph without a loop, for a `TypedFunction`.
+  init() {}
+
   /// - Precondition: `loop` is a `ForAction` or a `DoWhileAction`.
   init(_ loop: Action) {
     if let loop = loop as? ForAction { entry = turns(of: loop, cursor: 0, exit: 0) }

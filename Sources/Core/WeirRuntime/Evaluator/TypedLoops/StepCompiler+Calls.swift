@@ -19,6 +19,7 @@ extension StepCompiler {
   /// - Parameter closure: the register of the function, when it may be another closure of the same code next time.
   mutating func inline(_ call: ScriptCallNode, closure: TypedRegister? = nil) throws(Unsupported) -> TypedRegister {
     let (function, arguments) = (call.function, call.argumentNodes)
+    if let own = self.function, own.code === function.code { return try recurse(arguments, own) }
     guard let body = function.code.body, !function.changesArguments, arguments.count <= function.parameters.list.count
     else { throw Unsupported() }
     var inner: [Int: TypedRegister] = [:]
@@ -52,7 +53,7 @@ extension StepCompiler {
 
   /// Emits statements up to a `return`. The statements after an `if` are emitted in each of its branches.
   /// - Parameter statements: in reverse order.
-  private mutating func inline(_ statements: [Action], _ merge: inout Merge) throws(Unsupported) {
+  mutating func inline(_ statements: [Action], _ merge: inout Merge) throws(Unsupported) {
     var rest = statements
     while let statement = rest.popLast() {
       try spendFuel()

@@ -5,6 +5,12 @@ extension StepCompiler {
   /// Emits the code of an expression without side effects, and gives the register of its value.
   mutating func value(_ node: Node) throws(Unsupported) -> TypedRegister {
     try spendFuel()
+    if let cell = (node as? ElementNode)?.tableCell ?? (node as? IndexNode)?.tableCell
+      ?? (node as? MemberNode)?.tableCell,
+      let value = try load(cell)
+    {
+      return value
+    }
     switch node {
     case let node as LocalNode: return try read(Place(kind: .local(node.slot), name: node.name))
     case let node as GlobalNode: return try read(Place(kind: .global(node.slot), name: node.name))
@@ -67,6 +73,17 @@ extension StepCompiler {
     let container: TypedRegister
     let index: TypedRegister
     let tag: UInt64
+
+    /// The instructions that read and write it. The usual types of vectors have their own.
+    var opcodes: (load: TypedInstruction.Opcode, store: TypedInstruction.Opcode) {
+      let isVector = RawCell(tag: container.tag, bits: 0).kindByte == HeapKind.vector.byte
+      return switch isVector ? ElementType(rawValue: .init(truncatingIfNeeded: tag))?.storage : nil {
+      case .int64, .double: (.load64, .store64)
+      case .int32: (.load32, .store32)
+      case .int8: (.load8, .store8)
+      default: (.element, .storeElement)
+      }
+    }
   }
 
   mutating func element(of container: TypedRegister, at index: TypedRegister) throws(Unsupported) -> Element {
@@ -105,7 +122,28 @@ extension StepCompiler {
   }
 
   mutating func load(_ element: Element) throws(Unsupported) -> TypedRegister {
-    try produce(.element, element.tag, element.container, element.index)
+    try produce(element.opcodes.load, element.tag, element.container, element.index)
+  }
+
+  /// Nil unless the variable holds a table.
+  private mutating func load(_ cell: TableCell) throws(Unsupported) -> TypedRegister? {
+    let variable = cell.table.node
+    let kind =
+      (variable as? LocalNode).map { Place.Kind.local($0.slot) } ?? (variable as? GlobalNode).map { .global($0.slot) }
+    guard let kind else { return nil }
+    let table: TypedRegister
+    do { table = try read(Place(kind: kind, name: ""), isTable: true) } catch { return nil }
+    let (first, second) = (try value(cell.first), try value(cell.second))
+    guard let isRowFirst = cell.isRowFirst(first.sample, second.sample) else { throw Unsupported() }
+    let (row, column) = isRowFirst ? (first, second) : (second, first)
+    guard column.kind == .constant || column.kind == .variable,
+      let sample = table.sample.unsafeObject(as: Table.self).cell(row: 0, column: column.words.pointee)
+    else { throw Unsupported() }
+    // The instruction has no field for a third operand that follows a moved variable.
+    let name = column.kind == .constant ? column : try produce(.move, column.tag, column)
+    let result = try produce(.tableCell, try guess(sample.elementType), table, row)
+    code.drafts[code.drafts.count - 1].instruction.subject = UnsafeMutableRawPointer(name.words)
+    return result
   }
 
   // MARK: Operators
@@ -121,6 +159,13 @@ extension StepCompiler {
   private mutating func apply(
     _ operation: BinaryOperation, _ left: TypedRegister, _ right: TypedRegister
   ) throws(Unsupported) -> TypedRegister {
+    if left.tag == Cell.doubleTag, right.tag == Cell.doubleTag {
+      switch operation {
+      case .minimum, .minimumOrNull: return try produce(.minimumDoubles, left.tag, left, right)
+      case .maximum, .maximumOrNull: return try produce(.maximumDoubles, left.tag, left, right)
+      default: break
+      }
+    }
     let opcodes: [TypedInstruction.Opcode] =
       switch operation {
       case .add: [.addInts, .addLongs, .addDoubles]
@@ -244,11 +289,14 @@ extension StepCompiler {
   struct Merge {
     let end: Int
     var result: TypedRegister?
+    /// Whether each branch returns its value from a `TypedFunction`.
+    var endsFunction = false
   }
 
   /// Ends a branch. The first one decides the type; a branch with another type leaves the step to the nodes.
   mutating func give(_ value: TypedRegister, to merge: inout Merge) throws(Unsupported) {
     guard value.sample.isPlain else { throw Unsupported() }
+    guard !merge.endsFunction else { return emit(.finish, value) }
     let result = if let result = merge.result { result } else { try temporary(value.tag, .merged) }
     merge.result = result
     guard result.tag == value.tag else { return emit(.jump, target: Self.retry) }

@@ -20,11 +20,13 @@ struct StepCompiler {
   private var known: KnownTags
   var code = StepCode(labels: [.draft(0)])
   var guesses: [UInt64] = []
-  private var temporaryCount = 0
+  private(set) var temporaryCount = 0
   /// The nodes that may still be visited: functions in line may be recursive.
   var fuel = 400
   /// The variables of the function that is compiled in line, by their slots; nil outside of one.
   var locals: [Int: TypedRegister]?
+  /// Nil for a step of a loop.
+  var function: CompiledFunction?
 
   init(_ request: StepRequest, in program: TypedProgram, state: UnsafeMutablePointer<ExecutionState>) {
     self.state = state
@@ -151,7 +153,7 @@ struct StepCompiler {
       new = try converted(new, to: element.tag)
     }
     guard new.tag == element.tag else { throw Unsupported() }
-    emit(.storeElement, result: element.container, new, element.index, failure: Self.retry)
+    emit(element.opcodes.store, result: element.container, new, element.index, tag: element.tag, failure: Self.retry)
   }
 
   // MARK: Variables
@@ -169,16 +171,17 @@ struct StepCompiler {
     return TypedRegister(words: words, tag: tag, kind: .variable)
   }
 
-  mutating func read(_ place: Place) throws(Unsupported) -> TypedRegister {
+  /// - Parameter isTable: whether the variable has to hold a table. Otherwise it must not.
+  mutating func read(_ place: Place, isTable: Bool = false) throws(Unsupported) -> TypedRegister {
     if let locals {
-      guard case .local(let slot) = place.kind, let register = locals[slot] else { throw Unsupported() }
+      guard case .local(let slot) = place.kind, let register = locals[slot], !isTable else { throw Unsupported() }
       return register
     }
     guard let slot = slot(of: place) else { throw Unsupported() }
-    if let tag = known[slot] { return variable(slot, tag: tag) }
     let present = program.variables[slot].raw
     // Reading a table may bring it up to date.
-    guard !present.isMissing, present.kindByte != HeapKind.table.byte else { throw Unsupported() }
+    guard !present.isMissing, (present.kindByte == HeapKind.table.byte) == isTable else { throw Unsupported() }
+    if let tag = known[slot] { return variable(slot, tag: tag) }
     let register = variable(slot, tag: present.tag)
     let check = TypedInstruction(.checkTag, tag: present.tag)
     code.checks.append(StepCode.Draft(instruction: check, left: register, failure: Self.retry))
@@ -202,7 +205,7 @@ struct StepCompiler {
   // MARK: Code
 
   /// The address of the `ExecutionState`, as an operand.
-  private var stateRegister: TypedRegister {
+  var stateRegister: TypedRegister {
     TypedRegister(words: UnsafeMutableRawPointer(state).assumingMemoryBound(to: RawCell.self), tag: 0, kind: .constant)
   }
 

@@ -44,6 +44,17 @@ extension TypedInstruction.Opcode {
     case .element: return handleElement
     case .function: return handleFunction
     case .storeElement: return handleStoreElement
+    case .minimumDoubles: return handleMinimumDoubles
+    case .maximumDoubles: return handleMaximumDoubles
+    case .load8: return handleLoad8
+    case .load32: return handleLoad32
+    case .load64: return handleLoad64
+    case .store8: return handleStore8
+    case .store32: return handleStore32
+    case .store64: return handleStore64
+    case .tableCell: return handleTableCell
+    case .recurse: return handleRecurse
+    case .leave: return handleLeave
     case .locate: return handleLocate
     case .beginRange: return handleBeginRange
     case .nextNumber: return handleNextNumber
@@ -124,6 +135,21 @@ private typealias Raw = UnsafeMutableRawPointer
 @c private func handleElement(_ at: Raw) -> Raw { run(at) { $0.giveChecked(ElementNode.scalar($0.left, $0.right)) } }
 @c private func handleFunction(_ at: Raw) -> Raw { run(at) { $0.function() } }
 @c private func handleStoreElement(_ at: Raw) -> Raw { run(at) { $0.storeElement() } }
+@c private func handleMinimumDoubles(_ at: Raw) -> Raw {
+  run(at) { $0.giveChecked(MinimumOperation.doubles($0.left.double, $0.right.double)) }
+}
+@c private func handleMaximumDoubles(_ at: Raw) -> Raw {
+  run(at) { $0.giveChecked(MaximumOperation.doubles($0.left.double, $0.right.double)) }
+}
+@c private func handleLoad8(_ at: Raw) -> Raw { run(at) { $0.load(Int8.self) } }
+@c private func handleLoad32(_ at: Raw) -> Raw { run(at) { $0.load(Int32.self) } }
+@c private func handleLoad64(_ at: Raw) -> Raw { run(at) { $0.load(Int64.self) } }
+@c private func handleStore8(_ at: Raw) -> Raw { run(at) { $0.store(Int8.self) } }
+@c private func handleStore32(_ at: Raw) -> Raw { run(at) { $0.store(Int32.self) } }
+@c private func handleStore64(_ at: Raw) -> Raw { run(at) { $0.store(Int64.self) } }
+@c private func handleTableCell(_ at: Raw) -> Raw { run(at) { $0.tableCell() } }
+@c private func handleRecurse(_ at: Raw) -> Raw { run(at) { $0.recurse() } }
+@c private func handleLeave(_ at: Raw) -> Raw { run(at) { $0.leave() } }
 @c private func handleLocate(_ at: Raw) -> Raw { run(at) { $0.locate() } }
 @c private func handleBeginRange(_ at: Raw) -> Raw { run(at) { $0.beginRange() } }
 @c private func handleNextNumber(_ at: Raw) -> Raw { run(at) { $0.next { $0.pointee.number } } }
@@ -249,6 +275,74 @@ extension UnsafeMutablePointer<TypedInstruction> {
     // An error leaves the vector unchanged, and the nodes report it.
     (try? Vector.store(left, in: pointee.result.unsafelyUnwrapped.pointee, at: right.integer)) == true
       ? self + 1 : failure
+  }
+
+  /// Whether a vector has an element of the instruction's type at the index `right`.
+  @inline(__always)
+  private func fits(_ vector: Vector) -> Bool {
+    guard _fastPath(vector.scalarTag == pointee.tag && right.bits < UInt64(truncatingIfNeeded: vector.count)) else {
+      return false
+    }
+    if case .array = vector.storage { return false }
+    return true
+  }
+
+  @inline(__always)
+  fileprivate func load<Bits: FixedWidthInteger & BitwiseCopyable>(_: Bits.Type) -> Self {
+    left.withObject(as: Vector.self) { vector in
+      guard fits(vector) else { return failure }
+      return give(
+        RawCell(tag: pointee.tag, bits: UInt64(truncatingIfNeeded: vector.pointer(Bits.self)[Int(right.integer)])))
+    }
+  }
+
+  @inline(__always)
+  fileprivate func store<Bits: FixedWidthInteger & BitwiseCopyable>(_: Bits.Type) -> Self {
+    pointee.result.unsafelyUnwrapped.pointee.withObject(as: Vector.self) { vector in
+      guard fits(vector), unsafeDowncast(vector, to: FixedVector.self).isBufferUnique else { return storeElement() }
+      vector.pointer(Bits.self)[Int(right.integer)] = Bits(truncatingIfNeeded: left.bits)
+      return self + 1
+    }
+  }
+
+  @inline(never)
+  fileprivate func tableCell() -> Self {
+    let column = pointee.subject.unsafelyUnwrapped.load(as: RawCell.self)
+    return giveChecked(left.withObject(as: Table.self) { $0.cell(row: right.integer, column: column)?.raw })
+  }
+
+  /// Saves only the bits of the registers, because each keeps its tag.
+  @inline(__always)
+  fileprivate func recurse() -> Self {
+    let site = pointee.subject.unsafelyUnwrapped.load(as: TypedFunction.CallSite.self)
+    let used = Int(truncatingIfNeeded: site.stack[0])
+    guard _fastPath(used < TypedFunction.stackSize && !state.pointee.needsAttention) else { return failure }
+    let top = used &+ site.savedCount &+ 1
+    for index in 0..<site.savedCount { site.stack[used &+ 1 &+ index] = site.registers[index].bits }
+    site.stack[top] = UInt64(UInt(bitPattern: self))
+    site.stack[0] = UInt64(truncatingIfNeeded: top)
+    // An argument may be another parameter, so all are read before one is written.
+    for index in 0..<site.arguments.count { site.stack[top &+ 1 &+ index] = site.arguments[index].pointee.bits }
+    Self.restore(site.registers, count: site.arguments.count, from: site.stack + top + 1)
+    return target
+  }
+
+  @inline(__always)
+  fileprivate func leave() -> Self {
+    let stack = pointee.subject.unsafelyUnwrapped.assumingMemoryBound(to: UInt64.self)
+    let (top, value) = (Int(truncatingIfNeeded: stack[0]), RawCell(tag: pointee.tag, bits: left.bits))
+    let call = Self(bitPattern: UInt(stack[top])).unsafelyUnwrapped
+    if let site = call.pointee.subject?.load(as: TypedFunction.CallSite.self) {
+      Self.restore(site.registers, count: site.savedCount, from: stack + (top &- site.savedCount))
+      stack[0] = UInt64(truncatingIfNeeded: top &- site.savedCount &- 1)
+    }
+    return call.give(value)
+  }
+
+  @inline(__always)
+  private static func restore(_ registers: TypedInstruction.Words, count: Int, from bits: UnsafeMutablePointer<UInt64>)
+  {
+    for index in 0..<count { registers[index] = RawCell(tag: registers[index].tag, bits: bits[index]) }
   }
 
   /// Loads the capture number `right` of the closure `left`. The closure keeps the reference.

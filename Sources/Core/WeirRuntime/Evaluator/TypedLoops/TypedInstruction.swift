@@ -14,6 +14,8 @@ struct TypedInstruction {
     case addDoubles, subtractDoubles, multiplyDoubles, divideDoubles, ratioDoubles, moduloDoubles
     /// `result = left op right`, for integers of `tag` and a positive constant. `subject` is (2^64 - 1) / `right`.
     case divideByConstant, moduloByConstant
+    /// `result = op(left, right)`. They fail for a null.
+    case minimumDoubles, maximumDoubles
     /// `result = op left`. Only `assign` releases the old value.
     case negateDouble, intToLong, intToDouble, longToDouble, move, assign
     /// Goes to `target` when the comparison of `left` and `right` equals `flag`.
@@ -29,6 +31,15 @@ struct TypedInstruction {
     case operation, element, function
     /// `result[right] = left` in a vector. Fails when that needs more than a store.
     case storeElement
+    /// `element` and `storeElement` for a vector whose elements have `tag` and so many bits.
+    case load8, load32, load64, store8, store32, store64
+    /// `result` is the cell of the table `left` in row `right` and the column at `subject`. Fails unless it has `tag`.
+    case tableCell
+    /// Calls the own function at `target`; `subject` is a `TypedFunction.CallSite`. Fails when the stack is full, and
+    /// when the `ExecutionState` at `left` needs attention.
+    case recurse
+    /// Returns `left` to the latest `recurse` on the stack `subject`.
+    case leave
     /// Writes the values of the matrix `result`, and the position of `[left, right]` in them, to the two temporaries
     /// at `subject`. Fails when there is no such element.
     case locate
@@ -51,6 +62,7 @@ struct TypedInstruction {
     case runBegin, runNext, runTurn
     /// Stands for code that is not compiled yet.
     case stub
+    /// Ends the loop, or a function with the result `left`.
     case finish
   }
 

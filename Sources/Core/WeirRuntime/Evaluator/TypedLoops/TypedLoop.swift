@@ -36,7 +36,9 @@ final class TypedLoop {
   /// - Parameter turns: how many turns are about to run.
   func program(for loop: Action, _ frame: Frame, turns: UInt64) -> Unmanaged<TypedProgram>? {
     // Programs evaluate calls in line, and `&&` without regard to columns.
-    guard isOwned(by: frame.state), !frame.state.pointee.refusesUserFunctions, frame.columns == nil else { return nil }
+    guard owner.isClaimed(by: frame.state), !frame.state.pointee.refusesUserFunctions, frame.columns == nil else {
+      return nil
+    }
     let variables = isTopLevel ? frame.sessionVariables : frame.locals
     for program in programs where program._withUnsafeGuaranteedRef({ $0.variables == variables && !$0.isRunning }) {
       return program
@@ -45,14 +47,6 @@ final class TypedLoop {
     guard slowTurns >= frame.state.pointee.typedLoopThreshold else { return nil }
     slowTurns = 0
     return makeProgram(for: loop, variables)
-  }
-
-  @inline(__always)
-  private func isOwned(by state: UnsafeMutablePointer<ExecutionState>) -> Bool {
-    let address = UInt(bitPattern: state)
-    let present = owner.load(ordering: .relaxed)
-    guard present == 0 else { return present == address }
-    return owner.compareExchange(expected: 0, desired: address, ordering: .relaxed).exchanged
   }
 
   /// A new program, or else the oldest that is idle, moved to `variables`.

@@ -107,6 +107,9 @@ final class TypedProgram {
     return fitting.max { $0.known.count < $1.known.count }?.code
   }
 
+  /// Places the only step of a `TypedFunction`.
+  func placeAtEntry(_ code: StepCode) -> Address { place(code, of: 0, replacing: entry.unsafelyUnwrapped) }
+
   /// Gives the instructions their addresses: that of `stub` when it is the last instruction so far.
   private func place(_ code: StepCode, of step: Int, replacing stub: Address) -> Address {
     inlined += code.inlined
