@@ -20,8 +20,6 @@ final class GroupCalls: @unchecked Sendable {
 
   /// The rows of a batch. They stay in the cache.
   private static let batchRowsMin = 1 << 13
-  /// The average number of rows below which a call costs more than the rows of its group.
-  private static let smallGroupRows = 32
 
   /// Nil for an operation that is no call of a built-in function.
   init?(_ operation: GroupOperation, _ query: QueryExecution) throws {
@@ -134,37 +132,24 @@ final class GroupCalls: @unchecked Sendable {
     let list = try arguments(operands.map(\.vector))
     defer { withExtendedLifetime(list) {} }
     let groupCount = offsets.count - 1
+    let call = Call(list.base, count: list.count, state: frame.state, function: function)
     // The calls report an argument that the incremental form does not take.
     if Shortcut.groupedEvaluation.pays(groupCount, from: 9, eager: 1),
-      offsets[groupCount] < Self.smallGroupRows * groupCount, operands.allSatisfy(\.isRows),
-      let column = try frame.tolerating({ try runningValues(operands.map(\.vector), offsets) }) ?? nil
+      operands.allSatisfy(\.isRows),
+      let column = try frame.tolerating({ try function.declaration.runningValues(call, columnsAt: indices, offsets) })
+        ?? nil
     {
       return .rows(column)
     }
     callsEachGroup.store(true, ordering: .relaxed)
     // An own array, whose references no other thread counts.
     let (values, cells) = (AnyVector(capacity: groupCount), indices.map { list.base + $0 })
-    let call = Call(list.base, count: list.count, state: frame.state, function: function)
     for group in 0..<groupCount {
       let rows = offsets[group]..<offsets[group + 1]
       for operand in operands.indices { cells[operand].pointee = operands[operand].cell(of: group, rows: rows) }
       try Self.keep(try function.invoke(call), of: rows, in: values)
     }
     return try ValuesByGroup(values) { offsets[$0 + 1] - offsets[$0] }
-  }
-
-  /// Nil unless the function has an incremental form that is a loop over numbers or times.
-  private func runningValues(_ columns: [Vector], _ offsets: [Int]) throws -> Vector? {
-    guard let form = function.declaration.running, columns.allSatisfy({ $0.type.isNumeric || $0.type.isTemporal }),
-      form.columns.filter({ $0 < constants.count }) == indices
-    else { return nil }
-    let list = try arguments(columns)
-    defer { withExtendedLifetime(list) {} }
-    let running = try form.make(Call(list.base, count: list.count, state: frame.state, function: function))
-    guard running.isPlain, running.partCount == nil else { return nil }
-    var ids = [Int](repeating: 0, count: columns[0].count)
-    for group in 0..<offsets.count - 1 { for row in offsets[group]..<offsets[group + 1] { ids[row] = group } }
-    return try running.step(columns, BatchGroups(ids, groupCount: offsets.count - 1))
   }
 
   /// Adds the value of a group to those of the others.

@@ -108,6 +108,7 @@ final class GroupEvaluation {
       }
       reason = SplitObstacle((current ?? step).value.expression, "cannot be computed for all groups").text
     }
+    if let values = try inlinedValues(step, widens: widens, reason: &reason) { return values }
     query.noteGroups(Self.note(step.value, because: reason))
     return nil
   }

@@ -15,7 +15,7 @@ extension Node {
 ///
 /// It visits the nodes in the order in which they evaluate each other. A row-wise operation on columns is deferred as a
 /// `RowTerm`. Everything else is evaluated at once, one time, on the thread of the session: variables, subqueries,
-/// script functions, and functions that look at other rows.
+/// functions with side effects, and functions that look at other rows.
 final class BlockEvaluator {
   let rowCount: Int
   let frame: Frame
@@ -65,7 +65,7 @@ final class BlockEvaluator {
         return try computed(try operation.make([first] + operation.operands.dropFirst()).eval(frame))
       }
     }
-    if let step = try step(operation, operands) {
+    if let step = try step(operation, operands) ?? .inlining(operation, operands, rowCount: rowCount, frame) {
       deferred[ObjectIdentifier(node)] = step
       return step
     }

@@ -101,7 +101,7 @@ final class RowTerm {
 
 /// The state of one thread that computes blocks.
 final class BlockWorker {
-  fileprivate let frame: Frame
+  let frame: Frame
   /// The values of shared terms in the present block.
   fileprivate var shared: [ObjectIdentifier: Vector] = [:]
   private let state = UnsafeMutablePointer<ExecutionState>.allocate(capacity: 1)

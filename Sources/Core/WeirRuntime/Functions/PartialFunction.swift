@@ -1,3 +1,4 @@
+import WeirSyntax
 import WeirTables
 
 /// A partial application: `f{1}`, `f{, 2}`, `f{x=3}`.
@@ -127,6 +128,17 @@ package final class PartialFunction: Function, @unchecked Sendable {
       takeBackMutable(cells, total, call)
       return result
     }
+  }
+
+  /// The arguments that the target gets for those of a call; nil when another session may change a fixed one.
+  func arguments(with given: [Node]) -> [Node]? {
+    guard exchanged.isEmpty else { return nil }
+    var rest = given[...]
+    let fixed = (0..<bound.count).map { index -> Node in
+      if bound[index].isMissing, let next = rest.popFirst() { return next }
+      return ConstantNode(bound[index].isUseDefault ? .missing : bound[index].copy(), span: .none)
+    }
+    return fixed + rest
   }
 
   /// How many arguments the target gets when a call gives `given`.

@@ -59,6 +59,15 @@ final class Elements: @unchecked Sendable {
     }
   }
 
+  /// Nil for a matrix or table.
+  var input: InlinedCalls.Input? {
+    switch kind {
+    case .constant: .same(EmbeddedValue(value.copy()))
+    case .vector(let vector): .elements(vector)
+    case .matrix, .table: nil
+    }
+  }
+
   /// The number of scalars in all elements, as a measure of the work.
   var scalarCount: Int {
     switch kind {

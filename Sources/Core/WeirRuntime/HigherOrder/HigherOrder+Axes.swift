@@ -43,7 +43,7 @@ extension HigherOrder {
     _ function: Function, _ x: borrowing Cell, _ y: borrowing Cell, _ session: SessionContext
   ) throws -> Cell {
     let (frame, threads) = (try TwoDimensional(x, "byRow"), session.host.threads)
-    let results = try alongAxis(
+    let results = try inlined(function, rowsOf: x, y, session) ?? alongAxis(
       function, frame.rows(threads), try other(y, "byRow") { try $0.rows(threads) }, session)
     return try frame.assemble(rowResults: results, threads)
   }

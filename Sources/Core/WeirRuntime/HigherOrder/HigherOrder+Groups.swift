@@ -175,6 +175,9 @@ extension HigherOrder {
     _ report: (Int, borrowing Cell) throws -> Void
   ) throws {
     let arranged = try groups.rows.map { try source.arranged($0) } ?? source
+    if let results = try inlined(function, arranged, InlinedCalls.ranges(at: groups.offsets), session) {
+      return try results.visit { try report($0, $1) }
+    }
     let slab = ArgumentSlab(count: source.argumentCount)
     let isConcurrent = function.isConcurrent
     for group in 0..<groups.groupCount {

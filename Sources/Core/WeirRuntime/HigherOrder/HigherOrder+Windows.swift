@@ -101,6 +101,7 @@ extension HigherOrder {
   ) throws -> Cell {
     try byMatrixColumn(arguments, name) { source in
       let windows = try bounds(source.rowCount)
+      if let values = try inlined(function, source, windows: windows.windows, session) { return values }
       let slab = ArgumentSlab(count: source.argumentCount)
       var results = VectorBuilder(capacity: source.rowCount)
       for window in windows.windows {

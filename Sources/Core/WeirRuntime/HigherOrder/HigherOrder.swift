@@ -16,7 +16,9 @@ package enum HigherOrder {
       return try session.call(function, arguments, count: count)
     }
     var results = ResultCollector(all[0].dictionary == nil ? rule : .tuple, capacity: places)
-    if let calls = try ConcurrentCalls.make(function, all, count: places, session) {
+    if let inlined = try inlined(function, all.map(\.input), count: places, session) {
+      try results.addAll(inlined)
+    } else if let calls = try ConcurrentCalls.make(function, all, count: places, session) {
       for place in 0..<places { try results.add(calls.take(place)) }
     } else if isParallel, try ParallelCalls.run(function, all, count: places, session, { try results.add($0) }) {
       // The results are there.
@@ -67,10 +69,15 @@ package enum HigherOrder {
       return try session.call(function, slab.cells, count: 2)
     }
     var results = ResultCollector(elements.dictionary == nil ? rule : .tuple, capacity: places)
+    let inputs = [elements.input, .same(EmbeddedValue(whole.copy()))]
+    if let inlined = try inlined(function, takenFirst ? inputs : inputs.reversed(), count: places, session) {
+      try results.addAll(inlined)
+    } else {
     for place in 0..<places {
       slab[takenFirst ? 0 : 1] = try elements.cell(at: place)
       try results.add(try session.call(function, slab.cells, count: 2))
     }
+}
     if let dictionary = elements.dictionary { return try like(dictionary, try results.finish()) }
     return try results.finish(labels: elements.labels, rowLabels: elements.rowLabels)
   }

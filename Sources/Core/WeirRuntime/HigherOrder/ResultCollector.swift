@@ -7,7 +7,7 @@ struct ResultCollector: ~Copyable {
   private var values: VectorBuilder
   /// All results, under the rule that always gives a tuple.
   private var tuple: AnyVector?
-  /// What results are converted to, under the rule that goes by the first of them.
+  /// The results, under the rule that converts them to the type of the first one, or when they came as one vector.
   private var first: Vector?
 
   init(_ rule: AssemblyRule, capacity: Int) {
@@ -25,6 +25,12 @@ struct ResultCollector: ~Copyable {
     } else {
       try values.add(value)
     }
+  }
+
+  /// - Precondition: no other result is added.
+  mutating func addAll(_ results: BatchResults) throws {
+    if tuple == nil { first = try results.scalars(widens: rule != .columnar) }
+    if first == nil { try results.visit { try add($1) } }
   }
 
   /// Under the consistent rule: the first result says the type of all.

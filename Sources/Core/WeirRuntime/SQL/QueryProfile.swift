@@ -11,6 +11,7 @@ package final class QueryProfile {
     var nanoseconds: Int64 = 0
     var bytes = 0
     var note = ""
+    var remarks: [String] = []
     var children: [Step] = []
 
     init(_ name: String) { self.name = name }
@@ -70,6 +71,12 @@ package final class QueryProfile {
   /// Says how the present step does its work.
   package func note(_ text: String) { path[path.count - 1].note = text }
 
+  /// Adds a remark on one of the expressions of the present step.
+  func remark(_ text: String) {
+    let step = path[path.count - 1]
+    if !step.remarks.contains(text) { step.remarks.append(text) }
+  }
+
   // MARK: Text
 
   /// The profile as text, one line per step: rows, time including nested steps, peak of additional memory, and notes.
@@ -89,7 +96,7 @@ package final class QueryProfile {
     let times = step.runs > 1 ? " (\(step.runs) times)" : ""
     lines.append([
       first + step.name + times, step.rows.map { String($0) } ?? "", time(step.nanoseconds), memory(step.bytes),
-      step.note,
+      ([step.note] + step.remarks).filter { !$0.isEmpty }.joined(separator: "; "),
     ])
     for (index, child) in step.children.enumerated() {
       let isLast = index == step.children.count - 1
