@@ -1,3 +1,4 @@
+import WeirHost
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -46,6 +47,8 @@ public struct WeirError: Error, CustomStringConvertible {
   public let exitStatus: Int?
   /// The error as scripts know it, and the texts that its place refers to; nil for one from outside of a script.
   private let origin: (error: ScriptError, sources: SourceLibrary)?
+
+  package var cause: ErrorCause? { origin?.error.cause }
 
   package init(_ error: any Error, in context: SessionContext) {
     self.init(ScriptError.list(error), in: context)

@@ -13,12 +13,29 @@ final class ForeignError: @unchecked Sendable {
   init(_ failure: any Error) {
     let kernel = failure as? KernelError
     let error = failure as? WeirError ?? WeirError(kind: kernel?.kind.rawValue ?? "io", message: "\(failure)")
-    texts = [error.kind, error.message, error.description].map(ForeignText.init)
+    let cause: ErrorCause? = error.cause ?? ErrorCause.of(failure)
+    var name: String? = ForeignError.causeNames.first { $0.cause == cause }?.name
+    var number: Int32 = 0
+    if case .hostFunction(let given)? = cause {
+      name = "host-function"
+      number = given
+    }
+    texts = [error.kind, error.message, error.description, name ?? ""].map(ForeignText.init)
     pointer.initialize(
       to: weir_error(
         kind: texts[0].start, message: texts[1].start, text: texts[2].start,
-        line: Int32(clamping: error.place?.line ?? 0), column: Int32(clamping: error.place?.column ?? 0)))
+        line: Int32(clamping: error.place?.line ?? 0), column: Int32(clamping: error.place?.column ?? 0),
+        cause: name == nil ? nil : texts[3].start, number: number))
   }
+
+  /// The causes that weir.h promises. The others are internal.
+  private static let causeNames: [(cause: ErrorCause, name: String)] = [
+    (.missing(.database), "missing-database"), (.missing(.table), "missing-table"),
+    (.missing(.column), "missing-column"), (.unknownName, "unknown-name"), (.diskFull, "disk-full"),
+    (.spillFailure, "spill-failure"), (.changedInput, "changed-input"), (.forbiddenPath, "forbidden-path"),
+    (.missingLibrary, "missing-library"), (.noPrivilege, "no-privilege"), (.wrongLogin, "wrong-login"),
+    (.notBuilt, "not-implemented"), (.unknownDateFormat, "unknown-date-format"),
+  ]
 
   deinit { pointer.deallocate() }
 

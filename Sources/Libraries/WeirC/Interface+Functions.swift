@@ -8,8 +8,8 @@ import WeirTables
 
 /// One call of a `weir_function`.
 private final class ForeignCall {
-  /// The message of `weir_fail`.
-  var failure: String?
+  /// The error of `weir_fail`.
+  var failure: KernelError?
 
   static let current = TaskLocal<ForeignCall>()
 
@@ -24,7 +24,7 @@ private final class ForeignCall {
     let isCalled = gate.pass { current.withValue(call) { function(context, pointers, pointers.count, &result) } }
     let value = ForeignValue.taking(result)
     guard isCalled else { throw KernelError(.runtime, "the session of this function is closed") }
-    if let failure = call.failure { throw KernelError(.user, failure) }
+    if let failure = call.failure { throw failure }
     return try value?.value(for: origin) ?? .null
   }
 }
@@ -86,8 +86,12 @@ package func weir_register(
 }
 
 @c @implementation
-package func weir_fail(_ message: UnsafePointer<CChar>?) {
-  ForeignCall.current.value?.failure = message.map(SystemProcess.text) ?? "the function failed"
+package func weir_fail(_ message: UnsafePointer<CChar>?) { weir_fail_with(message, 0) }
+
+@c @implementation
+package func weir_fail_with(_ message: UnsafePointer<CChar>?, _ number: Int32) {
+  let text: String = message.map(SystemProcess.text) ?? "the function failed"
+  ForeignCall.current.value?.failure = KernelError(.user, text, cause: .hostFunction(number))
 }
 
 @c @implementation

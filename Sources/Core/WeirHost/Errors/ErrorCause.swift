@@ -36,6 +36,8 @@ package enum ErrorCause: Sendable, Equatable {
   case notBuilt
   /// The dates of a text file cannot be read without a pattern.
   case unknownDateFormat
+  /// A function of the host program has failed. That program finds its own error by the number.
+  case hostFunction(Int32)
   /// The setting `warningsAsErrors` has turned a warning into this error.
   case warning
 

@@ -76,6 +76,12 @@ typedef struct weir_error {
   const char *text;    /* the message with its location, source line and caret */
   int line;            /* from 1; 0 for an error outside of a script */
   int column;
+  /* The reason, for code that reacts to it; NULL for most errors. Unlike messages, these names never change:
+   * "missing-database", "missing-table", "missing-column" (all three of time-series statements), "unknown-name",
+   * "disk-full", "spill-failure", "changed-input", "forbidden-path", "missing-library", "no-privilege", "wrong-login",
+   * "not-implemented", "unknown-date-format", and "host-function" after weir_fail. */
+  const char *cause;
+  int32_t number; /* the argument of weir_fail_with; else 0 */
 } weir_error;
 
 /* The last failure of a call on `session`; for NULL, the last failure on the calling thread. NULL if there was none.
@@ -191,6 +197,8 @@ int weir_new_owned_function(weir_session *session, const char *signature, weir_f
                             void (*release)(void *context), weir_value **result);
 /* Inside a weir_function: makes the call fail with this message. */
 void weir_fail(const char *message);
+/* weir_fail with a number that the resulting weir_error has, so that the program can find its own error again. */
+void weir_fail_with(const char *message, int32_t number);
 /* Inside a weir_function: whether the running task of `session` has called it, and not a job or a subscription. */
 bool weir_in_task(weir_session *session);
 
