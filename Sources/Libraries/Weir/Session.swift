@@ -36,10 +36,11 @@ public final class Session {
     self.init(workspace: workspace, output: output)
   }
 
-  /// A session in the workspace of `other`; beside a closed session it is closed too. To make it on another thread,
-  /// hand over a `Workspace`.
+  /// A session in the workspace of `other`, with its time zone; beside a closed session it is closed too. To make it on
+  /// another thread, hand over a `Workspace`.
   public convenience init(beside other: Session, output: @escaping (String) -> Void = { print($0) }) {
     self.init(workspace: other.workspace ?? Workspace(), output: output)
+    context.timeSeriesZone = other.context.timeSeriesZone
     if other.workspace == nil { close() }
   }
 

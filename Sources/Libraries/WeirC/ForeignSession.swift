@@ -38,8 +38,8 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
   let origin = ForeignOrigin()
   let drain: WorkspaceDrain
   let rowOrigin: RowOrigin
-  /// The name of the session's zone, as the last task has left it.
-  private let zone = Mutex<String?>(nil)
+  /// The session's zone, as the last task has left it.
+  private let zone = Mutex<TimeZone?>(nil)
   /// The losses of imports on other threads, which the next task passes to the session.
   private let importLosses = Mutex<Set<ImportLoss>>([])
   private let processID = SystemProcess.id
@@ -58,13 +58,16 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
   private static let attentionNanoseconds: Int64 = 50_000
   private static let closed = KernelError(.runtime, "the session is closed")
 
-  init(in workspace: ForeignWorkspace) throws {
+  init(in workspace: ForeignWorkspace, parent: ForeignSession?) throws {
     guard let shared = workspace.workspace else { throw ForeignSession.closed }
     let session = Session(in: shared, output: workspace.print)
     (self.session, self.workspace, cancellation) = (session, workspace, session.context.cancellation)
     notices = session.context.notices
     rowOrigin = session.context.rowOrigin
     drain = workspace.drain
+    let inherited: TimeZone? = parent?.zone.withLock { $0 }
+    session.context.timeSeriesZone = inherited
+    zone.withLock { $0 = inherited }
     _ = try Host.system.threads.start(name: "weir session", stackBytes: sessionStackBytes) { self.serve() }
   }
 
@@ -92,7 +95,7 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
   /// - Parameter hasExactForm: whether the value keeps what it loses, so that a parameter has it.
   func arrowTimes(hasExactForm: Bool = false) throws -> ArrowTimes {
     let site = try openWorkspace().workspace?.site
-    let times = ArrowTimes(zone: zone.withLock { $0 }) { [notices] notice in
+    let times = ArrowTimes(zone: zone.withLock { $0?.name }) { [notices] notice in
       notices.actingByDefault { site?.notifyOnce([notice]) }
     }
     return hasExactForm ? times : times.noting { loss in self.importLosses.withLock { _ = $0.insert(loss) } }
@@ -191,7 +194,7 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
         return try work(session)
       }
     }
-    zone.withLock { $0 = session?.context.timeSeriesZone?.name }
+    zone.withLock { $0 = session?.context.timeSeriesZone }
     monitor.withLock {
       task.outcome = outcome
       if running === task { running = nil }

@@ -15,14 +15,20 @@ package func weir_open(_ options: UnsafePointer<weir_options>?, _ session: Forei
 
 @c @implementation
 package func weir_open_beside(_ other: OpaquePointer?, _ session: ForeignResult?) -> Int32 {
+  let parent = ForeignSession.of(other)
+  return open(session, parent: parent) { try required(parent, "other").openWorkspace() }
+}
+
+@c @implementation
+package func weir_join(_ other: OpaquePointer?, _ session: ForeignResult?) -> Int32 {
   open(session) { try required(ForeignSession.of(other), "other").openWorkspace() }
 }
 
-private func open(_ session: ForeignResult?, in workspace: () throws -> ForeignWorkspace) -> Int32 {
+private func open(_ session: ForeignResult?, parent: ForeignSession? = nil, in workspace: () throws -> ForeignWorkspace) -> Int32 {
   session?.pointee = nil
   return ForeignError.status {
     let result = try required(session, "session")
-    result.pointee = try ForeignSession(in: workspace()).retained()
+    result.pointee = try ForeignSession(in: workspace(), parent: parent).retained()
   }
 }
 

@@ -106,8 +106,11 @@ typedef struct weir_options {
 
 /* Opens a session in a new workspace. `options` may be NULL. The session runs scripts on a thread of its own. */
 int weir_open(const weir_options *options, weir_session **session);
-/* Opens another session in the workspace of `other`: they share databases, shared tables, subscriptions and jobs. */
+/* Opens another session in the workspace of `other`: they share databases, shared tables, subscriptions and jobs.
+ * It starts with the time zone that the last task of `other` has left. */
 int weir_open_beside(weir_session *other, weir_session **session);
+/* weir_open_beside for an independent user of the workspace, which inherits nothing from `other`. */
+int weir_join(weir_session *other, weir_session **session);
 /* Stops the running script, and makes later calls fail. Waits up to `milliseconds`, and tells whether the session has
  * ended. The workspace ends with its last session; after that no callback is called. Before that its jobs may end and
  * its handlers get their queued rows: the setting closeWaitSeconds limits the wait, and weir_interrupt ends it. */
