@@ -25,7 +25,7 @@ extension Session {
       let leftOut = Array(repeating: Value.null, count: max(0, parameterCount - arguments.count))
       return try body(arguments.map { $0 ?? .null } + leftOut)
     }
-    context.functions[function.name] = function
+    context.register(function, as: function.name)
   }
 
   /// Calls a function: a built-in, or one defined by a script or by `register`.
@@ -64,7 +64,7 @@ package enum HostFunction {
     guard HostSignature(signature) != nil else {
       throw WeirError(kind: "syntax", message: "`\(signature)` is no signature, as in `name(x, [y])`")
     }
-    let declaration = Builtin(signature) { call in
+    return .ofHost(signature, []) { call in
       try call.session.checkUserFunction()
       let arguments = (0..<call.count).map { call.has($0) ? Value(call[$0].deepCopy(), from: call.session) : nil }
       do {
@@ -77,7 +77,6 @@ package enum HostFunction {
         throw KernelError(.user, "\(error)")
       }
     }
-    return BuiltinFunction(declaration.takingRowByRow(0...).takingWholeColumns)
   }
 }
 

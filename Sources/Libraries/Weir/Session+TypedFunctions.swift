@@ -45,7 +45,7 @@ extension Session {
     guard function.parameters.most == types.count else {
       throw WeirError(kind: "arguments", message: "`\(complete)` does not fit a closure of \(types.count) parameters")
     }
-    context.functions[function.name] = function
+    context.register(function, as: function.name)
   }
 }
 

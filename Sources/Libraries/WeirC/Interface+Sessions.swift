@@ -124,7 +124,7 @@ package func weir_start_set(
     }
     return { session in
       let function = value?.cell.function as? BuiltinFunction
-      if let function { session.context.functions[name] = function }
+      if let function { session.context.register(function, as: name) }
       if let value { session.noteZone(of: value) }
       session[name] = function == nil ? value : nil
       return nil

@@ -29,6 +29,8 @@ package final class SeriesSite: @unchecked Sendable {
     return network.streams
   }
   var lostStreams: [LostStream] = []
+  /// Whether a stream may have a `FunctionWait`.
+  var hasFunctionWaits = false
   /// In the order of their creation.
   package var topics: [SeriesTopic] = []
   let connections = ClientConnections()
@@ -143,6 +145,7 @@ package final class SeriesSite: @unchecked Sendable {
       if isCalling { return try body() }
       try openJournal()
       now = site.host.clock.wallNanoseconds()
+      if hasFunctionWaits, depth == 1 { checkFunctionWaits() }
       try settleBeforeExpiry()
       if now >= lifetimes.nextCheck { dropExpiredTables() }
       if network.nextWake <= now || (reads && network.isOwing) { try settle(reads: reads, for: scope) }
@@ -332,7 +335,8 @@ package final class SeriesSite: @unchecked Sendable {
   /// - Precondition: the caller lets the network `note` the stream once the journal has it.
   func add(_ stream: SeriesStream) throws {
     try limitLateRows(of: stream)
-    stream.isHeld = isRepeating && attempts?.holdsStreams == true
+    stream.awaitsResume = isRepeating && attempts?.holdsStreams == true
+    if isRepeating { holdForFunctions(stream) }
     holdIfUnreadable(stream)
     if streamBytesMax < 0, stream.suspension == nil {
       stream.suspend(because: "out of memory: its state does not fit beside the tables", now: now)

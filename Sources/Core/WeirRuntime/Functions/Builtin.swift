@@ -147,6 +147,8 @@ package final class Builtin: @unchecked Sendable {
   /// Whether a row-wise function gets all rows in one call, on the thread of the session, and not in blocks: each call
   /// has a costly set-up, checks the result as a whole, or is not thread-safe.
   package private(set) var takesWholeColumns = false
+  /// Nil unless the host program has defined the function.
+  package var hostTraits: HostTraits?
   /// Whether the function calls its first argument with the others from the row on where each has had a value.
   package private(set) var startsBehindNulls = false
   /// For `toArray` and its kin, which give the values of a group as one: makes the column out of the values of all

@@ -76,11 +76,16 @@ extension JournalStatement {
     variables.append((name + JournalStatement.settingMark, try JournalStatement.single(.string(value))))
   }
 
+  var functionTexts: [String] {
+    variables.filter { $0.name.hasSuffix(JournalStatement.functionMark) }.map { $0.value.text(at: 0) }
+  }
+
   /// Makes the functions of the statement known to a session.
   /// - Returns: their names.
   func defineFunctions(in session: SessionContext) -> Set<String> {
     let functions = variables.filter { $0.name.hasSuffix(JournalStatement.functionMark) }
     let names = Set(functions.map { String($0.name.dropLast(JournalStatement.functionMark.count)) })
+    defineHostFunctions(in: session, besides: names)
     for function in functions {
       session.receive(definitions: function.value.text(at: 0), of: names, calledAs: "journal")
     }

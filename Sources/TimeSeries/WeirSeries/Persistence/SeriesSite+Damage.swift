@@ -53,7 +53,7 @@ extension SeriesSite {
   func holdIfUnreadable(_ stream: SeriesStream) {
     for name in [stream.sourceDatabase, stream.targetDatabase] {
       guard let failure = database(name)?.failure else { continue }
-      stream.isHeld = true
+      stream.awaitsResume = true
       stream.fail(failure)
     }
   }

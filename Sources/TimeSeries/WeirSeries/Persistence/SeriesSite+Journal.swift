@@ -134,6 +134,7 @@ extension SeriesSite {
       text: text, now: now, zone: zone(of: session).name, database: session.timeSeriesDatabase ?? "",
       variables: try JournalStatement.scriptValues(of: text, variables, in: session), rules: rules)
     if reading != .script { try definition.keep(setting: JournalStatement.readingName, reading.rawValue) }
+    try definition.keepHostFunctions(of: session)
     return definition
   }
 

@@ -205,7 +205,7 @@ extension SeriesSite {
 
   /// Ends the hold on streams when the last one has been resumed or dropped.
   func releaseStreams() {
-    if attempts?.holdsStreams == true, !streams.contains(where: \.isHeld) { attempts?.release() }
+    if attempts?.holdsStreams == true, !streams.contains(where: \.awaitsResume) { attempts?.release() }
   }
 
   func tell(_ text: String) { site.settings.notify("weir: \(text)") }

@@ -17,8 +17,13 @@ struct StreamPause {
 
   mutating func note(_ input: StreamInput, now: Int64) {
     for time in input.inserted.ticks { rows.add(time, by: 0, now: now, .untreated) }
-    inputBytes += input.allRows.reduce(WithheldOutput.partBytes) { $0 + 8 * $1.count + $1.columns.estimatedBytes }
+    inputBytes += input.backlogBytes
   }
+}
+
+extension StreamInput {
+  /// An estimate of the memory that the input takes while it waits.
+  var backlogBytes: Int { allRows.reduce(WithheldOutput.partBytes) { $0 + 8 * $1.count + $1.columns.estimatedBytes } }
 }
 
 // A pause changes no result. The stream takes each statement in at its time, and withholds its output. A stream whose
@@ -28,7 +33,7 @@ extension SeriesStream {
   var worksWhilePaused: Bool { !bindings.callsScripts && (core as? EventStreamCore)?.plan.notice == nil }
 
   /// The most memory that the output or input of a pause may take.
-  private static var backlogBytesMax: Int { min(64 << 20, MemoryLimit.bytes / 32) }
+  static var backlogBytesMax: Int { min(64 << 20, MemoryLimit.bytes / 32) }
 
   func pause(now: Int64) {
     guard !isPaused else { return }

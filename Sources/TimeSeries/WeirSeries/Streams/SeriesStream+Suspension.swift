@@ -13,7 +13,8 @@ struct IncompleteState: Error {
 extension SeriesStream {
   /// Why the stream waits for `resume stream`; nil if it does not.
   var holdReason: String? {
-    if isHeld { return failure ?? RecoveryAttempts.holdReason }
+    if awaitsResume { return failure ?? RecoveryAttempts.holdReason }
+    if let functionWait { return functionWait.reason }
     return suspension.map { "\($0); the stream waits for `resume stream` or `drop stream`" }
   }
 

@@ -24,7 +24,11 @@ final class SeriesStream {
   /// Whether its input comes from the journal.
   var isReplaying = false
   /// Whether it waits for `resume stream`: see `RecoveryAttempts`.
-  var isHeld = false
+  var awaitsResume = false
+  /// Nil unless it waits for functions of the host program.
+  var functionWait: FunctionWait?
+  /// Whether it keeps its steps in the backlog, and writes nothing.
+  var isHeld: Bool { awaitsResume || functionWait != nil }
   /// Why the stream has dropped its state; nil while it has one. See `SeriesStream+Suspension`.
   var suspension: String?
   /// Whether the journal has still to get the suspension.
@@ -243,6 +247,7 @@ final class SeriesStream {
     }
     perform(StreamStep(.input(input), now: now))
     if isPaused, !worksWhilePaused { limitBacklog(now: now) }
+    if functionWait != nil { limitWait(after: input, now: now) }
   }
 
   /// - Throws: any error of the core, after which the stream must not be used.
@@ -413,5 +418,5 @@ final class SeriesStream {
   }
 
   /// Ends the hold on the stream.
-  func release() { if isHeld { (isHeld, isDirty) = (false, true) } }
+  func release() { if awaitsResume { (awaitsResume, isDirty) = (false, true) } }
 }
