@@ -69,7 +69,8 @@ extension Lowerer {
         ?? branch.condition
       return (lower(condition, scope), lower(branch.value, scope))
     }
-    return CaseNode(branches, otherwise: cases.otherwise.map { lower($0, scope) }, choice: choice, span: span)
+    let node = CaseNode(branches, otherwise: cases.otherwise.map { lower($0, scope) }, choice: choice, span: span)
+    return GuardedCaseNode.isNeeded(for: cases, in: session) ? GuardedCaseNode(node) : node
   }
 
   /// `x < any(…)`; nil when the right side is no list of that kind.

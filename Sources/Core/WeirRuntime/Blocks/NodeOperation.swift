@@ -17,7 +17,7 @@ public struct NodeOperation {
   /// Whether the node evaluates its other operands in its own way, when the first has this value.
   var shortCircuits: (borrowing Cell) -> Bool = { _ in false }
   /// Makes the same node over other operands.
-  let make: ([Node]) -> Node
+  package let make: ([Node]) -> Node
 
   package static func choice(among values: [Int], of operands: [Node], make: @escaping ([Node]) -> Node) -> Self {
     NodeOperation(kind: .choice(among: values), operands: operands, make: make)
@@ -38,7 +38,7 @@ public struct NodeOperation {
       kind: isChoice ? .choice(among: [1, 2], fuses: true) : .call(function), operands: operands, make: make)
   }
 
-  var declaration: Builtin? {
+  package var declaration: Builtin? {
     if case .call(let function) = kind { (function as? BuiltinFunction)?.declaration } else { nil }
   }
 

@@ -198,6 +198,12 @@ int weir_new_function(weir_session *session, const char *signature, weir_functio
  * ended. It runs on any thread, and must not call Weir. */
 int weir_new_owned_function(weir_session *session, const char *signature, weir_function function, void *context,
                             void (*release)(void *context), weir_value **result);
+/* Makes a function with declarations from one of weir_new_function. With `per_row`, the result for a row depends only
+ * on that row, and `case` passes only the rows that take the branch. The first `count` arguments are converted to
+ * `parameter_types`, and the result to `result_type`; a NULL type converts nothing. A value that a conversion would
+ * turn into null is an error. */
+int weir_declare(weir_value *function, bool per_row, const char *const *parameter_types, size_t count,
+                 const char *result_type, weir_value **result);
 /* Inside a weir_function: makes the call fail with this message. */
 void weir_fail(const char *message);
 /* weir_fail with a number that the resulting weir_error has, so that the program can find its own error again. */

@@ -368,6 +368,10 @@ struct ExpressionBinder {
       ]
     try requireNoTicks(between: results.filter { !$0.isNull }.map(\.type))
     let values = SeriesFunctions.unified(worded(results), clock)
+    if try needsGuards(cases) {
+      let conditions = try tests.map { test in try subject.map { try comparison(.equal, $0, test) } ?? condition(test) }
+      return .guardedChoice(conditions, values)
+    }
     guard let subject else { return .choice(tests.map(condition), values) }
     return try .sharing([subject] + tests) { operands in
       .choice(try tests.indices.map { try comparison(.equal, operands[0], operands[$0 + 1]) }, values)

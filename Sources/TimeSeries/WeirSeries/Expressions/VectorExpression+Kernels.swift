@@ -79,7 +79,7 @@ extension VectorExpression {
   }
 
   /// The values of some rows, and null for the others.
-  private func values(of rows: [Int], in batch: RowBatch) throws -> Vector {
+  func values(of rows: [Int], in batch: RowBatch) throws -> Vector {
     var places = [Int](repeating: -1, count: batch.count)
     for (place, row) in rows.enumerated() { places[row] = place }
     let chosen = RowBatch(try batch.columns.map { try $0.gather(rows) }, count: rows.count, now: batch.now)
