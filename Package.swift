@@ -144,7 +144,7 @@ let package = Package(
       name: "WeirC",
       dependencies: [
         "CWeir", "Weir", "WeirCommand", "WeirArrow", "WeirBuiltins", "WeirRuntime", "WeirTables", "WeirHost",
-        "WeirServer", "WeirSyntax", "WeirAnalytics", "WeirDistributed",
+        "WeirServer", "WeirSyntax", "WeirAnalytics", "WeirDistributed", "WeirQueries",
       ]),
     .executableTarget(
       name: "WeirMain", dependencies: ["WeirCommand", "WeirHost"],

@@ -2,6 +2,7 @@ import CWeir
 import Synchronization
 import Weir
 import WeirBuiltins
+import WeirQueries
 import WeirRuntime
 import WeirTables
 
@@ -16,7 +17,17 @@ final class ForeignValue: ForeignObject, @unchecked Sendable {
   let origin: ForeignOrigin?
   private let texts = Mutex<(type: ForeignText?, text: ForeignText?)>((nil, nil))
 
-  init(_ value: Value, from origin: ForeignOrigin? = nil) {
+  /// The rows of a `WEIR_SPILLED_TABLE`, whose `value` has only the names and types.
+  let spilled: SpilledTable?
+
+  convenience init(_ result: SpilledResult) throws {
+    let rows: SpilledTable = try result.detached()
+    let shape = TableSnapshot(differentNames: result.names, columns: try rows.columns(0..<0))
+    self.init(Value(.table(Table(shape))), spilled: rows)
+  }
+
+  init(_ value: Value, from origin: ForeignOrigin? = nil, spilled: SpilledTable? = nil) {
+    self.spilled = spilled
     let content = value.content
     // A stream table stays one object in scripts, so they would write to this one.
     if let table = content.table, table.kind.isStream || table.kind == .multiVersion {
@@ -39,7 +50,29 @@ final class ForeignValue: ForeignObject, @unchecked Sendable {
     guard origin == nil || origin === session else {
       throw KernelError.value("a function, code or handle can be used only in the session that it came from")
     }
+    return try whole()
+  }
+
+  /// - Throws: `.value` for a spilled table.
+  func whole() throws -> Value {
+    guard spilled == nil else {
+      throw KernelError.value("the table does not fit into memory; read it in batches or slices")
+    }
     return value
+  }
+
+  var count: Int { spilled?.rowCount ?? value.count }
+
+  /// At most `count` rows or elements. A negative number is a `size_t` beyond all rows.
+  func slice(_ start: Int, _ count: Int) throws -> Value {
+    let start: Int = start < 0 ? self.count : min(start, self.count)
+    let count: Int = min(count < 0 ? .max : count, self.count - start)
+    if let vector = value.content.vector { return Value(.vector(vector.slice(start, count))) }
+    guard let table = value.content.table?.snapshot else {
+      throw KernelError.type("a table or a vector is expected, got a \(value.form)")
+    }
+    let columns: [Vector] = try spilled?.columns(start..<start + count) ?? table.columns.map { $0.slice(start, count) }
+    return Value(.table(Table(TableSnapshot(differentNames: table.names, columns: columns))))
   }
 
   var form: weir_form {
@@ -50,7 +83,7 @@ final class ForeignValue: ForeignObject, @unchecked Sendable {
     case .matrix: WEIR_MATRIX
     case .set: WEIR_SET
     case .dictionary: WEIR_DICTIONARY
-    case .table: WEIR_TABLE
+    case .table: spilled == nil ? WEIR_TABLE : WEIR_SPILLED_TABLE
     case .other: value.content.isChart ? WEIR_CHART : WEIR_OTHER
     }
   }

@@ -7,7 +7,10 @@ import WeirTables
 // The functions of weir.h for Arrow's C data interface. The header documents them.
 
 private func encoded(_ pointer: OpaquePointer?) throws -> ArrowColumn {
-  let value = try ForeignValue.required(pointer).value
+  try encoded(try ForeignValue.required(pointer).whole())
+}
+
+private func encoded(_ value: Value) throws -> ArrowColumn {
   if let table = value.content.table { return try .encoding(table.snapshot, ForeignWorkspace.host.threads) }
   if let vector = value.content.vector { return try .encoding(vector) }
   guard value.form == .scalar else { throw KernelError.type("Arrow takes a table or a vector, got a \(value.form)") }
@@ -19,6 +22,27 @@ package func weir_export_stream(_ value: OpaquePointer?, _ stream: UnsafeMutable
   ForeignError.status {
     let stream = try required(stream, "stream")
     stream.initialize(to: ArrowBatches(try encoded(value)).stream)
+  }
+}
+
+@c @implementation
+package func weir_export_batches(
+  _ value: OpaquePointer?, _ rows: Int, _ stream: UnsafeMutablePointer<ArrowArrayStream>?
+) -> Int32 {
+  ForeignError.status {
+    let stream = try required(stream, "stream")
+    let whole = try ForeignValue.required(value)
+    guard rows != 0 else { throw KernelError.range("a batch needs at least one row") }
+    var end = 0
+    func next() throws -> ArrowColumn {
+      let part: Value = try whole.slice(end, rows)
+      let column: ArrowColumn = try encoded(part)
+      end += part.count
+      return column
+    }
+    let batches = ArrowBatches(try next())
+    batches.more = { end < whole.count ? try next() : nil }
+    stream.initialize(to: batches.stream)
   }
 }
 

@@ -71,7 +71,7 @@ package func weir_new_collection(
   }
   return make(result, of: (0..<max(count, 0)).map { ForeignValue.of(elements?[$0]) }, exactForm: exactForm) {
     let tuple = AnyVector(capacity: max(count, 0))
-    for element in try ForeignValue.all(elements, count: count) { try tuple.append(element.value.heldCell) }
+    for element in try ForeignValue.all(elements, count: count) { try tuple.append(element.whole().heldCell) }
     switch form {
     case WEIR_TUPLE: return .vector(tuple)
     case WEIR_VECTOR: return .vector(try ResultAssembly.collapsed(tuple))

@@ -1,6 +1,8 @@
 import CWeir
+import Synchronization
 import Weir
 import WeirDistributed
+import WeirQueries
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -14,8 +16,11 @@ private final class ForeignStatement: ForeignObject, @unchecked Sendable {
   private let text: String
   /// Nil before the first run, whose variables may decide how the text is read.
   private var unit: PreparedUnit?
+  let maySpill: Bool
+  let changedRows = Atomic<Int64>(-1)
 
-  init(_ text: String, in session: ForeignSession) {
+  init(_ text: String, in session: ForeignSession, maySpill: Bool) {
+    self.maySpill = maySpill
     self.text = text
     self.session = session
   }
@@ -31,11 +36,14 @@ private final class ForeignStatement: ForeignObject, @unchecked Sendable {
       default: variables.append(argument)
       }
     }
+    changedRows.store(-1, ordering: .relaxed)
     return try session.withVariables(variables) {
-      let unit = try self.unit ?? PreparedUnit(text, name: "script", in: session.context)
+      let unit = try self.unit ?? PreparedUnit(text, name: "script", in: session.context, maySpill: maySpill)
       self.unit = unit
       let values = positional + unit.parameters.names.compactMap { named[$0] }
-      return try session.execute(unit, count: positional.count, names: Array(named.keys)) { values[$0] }
+      let result = try session.execute(unit, count: positional.count, names: Array(named.keys)) { values[$0] }
+      if unit.changesRows { changedRows.store(Int64(session.context.matchedRowCount), ordering: .relaxed) }
+      return result
     }
   }
 }
@@ -59,12 +67,30 @@ extension Session {
 package func weir_prepare(
   _ session: OpaquePointer?, _ script: UnsafePointer<CChar>?, _ statement: ForeignResult?
 ) -> Int32 {
+  prepare(session, script, statement, maySpill: false)
+}
+
+@c @implementation
+package func weir_prepare_large(
+  _ session: OpaquePointer?, _ script: UnsafePointer<CChar>?, _ statement: ForeignResult?
+) -> Int32 {
+  prepare(session, script, statement, maySpill: true)
+}
+
+@c @implementation
+package func weir_changed_rows(_ statement: OpaquePointer?) -> Int64 {
+  ForeignStatement.of(statement)?.changedRows.load(ordering: .relaxed) ?? -1
+}
+
+private func prepare(
+  _ session: OpaquePointer?, _ script: UnsafePointer<CChar>?, _ statement: ForeignResult?, maySpill: Bool
+) -> Int32 {
   statement?.pointee = nil
   let session = ForeignSession.of(session)
   return ForeignError.status(session) {
     let result = try required(statement, "statement")
-    result.pointee = ForeignStatement(try requiredText(script, "script"), in: try required(session, "session"))
-      .retained()
+    let text = try requiredText(script, "script")
+    result.pointee = ForeignStatement(text, in: try required(session, "session"), maySpill: maySpill).retained()
   }
 }
 
@@ -84,7 +110,9 @@ package func weir_start_execute(
       (name: names == nil ? "?" : try requiredText(names?[index], "names"), value: try value.value(for: origin))
     }
     return try statement.session.start { session in
-      try statement.run(arguments, in: session).map { ForeignValue($0, from: origin) }
+      guard let value = try statement.run(arguments, in: session) else { return nil }
+      if statement.maySpill, let rows = value.cell.spilledResult { return try ForeignValue(rows) }
+      return ForeignValue(value, from: origin)
     }.retained()
   } catch {
     return ForeignTask(failing: error, in: statement?.session).retained()

@@ -21,7 +21,7 @@ package func weir_value_type(_ value: OpaquePointer?) -> UnsafePointer<CChar>? {
 }
 
 @c @implementation
-package func weir_value_count(_ value: OpaquePointer?) -> Int { ForeignValue.of(value)?.value.count ?? 0 }
+package func weir_value_count(_ value: OpaquePointer?) -> Int { ForeignValue.of(value)?.count ?? 0 }
 
 @c @implementation
 package func weir_value_column_count(_ value: OpaquePointer?) -> Int {
@@ -68,10 +68,16 @@ package func weir_value_element(_ value: OpaquePointer?, _ index: Int, _ result:
 @c @implementation
 package func weir_value_column(_ value: OpaquePointer?, _ index: Int, _ result: ForeignResult?) -> Int32 {
   member("column \(index)", of: value, result) { whole in
+    _ = try ForeignValue.required(value).whole()
     guard index >= 0, index < weir_value_column_count(value) else { return nil }
     let column = whole.content.table?.columns[index].sharingHeader() ?? whole.content.matrix?.column(index)
     return column.map { Value(.vector($0)) }
   }
+}
+
+@c @implementation
+package func weir_value_slice(_ value: OpaquePointer?, _ start: Int, _ count: Int, _ result: ForeignResult?) -> Int32 {
+  member("rows", of: value, result) { _ in try ForeignValue.required(value).slice(start, count) }
 }
 
 @c @implementation

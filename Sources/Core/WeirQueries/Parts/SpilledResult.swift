@@ -4,7 +4,7 @@ import WeirStorage
 import WeirTables
 
 /// The result of a query that does not fit into memory. Only a function with `Builtin.takingParts` and `insert` get
-/// one, in place of a table, from a query that is written as their argument.
+/// one, in place of a table, from a query that is written as their argument. A host program can ask for one too.
 ///
 ///     try call[0].spilledResult?.forEachPart { columns in … }
 package final class SpilledResult: HeapObject {
@@ -47,6 +47,9 @@ package final class SpilledResult: HeapObject {
     try forEachPart { try append.add(try prepare($0)) }
     return try append.commit()
   }
+
+  /// The rows for a reader outside of the session.
+  package func detached() throws -> SpilledTable { SpilledTable(shape: try rows.noRows(), blocks: try rows.source()) }
 
   /// All rows in memory.
   package func table() throws -> Table { try Table(names: names, columns: try rows.all()) }

@@ -163,7 +163,7 @@ package final class SpilledRows {
 
   /// The appended rows, to be read block by block and column by column.
   /// - Parameter position: gives the position of a column of the source among the appended ones.
-  /// - Precondition: all parts had the same types.
+  /// - Returns: blocks with the types that the columns had when each was written.
   package func source(position: @escaping @Sendable (Int) -> Int = { $0 }) throws -> any RowSource {
     try flush()
     let blocks = chunks.indices.flatMap { chunk in (0..<chunks[chunk].blockCount).map { (chunk, $0..<$0 + 1) } }

@@ -21,6 +21,8 @@ package final class PreparedUnit {
   private let keys: KeyParameters
   /// Whether a value has had an `ExactForm`. From then on, each parameter has three variables.
   private var hasExactForms = false
+  /// Whether a query that is the last statement may show a `SpilledResult`.
+  private let maySpill: Bool
 
   private struct Lowered {
     let actions: [Action]
@@ -35,7 +37,8 @@ package final class PreparedUnit {
   private static let parametersMax = 1 << 16
 
   /// - Throws: `UnitErrors` with all syntax errors; `.range` for too many parameters.
-  package init(_ text: String, name: String, in session: SessionContext) throws {
+  package init(_ text: String, name: String, in session: SessionContext, maySpill: Bool = false) throws {
+    self.maySpill = maySpill
     var source = session.addSource(text, name: name)
     func read() throws -> (statements: [Statement], parameters: ScriptParameters, words: Set<String>) {
       do {
@@ -56,6 +59,14 @@ package final class PreparedUnit {
     lowered = parts.map { _ in nil }
     guard variables.count <= Self.parametersMax else {
       throw KernelError.range("a script has \(Self.parametersMax) parameters at most")
+    }
+  }
+
+  /// Whether the last statement sets the session's `matchedRowCount`.
+  package var changesRows: Bool {
+    switch parts.last?.last?.kind {
+    case .insert?, .update?, .delete?: true
+    default: false
     }
   }
 
@@ -149,6 +160,9 @@ package final class PreparedUnit {
     // Taken first: a unit that defines functions is lowered again for each run.
     let meanings = NameMeanings(words, scope, session)
     let actions = try session.lower(try KeyParameters.replacing(replacements, in: parts[part]), scope)
+    if maySpill, part == parts.count - 1, let last = actions.last as? ShowAction {
+      Lowerer(session: session).queries.allowSpilledResult(of: last.node, isExported: false)
+    }
     lowered[part] = Lowered(
       actions: actions, hasExactForms: hasExactForms, replacements: replacements, meanings: meanings,
       database: session.timeSeriesDatabase, catalog: session.schemaCatalog)

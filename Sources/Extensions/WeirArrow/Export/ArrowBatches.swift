@@ -9,9 +9,13 @@ package final class ArrowBatches {
   /// The first row of the next batch; nil at the end. A column without rows gives one empty batch.
   private var nextRow: Int? = 0
   /// Gives further rows when the column has ended; nil after the last ones.
-  var more: () throws -> ArrowColumn? = { nil }
+  package var more: () throws -> ArrowColumn? = { nil }
   /// The error of `more` that has failed the stream.
   private(set) var failure: (any Error)?
+  /// The text of `get_last_error`, with a final zero.
+  private var message: UnsafeMutableBufferPointer<CChar>?
+
+  deinit { message?.deallocate() }
 
   /// - Parameter isStopped: asked before each batch, on the consumer's thread; true fails the stream.
   package init(_ column: ArrowColumn, batchRows: Int = .max, isStopped: @escaping () -> Bool = { false }) {
@@ -38,25 +42,37 @@ package final class ArrowBatches {
         return 0
       },
       get_next: { stream, array in
-        guard let next = ArrowBatches.of(stream).next() else { return ArrowBatches.interruptedCode }
+        let batches = ArrowBatches.of(stream)
+        guard let next = batches.next() else {
+          return batches.failure == nil ? ArrowBatches.interruptedCode : ArrowBatches.failedCode
+        }
         array?.pointee = next
         return 0
       },
-      get_last_error: { _ in
-        UnsafeRawPointer(("interrupted" as StaticString).utf8Start).assumingMemoryBound(to: CChar.self)
-      }, release: { $0?.pointee.release = nil }, private_data: Unmanaged.passUnretained(self).toOpaque())
+      get_last_error: { ArrowBatches.of($0).lastError() }, release: { $0?.pointee.release = nil },
+      private_data: Unmanaged.passUnretained(self).toOpaque())
   }
 
   /// `EINTR`
   private static let interruptedCode: Int32 = 4
+  /// `EIO`
+  private static let failedCode: Int32 = 5
 
   private static func of(_ stream: UnsafeMutablePointer<ArrowArrayStream>?) -> ArrowBatches {
     Unmanaged<ArrowBatches>.fromOpaque(stream.unsafelyUnwrapped.pointee.private_data).takeUnretainedValue()
   }
 
+  private func lastError() -> UnsafePointer<CChar>? {
+    let text: ContiguousArray<CChar> = (failure.map { "\($0)" } ?? "interrupted").utf8CString
+    message?.deallocate()
+    message = .allocate(capacity: text.count)
+    _ = message?.initialize(from: text)
+    return UnsafePointer(message?.baseAddress)
+  }
+
   /// A released array marks the end; nil, a stop.
   private func next() -> ArrowArray? {
-    guard !isStopped() else { return nil }
+    guard !isStopped(), failure == nil else { return nil }
     do {
       if nextRow == nil, let next = try more() {
         try column.requireLayout(of: next)

@@ -169,6 +169,12 @@ typedef struct weir_statement weir_statement;
 
 /* Keeps a script for many runs. It is parsed once, by the first run, which reports its syntax errors. */
 int weir_prepare(weir_session *session, const char *script, weir_statement **statement);
+/* weir_prepare for a result that may be larger than memory. If the last statement is a `select` whose rows do not fit,
+ * they go to a temporary file, and the value has the form WEIR_SPILLED_TABLE. Read it with weir_export_batches or
+ * weir_value_slice. It has a count and keys, but no script takes it. The file goes with the value and its streams. */
+int weir_prepare_large(weir_session *session, const char *script, weir_statement **statement);
+/* The rows that the last run has inserted, updated or deleted with its last statement; -1 for any other statement. */
+int64_t weir_changed_rows(weir_statement *statement);
 /* Runs a statement, as weir_run does a script. The name of a value is "?" for the next `?`, or "$name"; any other name
  * makes a variable that exists only during the run. `names` may be NULL when all are "?". */
 int weir_execute(weir_statement *statement, const char *const *names, weir_value *const *values, size_t count,
@@ -223,7 +229,8 @@ typedef enum weir_form {
   WEIR_DICTIONARY,
   WEIR_TABLE,
   WEIR_CHART,
-  WEIR_OTHER
+  WEIR_OTHER,
+  WEIR_SPILLED_TABLE
 } weir_form;
 
 /* Adds an owner to the value, and returns it. */
@@ -248,6 +255,8 @@ const char *weir_value_text(weir_value *value, size_t *length);
 
 /* An element of a vector, tuple, pair or set, or a row of a table as a dictionary. */
 int weir_value_element(weir_value *value, size_t index, weir_value **result);
+/* At most `count` rows of a table or elements of a vector, from `start` on. Rows in memory are not copied. */
+int weir_value_slice(weir_value *value, size_t start, size_t count, weir_value **result);
 /* A column of a table or matrix. */
 int weir_value_column(weir_value *value, size_t index, weir_value **result);
 /* The keys of a dictionary, or the column names of a table. */
@@ -279,6 +288,8 @@ int weir_new_dictionary(weir_value *keys, weir_value *values, weir_value **resul
 int weir_export_stream(weir_value *value, struct ArrowArrayStream *stream);
 /* Exports the schema and the array of that stream. */
 int weir_export_array(weir_value *value, struct ArrowSchema *schema, struct ArrowArray *array);
+/* Exports a table or vector in batches of at most `rows` rows. Each batch is read and converted when it is asked for. */
+int weir_export_batches(weir_value *value, size_t rows, struct ArrowArrayStream *stream);
 /* Copies a stream of structs into a table, any other stream into a vector. Releases the stream, also after a failure.
  * `session` may be NULL. It gets the error and the notices, and timestamps with a zone follow its `set timezone`. */
 int weir_import_stream(struct ArrowArrayStream *stream, weir_value **result, weir_session *session);
