@@ -49,25 +49,57 @@ package final class ArrowReader {
     _ stream: UnsafeMutablePointer<ArrowArrayStream>, times: ArrowTimes? = nil, on host: Host
   ) throws -> Cell {
     defer { stream.pointee.releaseOnce() }
-    guard stream.pointee.release != nil, let getSchema = stream.pointee.get_schema,
-      let getNext = stream.pointee.get_next
-    else { throw KernelError.invalidArrow("the stream is released already") }
-    func check(_ code: Int32) throws {
-      guard code != 0 else { return }
-      let reason = stream.pointee.get_last_error?(stream).map { String(cString: $0) } ?? "error \(code)"
-      throw KernelError(.io, "the Arrow stream failed: \(reason)")
-    }
-    var schema = ArrowSchema()
-    try check(getSchema(stream, &schema))
+    var schema = try schema(of: stream)
     defer { schema.releaseOnce() }
     let reader = try ArrowReader(schema, times, on: host)
     while true {
-      var array = ArrowArray()
-      try check(getNext(stream, &array))
+      var array = try next(of: stream)
       guard array.release != nil else { return try reader.finish() }
       defer { array.releaseOnce() }
       try reader.append(array)
     }
+  }
+
+  /// Reads the next batch of a stream in parts of at most `rowsMax` rows.
+  /// - Returns: false at the end of the stream.
+  package static func readBatch(
+    of stream: UnsafeMutablePointer<ArrowArrayStream>, rowsMax: Int, times: ArrowTimes?, on host: Host,
+    _ take: (borrowing Cell) throws -> Void
+  ) throws -> Bool {
+    var schema = try schema(of: stream)
+    defer { schema.releaseOnce() }
+    var array = try next(of: stream)
+    guard array.release != nil else { return false }
+    defer { array.releaseOnce() }
+    let count = try ArrowRows(array).count
+    for start in stride(from: 0, to: max(count, 1), by: rowsMax) {
+      var part = array
+      part.offset += Int64(start)
+      part.length = Int64(min(rowsMax, count - start))
+      if part.null_count > 0 { part.null_count = -1 }
+      try take(try read(schema, part, times: times, on: host))
+    }
+    return true
+  }
+
+  private static func schema(of stream: UnsafeMutablePointer<ArrowArrayStream>) throws -> ArrowSchema {
+    var schema = ArrowSchema()
+    try check(stream.pointee.release == nil ? nil : stream.pointee.get_schema?(stream, &schema), of: stream)
+    return schema
+  }
+
+  private static func next(of stream: UnsafeMutablePointer<ArrowArrayStream>) throws -> ArrowArray {
+    var array = ArrowArray()
+    try check(stream.pointee.get_next?(stream, &array), of: stream)
+    return array
+  }
+
+  /// - Parameter code: the result of a callback; nil when the stream has none.
+  private static func check(_ code: Int32?, of stream: UnsafeMutablePointer<ArrowArrayStream>) throws {
+    guard let code else { throw KernelError.invalidArrow("the stream is released already") }
+    guard code != 0 else { return }
+    let reason = stream.pointee.get_last_error?(stream).map { String(cString: $0) } ?? "error \(code)"
+    throw KernelError(.io, "the Arrow stream failed: \(reason)")
   }
 
   /// Reads one array. The caller releases it.

@@ -297,6 +297,25 @@ int weir_import_stream(struct ArrowArrayStream *stream, weir_value **result, wei
 int weir_import_array(struct ArrowSchema *schema, struct ArrowArray *array, weir_value **result,
                       weir_session *session);
 
+/* Appends a stream of structs to a table in one commit, and releases the stream. A failure changes nothing. The rows
+ * need not fit into memory if the table is on disk. Columns are matched by name, and the others get nulls.
+ * `table` is a STRING with the name of a variable, a shared table or a time-series table, or a result of loadTable.
+ * `rows` may be NULL; it gets the number of added rows. */
+int weir_append_stream(weir_session *session, weir_value *table, struct ArrowArrayStream *stream, int64_t *rows);
+
+/* weir_append_stream in steps, also for several streams with the same columns. */
+
+typedef struct weir_appender weir_appender;
+
+int weir_open_appender(weir_session *session, weir_value *table, weir_appender **appender);
+/* Reads the next batch of a stream on the calling thread, or sets `*has_ended`. The caller releases the stream.
+ * After a failure, the appender can only be closed. */
+int weir_append_batch(weir_appender *appender, struct ArrowArrayStream *stream, bool *has_ended);
+/* Appends the batches so far. The value of the task is the number of added rows. */
+weir_task *weir_start_commit(weir_appender *appender);
+/* Frees an appender, and drops the rows that were not committed. */
+void weir_close_appender(weir_appender *appender);
+
 /* The process */
 
 const char *weir_version(void);

@@ -34,31 +34,20 @@ extension Session {
     let draft = try TableDraft(like: shape, takesOtherColumns: false)
     try draft.add(records)
     guard draft.rowCount > 0 else { return }
-    let given = try draft.finished()
-    let columns = try zip(shape.names, shape.columns).map { name, column in
-      try given.names.firstIndex(of: name).map { given.columns[$0] } ?? column.nulls(draft.rowCount)
-    }
-    // The tables skip a row without a partition, as scripts expect.
-    let isOnDisk = cell.databaseTable != nil
-    for level in try target.segmented?.partitionLevels() ?? [] where !(isOnDisk && level.scheme.kind == .value) {
-      guard let column = shape.columnIndex(level.column),
-        let row = try level.scheme.partitions(of: columns[column]).firstIndex(where: { $0 < 0 })
-      else { continue }
-      throw KernelError.value("column `\(level.column)`, row \(row): `\(name)` has no partition for the value")
-    }
-    let count = try target.append(columns)
-    // A database adds VALUE partitions while it writes, unless its configuration says to skip such rows.
-    guard !isOnDisk || count == draft.rowCount else {
-      throw KernelError.value(
-        "\(draft.rowCount - count) row(s) have no partition in `\(name)`; the other \(count) were appended")
-    }
+    let count = try target.append(try target.columns(for: try draft.finished(), named: name))
+    try target.requireAppended(count, of: draft.rowCount, named: name)
+  }
+
+  /// - Throws: `.name` for a text that cannot name a time-series table.
+  func seriesName(_ table: String) throws -> QualifiedName {
+    let parts = table.split(separator: ".").map { Identifier(String($0), span: .none) }
+    guard context.timeSeries != nil, parts.count == 2 || parts.count == 1 && context.timeSeriesDatabase != nil
+    else { throw KernelError(.name, "there is no table `\(table)`", cause: .unknownName) }
+    return QualifiedName(parts: parts)
   }
 
   private func append(_ records: some Sequence<some Encodable>, toSeries table: String) throws {
-    let parts = table.split(separator: ".").map { Identifier(String($0), span: .none) }
-    guard context.timeSeries != nil, parts.count == 2 || parts.count == 1 && context.timeSeriesDatabase != nil
-    else { throw KernelError(.name, "there is no table `\(table)`") }
-    let name = QualifiedName(parts: parts)
+    let name = try seriesName(table)
     // The shape has no tags.
     let draft = try TableDraft(like: try SeriesWriter(name, in: context).columnShape(), takesOtherColumns: true)
     let target = try RecordTarget(name, in: context)
@@ -71,6 +60,38 @@ extension Session {
 }
 
 extension RowTarget {
+  /// Arranges columns by their names. The other columns of the table get nulls.
+  /// - Throws: `.name` for an unknown column, `.value` for a row without a partition.
+  func columns(for given: TableSnapshot, named name: String, firstRow: Int = 0) throws -> [Vector] {
+    let shape = try writtenColumns()
+    var found = [Vector?](repeating: nil, count: shape.names.count)
+    for (column, values) in zip(given.names, given.columns) {
+      guard let index = shape.columnIndex(column) else {
+        throw KernelError(
+          .name, "`\(name)` has no column `\(column)`", hint: "its columns are \(shape.names.joined(separator: ", "))")
+      }
+      // Nulls alone have an arbitrary type.
+      if values.storage.isNested || !(0..<values.count).allSatisfy(values.isNull) { found[index] = values }
+    }
+    let columns: [Vector] = try zip(found, shape.columns).map { try $0 ?? $1.nulls(given.rowCount) }
+    // The tables skip a row without a partition, as scripts expect.
+    for level in try segmented?.partitionLevels() ?? [] where !(self is DatabaseTable && level.scheme.kind == .value) {
+      guard let column = shape.columnIndex(level.column) else { continue }
+      let keys = try columns[column].converted(to: shape.columns[column].type, scale: shape.columns[column].scale)
+      guard let row = try level.scheme.partitions(of: keys).firstIndex(where: { $0 < 0 }) else { continue }
+      throw KernelError.value(
+        "column `\(level.column)`, row \(firstRow + row): `\(name)` has no partition for the value")
+    }
+    return columns
+  }
+
+  /// A database adds VALUE partitions while it writes, unless its configuration says to skip such rows.
+  fileprivate func requireAppended(_ count: Int, of rowCount: Int, named name: String) throws {
+    guard self is DatabaseTable, count != rowCount else { return }
+    throw KernelError.value(
+      "\(rowCount - count) row(s) have no partition in `\(name)`; the other \(count) were appended")
+  }
+
   /// The columns that a writer fills, without rows: a reference to the table's own would make it copy them.
   fileprivate func writtenColumns() throws -> TableSnapshot {
     let shape = try columnShape()

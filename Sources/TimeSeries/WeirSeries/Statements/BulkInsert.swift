@@ -1,5 +1,7 @@
 import WeirHost
+import WeirQueries
 import WeirRuntime
+import WeirSyntax
 import WeirTables
 
 /// Adds the rows of a table.
@@ -22,14 +24,16 @@ struct BulkInsert {
     session.matchedRowCount = rows.rowCount
     guard rows.rowCount > 0 else { return }
     try site.store(rows.rowCount, in: target.database) {
-      try site.lock.released {
-        switch target {
-        case .table(let table):
-          let names = columns ?? table.columns.map(\.name)
-          return [InsertPart(try newRows(rows, names, table.columns, table.database.precision), for: table)]
-        case .family(let family): return [try part(rows, columns ?? rows.names, family)]
-        }
-      }
+      try site.lock.released { [try part(rows, for: target, columns: columns)] }
+    }
+  }
+
+  fileprivate func part(_ rows: TableSnapshot, for target: SeriesSite.Found, columns: [String]?) throws -> InsertPart {
+    switch target {
+    case .table(let table):
+      let names = columns ?? table.columns.map(\.name)
+      return InsertPart(try newRows(rows, names, table.columns, table.database.precision), for: table)
+    case .family(let family): return try part(rows, columns ?? rows.names, family)
     }
   }
 
@@ -96,6 +100,29 @@ struct BulkInsert {
       return InsertPart.NewChild(name: rows.columns[place].text(at: row), tags: tags)
     }
     return InsertPart(new, of: family, newChildren: children, tables: tables)
+  }
+}
+
+extension SeriesSite {
+  /// Adds spilled rows by the names of their columns, in one commit.
+  /// - Throws: `.memory` for rows that neither fit into memory nor can be written as segments.
+  package func insert(_ rows: SpilledResult, into table: QualifiedName, in session: SessionContext) throws {
+    let count: Int? = try withLock(on: scope(of: [table], in: session), reads: false) {
+      let target: Found = try insertTarget(table, in: session)
+      let insert = BulkInsert(self, session)
+      return try load(partCount: rows.partCount, into: target) { index in
+        let part = TableSnapshot(differentNames: rows.names, columns: try rows.part(index))
+        return try insert.part(part, for: target, columns: rows.names)
+      }
+    }
+    if let count { return session.matchedRowCount = count }
+    do {
+      try insert(.ordinary(try rows.table().snapshot), into: table, columns: rows.names, in: session)
+    } catch where error.isOutOfMemory {
+      throw KernelError(
+        .memory, "out of memory: late rows, and rows for a table with a stream or subscription, must fit into memory",
+        hint: "append them in several calls")
+    }
   }
 }
 

@@ -60,22 +60,36 @@ extension SeriesSite {
   /// Writes rows as segments, past journal and head.
   /// - Returns: the effects that add them; nil, with nothing written, where a row is late or replaces another.
   private func load(_ part: InsertPart) throws -> [SeriesEffect]? {
-    let (database, directory, path) = (part.database, segments, JournalRows(part).path)
-    let firstTime = database.firstTime(now: now)
-    return try lock.released {
-      guard let rows = try SegmentDraft(appending: part) else { return nil }
-      let column = rows.columns[0]
-      let times = column.pointer(Int64.self)
-      // Expired rows go the usual way, which tells of them.
-      guard rows.runs.allSatisfy({ times[rows.rows[$0.rows.lowerBound]] >= firstTime }) else { return nil }
-      let written = try rows.write(span: database.segmentSpan, into: directory)
-      var lastTimes = [Int64](repeating: .min, count: part.store.lines.count + part.newChildren.count)
-      for run in rows.runs { lastTimes[run.table] = times[rows.rows[run.rows.upperBound - 1]] }
-      return withExtendedLifetime(rows) {
-        (part.newChildren.isEmpty ? [] : [.createChildren(path, part.newChildren)])
-          + [.addSegments(path, written.map { $0.summary }, lastTimes: lastTimes)]
+    let load = SegmentLoad(into: segments, firstTime: part.database.firstTime(now: now))
+    return try lock.released { try load.add(part) ? load.effects : nil }
+  }
+
+  /// Stores rows that do not fit into memory as segments, which one record adds.
+  /// - Parameter checked: makes one of the parts. It runs without the lock.
+  /// - Returns: the number of rows; nil, with nothing stored, for rows that have to go through the head.
+  func load(partCount: Int, into target: Found, _ checked: (Int) throws -> InsertPart) throws -> Int? {
+    try requireNoCall()
+    try journalForWriting()
+    let store = target.store
+    guard journal != nil, !store.isVirtual, !network.hasReaders(store), !network.isTarget(store) else { return nil }
+    var count: Int?
+    defer { if count == nil, journal?.isRenewing != true { segments.removeUnused(besides: segmentNumbers) } }
+    count = try claiming(target.database, isLong: true) { () -> Int? in
+      let load = SegmentLoad(into: segments, firstTime: target.database.firstTime(now: now))
+      for index in 0..<partCount {
+        let part = try lock.released { try checked(index) }
+        try requireInsert(of: part)
+        try part.requireKeys()
+        try requireUnexpired(part)
+        guard try lock.released({ try load.add(part) }) else { return nil }
       }
+      try commit(load.effects)
+      WrittenRows.series.add(load.rowCount)
+      try finishRecord([target.database])
+      return load.rowCount
     }
+    try flushIfDue()
+    return count
   }
 }
 

@@ -62,8 +62,9 @@ struct SegmentDraft {
 
 extension SegmentDraft {
   /// The rows of an insert, with the ordinals that its new children will get.
+  /// - Parameter loaded: by table, the last time of the earlier parts of the same insert.
   /// - Returns: nil unless each row is later than all earlier rows of its table.
-  init?(appending part: InsertPart) throws {
+  init?(appending part: InsertPart, after loaded: [Int64]) throws {
     let (lines, count) = (part.store.lines, part.rows.count)
     let columns = try zip(part.rows.columns, part.store.columns).map { values, column in
       values.isIntegerColumn && column.isIntegerColumn
@@ -76,6 +77,7 @@ extension SegmentDraft {
       return table < 0 ? lines.count - 1 - table : table
     }
     var lastTimes = lines.map { $0.lastTime } + repeatElement(.min, count: part.newChildren.count)
+    for (table, time) in loaded.enumerated() { lastTimes[table] = max(lastTimes[table], time) }
     var places = [Int](repeating: 0, count: lastTimes.count)
     for row in 0..<count {
       let table = table(row)

@@ -1,0 +1,96 @@
+import WeirQueries
+import WeirRuntime
+import WeirSeries
+import WeirSyntax
+import WeirTables
+
+/// Collects batches of rows, on disk when they are many, and appends them to a table in one commit. Columns are
+/// matched by name. All calls belong inside `Session.run`.
+///
+///     let append = BatchAppend(to: Value("trades"))
+///     for batch in batches { try append.add(batch, in: session) }
+///     let count = try append.commit(in: session)
+package final class BatchAppend {
+  private enum Target {
+    case table(any RowTarget)
+    case series(QualifiedName)
+  }
+
+  /// The name of a table, or the handle of one on disk.
+  private let table: Value
+  private var names: [String] = []
+  private var rows: SpilledRows?
+  /// A part of this size is held beside the memory of the append itself.
+  private static let bytesMax = 64 << 20
+
+  package init(to table: Value) { self.table = table }
+
+  private var label: String { table.text ?? "the table" }
+
+  private func target(in session: Session) throws -> Target {
+    guard let name = table.text else {
+      guard table.form == .other, let target = try table.argument().rowTarget else {
+        throw KernelError.type("the name of a table or a handle of `loadTable` is expected, got a \(table.form)")
+      }
+      return .table(target)
+    }
+    let context: SessionContext = session.context
+    if context.globals.constants.contains(name) { throw KernelError.constant(name) }
+    guard let value = context.globals.value(name) ?? context.shared.value(name) else {
+      let path: QualifiedName = try session.seriesName(name)
+      // Reports a missing table before the rows are read.
+      _ = try SeriesWriter(path, in: context)
+      return .series(path)
+    }
+    guard let target = value.rowTarget else { throw KernelError.type("`\(name)` is no table") }
+    return .table(target)
+  }
+
+  package func add(_ batch: Value, in session: Session) throws {
+    guard let given = batch.content.table?.snapshot, !given.columns.isEmpty else {
+      throw KernelError.type("a table with columns is expected, got a \(batch.form)")
+    }
+    try session.context.enterFromOutside {
+      if rows == nil {
+        // A wrong table or column is reported before the other batches are read.
+        if case .table(let table) = try target(in: session) { _ = try table.columns(for: given, named: label) }
+        names = given.names
+        rows = SpilledRows(PartBudget(session.context, bytesMax: Self.bytesMax))
+      }
+      guard given.names == names else {
+        throw KernelError.shape("a batch has the columns \(given.names), but the first one has \(names)")
+      }
+      try rows?.append(given.columns)
+    }
+  }
+
+  /// - Returns: the number of added rows.
+  package func commit(in session: Session) throws -> Int {
+    let context: SessionContext = session.context
+    return try context.enterFromOutside {
+      let target: Target = try target(in: session)
+      guard let rows = rows.take(), rows.rowCount > 0 else { return 0 }
+      if rows.isSpilled { try rows.flush() }
+      let spilled: SpilledResult? = rows.isSpilled ? SpilledResult(names: names, rows) : nil
+      switch target {
+      case .table(let table):
+        var firstRow = 0
+        func arranged(_ columns: [Vector]) throws -> [Vector] {
+          defer { firstRow += columns[0].count }
+          let part = TableSnapshot(differentNames: names, columns: columns)
+          return try table.columns(for: part, named: label, firstRow: firstRow)
+        }
+        return try spilled?.append(to: table, arranged) ?? table.append(try arranged(try rows.all()))
+      case .series(let name):
+        let site = SeriesSite.of(context)
+        if let spilled {
+          try site.insert(spilled, into: name, in: context)
+        } else {
+          let all = TableSnapshot(differentNames: names, columns: try rows.all())
+          try site.insert(.ordinary(all), into: name, columns: names, in: context)
+        }
+        return context.matchedRowCount
+      }
+    }
+  }
+}
