@@ -1,6 +1,7 @@
 import WeirHost
 import WeirRuntime
 import WeirSeries
+import WeirStreams
 import WeirTables
 
 /// An interpreter with its own variables, functions and tables. Use a session from one thread at a time. A process can
@@ -70,6 +71,11 @@ public final class Session {
   /// - Parameter show: gets the values of the statements before the last, in order with the printed lines.
   package func valueOfLastStatement(_ script: String, name: String, show: ((Value) -> Void)? = nil) throws -> Value? {
     try valueOfLastStatement(show: show) { try context.run(script, name: name) }
+  }
+
+  /// Runs a cell of a notebook. All cells of a session count as one file that is read again.
+  package func runCell(_ body: () throws -> Value?) rethrows -> Value? {
+    try ScriptReading.current.withValue(ScriptReading(path: "cells of session \(context.number)"), body)
   }
 
   /// Runs `script`, and gives the value of its last statement.

@@ -101,6 +101,13 @@ package func weir_new_dictionary(
   }
 }
 
+@c @implementation
+package func weir_load(_ bytes: UnsafePointer<CChar>?, _ length: Int, _ result: ForeignResult?) -> Int32 {
+  ForeignValue.give(result) {
+    ForeignValue(try Value(saved: UnsafeRawBufferPointer(start: try required(bytes, "bytes"), count: max(length, 0))))
+  }
+}
+
 /// The keys of a set or dictionary; strings when there are none.
 private func keys(_ vector: Vector) throws -> Vector {
   guard !vector.isEmpty || vector.rowType != .any else { return try StringVector([]) }

@@ -24,7 +24,9 @@ package func weir_join(_ other: OpaquePointer?, _ session: ForeignResult?) -> In
   open(session) { try required(ForeignSession.of(other), "other").openWorkspace() }
 }
 
-private func open(_ session: ForeignResult?, parent: ForeignSession? = nil, in workspace: () throws -> ForeignWorkspace) -> Int32 {
+private func open(
+  _ session: ForeignResult?, parent: ForeignSession? = nil, in workspace: () throws -> ForeignWorkspace
+) -> Int32 {
   session?.pointee = nil
   return ForeignError.status {
     let result = try required(session, "session")
@@ -75,6 +77,21 @@ package func weir_start_with(
   _ session: OpaquePointer?, _ script: UnsafePointer<CChar>?, _ names: UnsafePointer<UnsafePointer<CChar>?>?,
   _ values: UnsafePointer<OpaquePointer?>?, _ count: Int, _ show: weir_show?, _ context: UnsafeMutableRawPointer?
 ) -> OpaquePointer? {
+  startScript(session, script, names, values, count, show, context, isCell: false)
+}
+
+@c @implementation
+package func weir_start_cell(
+  _ session: OpaquePointer?, _ script: UnsafePointer<CChar>?, _ show: weir_show?, _ context: UnsafeMutableRawPointer?
+) -> OpaquePointer? {
+  startScript(session, script, nil, nil, 0, show, context, isCell: true)
+}
+
+private func startScript(
+  _ session: OpaquePointer?, _ script: UnsafePointer<CChar>?, _ names: UnsafePointer<UnsafePointer<CChar>?>?,
+  _ values: UnsafePointer<OpaquePointer?>?, _ count: Int, _ show: weir_show?, _ context: UnsafeMutableRawPointer?,
+  isCell: Bool
+) -> OpaquePointer? {
   start(session) { origin in
     let script = try requiredText(script, "script")
     let names = try (0..<max(count, 0)).map { try requiredText(names?[$0], "names") }
@@ -86,9 +103,10 @@ package func weir_start_with(
       ForeignValue.taking(pointer)
     }
     return { session in
-      let value = try session.withVariables(zip(names, values).map { ($0, $1) }) {
+      func run() throws -> Value? {
         try session.valueOfLastStatement(script, name: "script", show: show == nil ? nil : pass)
       }
+      let value = try isCell ? session.runCell(run) : session.withVariables(zip(names, values).map { ($0, $1) }, run)
       return value.map { ForeignValue($0, from: origin) }
     }
   }

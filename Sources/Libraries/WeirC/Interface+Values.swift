@@ -106,3 +106,13 @@ package func weir_value_labels(_ value: OpaquePointer?, _ axis: Int32, _ result:
 package func weir_value_svg(_ value: OpaquePointer?, _ result: ForeignResult?) -> Int32 {
   member("picture", of: value, result) { whole in whole.content.chartSVG.map { Value($0) } }
 }
+
+@c @implementation
+package func weir_save(_ value: OpaquePointer?, _ write: weir_output?, _ context: UnsafeMutableRawPointer?) -> Int32 {
+  ForeignError.status {
+    let write = try required(write, "write")
+    try ForeignValue.required(value).whole().savedBytes().withUnsafeBytes { bytes in
+      write(context, bytes.baseAddress?.assumingMemoryBound(to: CChar.self), bytes.count)
+    }
+  }
+}

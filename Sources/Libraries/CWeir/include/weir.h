@@ -152,6 +152,9 @@ typedef void (*weir_show)(void *context, weir_value *value);
  * the statements before the last. */
 weir_task *weir_start_with(weir_session *session, const char *script, const char *const *names,
                            weir_value *const *values, size_t count, weir_show show, void *context);
+/* weir_start for a cell of a notebook. Its engines and subscriptions replace those of the same names that earlier cells
+ * of the session have created. */
+weir_task *weir_start_cell(weir_session *session, const char *script, weir_show show, void *context);
 /* Waits up to `milliseconds`, and tells whether the task is done. */
 bool weir_wait(weir_task *task, int milliseconds);
 /* Stops this task, whether it runs or waits for its turn. */
@@ -281,6 +284,11 @@ int weir_new_collection(weir_form form, weir_value *const *elements, size_t coun
 int weir_new_matrix(weir_value *values, size_t rows, size_t columns, weir_value **result);
 int weir_new_dictionary(weir_value *keys, weir_value *values, weir_value **result);
 
+/* Passes the bytes of a value without functions and handles to `write`, once, on the calling thread. */
+int weir_save(weir_value *value, weir_output write, void *context);
+/* Makes a value from the bytes of weir_save, also those of an earlier release. */
+int weir_load(const char *bytes, size_t length, weir_value **result);
+
 /* Arrow */
 
 /* Exports a table as a stream of one struct array, or a vector or scalar as a stream of one array. Numbers are not
@@ -328,6 +336,9 @@ void weir_locate_duckdb(const char *(*locate)(void));
 /* In a Python process, with the GIL held: a new PyCapsule of a zeroed Arrow struct, whose destructor releases the
  * struct. `name` is "arrow_schema", "arrow_array" or "arrow_array_stream". */
 void *weir_new_capsule(const char *name);
+/* In a Python process, with the GIL held: a new list of the values in a result of weir_export_array, with a tuple for
+ * each row of a table. NULL with a Python exception after a failure. */
+void *weir_new_list(const struct ArrowSchema *schema, const struct ArrowArray *array);
 
 #ifdef __cplusplus
 }
