@@ -27,7 +27,7 @@ let package = Package(
     .target(name: "CLibrary", linkerSettings: [.linkedLibrary("iconv", .when(platforms: [.macOS]))]),
     .systemLibrary(name: "CZlib"),
     .target(name: "WeirHost", dependencies: ["CLibrary", "CZlib"]),
-    .target(name: "WeirSyntax"),
+    .target(name: "WeirSyntax", dependencies: ["CKernels"]),
     .target(name: "CKernels", cSettings: optimised),
     .target(name: "WeirLog", dependencies: ["WeirHost", "CKernels"]),
     .target(name: "WeirTables", dependencies: ["WeirHost", "CKernels"], swiftSettings: internalChecks),

@@ -5,18 +5,35 @@ import WeirSyntax
 struct RobustnessTests {
   /// Deep nesting and long chains are errors, whatever nests.
   @Test(arguments: [
-    "(", "[", "{", "-", "!", "if(1) ", "a?", "<", "<[", "sum x + ", "select * from (", "a pow ", "x->", "a ? b : ",
+    "(", "[", "{", "- ", "!", "if(1) ", "a?", "<", "<[", "sum x + ", "select * from (", "a pow ", "x->", "a ? b : ",
     "def f(x): ", "class A {def f(){",
-    "f{", "f(", "case when ", "a.{", "select a from t join ", "not ", "x[", "{a:", "a between ", "try{", "timer ",
+    "f{", "f(", "case when ", "a.{", "select a from t join ", "not ", "x[", "{a:", "a between ", "try{", "timer{",
     "select cast(", "1+", "a.b", "x=",
-    "with a as (", "1:", "&a ", ":", "a:E ", "+:E ", "a in ", "`", "\"", "/*", "_$", "a,", "insert into t values (",
+    "with a as (", "1:", "&a ", ":", "a:E ", "+:E ", "a in ", "\"", "/*", "a,", "insert into t values (",
     "create table t (a ", "{x->",
   ])
   func deepTextIsAnError(piece: String) {
-    for count in [200, 3_000] {
-      _ = parseUnit(SourceText(name: "deep", text: "x = " + String(repeating: piece, count: count)))
-      _ = parseUnit(SourceText(name: "deep", text: String(repeating: piece, count: count)))
+    for start in ["", "x = "] {
+      let text = start + String(repeating: piece, count: 3_001)
+      #expect(!parseUnit(SourceText(name: "deep", text: text)).diagnostics.isEmpty)
     }
+  }
+
+  /// These texts are well formed, so only their depth can be the error.
+  @Test(arguments: [("(", ")"), ("f(", ")"), ("[", "]"), ("!", ""), ("if(1){", "}"), ("(select * from ", ")")])
+  func onlyTheDepthIsRefused(opening: String, closing: String) {
+    func errors(depth: Int) -> String {
+      let text = String(repeating: opening, count: depth) + "t" + String(repeating: closing, count: depth)
+      return "\(parseUnit(SourceText(name: "deep", text: text)).diagnostics)"
+    }
+    #expect(errors(depth: 5) == "[]")
+    #expect(errors(depth: 3_000).contains("nested"))
+  }
+
+  /// These pieces make one comment, list or name, however often they are repeated.
+  @Test(arguments: ["-", "`", "_$"])
+  func longTokensAreRead(piece: String) {
+    #expect(parseUnit(SourceText(name: "long", text: String(repeating: piece, count: 3_001))).diagnostics.isEmpty)
   }
 
   private static let tokens = [

@@ -2,7 +2,7 @@
 enum ModuleBorders {
   /// Importer and what points at it. It may import what lies behind those as well.
   private static let arrows: [String: [String]] = [
-    "WeirSyntax": [],
+    "WeirSyntax": ["CKernels"],
     "CLibrary": [],
     "WeirHost": [],
     "WeirLog": ["WeirHost", "CKernels"],

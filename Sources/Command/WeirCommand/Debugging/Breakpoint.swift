@@ -87,8 +87,7 @@ extension SourceText {
     parseUnit(
       self,
       options: ParserOptions(
-        .withoutSession, isFunction: { LanguageCatalog.functions.function($0) != nil }, isStopped: { false },
-        isNearStackEnd: { NestingLimit.isNearStackEnd }))
+        .withoutSession, isFunction: { LanguageCatalog.functions.function($0) != nil }, isStopped: { false }))
   }
 }
 

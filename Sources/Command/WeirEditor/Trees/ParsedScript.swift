@@ -24,8 +24,7 @@ final class ParsedScript {
 
   private init(_ source: SourceText, _ names: TimeSeriesNames) {
     let options = ParserOptions(
-      names, isFunction: { LanguageCatalog.functions.function($0) != nil },
-      isNearStackEnd: { NestingLimit.isNearStackEnd })
+      names, isFunction: { LanguageCatalog.functions.function($0) != nil })
     let parsed = parseUnit(source, options: options)
     self.source = source
     self.names = names

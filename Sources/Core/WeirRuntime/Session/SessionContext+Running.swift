@@ -158,8 +158,7 @@ extension ParserOptions {
   /// For a text that a session parses: it stops with the task, and knows the end of its stack.
   init(ofTask isFunction: @escaping @Sendable (String) -> Bool, _ names: TimeSeriesNames) {
     self.init(
-      names, isFunction: isFunction, isStopped: { StopFlag.isRaised },
-      isNearStackEnd: { NestingLimit.isNearStackEnd })
+      names, isFunction: isFunction, isStopped: { StopFlag.isRaised })
   }
 }
 

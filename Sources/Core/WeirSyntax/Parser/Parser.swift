@@ -1,3 +1,5 @@
+import CKernels
+
 /// Reads tokens into a tree, by hand: a function per rule of `grammar/`, and precedence climbing for operators.
 ///
 /// The files beside this one are the grammar's chapters.
@@ -177,7 +179,8 @@ struct Parser {
       throw SyntaxError(
         "nested deeper than \(options.nestingMax) levels", at: span(current), hint: "use variables for the parts")
     }
-    guard options.isNearStackEnd?() != true else {
+    // The reserve is that of `NestingLimit.isNearStackEnd`.
+    guard weir_frame_address() >= weir_stack_lowest_address() + min(256 << 10, UInt(weir_stack_size()) / 8) else {
       throw SyntaxError("nested too deeply for this thread", at: span(current), hint: "use variables for the parts")
     }
   }

@@ -12,8 +12,6 @@ package struct ParserOptions: Sendable {
   package var nestingMax: Int
   /// Asked now and then whether to stop, because a text of megabytes takes seconds.
   package var isStopped: (@Sendable () -> Bool)?
-  /// Asked at each level whether the thread's stack ends before `nestingMax` is reached.
-  package var isNearStackEnd: (@Sendable () -> Bool)?
   /// Tells the lexer which statements are on time-series tables.
   package var timeSeries: TimeSeriesNames
   /// Reads stored code as it was read when it was stored.
@@ -26,13 +24,12 @@ package struct ParserOptions: Sendable {
 
   package init(
     _ timeSeries: TimeSeriesNames, isFunction: (@Sendable (String) -> Bool)? = nil, nestingMax: Int = 160,
-    isStopped: (@Sendable () -> Bool)? = nil, isNearStackEnd: (@Sendable () -> Bool)? = nil
+    isStopped: (@Sendable () -> Bool)? = nil
   ) {
     self.timeSeries = timeSeries
     self.isFunction = isFunction
     self.nestingMax = nestingMax
     self.isStopped = isStopped
-    self.isNearStackEnd = isNearStackEnd
   }
 }
 
