@@ -1,6 +1,7 @@
 import Glibc
 import Testing
 import WeirHost
+import WeirRuntime
 
 /// An empty directory with a copy of `examples`, in which commands run with the built `weir` on their path.
 final class ScratchShell {
@@ -47,6 +48,7 @@ final class ScratchShell {
     var status: Int32 = 0
     while waitpid(process, &status, 0) < 0 { try #require(errno == EINTR) }
     let text = try Repository.text(of: output).split(separator: directory + "/", omittingEmptySubsequences: false)
-    return (status, text.joined().lines)
+    // The manual shows the output of the optimised build.
+    return (status, text.joined().lines.filter { $0 != Build.notice.map { "weir: " + $0 } })
   }
 }

@@ -8,7 +8,7 @@ extension CommandLineTool {
     let completer = Completer(engine: engine, disk: host.disk)
     let editor = EditLineEditor(input: streams.input, completions: { completer.completions(of: $0) })
     editor?.useStyle(isColoured: PromptEnvironment.wantsColours)
-    if streams.output.isTerminal { streams.output.writeLine("weir \(version). .help lists commands, Ctrl-D leaves.") }
+    if streams.output.isTerminal { streams.output.writeLine("\(title). .help lists commands, Ctrl-D leaves.") }
     if streams.output.isTerminal, settings.clusterPath != nil {
       streams.output.writeLine("The cluster runs. .nodes lists its nodes, .node NAME goes to one.")
     }

@@ -14,16 +14,12 @@ extension CommandLineTool {
     CrashReport.install(program: "weir " + WeirVersion.text) { SessionContext.addRunningStatement(to: &$0) }
     BufferPool.keepFreedMemory()
     allowSearchPorts()
-    #if DEBUG
-      if Streams.process().errors.isTerminal {
-        Streams.process().report("weir: this build is not optimised and runs many times slower; use `-c release`")
-      }
-    #endif
     do {
       try SessionStack.run(on: Host.system.threads) {
         var tool = CommandLineTool(
           host: .system, streams: .process(), interrupts: InterruptSignal.interrupts, version: WeirVersion.text,
           makeEngine: WeirCommand.makeEngine)
+        tool.buildNotice = Build.notice
         tool.site.connector = ClientSocket.connector
         return tool.run(words).rawValue
       }

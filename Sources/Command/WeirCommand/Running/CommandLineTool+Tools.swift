@@ -30,6 +30,7 @@ extension CommandLineTool {
       if case .success = result {
         streams.output.flush()
         streams.errors.writeLine(ControlCharacters.escaped(profiler.report))
+        if let buildNotice { streams.report("weir: \(buildNotice)") }
         streams.errors.flush()
         if let path = settings.stacksPath { try write(report: profiler.foldedStacks, to: path) }
       }

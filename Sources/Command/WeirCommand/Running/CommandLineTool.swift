@@ -10,6 +10,9 @@ package struct CommandLineTool: Sendable {
   package internal(set) var interrupts: Interrupts
   /// The project's version, as in `0.1.0`.
   package let version: String
+  /// See `Build.notice`.
+  var buildNotice: String?
+  var title: String { "weir \(version)" + (buildNotice == nil ? "" : " (not optimised)") }
   package internal(set) var makeEngine: EngineFactory
   var settings = RunSettings()
   var site = SiteSettings()
@@ -100,7 +103,7 @@ package struct CommandLineTool: Sendable {
 
   func run(_ invocation: Invocation) throws(UsageError) -> ExitCode {
     switch invocation {
-    case .version: write("weir \(version)\n")
+    case .version: write(title + "\n")
     case .help: write(helpText)
     case .fullHelp: write(fullHelpText)
     case .licenses: write(String(cString: weir_licenses()))

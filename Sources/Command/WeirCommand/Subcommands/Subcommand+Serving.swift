@@ -192,6 +192,7 @@ extension CommandLineTool {
       streams.report("weir: \(error)")
       return .inputOutput
     }
+    if let buildNotice { streams.report("weir: \(buildNotice)") }
     announceConsole(on: rest, of: server)
     if let damage = server.site.users.damage {
       streams.report("weir: \(damage.text)" + (damage.hint.map { "; " + $0 } ?? ""))

@@ -220,6 +220,7 @@ final class TimerAction: Action {
     let milliseconds = Double(clock.monotonicNanoseconds() - start) / 1_000_000
     let text = "Time elapsed: \(NumberText.console(milliseconds)) ms"
     frame.session.output.print(text, value: .string(text), in: frame.session)
+    if let notice = Build.notice { frame.session.site.notifyOnce([notice]) }
     return .normal
   }
 
