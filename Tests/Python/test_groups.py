@@ -15,7 +15,7 @@ rows = table(i as id, i * 4 / ROWS as part, g, h % 3 as side, iif(h % 7 == 0 || 
 t = rows
 parts = database("", VALUE, 0..3).createPartitionedTable(rows, `t, `part).append!(rows)
 names = dict(0..2, `a`b`c); three = 3
-def same(value): value
+def same(value) { for (i in 0:0) {}; return value } // The loop keeps it from being inlined.
 def answer(query) {
   try { found = runSQL(query); return (schema(found).colDefs.typeString, found.values()) }
   catch (error) { return error[1] }
@@ -82,7 +82,7 @@ BY_CALLS = [
     "iif(count(*) > 3, first(s), 1)",
 ]
 INTERPRETED = {
-    "same(max(x))": "it calls a script function",
+    "same(max(x))": "`same` is not inlined: it has a loop",
     "max(x) + rand(1, 1)[0]": "may have side effects",
     "count(*) > 0 ? max(x) : sum(s)": "cannot be computed for all groups",
     "toJson(x)": "needs the rows of one group",

@@ -13,7 +13,7 @@ import WeirRuntime
 
   /// The interpreter evaluates an item with `same` for each group. There are ten groups of two rows.
   private static let comparing = """
-    def same(value): value
+    def same(value) { for (i in 0:0) {}; return value } // The loop keeps it from being inlined.
     def gapped(value, gaps) {
       values = take(form(value) == 0 ? [value] : value, 20)
       return values[iif(til(20) / 2 % gaps == 1, -1, til(20))]

@@ -157,6 +157,15 @@ package final class WindowJoinProgram {
         columnCount: columnCount, metric.bound.columns.filter { $0 >= leftCount }.map { ($0, right[$0 - leftCount]) })
       let own = metric.bound.columns.filter { $0 < leftCount }
       let values = AnyVector(capacity: starts.count)
+      let inlined = try InlinedCalls.results(
+        of: metric.bound.node, columns: Array(metric.bound.columns), starts: starts, ends: ends, frame
+      ) {
+        $0 >= leftCount ? .lists(right[$0 - leftCount]) : left[$0].storage.isNested ? nil : .elements(left[$0])
+      }
+      if let inlined {
+        try inlined.visit { values.push(metric.form == .single ? $1.onlyElement : $1.copy()) }
+        return try WindowValues.column(values)
+      }
       for row in starts.indices {
         try home.session.checkCancellation()
         slices.show(starts[row]..<ends[row])

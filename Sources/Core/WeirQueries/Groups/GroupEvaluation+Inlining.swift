@@ -7,8 +7,11 @@ extension GroupEvaluation {
   /// - Parameter reason: becomes the reason why a function is not inlined.
   func inlinedValues(_ step: GroupStep, widens: Bool, reason: inout String) throws -> ValuesByGroup? {
     guard let groups, !step.hasKnownPart else { return nil }
-    guard InlinedCalls.pay(count: groupCount, rows: groups.rowCount, query.session) else { return nil }
     let bound = try step.value.bound(query)
+    guard InlinedCalls.pay(count: groupCount, rows: groups.rowCount, query.session) else {
+      reason = try InlinedCalls.note(skipping: bound.node, query.frame) ?? reason
+      return nil
+    }
     var inputs = [InlinedCalls.Input?](repeating: nil, count: query.plan.columns.names.count)
     guard bound.columns.allSatisfy(inputs.indices.contains) else { return nil }
     do {

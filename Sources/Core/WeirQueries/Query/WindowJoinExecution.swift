@@ -98,6 +98,15 @@ struct WindowJoinExecution {
     let bound = try item.value.bound(query)
     let slices = try RowSlices(arranged, bound.columns)
     let values = AnyVector(capacity: windows.starts.count)
+    let inlined = try InlinedCalls.results(
+      of: bound.node, columns: Array(bound.columns), starts: windows.starts, ends: windows.ends, query.frame
+    ) {
+      .lists(try arranged.column($0))
+    }
+    if let inlined {
+      try inlined.visit { values.push($1) }
+      return try WindowValues.column(values)
+    }
     for row in windows.starts.indices {
       try query.session.checkCancellation()
       slices.show(windows.starts[row]..<windows.ends[row])

@@ -2,9 +2,6 @@ import WeirTables
 
 // The calls of higher-order functions as `InlinedCalls`. Each gives nil when the interpreter has to make the calls.
 extension HigherOrder {
-  /// The average length from which copying a window costs more than a call with a slice.
-  private static let windowRowsMax = 256
-
   /// The calls with the elements at equal positions.
   static func inlined(
     _ function: Function, _ inputs: @autoclosure () -> [InlinedCalls.Input?], count: Int, _ session: SessionContext
@@ -29,7 +26,8 @@ extension HigherOrder {
   static func inlined(
     _ function: Function, _ source: ArgumentRows, windows: [Range<Int>?], _ session: SessionContext
   ) throws -> Vector? {
-    guard function.runsScript, windows.reduce(0, { $0 + ($1?.count ?? 0) }) <= windowRowsMax * windows.count,
+    guard function.runsScript,
+      InlinedCalls.pay(windowCount: windows.count, rows: windows.reduce(0) { $0 + ($1?.count ?? 0) }, session),
       let results = try inlined(function, source, windows.compactMap { $0 }, session)
     else { return nil }
     if let column = try results.scalars(widens: true) {

@@ -123,6 +123,13 @@ extension HigherOrder {
   ) throws -> Cell {
     guard window > 0, step > 0 else { throw KernelError.value("rolling: `window` and `step` must be greater than 0") }
     return try byMatrixColumn(arguments, "rolling", rowOf: { $0 * step }) { source in
+      let starts = stride(from: 0, through: source.rowCount - window, by: step)
+      let count = max(0, source.rowCount - window) / step + 1
+      if InlinedCalls.pay(windowCount: count, rows: count * min(window, source.rowCount), session),
+        let values = try inlined(function, source, starts.map { $0..<$0 + window }, session)?.scalars(widens: true)
+      {
+        return values
+      }
       let slab = ArgumentSlab(count: source.argumentCount)
       var results = VectorBuilder()
       var start = 0

@@ -16,7 +16,10 @@ package enum HigherOrder {
       return try session.call(function, arguments, count: count)
     }
     var results = ResultCollector(all[0].dictionary == nil ? rule : .tuple, capacity: places)
-    if let inlined = try inlined(function, all.map(\.input), count: places, session) {
+    // Few batches run on one thread, however long their calls take.
+    if !isParallel || places >= 4 * InlinedCalls.batchRows,
+      let inlined = try inlined(function, all.map(\.input), count: places, session)
+    {
       try results.addAll(inlined)
     } else if let calls = try ConcurrentCalls.make(function, all, count: places, session) {
       for place in 0..<places { try results.add(calls.take(place)) }

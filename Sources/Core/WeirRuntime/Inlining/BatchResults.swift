@@ -7,6 +7,11 @@ package final class BatchResults {
     // Unchecked: one thread makes the values, and others read them after it has ended.
     let calls: Range<Int>
     let values: BatchValue
+
+    var lists: (values: Vector, segments: Segments)? {
+      guard calls.count == 1, let vector = values.held?.cell.vector, vector.isFlat else { return values.lists }
+      return (vector, Segments([0, vector.count]))
+    }
   }
 
   private let parts: [Part]
@@ -37,7 +42,7 @@ package final class BatchResults {
     var columns: [Vector] = []
     for part in parts {
       let first = part.calls.lowerBound
-      guard let (values, segments) = part.values.lists, values.isLike(columns.first ?? values, count: values.count),
+      guard let (values, segments) = part.lists, values.isLike(columns.first ?? values, count: values.count),
         segments.offsets.indices.allSatisfy({ segments.offsets[$0] == offsets[first + $0] - offsets[first] })
       else { return nil }
       columns.append(values)

@@ -50,7 +50,7 @@ final class BatchScope {
     case .operation(let operation, let operands): return try operation.apply(operands.map(value), in: self)
     case .choice(let condition, let then, let otherwise, let operation):
       let truths = try value(condition)
-      if let operation, truths.lists != nil {
+      if let operation, truths.isVector {
         return try operation.apply([truths, value(then), value(otherwise)], in: self)
       }
       return try split(by: truths).join { try branch($1).value($0 ? then : otherwise) }
@@ -68,7 +68,7 @@ final class BatchScope {
   private func logical(
     _ operation: BatchOperation, _ left: BatchValue, _ right: InlinedTerm, decisive: Bool?
   ) throws -> BatchValue {
-    if left.lists != nil { return try operation.apply([left, value(right)], in: self) }
+    if left.isVector { return try operation.apply([left, value(right)], in: self) }
     let obstacle = InliningObstacle("an operand of `and` or `or` is not a BOOL scalar")
     guard let decisive, left.scalarTag == Cell.boolTag else { throw obstacle }
     return try BatchSplit.make(left.column(count: count), taking: decisive).join { isDecided, calls in
@@ -76,7 +76,7 @@ final class BatchScope {
       let scope = branch(calls)
       let other = try scope.value(right)
       // A condition takes other types by other rules than the operator.
-      guard other.scalarTag == Cell.boolTag || other.lists != nil else { throw obstacle }
+      guard other.scalarTag == Cell.boolTag || other.isVector else { throw obstacle }
       return try operation.apply([left.selecting(calls), other], in: scope)
     }
   }

@@ -49,6 +49,9 @@ enum BatchValue {
     if case .lists(let values, let segments) = self { (values, segments) } else { nil }
   }
 
+  /// Whether each call is known to have a vector.
+  var isVector: Bool { lists != nil || held?.cell.vector != nil }
+
   /// The `scalarTag` of `column`; nil unless all calls have a scalar of one type.
   var scalarTag: UInt64? { scalars?.scalarTag ?? held?.cell.columnTag }
 

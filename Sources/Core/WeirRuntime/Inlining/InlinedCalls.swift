@@ -28,6 +28,8 @@ package final class InlinedCalls {
   private let count: Int
   /// Empty when no input has lists.
   private let ranges: [Range<Int>]
+  /// Whether the lists are so long that each call is a batch, and gets slices instead of copies.
+  private let areCallsLong: Bool
 
   /// Whether so many calls save more than the translation of the function costs.
   /// - Parameter rows: the elements of the lists of all calls; nil for calls with scalars.
@@ -38,11 +40,41 @@ package final class InlinedCalls {
     return Shortcut.inlining.pays(rows.map { 8 * count + $0 / 64 } ?? count, from: 1024)
   }
 
+  /// `pay` for windows, which may overlap. From an average of 256 rows, copying them costs more than calls with slices.
+  static func pay(windowCount count: Int, rows: Int, _ session: SessionContext) -> Bool {
+    rows <= 256 * count && pay(count: count, rows: rows, session)
+  }
+
+  /// The values of an expression for the windows of a join; nil when the interpreter has to evaluate it.
+  /// - Parameter input: gives the values of one of the `columns`; nil if they have no batch form.
+  package static func results(
+    of node: Node, columns: [Int], starts: [Int], ends: [Int], _ frame: Frame, input: (Int) throws -> Input?
+  ) throws -> BatchResults? {
+    guard pay(windowCount: starts.count, rows: ends.reduce(0, +) - starts.reduce(0, +), frame.session) else {
+      return nil
+    }
+    let inputs = try (0...(columns.max() ?? 0)).map { columns.contains($0) ? try input($0) : nil }
+    let (results, note) = try InlinedCalls(inputs, ranges: zip(starts, ends).map { $0..<$1 }).results(of: node, frame)
+    if let note { frame.session.profile?.remark(note) }
+    return results
+  }
+
+  /// The note for a profile on an expression whose calls do not `pay`. It prefers an obstacle in the code.
+  package static func note(skipping node: Node, _ frame: Frame) throws -> String? {
+    guard frame.session.profile != nil else { return nil }
+    let isOn = Shortcut.inlining.isOn && !frame.state.pointee.watchesCalls && !frame.session.isPortable
+    return try InlinedCalls([]).results(frame) { inliner in
+      _ = try inliner.term(node)
+      throw InliningObstacle(isOn ? "the groups are too few or too large" : "inlining is off")
+    }.1
+  }
+
   /// - Precondition: `pay`.
   package init(_ inputs: [Input?], count: Int? = nil, ranges: [Range<Int>] = []) {
     self.inputs = inputs
     self.count = count ?? ranges.count
     self.ranges = ranges
+    areCallsLong = ranges.reduce(0) { $0 + $1.count } > ExecutionMode.size(768, eager: 12) * ranges.count
   }
 
   /// The ranges between consecutive offsets.
@@ -89,6 +121,7 @@ package final class InlinedCalls {
 
   @inline(never)
   private func run(_ term: InlinedTerm, isConcurrent: Bool, _ frame: Frame) throws -> BatchResults {
+    guard isConcurrent || !areCallsLong else { throw InliningObstacle("it calls a function that needs one thread") }
     let (session, batches) = (frame.session, batches())
     let values = Mutex([BatchResults.Part?](repeating: nil, count: batches.count))
     let next = Atomic(1)
@@ -120,7 +153,7 @@ package final class InlinedCalls {
 
   /// The batches do not depend on the number of threads.
   private func batches() -> [Range<Int>] {
-    let callsMax = ExecutionMode.size(Self.batchRows, eager: max(4, count / 4))
+    let callsMax = areCallsLong ? 1 : ExecutionMode.size(Self.batchRows, eager: max(4, count / 4))
     var batches: [Range<Int>] = []
     var first = 0
     while first < count {
@@ -148,15 +181,14 @@ package final class InlinedCalls {
         let part = column.slice(calls.lowerBound, calls.count)
         if let rows = part as? ArrayVector, rows.values.isFlat { return .lists(rows.values, Segments(rows.offsets)) }
         if let scalars = try BatchValue(elementsOf: part) { return scalars }
+      case (.lists(let column)?, _) where areCallsLong && column.storage != .any:
+        return .same(HeldValue(.vector(column.slice(own[0].lowerBound, own[0].count))))
       case (.lists(let column)?, let segments?):
         // Slices of a copy count no references for which threads would compete.
         if column.isFlat { return .lists(try segments.gather(own, of: column), segments) }
-        if column is ArrayVector {
-          return .cells(AnyVector(vectors: own.map { column.slice($0.lowerBound, $0.count) }))
-        }
       default: return nil
       }
-      throw InliningObstacle("an argument is a tuple")
+      throw InliningObstacle("an argument is a tuple or an array vector")
     }
   }
 }
