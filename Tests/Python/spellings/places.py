@@ -9,6 +9,7 @@ from spellings.spellings import (
     as_parameters,
     as_row_functions,
     as_series_functions,
+    as_statements,
     as_variables,
     in_any_case,
 )
@@ -70,7 +71,7 @@ class Query:
     def spellings(self):
         if self.is_series:
             return [as_literals, as_variables, as_parameters, in_any_case, as_series_functions]
-        return [*(OF_SCRIPTS if self.options is not None else OF_SCRIPTS[:3]), as_functions]
+        return [*(OF_SCRIPTS if self.options is not None else OF_SCRIPTS[:3]), as_functions, as_statements]
 
     def script(self, spelled, count, suffix, source):
         if spelled.codes:
@@ -100,7 +101,7 @@ class WindowJoin:
     name = "wj"
     terms = "group"
     is_series = False
-    spellings = (*OF_SCRIPTS, as_functions)
+    spellings = (*OF_SCRIPTS, as_functions, as_statements)
 
     def script(self, spelled, count, suffix, _source):
         join = f"wj(probes, rows, -90000:0, {metacode(spelled)}, `g`time)"
@@ -125,7 +126,7 @@ class Engine:
 
     @property
     def spellings(self):
-        return [*OF_SCRIPTS, self.functions]
+        return [*OF_SCRIPTS, self.functions, *([as_statements] if self.functions is as_functions else [])]
 
     def feed(self):
         if self.is_join:

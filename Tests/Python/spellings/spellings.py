@@ -101,7 +101,7 @@ def as_calls(terms, _random, _suffix):
     return Spelled(codes=[f'sqlColAlias({built(term)}, "r{index}")' for index, term in enumerate(terms)])
 
 
-def as_functions(terms, random, suffix, kinds=("row", "running", "aggregate"), without=()):
+def as_functions(terms, random, suffix, kinds=("row", "running", "aggregate"), without=(), has_locals=False):
     """A script function computes a part of each item, with the columns and the literals as its arguments."""
     spelled = Spelled(texts=[])
     for index, term in enumerate(terms):
@@ -114,10 +114,25 @@ def as_functions(terms, random, suffix, kinds=("row", "running", "aggregate"), w
             columns = [column for column in COLUMNS if any(node == column for _, node in nodes(part))]
             word = "defg" if is_of_group(part) else "@state\ndef" if has_kind(part, "running") else "def"
             name = f"part{suffix}_{index}"
-            spelled.definitions.append(f"{word} {name}({', '.join([*columns, *values])}) {{ return {text(body)} }}")
+            statements = with_locals(body) if has_locals else f"return {text(body)}"
+            spelled.definitions.append(f"{word} {name}({', '.join([*columns, *values])}) {{ {statements} }}")
             term = replaced(term, path, Call(name, (*columns, *map(Literal, values.values()))))
         spelled.texts.append(text(term))
     return spelled
+
+
+def with_locals(body):
+    """Each inner call is assigned to a variable. A branch that no call takes returns another type."""
+    lines = []
+    while inner := [(path, node) for path, node in nodes(body) if path and isinstance(node, Call)]:
+        path, node = inner[-1]
+        body = replaced(body, path, f"local{len(lines)}")
+        lines.append(f"local{len(lines)} = {text(node)}")
+    return "; ".join([*lines, f'if (1 > 2) {{ return "never" }} else {{ return {text(body)} }}'])
+
+
+def as_statements(terms, random, suffix):
+    return as_functions(terms, random, suffix, has_locals=True)
 
 
 def kinds_of(term):
