@@ -15,25 +15,25 @@ package enum StandardCatalog {
     FunctionTopic("Aggregates and statistics", statistics).pure,
     FunctionTopic("Across the columns of a row", rowFunctions).pure,
     FunctionTopic("Types and conversion", conversion, forms).pure,
-    FunctionTopic("Making vectors, matrices and dictionaries", construction.map(\.pure), dictionaries),
+    FunctionTopic("Making vectors, matrices and dictionaries", construction.map(\.pure), dictionaries).forEveryone,
     FunctionTopic("Selecting, sorting and reshaping", dataManipulation, listRows).pure,
     FunctionTopic("Nulls", nullHandling, nullPairs).pure,
     FunctionTopic("Cumulative windows", cumulativeWindows).pure,
     FunctionTopic("Moving windows", movingWindows, timeWindows, topNWindows).pure,
     FunctionTopic("Strings, encodings and JSON", strings, encoding, json).pure,
-    FunctionTopic("Dates, times and calendars", temporal),
-    FunctionTopic("Files", files, binaryFiles, arrayFiles),
-    FunctionTopic("Tables", tables),
-    FunctionTopic("Databases and data sources", databases, packedValues, dataSources),
-    FunctionTopic("Joins and SQL", sqlFunctions, groupLists),
-    FunctionTopic("Functions of functions, and metacode", higherOrder, metaprogramming),
-    FunctionTopic("Random numbers, distributions and tests", random),
-    FunctionTopic("Charts", charts),
-    FunctionTopic("Making vectors, matrices and dictionaries", copies),
-    FunctionTopic("Jobs", jobs),
-    FunctionTopic("Servers and clients", logging),
-    FunctionTopic("Tables", sharing),
-    FunctionTopic("Sessions, modules and classes", system, definitions, classes, modules),
+    FunctionTopic("Dates, times and calendars", temporal).forEveryone,
+    FunctionTopic("Files", files, binaryFiles, arrayFiles).forEveryone,
+    FunctionTopic("Tables", tables).forEveryone,
+    FunctionTopic("Databases and data sources", databases, packedValues, dataSources).forEveryone,
+    FunctionTopic("Joins and SQL", sqlFunctions, groupLists).forEveryone,
+    FunctionTopic("Functions of functions, and metacode", higherOrder, metaprogramming).forEveryone,
+    FunctionTopic("Random numbers, distributions and tests", random).forEveryone,
+    FunctionTopic("Charts", charts).forEveryone,
+    FunctionTopic("Making vectors, matrices and dictionaries", copies).forEveryone,
+    FunctionTopic("Jobs", jobs).forEveryone,
+    FunctionTopic("Servers and clients", logging).forEveryone,
+    FunctionTopic("Tables", sharing).forEveryone,
+    FunctionTopic("Sessions, modules and classes", system, definitions, classes, modules).forEveryone,
   ]
 
   package static let functions = FunctionCatalog(
@@ -42,5 +42,6 @@ package enum StandardCatalog {
 
 extension FunctionTopic {
   /// Makes its functions immutable, except for those that declare another stability or change an argument.
-  fileprivate var pure: FunctionTopic { FunctionTopic(title, functions.map(\.pure)) }
+  /// Everyone may call them.
+  fileprivate var pure: FunctionTopic { FunctionTopic(title, functions.map(\.pure)).forEveryone }
 }

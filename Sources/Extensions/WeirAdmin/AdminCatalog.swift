@@ -5,11 +5,11 @@ import WeirRuntime
 package enum AdminCatalog {
   package static var `extension`: LanguageExtension {
     let topics = [
-      FunctionTopic("Databases and data sources", databaseBackups, catalogs),
-      FunctionTopic("Jobs", runningJobs, scheduledJobs),
-      FunctionTopic("Servers and clients", nodes, server, serverSettings),
+      FunctionTopic("Databases and data sources", databaseBackups, catalogs).forEveryone,
+      FunctionTopic("Jobs", runningJobs, scheduledJobs).forEveryone,
+      FunctionTopic("Servers and clients", nodes, server, serverSettings).forEveryone,
       FunctionTopic("Users and rights", users),
-      FunctionTopic("Sessions, modules and classes", functionViews),
+      FunctionTopic("Sessions, modules and classes", functionViews).forEveryone,
     ]
     return Extension(topics: topics, hooks: [.serverRules(DolphinDBRules())])
   }

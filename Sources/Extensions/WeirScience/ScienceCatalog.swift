@@ -6,10 +6,10 @@ import WeirTables
 package enum ScienceCatalog {
   package static var `extension`: LanguageExtension {
     Extension(topics: [
-      FunctionTopic("Aggregates and statistics", timeSeries, seriesModels),
-      FunctionTopic("Regression and learning", regression, learning),
-      FunctionTopic("Optimisation and interpolation", optimization, conicOptimization, minima, interpolation),
-      FunctionTopic("Finance", finance, bonds, options),
+      FunctionTopic("Aggregates and statistics", timeSeries, seriesModels).forEveryone,
+      FunctionTopic("Regression and learning", regression, learning).forEveryone,
+      FunctionTopic("Optimisation and interpolation", optimization, conicOptimization, minima, interpolation).forEveryone,
+      FunctionTopic("Finance", finance, bonds, options).forEveryone,
     ])
   }
 

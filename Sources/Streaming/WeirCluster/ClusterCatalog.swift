@@ -3,13 +3,13 @@ import WeirRuntime
 /// The built-in functions of clusters and replicated tables, family by family.
 package enum ClusterCatalog {
   package static var `extension`: LanguageExtension {
-    Extension(topics: [FunctionTopic("Clusters", declarations)])
+    Extension(topics: [FunctionTopic("Clusters", declarations).forEveryone])
   }
 
   package static let declarations: [Builtin] = [
     clusters,
-    nodeFaults,
-    networkFaults,
+    nodeFaults.callable(by: .clusterAdministrators),
+    networkFaults.callable(by: .clusterAdministrators),
     simulations,
     raftGroups,
     groupChanges,

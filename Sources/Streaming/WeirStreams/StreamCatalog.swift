@@ -3,7 +3,7 @@ import WeirRuntime
 /// The built-in functions of streams, family by family, as `StandardCatalog` has the others.
 package enum StreamCatalog {
   package static var `extension`: LanguageExtension {
-    Extension(topics: [FunctionTopic("Streams", declarations)])
+    Extension(topics: [FunctionTopic("Streams", declarations).forEveryone])
   }
 
   package static let declarations: [Builtin] = [

@@ -10,7 +10,7 @@ extension StandardCatalog {
     Builtin("setLogLevel(level|logLevel)") { call in
       call.session.site.log.drop(below: try logLevel(call))
       return .missing
-    },
+    }.callable(by: .operators),
   ]
 
   private static func log(_ call: borrowing Call, from first: Int, _ level: ProcessLog.Level) throws -> Cell {

@@ -34,16 +34,16 @@ extension StandardCatalog {
       }
       try TradingCalendars.add(TradingCalendar(name, kind, days: try marketDates(call, 1)))
       return .missing
-    },
+    }.callable(by: .operators.when { TradingCalendars.isBuiltIn(try $0.string(0)) }),
     Builtin("updateMarketHoliday(marketName, holiday)") { call in
       let calendar = try naming(call.name) { try TradingCalendars.named(try call.string(0)) }
       try TradingCalendars.update(calendar, days: try marketDates(call, 1))
       return .missing
-    },
+    }.callable(by: .operators),
     Builtin("deleteMarketHoliday(marketName)") { call in
       try naming(call.name) { try TradingCalendars.remove(try TradingCalendars.named(try call.string(0))) }
       return .missing
-    },
+    }.callable(by: .operators),
     Builtin("listAllMarkets()") { _ in
       .vector(try StringVector(TradingCalendars.names()))
     },

@@ -37,10 +37,10 @@ extension SessionContext {
   package var isAdministrator: Bool { site.users.isAdministrator(principal.identity) }
 
   /// - Throws: `.value` unless the user of this session is an administrator.
-  package func requireAdministrator(_ function: String) throws {
-    guard isAdministrator else {
-      throw KernelError.noPrivilege("Only administrators execute function \(function)")
-    }
+  package func requireAdministrator(_ function: String, hint: String? = nil) throws {
+    guard !isAdministrator else { return }
+    let refusal = KernelError.noPrivilege("Only administrators execute function \(function)")
+    throw KernelError(refusal.kind, refusal.text, hint: hint, cause: refusal.cause)
   }
 
   /// The body of a function that a user with limited rights wrote. It gets no more rights than that user has: neither

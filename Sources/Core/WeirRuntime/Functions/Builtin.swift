@@ -160,6 +160,8 @@ package final class Builtin: @unchecked Sendable {
   /// Whether a call is concurrent if the function in its first argument is.
   private(set) var inheritsConcurrency = false
   package let body: Body
+  /// Nil only for a function that is in no catalog, such as the predictor of a model.
+  package private(set) var callers: Callers?
   /// The argument that may be a `SpilledResult`, when a query is written there.
   private(set) var partedArgument: Int?
 
@@ -248,6 +250,12 @@ package final class Builtin: @unchecked Sendable {
   /// Sets `groupedCall`.
   package func grouping(by kernel: @escaping @Sendable (borrowing Call, RowGrouping) throws -> Vector?) -> Builtin {
     groupedCall = kernel
+    return self
+  }
+
+  /// Sets `callers`, unless they are declared already.
+  package func callable(by callers: Callers) -> Builtin {
+    if self.callers == nil { self.callers = callers }
     return self
   }
 
@@ -403,7 +411,7 @@ package final class BuiltinFunction: Function, @unchecked Sendable {
   package init(_ declaration: Builtin) {
     self.declaration = declaration
     axis = declaration.axis
-    body = declaration.body
+    body = Callers.guardedBody(of: declaration)
     operation = declaration.operation
     super.init(
       name: declaration.name, parameters: SignatureParser.parse(declaration.signature),

@@ -33,6 +33,9 @@ package struct SettingDeclaration: Sendable {
     Self(
       "outboundHosts", "",
       "The [hosts that Weir may connect to](connections.md#who-may-connect): `host:port,host,…`."),
+    Self(
+      "openFunctions", "",
+      "The [functions that change the whole process](rights.md#functions-for-administrators) that all users may call."),
     Self("logFile", "", "The file that `writeLog` appends to. Without it the lines are dropped."),
     Self("logLevel", "INFO", "The lowest level that is logged: `DEBUG`, `INFO`, `WARNING` or `ERROR`."),
     Self(

@@ -104,6 +104,8 @@ package struct Configuration: Sendable {
   /// `queryBlockRows`.
   private(set) var blockRows = RowBlocks.defaultBlockRows
   package private(set) var outboundHosts = OutboundHosts()
+  /// The functions for `Callers.operators` that all users may call.
+  private(set) var openFunctions: [String] = []
   /// Whether conversions to DECIMAL cut surplus digits: `decimalRoundingMode`; nil when it is not set.
   private var truncatesDecimals: Bool?
   /// The setting `executionMode`, or the option `--plain`; nil leaves the mode of the process as it is.
@@ -186,6 +188,7 @@ package struct Configuration: Sendable {
           throw KernelError.value(place + "outboundHosts lists `host` or `host:port`, separated by commas")
         }
         outboundHosts = hosts
+      case "openFunctions": openFunctions = value.split(separator: ",").map { String(Configuration.trimmed($0)) }
       case "ttlChangeOnWrite": _ = try flag()
       case "ttlUnit":
         guard Int(value) ?? 0 > 0 else {

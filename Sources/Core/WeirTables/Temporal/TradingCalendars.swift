@@ -46,6 +46,9 @@ package final class TradingCalendars: Sendable {
     name.utf8.count == 4 && name.utf8.allSatisfy { (65...90).contains($0) }
   }
 
+  /// Whether a name is that of a built-in exchange, or an alias of one.
+  package static func isBuiltIn(_ name: String) -> Bool { builtIn(code(of: name)) != nil }
+
   /// - Throws: when the calendar's file cannot be read.
   package static func find(_ name: String) throws -> TradingCalendar? {
     let (site, code) = (current, code(of: name))

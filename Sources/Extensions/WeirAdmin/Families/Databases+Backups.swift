@@ -12,7 +12,6 @@ extension AdminCatalog {
     ) { call in .int(try BackupCall.backup(call)) }.givingWay,
     Builtin("backupHome(dir, [repair=false])") { call in
       let session = call.session
-      try session.requireAdministrator("backupHome")
       let name = try call.string(0)
       // A backup removes files from its folder.
       let target = try onDisk { try session.host.disk.allowedPath(name, for: .move) }
@@ -21,7 +20,7 @@ extension AdminCatalog {
       for number in [report.files, report.bytes, report.copiedFiles, report.copiedBytes] { values.push(.long(number)) }
       let keys = try StringVector(["files", "bytes", "copiedFiles", "copiedBytes"])
       return .dictionary(try DictionaryObject(keys: keys, values: values, isOrdered: true))
-    }.givingWay,
+    }.givingWay.callable(by: .administrators),
     Builtin("backupDB(backupDir, dbPath, [keyPath])") { call in
       let database = try DatabasePaths.database(call, 1)
       return .int(try BackupCall.save(call, database, nil, .database(removesStale: true)))
@@ -98,6 +97,7 @@ extension AdminCatalog {
         try call.name.hasPrefix("backup") ? builtin.body(call) : BackupCall.reading(call, builtin)
       }
     }
+    if let callers = builtin.callers { _ = named.callable(by: callers) }
     return builtin.givesWay ? named.givingWay : named
   }
 }

@@ -18,7 +18,7 @@ extension AdminCatalog {
       try call.session.requireLocal("call setMaxMemSize")
       try naming(call.name) { try MemoryLimit.set(gigabytes: try call.double(0)) }
       return .missing
-    },
+    }.callable(by: .operators),
     withoutEffect("setTSDBCacheEngineSize(memSize)"),
     withoutEffect("setOLAPCacheEngineSize(memSize)"),
     withoutEffect("setMaxConnections(value)"),

@@ -21,7 +21,7 @@ extension AdminCatalog {
       }
       if call[1].stringValue == nil { call.session.site.serverValues[name] = try call.double(1) }
       return .missing
-    },
+    }.callable(by: .operators),
     Builtin("getEnableNullSafeJoin()") { call in .bool(call.session.site.serverValues["enableNullSafeJoin"] == 1) },
     memory("QueryResult", "memLimitOfQueryResult"),
     memory("TaskGroupResult", "memLimitOfTaskGroupResult"),
@@ -40,7 +40,7 @@ extension AdminCatalog {
       }
       call.session.site.serverValues[sessionSeconds] = Double(unit) / 1e9 * Double(duration.count)
       return .missing
-    },
+    }.callable(by: .operators),
     Builtin("getSessionExpiredTime()") { call in
       guard let seconds = call.session.site.serverValues[sessionSeconds] else { return .void }
       let units: [(Double, DurationUnit)] = [(86_400, .day), (3_600, .hour), (60, .minute), (1, .second)]
@@ -72,6 +72,6 @@ extension AdminCatalog {
       guard value > 0 else { throw call.invalid(0, "must be positive") }
       call.session.site.serverValues[setting] = value
       return .missing
-    }
+    }.callable(by: .operators)
   }
 }

@@ -4,7 +4,8 @@ import WeirTables
 
 // Users, groups and their rights.
 extension AdminCatalog {
-  static let users: [Builtin] = userSessions + userAccounts + userGroups + userRights
+  static let users: [Builtin] =
+    userSessions.callable(by: .everyone) + (userAccounts + userGroups + userRights).callable(by: .administrators)
 
   // MARK: Sessions
 
@@ -38,7 +39,6 @@ extension AdminCatalog {
 
   private static let userAccounts: [Builtin] = [
     Builtin("createUser(userId, password, [groupIds], [isAdmin=false], [authMode])") { call in
-      try call.session.requireAdministrator(call.name)
       let groups = call.has(2) && !call[2].isVoid ? try call.strings(2) : []
       _ = try call.string(4, default: "sha256")
       try call.session.site.users.makeUser(
@@ -47,32 +47,27 @@ extension AdminCatalog {
       return .missing
     },
     Builtin("deleteUser(userId)") { call in
-      try call.session.requireAdministrator(call.name)
       try call.session.site.users.deleteUser(try call.string(0))
       return .missing
     },
     Builtin("getUserList()") { call in
-      try call.session.requireAdministrator(call.name)
       return .vector(try StringVector(call.session.site.users.userNames))
     },
     Builtin("changePwd(oldPwd, newPwd)") { call in
       let (old, new) = (try call.string(0), try UserArguments.password(call, 1))
       try call.session.site.users.setPassword(of: call.session.user, to: new, old: old)
       return .missing
-    },
+    }.callable(by: .everyone),
     Builtin("resetPwd(userId, newPwd)") { call in
-      try call.session.requireAdministrator(call.name)
       let password = try UserArguments.password(call, 1)
       try call.session.site.users.setPassword(of: try call.string(0), to: password)
       return .missing
     },
     Builtin("lockUser(userId)") { call in
-      try call.session.requireAdministrator(call.name)
       try call.session.site.users.change(user: try call.string(0)) { $0.isLocked = true }
       return .missing
     },
     Builtin("unlockUser(userId)") { call in
-      try call.session.requireAdministrator(call.name)
       try call.session.site.users.change(user: try call.string(0)) { $0.isLocked = false }
       return .missing
     },
@@ -83,7 +78,7 @@ extension AdminCatalog {
         try Table(
           names: ["user", "IP"],
           columns: [try StringVector(names), try StringVector(names.map { _ in "*" })]))
-    },
+    }.callable(by: .everyone),
     limit("setMaxJobPriority(userId, maxPriority)", 0...8),
     limit("setMaxJobParallelism(userId, maxParallelism)", 1...64),
   ]
@@ -91,7 +86,6 @@ extension AdminCatalog {
   private static func limit(_ signature: String, _ range: ClosedRange<Int>) -> Builtin {
     let name = String(signature.prefix { $0 != "(" })
     return Builtin(signature) { call in
-      try call.session.requireAdministrator(call.name)
       let value = try call.int(1)
       guard range.contains(value) else {
         throw call.invalid(1, "must be from \(range.lowerBound) to \(range.upperBound)")
@@ -105,28 +99,23 @@ extension AdminCatalog {
 
   private static let userGroups: [Builtin] = [
     Builtin("createGroup(groupId, [userIds])") { call in
-      try call.session.requireAdministrator(call.name)
       let members = call.has(1) && !call[1].isVoid ? try call.strings(1) : []
       try call.session.site.users.makeGroup(try UserArguments.newName(call), members: members)
       return .missing
     },
     Builtin("deleteGroup(groupName)") { call in
-      try call.session.requireAdministrator(call.name)
       try call.session.site.users.deleteGroup(try call.string(0))
       return .missing
     },
     Builtin("getGroupList()") { call in
-      try call.session.requireAdministrator(call.name)
       return .vector(try StringVector(call.session.site.users.groupNames))
     },
     Builtin("addGroupMember(userIds, groupIds)") { call in try UserArguments.changeMembers(call, isMember: true) },
     Builtin("deleteGroupMember(userIds, groupIds)") { call in try UserArguments.changeMembers(call, isMember: false) },
     Builtin("getUsersByGroupId(groupId)") { call in
-      try call.session.requireAdministrator(call.name)
       return .vector(try StringVector(try call.session.site.users.members(of: try call.string(0))))
     },
     Builtin("getGroupsByUserId(userId)") { call in
-      try call.session.requireAdministrator(call.name)
       return .vector(try StringVector(call.session.site.users.user(try call.string(0))?.groups.sorted() ?? []))
     },
   ]
@@ -139,22 +128,22 @@ extension AdminCatalog {
     },
     Builtin("deny(userId|groupId, accessType, [objs])") { call in try AccessChange(call).run { $0.deny($1, $2) } },
     Builtin("revoke(userId|groupId, accessType, [objs])") { call in try AccessChange(call).run { $0.revoke($1, $2) } },
-    Builtin("getUserAccess([userIds], [finalAccess=false])") { call in .table(try AccessTable.users(call)) },
+    Builtin("getUserAccess([userIds], [finalAccess=false])") { call in .table(try AccessTable.users(call)) }
+      .callable(by: .administrators.when { try AccessTable.userNames($0) != [$0.session.user] }),
     Builtin("getGroupAccess(groupIds)") { call in
-      try call.session.requireAdministrator(call.name)
       return .table(try AccessTable.groups(call))
     },
     Builtin("getDBAccess(dbUrl)") { call in
       let rights = ["DB_READ", "DB_INSERT", "DB_UPDATE", "DB_DELETE", "DBOBJ_CREATE", "DBOBJ_DELETE", "DB_MANAGE"]
       return .table(try AccessTable.holders(call, rights, of: try DatabasePaths.database(call, 0).directory))
-    },
+    }.callable(by: .everyone),
     Builtin("getTableAccess(dbUrl, table)") { call in
       let table = try call.session.databases.table(try call.string(1), in: try DatabasePaths.database(call, 0))
       return .table(
         try AccessTable.holders(
           call, ["TABLE_READ", "TABLE_INSERT", "TABLE_UPDATE", "TABLE_DELETE"],
           of: table.database.directory + "/" + (table.name ?? "")))
-    },
+    }.callable(by: .everyone),
   ]
 }
 
@@ -172,7 +161,6 @@ private enum UserArguments {
   }
 
   static func changeMembers(_ call: borrowing Call, isMember: Bool) throws -> Cell {
-    try call.session.requireAdministrator(call.name)
     let (users, groups) = (try call.strings(0), try call.strings(1))
     guard users.count == 1 || groups.count == 1 else {
       throw call.invalid(1, "must be one group when there are several users")
@@ -222,7 +210,6 @@ private struct AccessChange {
   }
 
   func run(_ change: (inout Rights, String, [String]?) throws -> Void) throws -> Cell {
-    try session.requireAdministrator("grant")
     try session.site.users.changeRights(of: name) { rights in
       if let limit {
         rights.limits[self.rights[0]] = limit < 0 ? nil : limit
@@ -252,10 +239,13 @@ private enum AccessTable {
     "CATALOG_UPDATE", "CATALOG_DELETE", "COMPUTE_GROUP_EXEC", "TABLE_SENSITIVE_VIEW", "DB_SENSITIVE_VIEW", "MCP_EXEC",
   ]
 
+  static func userNames(_ call: borrowing Call) throws -> [String] {
+    call.has(0) && !call[0].isVoid ? try call.strings(0) : [call.session.user]
+  }
+
   static func users(_ call: borrowing Call) throws -> Table {
     let directory = call.session.site.users
-    let names = call.has(0) && !call[0].isVoid ? try call.strings(0) : [call.session.user]
-    if names != [call.session.user] { try call.session.requireAdministrator(call.name) }
+    let names = try userNames(call)
     let joined = try call.bool(1, default: false)
     let rights = try names.map { name in
       try name == UserDirectory.administrator ? all : directory.rights(ofUser: name, joined: joined)

@@ -9,7 +9,7 @@ import WeirTables
 package enum ParquetCatalog {
   package static var `extension`: LanguageExtension {
     Extension(
-      topics: [FunctionTopic("Files", declarations, FeatherCatalog.declarations)],
+      topics: [FunctionTopic("Files", declarations, FeatherCatalog.declarations).forEveryone],
       hooks: [.files { try FileSources.open($0, in: $1) }])
   }
 

@@ -5,7 +5,7 @@ import WeirTables
 /// The built-in functions of the search cluster. Scripts may define functions with the same names.
 package enum SearchCatalog {
   package static var `extension`: LanguageExtension {
-    Extension(topics: [FunctionTopic("Search", declarations)])
+    Extension(topics: [FunctionTopic("Search", declarations).forEveryone])
   }
 
   package static let declarations: [Builtin] = [hape, searchSql] + tables

@@ -6,7 +6,7 @@ import WeirTables
 package enum WideCatalog {
   package static var `extension`: LanguageExtension {
     Extension(
-      topics: [FunctionTopic("Wide tables", declarations)],
+      topics: [FunctionTopic("Wide tables", declarations).forEveryone],
       hooks: [.wideFeed { try WideSite.of($1).feed(named: $0) }])
   }
 

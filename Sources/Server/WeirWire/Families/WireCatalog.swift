@@ -6,7 +6,7 @@ import WeirTables
 /// The built-in functions that clients call. Scripts may define functions with the same names.
 package enum WireCatalog {
   package static var `extension`: LanguageExtension {
-    Extension(topics: [FunctionTopic("Servers and clients", declarations)])
+    Extension(topics: [FunctionTopic("Servers and clients", declarations).forEveryone])
   }
 
   package static let declarations: [Builtin] = (connecting + requests).map(\.givingWay) + objectFiles

@@ -16,13 +16,6 @@ extension Call {
     return try link.cluster()
   }
 
-  /// The cluster, for a fault or a change. Clients of a served cluster need to be administrators for that.
-  func administeredCluster() throws -> SimulatedCluster {
-    let cluster = try cluster()
-    if cluster.service != nil { try session.requireAdministrator(name) }
-    return cluster
-  }
-
   /// The group that an argument names by its number or its alias, with tables of a kind.
   func group(
     _ index: Int, in cluster: SimulatedCluster, with content: ClusterConfiguration.Content
@@ -84,6 +77,11 @@ extension Call {
     guard !isTooLong else { throw expected(index, "a duration of less than 292 years") }
     return nanoseconds
   }
+}
+
+extension Callers {
+  /// For faults and changes of a cluster: clients of a served cluster have to be administrators.
+  static var clusterAdministrators: Callers { administrators.when { try $0.cluster().service != nil } }
 }
 
 extension SimulatedCluster {

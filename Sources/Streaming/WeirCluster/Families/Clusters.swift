@@ -22,14 +22,14 @@ extension ClusterCatalog {
       ClusterBoard.of(call.session).add(cluster)
       call.session.site.network = ClusterLink(cluster, client: call.session)
       return Cell(object: cluster, kind: .resource)
-    },
+    }.callable(by: .operators),
     Builtin("useSimCluster(cluster)") { call in
       try requireClient(call)
       let cluster = try handle(call)
       guard !cluster.isClosed else { throw ClusterLink.dropped }
       call.session.site.network = ClusterLink(cluster, client: call.session)
       return .missing
-    },
+    }.callable(by: .operators),
     Builtin("dropSimCluster(cluster)") { call in
       let cluster = try handle(call)
       try StreamHub.of(call.session).unsubscribe { ($0 as? StreamFeed)?.comes(from: cluster) == true }
@@ -38,7 +38,7 @@ extension ClusterCatalog {
         call.session.site.network = nil
       }
       return .missing
-    },
+    }.callable(by: .operators),
     Builtin("runOnNode(node, func, args...)") { call in
       let node = try call.cluster().node(try call.string(0))
       if let name = call[1].stringValue, call.count == 2 { return try run(.string(name + "()"), on: node, call) }

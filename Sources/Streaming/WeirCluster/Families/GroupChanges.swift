@@ -7,7 +7,7 @@ import WeirTables
 extension ClusterCatalog {
   static let groupChanges: [Builtin] = [
     Builtin("transferStreamingLeader(groupId, node, [timeout])") { call in
-      let cluster = try call.administeredCluster()
+      let cluster = try call.cluster()
       let (group, node) = (try call.group(0, in: cluster), try cluster.node(try call.string(1)))
       guard group.loop.perform({ group.membership.voters.contains(node.id) }) else {
         throw group.notMember(node.alias)
@@ -17,9 +17,9 @@ extension ClusterCatalog {
         throw KernelError.value("\(node.alias) does not lead raft group \(group.id) yet.")
       }
       return .missing
-    },
+    }.callable(by: .clusterAdministrators),
     Builtin("addRaftMember(groupId, node, [learner=false])") { call in
-      let cluster = try call.administeredCluster()
+      let cluster = try call.cluster()
       let (group, node) = (try call.group(0, in: cluster), try cluster.node(try call.string(1)))
       let isLearner = try call.bool(2, default: false)
       group.loop.perform { group.startServer(node.id, isNew: true) }
@@ -28,15 +28,15 @@ extension ClusterCatalog {
         if !isLearner { try group.change(.promote(node.id)) }
       }
       return .missing
-    },
-    Builtin("promoteRaftLearner(groupId, node)") { call in try change(call) { .promote($0) } },
-    Builtin("removeRaftMember(groupId, node)") { call in try change(call) { .remove($0) } },
+    }.callable(by: .clusterAdministrators),
+    Builtin("promoteRaftLearner(groupId, node)") { call in try change(call) { .promote($0) } }.callable(by: .clusterAdministrators),
+    Builtin("removeRaftMember(groupId, node)") { call in try change(call) { .remove($0) } }.callable(by: .clusterAdministrators),
     Builtin("checkpointStreamingRaft(groupId)") { call in
-      let cluster = try call.administeredCluster()
+      let cluster = try call.cluster()
       let group = try call.group(0, in: cluster)
       group.loop.perform { group.writeSnapshots() }
       return .missing
-    },
+    }.callable(by: .clusterAdministrators),
     Builtin("raftReadBarrier(groupId, [mode=\"readIndex\"])") { call in
       let cluster = try call.cluster()
       let group = try call.group(0, in: cluster)
@@ -84,7 +84,7 @@ extension ClusterCatalog {
   }
 
   private static func change(_ call: borrowing Call, _ change: (NodeID) -> MembershipChange) throws -> Cell {
-    let cluster = try call.administeredCluster()
+    let cluster = try call.cluster()
     let (group, node) = (try call.group(0, in: cluster), try cluster.node(try call.string(1)))
     guard group.loop.perform({ group.membership.members.contains(node.id) }) else { throw group.notMember(node.alias) }
     let change = change(node.id)

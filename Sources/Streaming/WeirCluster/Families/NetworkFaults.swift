@@ -6,7 +6,7 @@ import WeirTables
 extension ClusterCatalog {
   static let networkFaults: [Builtin] = [
     Builtin("partitionNetwork(groups)") { call in
-      let cluster = try call.administeredCluster()
+      let cluster = try call.cluster()
       let parts = try parts(call, cluster)
       let links = parts.enumerated().flatMap { place, part in
         parts[..<place].flatMap { other in part.flatMap { a in other.flatMap { b in [(a, b), (b, a)] } } }
@@ -18,7 +18,7 @@ extension ClusterCatalog {
       return .missing
     },
     Builtin("cutLink(from, to)") { call in
-      let cluster = try call.administeredCluster()
+      let cluster = try call.cluster()
       let (from, to) = (try cluster.node(try call.string(0)), try cluster.node(try call.string(1)))
       cluster.changeNetwork("the link from \(from.alias) to \(to.alias) is cut") {
         $0.cut(linkTag(from, to), [(from.id, to.id)])
@@ -26,13 +26,13 @@ extension ClusterCatalog {
       return .missing
     },
     Builtin("restoreLink(from, to)") { call in
-      let cluster = try call.administeredCluster()
+      let cluster = try call.cluster()
       let (from, to) = (try cluster.node(try call.string(0)), try cluster.node(try call.string(1)))
       cluster.changeNetwork("the link from \(from.alias) to \(to.alias) is restored") { $0.restore(linkTag(from, to)) }
       return .missing
     },
     Builtin("healNetwork()") { call in
-      let cluster = try call.administeredCluster()
+      let cluster = try call.cluster()
       cluster.release(nil)
       cluster.changeNetwork("the network heals") { $0.restoreAll() }
       return .missing
@@ -40,7 +40,7 @@ extension ClusterCatalog {
     Builtin(
       "setLinkFault(from, to, [dropRate=0], [duplicateRate=0], [minDelay=1], [maxDelay=10], [reorder=true])"
     ) { call in
-      let cluster = try call.administeredCluster()
+      let cluster = try call.cluster()
       let (senders, receivers) = (try call.anyNode(0, in: cluster), try call.anyNode(1, in: cluster))
       let quality = try linkQuality(call)
       cluster.changeNetwork("links change") { network in
@@ -51,7 +51,7 @@ extension ClusterCatalog {
       return .missing
     },
     Builtin("clogNode(node)") { call in
-      let cluster = try call.administeredCluster()
+      let cluster = try call.cluster()
       let node = try cluster.node(try call.string(0))
       cluster.changeNetwork("\(node.alias) is clogged") { network in
         network.add(MessageTrap(from: node.id, to: nil, kind: nil, count: .max, isHolding: true))
@@ -60,14 +60,14 @@ extension ClusterCatalog {
       return .missing
     },
     Builtin("unclogNode(node)") { call in
-      let cluster = try call.administeredCluster()
+      let cluster = try call.cluster()
       cluster.release(try cluster.node(try call.string(0)).id)
       return .missing
     },
     Builtin("dropMessages(from, to, type, [count=1])") { call in try addTrap(call, isHolding: false) },
     Builtin("holdMessages(from, to, type, [count=1])") { call in try addTrap(call, isHolding: true) },
     Builtin("releaseMessages()") { call in
-      try call.administeredCluster().release(nil)
+      try call.cluster().release(nil)
       return .missing
     },
   ]
@@ -107,7 +107,7 @@ extension ClusterCatalog {
   }
 
   private static func addTrap(_ call: borrowing Call, isHolding: Bool) throws -> Cell {
-    let cluster = try call.administeredCluster()
+    let cluster = try call.cluster()
     let kind = try call.string(2)
     guard kind.isEmpty || RaftMessage.kinds.contains(kind) else {
       throw call.invalid(2, "must be one of \(RaftMessage.kinds.joined(separator: ", ")), got '\(kind)'")

@@ -7,7 +7,7 @@ import WeirTables
 extension ClusterCatalog {
   static let nodeFaults: [Builtin] = [
     Builtin("stopDataNode(nodes)") { call in
-      let cluster = try call.administeredCluster()
+      let cluster = try call.cluster()
       for node in try call.nodes(0, in: cluster) {
         cluster.whileTaken { cluster.end(node, .stop) }
         try cluster.awaitEnd(of: node)
@@ -15,18 +15,18 @@ extension ClusterCatalog {
       return .missing
     },
     Builtin("startDataNode(nodes)") { call in
-      let cluster = try call.administeredCluster()
+      let cluster = try call.cluster()
       for node in try call.nodes(0, in: cluster) { try cluster.startWhenEnded(node) }
       return .missing
     },
     Builtin("rebuildDataNode(node)") { call in
-      let cluster = try call.administeredCluster()
+      let cluster = try call.cluster()
       let node = try cluster.node(try call.string(0))
       try cluster.whileTaken { try cluster.rebuild(node) }
       return .missing
     },
     Builtin("crashDataNode(nodes, [lossMode=\"power\"])") { call in
-      let cluster = try call.administeredCluster()
+      let cluster = try call.cluster()
       let mode = try call.string(1, default: "power")
       guard mode == "power" || mode == "process" else {
         throw call.invalid(1, "must be \"power\" or \"process\", got '\(mode)'")
@@ -39,19 +39,19 @@ extension ClusterCatalog {
       return .missing
     },
     Builtin("pauseDataNode(nodes)") { call in
-      let cluster = try call.administeredCluster()
+      let cluster = try call.cluster()
       for node in try call.nodes(0, in: cluster) { cluster.pause(node) }
       return .missing
     },
     Builtin("resumeDataNode(nodes)") { call in
-      let cluster = try call.administeredCluster()
+      let cluster = try call.cluster()
       for node in try call.nodes(0, in: cluster) { cluster.resume(node) }
       return .missing
     },
     Builtin(
       "setDiskFault(node, [fsyncDelay], [fsyncErrorRate], [writeErrorRate], [corruptRate], [fullAfter])"
     ) { call in
-      let cluster = try call.administeredCluster()
+      let cluster = try call.cluster()
       let node = try cluster.node(try call.string(0))
       var trouble = DiskTrouble()
       trouble.syncDelay = call.has(1) && !call[1].isVoid ? min(try call.nanoseconds(1), syncDelayMax) : nil
@@ -70,7 +70,7 @@ extension ClusterCatalog {
       return .missing
     },
     Builtin("setNodeClock(node, [skew], [driftPpm=0], [jump])") { call in
-      let cluster = try call.administeredCluster()
+      let cluster = try call.cluster()
       let node = try cluster.node(try call.string(0))
       let drift = call.has(2) ? try call.int(2) : nil
       guard -100_000...100_000 ~= drift ?? 0 else { throw call.invalid(2, "must be within 100000 millionths") }

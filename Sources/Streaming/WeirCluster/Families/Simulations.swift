@@ -8,12 +8,12 @@ import WeirTables
 extension ClusterCatalog {
   static let simulations: [Builtin] = [
     Builtin("stepSim([n=1])") { call in
-      let cluster = try call.administeredCluster()
+      let cluster = try call.cluster()
       let count = try call.int(0, default: 1)
       guard (1...1_000_000).contains(count) else { throw call.invalid(0, "must be 1 to 1000000") }
       try cluster.whileTaken { try cluster.loop.step(count) }
       return .missing
-    },
+    }.callable(by: .clusterAdministrators),
     Builtin("getSimTrace([n])") { call in
       let count = try call.int(0, default: .max)
       guard count >= 0 else { throw call.invalid(0, "must not be negative") }
@@ -61,22 +61,22 @@ extension ClusterCatalog {
       return .missing
     },
     Builtin("startNemesis(spec)") { call in
-      let cluster = try call.administeredCluster()
+      let cluster = try call.cluster()
       let rates = try faultRates(call)
       cluster.loop.perform {
         cluster.nemesis?.stop()
         cluster.nemesis = Nemesis(rates, cluster)
       }
       return .missing
-    },
+    }.callable(by: .clusterAdministrators),
     Builtin("stopNemesis()") { call in
-      let cluster = try call.administeredCluster()
+      let cluster = try call.cluster()
       cluster.loop.perform {
         cluster.nemesis?.stop()
         cluster.nemesis = nil
       }
       return .missing
-    },
+    }.callable(by: .clusterAdministrators),
   ]
 
   /// Faults that come more often leave no time for anything else.

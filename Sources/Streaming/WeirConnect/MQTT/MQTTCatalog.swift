@@ -8,7 +8,7 @@ import WeirTables
 /// - Source: DolphinDB documentation, the plug-in mqtt.
 package enum MQTTCatalog {
   package static var `extension`: LanguageExtension {
-    Extension(topics: [FunctionTopic("MQTT and HTTP", declarations, HTTPCatalog.declarations)])
+    Extension(topics: [FunctionTopic("MQTT and HTTP", declarations, HTTPCatalog.declarations).forEveryone])
   }
 
   package static let declarations: [Builtin] = [

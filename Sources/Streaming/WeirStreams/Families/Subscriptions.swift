@@ -112,7 +112,7 @@ extension StreamCatalog {
       }
       try StreamHub.of(call.session).setSynchronous(mode == "sync")
       return .missing
-    },
+    }.callable(by: .operators),
     Builtin("getStreamingStat([stat])") { call in
       let single = call.has(0) ? call[0].stringValue : nil
       var names = StreamingStatus.names

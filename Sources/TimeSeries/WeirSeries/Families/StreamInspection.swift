@@ -6,7 +6,7 @@ import WeirTables
 package enum SeriesCatalog {
   package static var `extension`: LanguageExtension {
     Extension(
-      topics: [FunctionTopic("Time-series databases", declarations)],
+      topics: [FunctionTopic("Time-series databases", declarations).forEveryone],
       hooks: [.timeSeries { SeriesSite.of($0) }])
   }
 
