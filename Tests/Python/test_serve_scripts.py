@@ -120,3 +120,16 @@ def test_a_request_ends_with_its_connection(server):
     await_jobs(2)
     connection.close()
     await_jobs(1)
+
+
+def test_a_token_does_not_return_with_its_password(server):
+    admin = log_in(server.start())
+    create = 'createUser("ann", "first")'
+    execute(server, create, admin)
+    for change in ['resetPwd("ann", "second"); resetPwd("ann", "first")', 'deleteUser("ann"); ' + create]:
+        token = log_in(server, "ann", "first")
+        taosd = {"Authorization": "Taosd " + json.loads(server.request("/rest/login/ann/first").body)["desc"]}
+        for script, is_valid in [('grant("ann", TABLE_READ)', True), (change, False)]:
+            assert execute(server, script, admin)["code"] == "0"
+            assert (execute(server, "1", token)["code"] == "0") == is_valid
+            assert (json.loads(server.request("/rest/sql", "select 1", taosd).body)["code"] == 0) == is_valid

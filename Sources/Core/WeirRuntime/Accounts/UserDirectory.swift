@@ -17,6 +17,8 @@ package final class UserDirectory: Sendable {
     var undeclaredGroups: Set<String> = []
     /// How often each user was locked or deleted.
     var endings: [String: Int] = [:]
+    /// How often the password of each user was set.
+    var passwordVersions: [String: Int] = [:]
   }
 
   package static let administrator = "admin"
@@ -76,6 +78,9 @@ package final class UserDirectory: Sendable {
         }
         if damage == nil { try file?.write(next.accounts) }
         next.closed = ClosedNames(next.accounts)
+        for (name, account) in next.accounts.users where account.credential != old.accounts.users[name]?.credential {
+          next.passwordVersions[name, default: 0] += 1
+        }
       }
       if !next.accounts.users.isEmpty { AccessGate.activate() }
       state.withLock { [next] in $0 = next }
@@ -93,6 +98,9 @@ package final class UserDirectory: Sendable {
 
   /// A number that grows when the user is locked or deleted. A session ends when it differs from that at its login.
   package func endingCount(of name: String) -> Int { state.withLock { $0.endings[name] ?? 0 } }
+
+  /// A number that grows when the user gets another password, or is created again.
+  package func passwordVersion(of name: String) -> Int { state.withLock { $0.passwordVersions[name] ?? 0 } }
 
   package func members(of group: String) throws -> [String] {
     try state.withLock { state in

@@ -25,7 +25,7 @@ final class NativePort: Sendable {
     self.controller = controller
     answers = controller?.answers ?? AnswerLedger(clock: server.site.host.clock)
     jobs = ConsoleJobs.of(server.site)
-    tokens = controller?.tokens ?? LoginTokens()
+    tokens = controller?.tokens ?? LoginTokens(server.site.users)
     sessions = ScriptSessions(clock: server.site.host.clock)
     secret = controller?.secret ?? ScramExchange.randomBytes(server.site.host.entropy)
   }

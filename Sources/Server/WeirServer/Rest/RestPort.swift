@@ -16,7 +16,7 @@ struct RestCredentials: Hashable {
 final class RestPort: Sendable {
   let server: WorkspaceServer
   let jobs: ConsoleJobs
-  private let tokens = LoginTokens()
+  private let tokens: LoginTokens
   private let parsers = Mutex<[IdleParser]>([])
 
   private static let idleParsersMax = 4
@@ -31,6 +31,7 @@ final class RestPort: Sendable {
 
   init(_ server: WorkspaceServer) {
     self.server = server
+    tokens = LoginTokens(server.site.users)
     jobs = ConsoleJobs.of(server.site)
   }
 
