@@ -58,6 +58,9 @@ extension Table {
     for object in securedNames.withLock({ $0 }) { try AccessGate.require(access, to: object) }
   }
 
+  /// The names that the table is shared or published under.
+  package var securedObjects: [SecuredObject] { securedNames.withLock { $0 } }
+
   /// Makes the rights to `object` apply to this table. A shared name is kept once for each call.
   package func secure(as object: SecuredObject) {
     securedNames.withLock { if object.kind == .shared || !$0.contains(object) { $0.append(object) } }

@@ -33,6 +33,7 @@ final class DataView: ReportingEngine, RowTarget, ReadableRows, TextRepresentabl
   private let creationTime: Int64
   private let board: EngineBoard
   private let author: Principal
+  private let lineage = RowLineage()
   private let lock = EngineLock()
 
   private var columns: [Vector]
@@ -95,6 +96,12 @@ final class DataView: ReportingEngine, RowTarget, ReadableRows, TextRepresentabl
   }
 
   func readableRows() throws -> TableSnapshot? {
+    let rows: TableSnapshot = try currentRows()
+    try lineage.requireRead(and: output as? Table, unless: author)
+    return rows
+  }
+
+  private func currentRows() throws -> TableSnapshot {
     try lock.value { try TableSnapshot(names: shape.names, columns: columns.map { $0.sharingHeader() }) }
   }
 
@@ -107,6 +114,7 @@ final class DataView: ReportingEngine, RowTarget, ReadableRows, TextRepresentabl
     }
     var rows = try Table.converted(given, for: expected, .regular)
     let count = rows[0].count
+    lineage.absorbCurrent()
     if let stampedColumn { rows.insert(try stamps(count, stampedColumn), at: stampedColumn) }
     try lock.hold {
       for row in 0..<count {
@@ -132,6 +140,7 @@ final class DataView: ReportingEngine, RowTarget, ReadableRows, TextRepresentabl
   /// - Throws: `.value` for an absent key; then nothing has changed.
   func update(_ keys: [Vector], names: [String], values: AnyVector) throws {
     let count = keys[0].count
+    lineage.absorbCurrent()
     var updates = try names.enumerated().map { index, name in
       let column = try Table.require(name, in: shape)
       guard !keyColumns.contains(column) else { throw KernelError.value("the key column `\(name)` cannot be updated") }
@@ -266,9 +275,9 @@ final class DataView: ReportingEngine, RowTarget, ReadableRows, TextRepresentabl
     try table.text("outputTableName") { $0.0.outputName }
     try table.flag("useSystemTime") { $0.0.stampedColumn != nil }
     try table.text("throttle") { $0.0.throttleText }
-    try table.number("numItems") { try $0.0.readableRows()?.rowCount }
+    try table.number("numItems") { try $0.0.currentRows().rowCount }
     try table.number("memoryUsed") {
-      try $0.0.readableRows()?.columns.reduce(0) { $0 + (try MemorySize.bytes(.vector($1))) }
+      try $0.0.currentRows().columns.reduce(0) { $0 + (try MemorySize.bytes(.vector($1))) }
     }
     return try table.table()
   }

@@ -78,6 +78,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   private var toleratedDropCount = 0
   /// The creator, whose rights apply to metrics and output whoever appends the rows.
   private let author: Principal
+  private let lineage = RowLineage()
 
   /// Never called; the compiler would make one that calls itself.
   override init() { preconditionFailure("an engine is made from its definition") }
@@ -140,12 +141,18 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
 
   // MARK: Rows
 
+  /// Checks that the user may see the rows that the engine gets, as new metrics and rules do.
+  func requireReadableInput() throws { try lineage.requireRead(unless: author) }
+
   func readableRows() throws -> TableSnapshot? {
-    try hold {
+    let rows: TableSnapshot? = try hold {
       guard var rows = core.readableRows else { return nil }
       rows.columns = rows.columns.map { $0.sharingHeader() }
       return rows
     }
+    // After the read, so that the lineage covers all of these rows.
+    if rows != nil { try requireReadableInput() }
+    return rows
   }
 
   var kind: TableKind { .regular }
@@ -176,6 +183,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   ) throws -> Int {
     let rows = try rows(columns, of: inputs[input])
     guard rows.rowCount > 0 else { return 0 }
+    // Also before there are accounts, because a script may deny a table after its rows have come.
+    lineage.absorbCurrent()
     let mayBeQuiet = snapshots == nil && !output.isTimed
     try run(rowCount: rows.rowCount, message: message, writesResults: writesResults) {
       guard mayBeQuiet, try core.takeQuietly(rows, at: clock) else { return false }
@@ -240,6 +249,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     guard let core = core as? any SavedCore, !engineKind.isJoin else {
       throw KernelError.unsupported("a \(engineKind.rawValue) has no states that could be set back")
     }
+    try lineage.requireRead(and: output.destination?.table, unless: author)
     let rows = try rows(columns, of: inputs[0])
     return try hold {
       // Headers of their own, because keys are added to some of these columns.
@@ -314,6 +324,9 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   private func running(_ body: () throws -> PostponedWaits.Collected?) throws {
     let full: PostponedWaits.Collected?
     do {
+      let hasAccounts: Bool = AccessGate.isActive
+      let outer: RowLineage? = hasAccounts ? lineage.becomeCurrent() : nil
+      defer { if hasAccounts { RowLineage.ofTask.value = outer } }
       full = try hold(body)
     } catch {
       note(error)
@@ -346,6 +359,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// Adds metrics that see the rows from now on, and columns for them to the output.
   /// - Throws: `.unsupported` for an engine that takes no more metrics.
   func add(_ new: AddedMetrics, text: String, as columns: TableSnapshot) throws {
+    try requireReadableInput()
     try hold {
       guard let core = core as? any GrowingCore, pipeline == nil, snapshots == nil else {
         let reason = snapshots == nil ? "a \(engineKind.rawValue)" : "an engine with snapshots"

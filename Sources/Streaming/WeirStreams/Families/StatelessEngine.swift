@@ -16,6 +16,7 @@ extension StreamCatalog {
       }
     },
     Builtin("addStatelessMetrics(name, metrics)") { call in
+      try EngineBoard.of(call.session).engine(try call.string(0)).requireReadableInput()
       try call.withFormulas { core in try core.add(try call.formulas(keyCount: core.keyCount)) }
       return .missing
     },

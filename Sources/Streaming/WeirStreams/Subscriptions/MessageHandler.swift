@@ -23,6 +23,7 @@ final class HandlerRunner: @unchecked Sendable {
   private let options: SubscriptionOptions
   private let session: SessionContext
   private let source: Table
+  private let lineage: RowLineage
   private var handlerFunction: Function?
   private var hasReportedLostTable = false
   /// Whether the handler is an engine that may run scripts, which `cancellation` has to stop.
@@ -31,6 +32,7 @@ final class HandlerRunner: @unchecked Sendable {
   init(_ request: SubscriptionRequest, topic: String, for session: SessionContext) {
     (handler, filter, options) = (request.handler, request.filter.map(FilterRunner.init), request.options)
     (self.topic, source) = (topic, request.table)
+    lineage = RowLineage(of: request.table)
     feedsScripts =
       if case .target(let value) = request.handler { value.cell.rowTarget is any ReportingEngine } else { false }
     self.session = SessionFactory(inheriting: session).makeSession(
@@ -48,7 +50,9 @@ final class HandlerRunner: @unchecked Sendable {
   }
 
   /// - Throws: what the handler throws.
-  func handle(_ block: MessageBlock) throws { try asSubscriber { try deliver(block) } }
+  func handle(_ block: MessageBlock) throws {
+    try RowLineage.ofTask.withValue(lineage) { try asSubscriber { try deliver(block) } }
+  }
 
   /// Runs `body` with the rights of the subscriber, who may have lost the right to read since subscribing.
   private func asSubscriber<Value>(_ body: () throws -> Value) throws -> Value {

@@ -10,6 +10,7 @@ final class DispatchLane: @unchecked Sendable {
     /// When the engine got the rows, on the monotonic clock.
     let start: Int64
     let origin: RowOrigin?
+    let lineage: RowLineage? = RowLineage.ofTask.value
   }
 
   let engine: String
@@ -65,6 +66,9 @@ final class DispatchLane: @unchecked Sendable {
 
   /// Called without the monitor.
   func write(_ block: Block, _ clock: any Clock) throws {
+    let outer: RowLineage? = RowLineage.ofTask.value
+    RowLineage.ofTask.value = block.lineage
+    defer { RowLineage.ofTask.value = outer }
     var columns = block.columns
     if isTimed {
       let count = columns.first?.count ?? 0
