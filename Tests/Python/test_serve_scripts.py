@@ -133,3 +133,14 @@ def test_a_token_does_not_return_with_its_password(server):
             assert execute(server, script, admin)["code"] == "0"
             assert (execute(server, "1", token)["code"] == "0") == is_valid
             assert (json.loads(server.request("/rest/sql", "select 1", taosd).body)["code"] == 0) == is_valid
+
+
+def test_statistics_list_the_sessions_that_a_user_may_see(server):
+    admin = log_in(server.start())
+    execute(server, 'createUser("ann", "first")', admin)
+    ann = log_in(server, "ann", "first")
+    ids = [execute(server, "x = rand(1.0, 100000)", token)["session"] for token in (admin, ann, None)]
+    query = "exec string(sessionId) from getSessionMemoryStat() where memSize >= 800000"
+    *owned, guest = execute(server, query, admin)["result"][0]
+    assert (owned, guest == ids[2]) == (ids[:2], False)
+    assert execute(server, query, ann)["result"] == [ids[1:2]]

@@ -70,19 +70,31 @@ struct ServerReport {
     }
   }
 
-  /// A row for all shared objects, and one for this session.
+  /// A row for all shared objects, one for this session, and one for each `ListedSession`.
   func sessions() throws -> Table {
     let shared = try session.shared.names.reduce(0) { try $0 + bytes(session.shared.value($1)) }
-    let own = try session.globals.definedNames.reduce(0) { try $0 + bytes(session.globals.value($1)) }
-    let now = TemporalConversion.floorDivide(session.host.clock.localNanoseconds(), 1_000_000)
+    let usages: [ListedSession.Usage] = try ListedSession.usages(for: session)
+    func column(_ first: consuming Cell, _ value: (ListedSession.Usage) -> Cell) throws -> Vector {
+      let column = try Vector.empty(first.elementType, capacity: usages.count + 1)
+      try column.append(first)
+      for usage in usages { try column.append(value(usage)) }
+      return column
+    }
+    func time(_ nanoseconds: Int64?) -> Cell {
+      .integer(nanoseconds.map { TemporalConversion.floorDivide($0, 1_000_000) } ?? .null, .timestamp)
+    }
     return try Table(
       names: ["userId", "sessionId", "memSize", "remoteIP", "remotePort", "createTime", "lastActiveTime"],
       columns: [
-        try StringVector(["__SharedTable__", session.user]), try column(.long, .null(.long), .long(session.number)),
-        try column(.long, .long(shared), .long(own)),
-        try column(.ipAddress, .null(.ipAddress), .null(.ipAddress)), try column(.int, .null(.int), .int(0)),
-        try column(.timestamp, .null(.timestamp), .null(.timestamp)),
-        try column(.timestamp, .null(.timestamp), .integer(now, .timestamp)),
+        try column(.string("__SharedTable__")) { .string($0.user) },
+        try column(.null(.long)) { .long($0.id) },
+        try column(.long(shared)) { .integer($0.bytes.map { Int64($0) } ?? .null, .long) },
+        try column(.null(.ipAddress)) {
+          .wide(WideParser.parse($0.peer?.address ?? "", as: .ipAddress) ?? .null, .ipAddress)
+        },
+        try column(.null(.int)) { .int($0.peer?.port ?? 0) },
+        try column(.null(.timestamp)) { time($0.creationTime) },
+        try column(.null(.timestamp)) { time($0.lastActiveTime) },
       ])
   }
 
@@ -145,12 +157,5 @@ struct ServerReport {
   private func bytes(_ value: consuming Cell?) throws -> Int {
     guard let value else { return 0 }
     return try MemorySize.bytes(value)
-  }
-
-  private func column(_ type: ElementType, _ first: borrowing Cell, _ second: borrowing Cell) throws -> Vector {
-    let column = try Vector.empty(type, capacity: 2)
-    try column.append(first)
-    try column.append(second)
-    return column
   }
 }

@@ -18,14 +18,14 @@ package struct PartBudget {
 
   /// A share of the memory that is free once the caches are emptied.
   package init(_ session: SessionContext) {
-    if !Self.isSet(in: session) { BufferPool.giveBackIdle() }
+    if !Self.isSet(in: session) { MemoryPressure.relieve { MemoryPressure.headroomBytes >= 0 } }
     self.init(session, bytesMax: Self.bytesRange.upperBound)
   }
 
   /// A share of the memory that is free now, or `spillThreshold`.
   package init(_ session: SessionContext, bytesMax: Int) {
     self.session = session
-    let share = max((Self.freeBytes + BufferPool.memory.idle) / 100 * Self.sharePercent, Self.bytesRange.lowerBound)
+    let share = max((MemoryPressure.freeBytes + BufferPool.memory.idle) / 100 * Self.sharePercent, Self.bytesRange.lowerBound)
     bytes = min(session.site.settings.configuration.spillThreshold ?? share, bytesMax)
   }
 
@@ -34,11 +34,6 @@ package struct PartBudget {
     var own = self
     own.bytes /= max(count, 1)
     return own
-  }
-
-  /// The memory that the machine, the container, `ulimit` and `maxMemSize` leave.
-  static var freeBytes: Int {
-    min(MemoryLimit.bytes - SystemMemory.usedBytes, SystemMemory.freeBytes, AddressSpace.freeBytes)
   }
 
   /// Whether an operator can run on so many rows, whose columns take `bytes`.

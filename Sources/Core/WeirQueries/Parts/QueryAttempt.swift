@@ -63,7 +63,7 @@ final class QueryAttempt {
     let need = PartBudget.need(rows: rowCount, bytes: 16 * rowCount)
     guard need > min(MemoryLimit.bytes, SystemPages.physicalBytes) / 16, try !shape.properties.isRepeatable(shape)
     else { return false }
-    return need - BufferPool.memory.idle > PartBudget.freeBytes
+    return need - BufferPool.memory.idle > MemoryPressure.freeBytes
   }
 
   /// Adds to an out-of-memory error why the query does not run in parts.
@@ -90,10 +90,10 @@ final class QueryAttempt {
   /// - Throws: `.memory`
   func require(bytes: Int, if applies: () throws -> Bool = { true }) throws {
     guard bytes > min(MemoryLimit.bytes, SystemPages.physicalBytes) / 16,
-      bytes - BufferPool.memory.idle > PartBudget.freeBytes, try applies(), try canBeGivenUp()
+      bytes - BufferPool.memory.idle > MemoryPressure.freeBytes, try applies(), try canBeGivenUp()
     else { return }
     BufferPool.giveBackIdle()
-    if bytes > PartBudget.freeBytes { throw KernelError.memory("out of memory: the query needs \(bytes >> 20) MB") }
+    if bytes > MemoryPressure.freeBytes { throw KernelError.memory("out of memory: the query needs \(bytes >> 20) MB") }
   }
 }
 

@@ -241,8 +241,8 @@ package enum BufferPool {
   /// now and then for the rest.
   private static func fitsInMemory(_ bytes: Int) -> Bool {
     if !MemoryLimit.holds(bytes, pooled: memory.used) {
-      giveBackIdle()
-      guard MemoryLimit.holds(bytes, pooled: memory.used) else { return false }
+      guard bytes < MemoryLimit.bytes, MemoryPressure.relieve(until: { MemoryLimit.holds(bytes, pooled: memory.used) })
+      else { return false }
     }
     guard fitsInAddressSpace(bytes) else { return false }
     let isLarge = bytes >= askedBytesMin
@@ -251,14 +251,12 @@ package enum BufferPool {
     if isLarge, bytes > SystemPages.physicalBytes || !SystemPages.canMap(bytes) { return false }
     if SystemMemory.holds(bytes + spareBytes) { return true }
     // What is kept for the next one may be what is missing.
-    giveBackIdle()
-    return SystemMemory.holds(bytes + spareBytes)
+    return MemoryPressure.relieve { SystemMemory.holds(bytes + spareBytes) }
   }
 
   private static func fitsInAddressSpace(_ bytes: Int) -> Bool {
     if bytes < pooledBytesMin || hasAddresses(bytes, leaving: AddressSpace.spareBytes) { return true }
-    giveBackIdle()
-    return hasAddresses(bytes, leaving: AddressSpace.spareBytes)
+    return MemoryPressure.relieve { hasAddresses(bytes, leaving: AddressSpace.spareBytes) }
   }
 
   /// Whether the address space holds a block, and `spare` bytes for small allocations, which can reuse freed memory.

@@ -52,6 +52,7 @@ package enum MemoryWatch {
     var waited = 0
     while raiseFlags() {
       if waited >= millisecondsMax {
+        MemoryPressure.releaseExpired()
         BufferPool.giveBackForgotten()
         waited = 0
       }
@@ -106,8 +107,7 @@ package enum MemoryWatch {
   /// - Throws: `.memory` when the process holds half as much again as `maxMemSize` allows.
   static func checkSmallBlock() throws {
     guard wasShort.load(ordering: .relaxed), MemoryLimit.isFarExceeded else { return }
-    BufferPool.giveBackIdle()
-    if MemoryLimit.isFarExceeded { throw shortage }
+    guard MemoryPressure.relieve(until: { !MemoryLimit.isFarExceeded }) else { throw shortage }
   }
 
   /// Called by a session whose flag was raised.
@@ -116,8 +116,7 @@ package enum MemoryWatch {
     guard wasShort.load(ordering: .sequentiallyConsistent) else { return }
     let pause = Monitor()
     while isShort {
-      BufferPool.giveBackIdle()
-      guard isShort else { return }
+      if MemoryPressure.relieve(until: { !isShort }) { return }
       let mayEnd = state.withLock { state in
         guard state.looksToWait == 0 else { return false }
         state.looksToWait = looksBetweenEnds

@@ -91,13 +91,13 @@ final class ScriptResponder: Sendable {
   private func execute(_ request: HTTPRequest, _ reply: inout Reply) throws {
     let credentials = credentials(of: request)
     reply.status = 401
-    let fresh = try startSession(credentials, &reply)
+    var session = try startSession(credentials, &reply)
     reply.status = 200
     let body = try document(of: request)
     let script = try text("script", in: body)
     let rows = (offset: try count("offset", in: body) ?? 0, length: try count("length", in: body) ?? .max)
     let id = request.header("sessionID").flatMap { $0.isEmpty || $0 == "0" ? nil : $0 }
-    let session = try id.map { try port.sessions.take($0, of: credentials?.user) } ?? fresh
+    if let id { session = try port.sessions.take(id, of: credentials?.user) }
     defer {
       (reply.session, reply.user, reply.script) = (session.id, session.remote.context.user, script)
       reply.notices = session.remote.context.notices.take().map(\.text)
@@ -136,6 +136,8 @@ final class ScriptResponder: Sendable {
   private func perform<Value>(
     in session: ScriptSession, _ reply: inout Reply, isTimed: Bool = true, _ body: (SessionContext) throws -> Value
   ) throws -> Value {
+    session.listing.beginRequest()
+    defer { session.listing.endRequest() }
     state.withLock { $0.running = session.remote }
     defer { state.withLock { $0.running = nil } }
     do {

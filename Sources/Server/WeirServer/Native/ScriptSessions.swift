@@ -1,40 +1,53 @@
 import Synchronization
 import WeirHost
 import WeirRuntime
+import WeirTables
 
 /// A session of `/api/execute`. One request at a time has it.
 final class ScriptSession: @unchecked Sendable {
   // `@unchecked`: only the request that has taken the session uses `output`.
   /// Random, because a session without a user has no other protection.
-  let id = String(Int.random(in: 1...Int.max))
+  let id: String
   /// The user of the token that has started it; nil without a token.
   let owner: String?
   let remote: RemoteSession
   let output: NativeOutput
+  let listing: ListedSession
 
   init(owner: String?, _ server: WorkspaceServer, _ client: ServerClient) {
     self.owner = owner
     output = NativeOutput(notify: server.site.notices.report)
     remote = server.makeSession(for: client, output: output)
+    let number = Int.random(in: 1...Int.max)
+    id = String(number)
+    listing = ListedSession(remote.context, id: owner == nil ? remote.context.number : number)
   }
 }
 
 /// The sessions that wait for a request with the header `sessionID`, on any connection.
-final class ScriptSessions: Sendable {
+final class ScriptSessions: ReclaimableMemory {
   private struct Entry {
     let session: ScriptSession
     let isContinued: Bool
+    let hasVariables: Bool
     let expiryNanoseconds: Int64
   }
 
   private let clock: any Clock
   /// The least recently used one comes first.
   private let entries = Mutex<[Entry]>([])
+  /// The number of calls of `release` whose memory is not free yet.
+  private let releasingCount = Atomic<Int>(0)
 
   private static let countMax = 128
   private static let idleNanoseconds: Int64 = 600_000_000_000
+  /// An allocation waits so long for the end of a session, which may need a lock that the allocating task holds.
+  private static let releaseMillisecondsMax = 5_000
 
-  init(clock: any Clock) { self.clock = clock }
+  init(clock: any Clock) {
+    self.clock = clock
+    MemoryPressure.register(self)
+  }
 
   /// Removes a session until `keep` returns it.
   func take(_ id: String, of owner: String?) throws(ServerRefusal) -> ScriptSession {
@@ -43,24 +56,66 @@ final class ScriptSessions: Sendable {
       entries.firstIndex { $0.session.id == id && $0.session.owner == owner }.map { entries.remove(at: $0) }
     }
     guard let found, now < found.expiryNanoseconds else {
-      throw ServerRefusal(400, "the session is unknown, has expired, or is running another request")
+      throw ServerRefusal(400, "the session is unknown, has expired, was dropped to make room, or is running another request")
     }
     return found.session
   }
 
   /// - Parameter isContinued: whether a request has named the session. Most clients never do, so others go first.
   func keep(_ session: ScriptSession, isContinued: Bool) {
-    let now = clock.monotonicNanoseconds()
-    let ended = entries.withLock { entries in
-      var ended = Array(entries.prefix { $0.expiryNanoseconds <= now })
-      entries.removeFirst(ended.count)
-      if entries.count == Self.countMax {
-        ended.append(entries.remove(at: entries.firstIndex { !$0.isContinued } ?? 0))
-      }
-      entries.append(Entry(session: session, isContinued: isContinued, expiryNanoseconds: now + Self.idleNanoseconds))
-      return ended
+    let entry = Entry(
+      session: session, isContinued: isContinued, hasVariables: !session.remote.context.globals.definedNames.isEmpty,
+      expiryNanoseconds: clock.monotonicNanoseconds() + Self.idleNanoseconds)
+    let ended: Entry? = entries.withLock { entries in
+      defer { entries.append(entry) }
+      return entries.count < Self.countMax ? nil : entries.remove(at: entries.firstIndex { !$0.isContinued } ?? 0)
     }
-    // Their variables are freed outside of the lock.
+    // Its variables are freed outside of the lock.
+    withExtendedLifetime(ended) {}
+  }
+
+  // MARK: Freeing memory
+
+  func releaseExpired() {
+    let now: Int64 = clock.monotonicNanoseconds()
+    _ = release(atMost: Self.countMax) { $0.expiryNanoseconds <= now }
+  }
+
+  /// Ends the oldest session that no request has named, or waits for one that is ending.
+  func giveWay() -> Bool {
+    guard isReleasing || release(atMost: 1, where: { !$0.isContinued && $0.hasVariables }) || isReleasing else {
+      return false
+    }
+    let deadline = Deadline(milliseconds: Self.releaseMillisecondsMax)
+    while isReleasing {
+      guard !deadline.isOver else { return false }
+      StopFlag.watching(nil) { Host.system.clock.sleep(nanoseconds: 200_000) }
+    }
+    return true
+  }
+
+  private var isReleasing: Bool { releasingCount.load(ordering: .acquiring) > 0 }
+
+  /// Ends sessions on a thread of their own, because their variables may close connections and engines.
+  /// - Returns: false when there is no such session, or the system refuses the thread. All sessions stay then.
+  private func release(atMost count: Int, where isChosen: @escaping @Sendable (Entry) -> Bool) -> Bool {
+    guard entries.withLock({ $0.contains(where: isChosen) }) else { return false }
+    releasingCount.add(1, ordering: .releasing)
+    do {
+      _ = try Host.system.threads.start(name: "weir release", stackBytes: 1 << 20) { [self] in
+        for _ in 0..<count { endFirst(where: isChosen) }
+        releasingCount.subtract(1, ordering: .releasing)
+      }
+      return true
+    } catch {
+      releasingCount.subtract(1, ordering: .releasing)
+      return false
+    }
+  }
+
+  @inline(never)
+  private func endFirst(where isChosen: (Entry) -> Bool) {
+    let ended: Entry? = entries.withLock { entries in entries.firstIndex(where: isChosen).map { entries.remove(at: $0) } }
     withExtendedLifetime(ended) {}
   }
 }

@@ -101,7 +101,9 @@ final class StreamWatch: Sendable {
   /// - Returns: false when the thread is to end.
   private static func look() -> Bool {
     let measures = MemoryLimit.bytes != .max && state.withLock { !$0.works.isEmpty }
-    if measures, SystemMemory.usedBytes > MemoryLimit.bytes { BufferPool.giveBackIdle() }
+    if measures, SystemMemory.usedBytes > MemoryLimit.bytes {
+      MemoryPressure.relieve { SystemMemory.usedBytes <= MemoryLimit.bytes }
+    }
     let usedBytes = measures ? SystemMemory.usedBytes : 0
     return state.withLock { state in
       if measures || MemoryLimit.bytes == .max { for work in state.works { work.look(usedBytes: usedBytes) } }
