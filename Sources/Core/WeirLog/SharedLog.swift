@@ -249,7 +249,7 @@ package final class SharedLog: @unchecked Sendable {
 }
 
 /// Takes the pages of a log that were read out of the resident memory, where they would count against its limit.
-private func evict(_ contents: MappedFile, from start: inout Int, to end: Int) {
+func evict(_ contents: MappedFile, from start: inout Int, to end: Int) {
   guard end - start >= 1 << 20, let base = contents.bytes.baseAddress else { return }
   contents.evict(from: base + start, to: base + end)
   start = end

@@ -9,6 +9,8 @@ package final class SharedLogCursor {
   /// The last record that had several fragments.
   private var joined = UnsafeMutableRawBufferPointer.allocate(byteCount: LogFragment.sectorBytes, alignment: 8)
   private let path: String
+  /// The offset before which `nextPiece` has evicted the pages.
+  private var residentStart = 0
 
   /// Checks the log's identity. The owner checks the version of its format.
   /// - Throws: `HostError` when the file cannot be read, `.io` when it is another log.
@@ -56,6 +58,19 @@ package final class SharedLogCursor {
     }
     record.withUnsafeBytes { joined.copyMemory(from: $0) }
     return UnsafeRawBufferPointer(rebasing: joined[..<record.count])
+  }
+
+  /// The next fragment of a record, for reading records of any size in constant memory; nil where the writing ended.
+  /// `position` is valid only after the last piece of a record.
+  /// - Throws: `.io` where the file is damaged.
+  package func nextPiece() throws -> (bytes: UnsafeRawBufferPointer, isLast: Bool)? {
+    evict(contents, from: &residentStart, to: reader.end)
+    let start = LogFragment.start(behind: reader.end)
+    guard let (fragment, piece) = try reader.fragment(at: start, reader.chain) else { return nil }
+    let isLast: Bool = fragment.kind != .first && fragment.kind != .middle
+    reader.chain = LogChain(number: reader.chain.number &+ (isLast ? 1 : 0), checksum: fragment.checksum)
+    reader.end = piece.endIndex
+    return (UnsafeRawBufferPointer(rebasing: piece), isLast)
   }
 }
 

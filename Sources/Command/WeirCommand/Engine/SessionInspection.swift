@@ -176,7 +176,7 @@ struct SessionInspection: Inspection {
   }
 
   private static func entry(_ name: String, _ table: any SegmentedTable) throws -> TableEntry {
-    let partitions = try table.partitions()
+    let partitions = try table.partitions().counted()
     return entry(
       name, table.typeName, partitions.shape,
       rowCount: (0..<partitions.count).reduce(0) { $0 + partitions.rowCount(of: $1) })

@@ -116,7 +116,7 @@ private struct ObjectListing {
     case .matrix: (value.unsafeObject(as: MatrixObject.self).rows, value.unsafeObject(as: MatrixObject.self).columns)
     case .table:
       (value.unsafeObject(as: Table.self).rowCount, value.unsafeObject(as: Table.self).columnNames.count)
-    case .resource: try value.segmentedTable.map { try size(of: $0.partitions()) } ?? (1, 1)
+    case .resource: try value.segmentedTable.map { try size(of: $0.partitions().counted()) } ?? (1, 1)
     default: (1, 1)
     }
   }

@@ -144,7 +144,7 @@ private enum Shape {
     case .dictionary: value.dictionary?.count ?? 0
     case .table: value.table?.rowCount ?? 0
     case .resource:
-      try value.described?.elementCount ?? value.segmentedTable?.partitions().rowCount
+      try value.described?.elementCount ?? value.segmentedTable?.partitions().counted().rowCount
         ?? value.readableRows()?.rowCount ?? 1
     default: 1
     }
@@ -156,7 +156,7 @@ private enum Shape {
       return (snapshot.rowCount, snapshot.names.count)
     }
     if let table = value.segmentedTable {
-      return (try table.partitions().rowCount, try table.columnShape().names.count)
+      return (try table.partitions().counted().rowCount, try table.columnShape().names.count)
     }
     return (try size(value), 1)
   }

@@ -99,7 +99,7 @@ extension StandardCatalog {
     case .dictionary: try Aggregate.count.whole([try call.dictionary(0).values], call.session.host.threads)
     case .vector, .pair: try Aggregate.count.whole([try PairAxis.column(call, 0)], call.session.host.threads)
     case .resource:
-      .int(try call[0].segmentedTable?.partitions().rowCount ?? call[0].readableRows()?.rowCount ?? 1)
+      .int(try call[0].segmentedTable?.partitions().counted().rowCount ?? call[0].readableRows()?.rowCount ?? 1)
     default: .int(call[0].isNull ? 0 : 1)
     }
   }

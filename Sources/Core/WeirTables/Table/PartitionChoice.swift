@@ -61,6 +61,7 @@ private struct ChosenView: PartitionView {
   func place(of partition: Int, at level: Int) -> Int { view.place(of: chosen[partition], at: level) }
   func path(of partition: Int) -> String { view.path(of: chosen[partition]) }
   func rowCount(of partition: Int) -> Int { view.rowCount(of: chosen[partition]) }
+  func counted() throws -> any PartitionView { ChosenView(view: try view.counted(), chosen: chosen) }
   func frozen() throws -> any PartitionView { ChosenView(view: try view.frozen(), chosen: chosen) }
   func open(_ partition: Int) throws -> any PartitionRows { try view.open(chosen[partition]) }
 }

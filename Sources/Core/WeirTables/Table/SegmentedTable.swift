@@ -41,7 +41,7 @@ extension SegmentedTable {
   package func partitionLevels() throws -> [PartitionLevel] { try partitions().levels }
 }
 
-/// The partitions of a table at one moment. Their number and row counts are known without reading rows.
+/// The partitions of a table at one moment. Their number is known without reading rows.
 package protocol PartitionView: RowSource {
   /// The columns, without rows.
   var shape: TableSnapshot { get }
@@ -67,6 +67,9 @@ package protocol PartitionView: RowSource {
   func expecting(_ partitions: [Int], columns: () -> [Int]) throws -> any PartitionView
   /// The view for a statement that opens the table several times, and has to get the same rows each time.
   func frozen() throws -> any PartitionView
+  /// The view with exact row counts. A source that has to read its files for them gives estimates until this call, or
+  /// until `expecting`.
+  func counted() throws -> any PartitionView
   /// For each partition a value at or below all of a column's, and one at or above them; null for an unknown one. Nil
   /// for a source without such statistics.
   func valueRanges(of column: Int) throws -> (low: Vector, high: Vector)?
@@ -136,6 +139,7 @@ extension PartitionView {
   package var all: [Int] { Array(0..<count) }
   package var countsAsLong: Bool { false }
   package var takesBounds: Bool { false }
+  package func counted() throws -> any PartitionView { self }
   package func frozen() throws -> any PartitionView { self }
   package func valueRanges(of column: Int) throws -> (low: Vector, high: Vector)? { nil }
   package func narrowed(to bounds: [ColumnBound]) throws -> any PartitionView { self }

@@ -16,10 +16,16 @@ final class WideShard {
   private var failure: (any Error)?
   /// The end mark that this process has written last.
   private var mark: LogEndMark?
-  private var cells = SortedCells()
-  /// The last record that `cells` contains; nil until the snapshot is loaded.
-  private var applied: ChangePosition?
+  private let cache = RowCache()
+  /// The index of the last scan.
+  private var index: ShardIndex?
+  /// The indexes that scans may still use.
+  private var pins: [Pin] = []
 
+  private struct Pin { weak var index: ShardIndex? }
+
+  /// A read of one key from the files takes one record of the snapshot, which ends after this size.
+  private static let snapshotRecordBytes = 256 << 10
   /// A snapshot is written after at least this many log files.
   private static let filesPerSnapshotMin = 4
 
@@ -39,10 +45,13 @@ final class WideShard {
   func invalidate() { isCurrent = false }
 
   /// Releases the file and the rows of a dropped table.
-  func discard() { (log, cells, applied) = (nil, SortedCells(), nil) }
+  func discard() {
+    log = nil
+    forgetRows()
+  }
 
   /// Makes the next access compute the rows again, because the options for versions have changed.
-  func forgetRows() { (cells, applied) = (SortedCells(), nil) }
+  func forgetRows() { cache.giveWay() }
 
   // MARK: Writing
 
@@ -134,37 +143,18 @@ final class WideShard {
 
   /// The rows after the last write.
   /// - Throws: `.io`, `.interrupted`
-  func rows(_ schema: WideSchema, _ options: WideOptions) throws -> SortedCells {
+  func rows(_ schema: WideSchema, _ options: WideOptions) throws -> ShardRows {
     let files = try files()
-    if applied?.time ?? -1 < files.logTimes.first ?? 0 { try loadSnapshot(schema, options) }
-    let cursor = ChangeCursor(files, after: applied ?? ChangePosition())
-    var count = 0
-    while let record = try cursor.next() {
-      applied = nil
-      try cells.apply(record, schema, options)
-      applied = cursor.position
-      count += 1
-      try Interruption.check(atRow: count)
-    }
-    return cells
+    if let cells = try cache.rows(of: files, schema, options) { return .loaded(cells) }
+    if let index, index.snapshotTime == files.snapshotTime { return .stored(ShardScan(files, index, schema, options)) }
+    let fresh = ShardIndex(snapshotTime: files.snapshotTime)
+    index = fresh
+    pins = pins.filter { $0.index != nil } + [Pin(index: fresh)]
+    return .stored(ShardScan(files, fresh, schema, options))
   }
 
-  /// A snapshot has one record for each chunk of entries, and an empty record at its end.
-  private func loadSnapshot(_ schema: WideSchema, _ options: WideOptions) throws {
-    forgetRows()
-    if known.snapshotTime > 0 {
-      let file = try known.open(.rows, known.snapshotTime)
-      while true {
-        guard let bytes = try file.next() else { throw file.place.damaged("its end is missing") }
-        if bytes.isEmpty { break }
-        var reader = FieldReader(bytes)
-        while !reader.isAtEnd { cells.append(CellEntry(try reader.run())) }
-        try Interruption.check()
-      }
-    }
-    if options.hasLoweredVersions { try cells.prune(schema, versionsMax: options.versionsMax) }
-    applied = ChangePosition(time: known.snapshotTime)
-  }
+  /// The time of the oldest snapshot that a present or later read begins with.
+  private var oldestNeededTime: Int64 { pins.reduce(known.snapshotTime) { min($0, $1.index?.snapshotTime ?? .max) } }
 
   /// Whether the log after the snapshot has outgrown the snapshot. So snapshots cost a constant share of each write.
   func needsSnapshot(fileBytes: Int) throws -> Bool {
@@ -178,28 +168,48 @@ final class WideShard {
   func writeSnapshot(_ schema: WideSchema, _ options: WideOptions, removalTime: Int64) throws {
     guard try files().lastTime > known.snapshotTime else { return }
     if try isFull(fileBytes: 0) { try startFile() }
-    _ = try rows(schema, options)
-    if let oldest = options.oldestVersion(at: removalTime) { try cells.prune(schema, oldestVersion: oldest) }
-    var record: [UInt8] = []
-    let file = try known.create(.rows, known.lastTime) { file in
-      for chunk in cells.chunks + [[]] {
-        record.removeAll(keepingCapacity: true)
-        for entry in chunk { entry.withUnsafeBufferPointer { record.add(run: $0) } }
-        try record.withUnsafeBytes { try file.append($0) }
-        try Interruption.check()
-      }
-    }
+    let file = try createSnapshot(schema, options, oldestVersion: options.oldestVersion(at: removalTime))
+    index = nil
     known.snapshotTime = known.lastTime
     try known.trim(file)
-    for time in ShardFiles.times(of: .rows, in: try known.disk.list(known.directory)).dropLast() {
+    for time in ShardFiles.times(of: .rows, in: try known.disk.list(known.directory)).dropLast()
+    where time < oldestNeededTime {
       try known.remove(.rows, time)
+    }
+  }
+
+  /// Not inlined, so that its scan no longer pins the former files when it returns.
+  @inline(never)
+  private func createSnapshot(_ schema: WideSchema, _ options: WideOptions, oldestVersion: Int64?) throws -> SharedLog {
+    let rows: ShardRows = try rows(schema, options)
+    return try known.create(.rows, known.lastTime) { file in
+      var record: [UInt8] = []
+      func endRecord() throws {
+        try record.withUnsafeBytes { try file.append($0) }
+        record.removeAll(keepingCapacity: true)
+        try Interruption.check()
+      }
+      try rows.forEachBatch(of: KeySelection()) { batch in
+        var cells: SortedCells = batch
+        if let oldestVersion {
+          try cells.prune(schema, oldestVersion: oldestVersion)
+          if case .loaded = rows { cache.adopt(cells, at: known.lastTime) }
+        }
+        for entry in cells.chunks.joined() {
+          entry.withUnsafeBufferPointer { record.add(run: $0) }
+          if record.count >= Self.snapshotRecordBytes { try endRecord() }
+        }
+        return true
+      }
+      if !record.isEmpty { try endRecord() }
+      try endRecord()
     }
   }
 
   /// Removes the log files whose records are all in the snapshot and older than a time.
   func dropFiles(before time: Int64) throws {
     try files()
-    while known.logTimes.count > 1, known.logTimes[1] <= known.snapshotTime, known.logTimes[1] < time {
+    while known.logTimes.count > 1, known.logTimes[1] <= oldestNeededTime, known.logTimes[1] < time {
       try known.remove(.log, known.logTimes.removeFirst())
     }
   }

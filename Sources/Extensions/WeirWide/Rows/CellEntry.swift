@@ -65,6 +65,9 @@ extension CellEntry {
     }
   }
 
+  /// The prefix that the entries of its row share.
+  func key(_ keyTypes: [ElementType]) throws -> [UInt8] { Array(prefix(try layout(keyTypes).keyLength)) }
+
   private static func unescaping(_ escaped: TextBytes, _ body: (TextBytes) throws -> Void) rethrows {
     guard escaped.contains(0) else { return try body(escaped) }
     try escaped.indices.filter { $0 == 0 || escaped[$0 - 1] != 0 }.map { escaped[$0] }.withUnsafeBufferPointer(body)

@@ -8,12 +8,17 @@ import WeirTables
 struct SortedCells: Sendable {
   /// No chunk is empty.
   private(set) var chunks: [[CellEntry]] = []
+  /// The approximate memory of the entries.
+  private(set) var byteCount: Int = 0
 
   /// An insertion moves half a chunk, and a split moves the list of chunks: this size keeps both below a microsecond.
   private static let chunkEntriesMax = 256
 
   /// The position of an entry; the end has `chunk == chunks.count`.
   private typealias Index = (chunk: Int, offset: Int)
+
+  /// An entry with its array header, its reference, and the overhead of `malloc`.
+  private static func bytes(of entry: CellEntry) -> Int { entry.count + 56 }
 
   // MARK: Searching
 
@@ -78,16 +83,34 @@ struct SortedCells: Sendable {
     self = kept
   }
 
+  /// Keeps the first rows, or with `isBackward` the last ones, up to the row that reaches a size.
+  /// - Returns: the cut between the kept rows and the removed ones; nil when all rows are smaller than that size.
+  mutating func shrink(to bytes: Int, _ keyTypes: [ElementType], isBackward: Bool) throws -> Cut? {
+    guard byteCount > bytes else { return nil }
+    var remaining: Int = isBackward ? byteCount - bytes : bytes
+    for entry in chunks.joined() {
+      remaining -= Self.bytes(of: entry)
+      guard remaining <= 0 else { continue }
+      let key: [UInt8] = try entry.key(keyTypes)
+      chunks = entries(from: isBackward ? key : [], through: isBackward ? [] : key).filter { !$0.isEmpty }.map { Array($0) }
+      byteCount = chunks.joined().reduce(0) { $0 + Self.bytes(of: $1) }
+      return Cut(prefix: key, isAfter: !isBackward)
+    }
+    return nil
+  }
+
   /// Appends an entry of a snapshot.
   /// - Precondition: it sorts after all others.
   mutating func append(_ entry: CellEntry) {
     if chunks.last?.count ?? .max >= Self.chunkEntriesMax { chunks.append([]) }
     chunks[chunks.count - 1].append(entry)
+    byteCount += Self.bytes(of: entry)
   }
 
   private mutating func insert(_ entry: CellEntry, at index: Index) {
     guard index.chunk < chunks.count else { return append(entry) }
     chunks[index.chunk].insert(entry, at: index.offset)
+    byteCount += Self.bytes(of: entry)
     guard chunks[index.chunk].count > Self.chunkEntriesMax else { return }
     let upper = Array(chunks[index.chunk][(Self.chunkEntriesMax / 2)...])
     chunks[index.chunk].removeLast(upper.count)
@@ -105,6 +128,7 @@ struct SortedCells: Sendable {
     while has(prefix, at: index) {
       var end = index.offset + 1
       while end < chunks[index.chunk].count, has(prefix, at: (index.chunk, end)) { end += 1 }
+      for offset in index.offset..<end { byteCount -= Self.bytes(of: chunks[index.chunk][offset]) }
       chunks[index.chunk].removeSubrange(index.offset..<end)
       if chunks[index.chunk].isEmpty {
         chunks.remove(at: index.chunk)
@@ -161,6 +185,7 @@ struct SortedCells: Sendable {
     // A copy of the exact size, which does not share the buffer.
     let entry = prefix.withUnsafeBufferPointer { CellEntry($0) }
     if isReplaced {
+      byteCount += entry.count - chunks[index.chunk][index.offset].count
       chunks[index.chunk][index.offset] = entry
     } else {
       insert(entry, at: index)

@@ -38,14 +38,17 @@ extension WideTable: HeapObject, SegmentedTable {
 private struct WideView: PartitionView {
   let shape: TableSnapshot
   let keyTypes: [ElementType]
-  let shards: [SortedCells]
+  let shards: [ShardRows]
   /// Older cells have expired; nil without a time to live.
   let oldestVersion: Int64?
-  /// Prefixes of entries, ascending. The empty prefix includes all entries.
-  var ranges: [(low: [UInt8], high: [UInt8])] = [([], [])]
+  var keys = KeySelection()
+  /// The selected entries of each partition; nil until they are counted.
+  var selections: [SelectedEntries]?
 
   /// With more combinations of listed key values, the remaining conditions are left to the query.
   private static let rangesMax = 100_000
+  /// Tells the planner that a partition which does not fit in memory is large.
+  private static let storedRowsEstimate = 1_000_000
 
   var levels: [PartitionLevel] { [] }
   var count: Int { shards.count }
@@ -53,11 +56,27 @@ private struct WideView: PartitionView {
   var takesBounds: Bool { true }
   func place(of partition: Int, at level: Int) -> Int { partition }
   func path(of partition: Int) -> String { WideSchema.shardName(partition) }
-  func rowCount(of partition: Int) -> Int { entries(of: partition).reduce(0) { $0 + $1.count } }
-  func open(_ partition: Int) -> any PartitionRows { WideRows(entries(of: partition), shape, keyTypes) }
+  func open(_ partition: Int) throws -> any PartitionRows { WideRows(try selection(of: partition), shape, keyTypes) }
+  func expecting(_ partitions: [Int], columns: () -> [Int]) throws -> any PartitionView { try counted() }
 
-  private func entries(of partition: Int) -> [ArraySlice<CellEntry>] {
-    let stored = ranges.flatMap { shards[partition].entries(from: $0.low, through: $0.high) }
+  func rowCount(of partition: Int) -> Int {
+    if let selections { return selections[partition].count }
+    guard case .loaded(let cells) = shards[partition] else { return Self.storedRowsEstimate }
+    return entries(in: cells).reduce(0) { $0 + $1.count }
+  }
+
+  func counted() throws -> any PartitionView {
+    var view = self
+    view.selections = try all.map(selection)
+    return view
+  }
+
+  private func selection(of partition: Int) throws -> SelectedEntries {
+    try selections?[partition] ?? SelectedEntries(of: shards[partition], keys) { entries(in: $0) }
+  }
+
+  private func entries(in cells: SortedCells) -> [ArraySlice<CellEntry>] {
+    let stored = keys.ranges.flatMap { cells.entries(from: $0.low, through: $0.high) }
     guard let oldestVersion else { return stored }
     // A damaged entry is kept, so that the query reports it.
     return stored.map { $0.filter { (try? $0.layout(keyTypes).version) ?? .max >= oldestVersion }[...] }
@@ -82,7 +101,8 @@ private struct WideView: PartitionView {
       (low, high) = ([], [])
     }
     var view = self
-    view.ranges = prefixes.map { ($0 + low, $0 + high) }
+    view.selections = nil
+    view.keys.ranges = prefixes.map { ($0 + low, $0 + high) }
     return view
   }
 
@@ -112,15 +132,15 @@ private struct WideView: PartitionView {
 
 /// The selected entries of one partition. Each column is decoded at its first use.
 private final class WideRows: PartitionRows {
-  private let entries: [ArraySlice<CellEntry>]
+  private let entries: SelectedEntries
   private let shape: TableSnapshot
   private let keyTypes: [ElementType]
   private let decoded = Mutex<[Int: Vector]>([:])
   let rowCount: Int
 
-  init(_ entries: [ArraySlice<CellEntry>], _ shape: TableSnapshot, _ keyTypes: [ElementType]) {
+  init(_ entries: SelectedEntries, _ shape: TableSnapshot, _ keyTypes: [ElementType]) {
     (self.entries, self.shape, self.keyTypes) = (entries, shape, keyTypes)
-    rowCount = entries.reduce(0) { $0 + $1.count }
+    rowCount = entries.count
   }
 
   var keyed: KeyedRows? { nil }
@@ -128,8 +148,16 @@ private final class WideRows: PartitionRows {
   func column(_ index: Int) throws -> Vector {
     if let known = decoded.withLock({ $0[index] }) { return known }
     let column = try Vector.empty(shape.columns[index].type, capacity: rowCount)
-    for chunk in entries {
-      for entry in chunk { try entry.withField(index, keyTypes: keyTypes) { try $0.append(to: column) } }
+    // The strings in a column of the type ANY do not come from the pool, which checks all other columns.
+    let isPooled: Bool = column.type != .any
+    var room = GrowthCheck()
+    var bytes: Int = 0
+    try entries.forEachChunk { chunk in
+      for entry in chunk {
+        try entry.withField(index, keyTypes: keyTypes) { try $0.append(to: column) }
+        bytes += entry.count
+        if !isPooled { try room.note(bytes: bytes) }
+      }
       try Interruption.check()
     }
     decoded.withLock { $0[index] = column }

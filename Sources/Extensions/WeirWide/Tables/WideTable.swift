@@ -75,7 +75,7 @@ final class WideTable: @unchecked Sendable {
   }
 
   /// The rows of each partition at one moment, and the oldest version that has not expired then.
-  func rows() throws -> (shards: [SortedCells], oldestVersion: Int64?) {
+  func rows() throws -> (shards: [ShardRows], oldestVersion: Int64?) {
     try AccessGate.require(.read, to: schema.secured)
     return try reading {
       let rows = try shards.map { try $0.rows(schema, options) }
@@ -91,7 +91,7 @@ final class WideTable: @unchecked Sendable {
     try AccessGate.require(.read, to: schema.secured)
     return try reading {
       let rows = try shards[schema.shard(ofKey: key)].rows(schema, options)
-      return try StoredRow(key, in: rows, schema.keyTypes, oldestVersion: options.oldestVersion(at: now))
+      return try rows.row(key, schema.keyTypes, oldestVersion: options.oldestVersion(at: now))
     }
   }
 
@@ -228,9 +228,9 @@ final class WideTable: @unchecked Sendable {
     }
   }
 
-  /// Runs work that only saves space and time. When the disk refuses it, the user gets a notice instead of an error.
+  /// Runs work that only saves space and time. When the disk or the memory refuses it, the user only gets a notice.
   private func tidying(at site: WideSite, _ body: () throws -> Void) throws {
-    do { try onDisk(body) } catch let error as KernelError where error.kind == .io {
+    do { try onDisk(body) } catch let error as KernelError where error.kind == .io || error.kind == .memory {
       site.notify("weir: the log of the wide table `\(publishedName)` stays long: \(error.text)")
     }
   }
@@ -340,10 +340,14 @@ final class WideTable: @unchecked Sendable {
     let lines = ChangeLines(schema, hasSequence: true)
     let columns = try LineColumns(lines)
     let first = max(start, log.settings.cutoff(at: now))
+    var room = GrowthCheck()
+    var bytes = 0
     for (index, files) in log.shards.enumerated() where first < end {
       let cursor = ChangeCursor(files, earliest: first)
       while let record = try cursor.next(before: end) {
         if record.time >= first { try lines.lines(of: record, shard: index, columns.add) }
+        bytes += record.fields.bytes.count
+        try room.note(bytes: bytes)
         try Interruption.check()
       }
     }

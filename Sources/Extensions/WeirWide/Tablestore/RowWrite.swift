@@ -136,9 +136,8 @@ struct RowWrite {
       }
       var stored: StoredRow?
       if needsRow {
-        stored = try StoredRow(
-          TablestoreTable.ordered(key), in: try shard.rows(table.table.schema, options), table.keyTypes,
-          oldestVersion: options.oldestVersion(at: record.now))
+        stored = try shard.rows(table.table.schema, options).row(
+          TablestoreTable.ordered(key), table.keyTypes, oldestVersion: options.oldestVersion(at: record.now))
         guard expectation != (stored == nil ? .exists : .isMissing), try filter?.accepts(stored, of: table) != false
         else { throw TablestoreError.failedCondition }
       }

@@ -156,19 +156,20 @@ extension TablestoreCall {
     var rows = PlainWriter()
     var next = PlainWriter()
     var scanned: Int64 = 0
-    scan: for shard in range.isBackward ? shards.reversed() : shards {
+    /// Returns false at the end of the page.
+    func scan(_ cells: SortedCells) throws -> Bool {
       var cut = range.start
-      while let entry = shard.entry(beside: cut, isBackward: range.isBackward) {
-        let key = Array(entry.prefix(try entry.layout(table.keyTypes).keyLength))
-        guard range.end.precedes(key) == range.isBackward else { break scan }
+      while let entry = cells.entry(beside: cut, isBackward: range.isBackward) {
+        let key = try entry.key(table.keyTypes)
+        guard range.end.precedes(key) == range.isBackward else { return false }
         guard remaining > 0, scanned < Self.rangeRowsMax, rows.size < Self.dataBytesMax else {
           for (column, name) in table.keyNames.enumerated() {
             try entry.withKey(column, keyTypes: table.keyTypes) { next.addKey(name, $0) }
           }
           next.endRow()
-          break scan
+          return false
         }
-        if let row = try StoredRow(key, in: shard, table.keyTypes, oldestVersion: oldestVersion),
+        if let row = try StoredRow(key, in: cells, table.keyTypes, oldestVersion: oldestVersion),
           try selection.write(row, of: table, to: &rows)
         {
           remaining -= 1
@@ -176,6 +177,14 @@ extension TablestoreCall {
         scanned += 1
         cut = SortedCells.Cut(prefix: key, isAfter: !range.isBackward)
         try Interruption.check()
+      }
+      return true
+    }
+    var continues = true
+    for shard in range.isBackward ? shards.reversed() : shards where continues {
+      try shard.forEachBatch(of: range.keys, isBackward: range.isBackward, bytesMax: 2 * Self.dataBytesMax) { cells in
+        continues = try scan(cells)
+        return continues
       }
     }
     response.add(1, readUnits: TablestoreTable.units(rows.size))
@@ -189,6 +198,8 @@ private struct TablestoreRange {
   let isBackward: Bool
   let start: SortedCells.Cut
   let end: SortedCells.Cut
+
+  var keys: KeySelection { KeySelection(start: isBackward ? end : start, end: isBackward ? start : end) }
 
   init(_ request: TablestoreMessage, _ table: TablestoreTable) throws {
     let isBackward = try request.requiredInteger(2) != 0

@@ -55,7 +55,7 @@ extension QueryRun {
 
   private func named(_ name: QualifiedName, _ alias: String?) throws -> SeriesSource {
     if let value = context.ordinaryTable(name) {
-      if let view = try value.cell.segmentedTable?.partitions() {
+      if let view = try value.cell.segmentedTable?.partitions().counted() {
         return try SeriesSource(ofSession: view.shape, view, name: alias, context.clock)
       }
       if let table = value.cell.table?.snapshot {
