@@ -1,4 +1,5 @@
 import WeirHost
+import WeirRuntime
 import WeirTables
 
 /// A value of a wide table. Strings borrow their bytes from a record or a script's value.
@@ -23,12 +24,22 @@ enum ColumnValue {
   var cell: Cell {
     switch self {
     case .null: .void
+    case .integer(.min): Self.nullWithNotice()
     case .integer(let number): .long(number)
     case .double(let number): .double(number)
     case .bool(let flag): .bool(flag)
     case .text(let bytes): .string(ForeignBytes.text(bytes))
     case .binary(let bytes): .literal(ForeignBytes.text(bytes), .blob)
     }
+  }
+
+  /// Tablestore's clients can write the number that stands for null in scripts.
+  @inline(never)
+  private static func nullWithNotice() -> Cell {
+    SessionContext.ofTask.value?.site.notifyOnce([
+      "a wide table has the integer \(Int64.min), which scripts read as null; Tablestore's clients get it unchanged"
+    ])
+    return .null(.long)
   }
 
   /// Appends the value to a column of its own type, or of the type ANY.
