@@ -144,3 +144,25 @@ def test_statistics_list_the_sessions_that_a_user_may_see(server):
     *owned, guest = execute(server, query, admin)["result"][0]
     assert (owned, guest == ids[2]) == (ids[:2], False)
     assert execute(server, query, ann)["result"] == [ids[1:2]]
+
+
+def test_rows_of_a_partitioned_table(server):
+    admin = log_in(server.start())
+    setup = """t = table(0..5 as id); createUser("ann", "first"); grant("ann", TABLE_INSERT)
+        database("dfs://d", RANGE, 0 2 4 9999).createPartitionedTable(t, `t, `id).tableInsert(t)"""
+    assert execute(server, setup, admin)["result"] == [6]
+    load, rows = 'loadTable("dfs://d", `t)', [{"id": number} for number in range(6)]
+    assert execute(server, load, admin)["result"] == [rows]
+    for offset, length in [(1, 4), (3, 1), (5, 9), (9, 1), (0, 0)]:
+        assert execute(server, load, admin, offset=offset, length=length)["result"] == [rows[offset:][:length]]
+    ann = log_in(server, "ann", "first")
+    assert execute(server, load + ".append!(table(6..2000 as id))", ann)["code"] == "0"
+    assert "NoPrivilege" in execute(server, load, ann, length=1)["message"]
+    assert "`offset` and `length`" in execute(server, load, admin)["notices"][0]
+
+
+def test_bytes_that_are_not_utf8(server):
+    server.start()
+    assert execute(server, 'base64Decode("Yf9i")')["result"] == ["a\ufffdb"]
+    assert execute(server, 'base64Encode(base64Decode("Yf9i"))')["result"] == ["Yf9i"]
+    assert "a\ufffdb" in execute(server, 'throw string(base64Decode("Yf9i"))')["message"]

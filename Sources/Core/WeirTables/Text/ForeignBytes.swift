@@ -107,6 +107,13 @@ package enum ForeignBytes {
     return text.withUTF8 { withBytes(of: $0, Array.init) }
   }
 
+  /// The string with U+FFFD for its foreign bytes, for protocols that carry only Unicode.
+  package static func repaired(_ text: String) -> String {
+    var utf8 = text
+    guard utf8.withUTF8({ firstEscape($0, from: 0) != nil }) else { return text }
+    return String(decoding: bytes(of: text), as: UTF8.self)
+  }
+
   /// Whether a character of a text stands for a foreign byte.
   static func isForeign(_ scalar: Unicode.Scalar) -> Bool { 0x10FE80...0x10FEFF ~= scalar.value }
 

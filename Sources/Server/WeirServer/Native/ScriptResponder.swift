@@ -197,7 +197,9 @@ final class ScriptResponder: Sendable {
         hint: "return `table(m)` for a matrix, and `[p[0], p[1]]` for a pair")
     }
     var shown = value
-    if let count = shown.table?.snapshot.rowCount ?? shown.vector?.count, rows.offset > 0 || rows.length < count {
+    if let table = shown.segmentedTable, let page = try TablePage.read(table, rows, context) {
+      shown = .table(page)
+    } else if let count = shown.table?.snapshot.rowCount ?? shown.vector?.count, rows.offset > 0 || rows.length < count {
       let start = min(rows.offset, count)
       shown = try RowSelection.slice(shown, start, min(rows.length, count - start))
     } else if shown.heapKind == .resource || shown.heapKind == .function || shown.heapKind == .code {
@@ -220,13 +222,13 @@ final class ScriptResponder: Sendable {
     ]
     for (name, text) in members {
       writer.raw(name)
-      writer.string(text)
+      writer.string(ForeignBytes.repaired(text))
     }
     writer.raw(",\"result\":[")
-    writer.raw(reply.result)
+    writer.raw(ForeignBytes.repaired(reply.result))
     if !reply.notices.isEmpty {
       writer.raw("],\"notices\":[")
-      writer.commaSeparated(reply.notices.count) { $1.string(reply.notices[$0]) }
+      writer.commaSeparated(reply.notices.count) { $1.string(ForeignBytes.repaired(reply.notices[$0])) }
     }
     writer.raw("]}")
     var response = HTTPResponse(status: reply.status, contentType: HTTPResponse.json, body: writer.bytes)
