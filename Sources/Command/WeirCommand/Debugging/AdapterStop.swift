@@ -22,8 +22,8 @@ final class AdapterStop {
   private let firstFrameID: Int
   private var references: [Int: Reference] = [:]
 
-  /// A response has at most this many variables or frames.
-  private static let pageSizeMax = 1_000
+  /// A response has at most this many variables, and then a mark.
+  private static let pageSizeMax = 100_000
   private static let textWidth = 200
 
   init(_ stop: DebugStop, thread: Int, adapter: DebugAdapter) {
@@ -89,7 +89,8 @@ final class AdapterStop {
     guard (0...Int(Int32.max)).contains(start), count >= 0 else {
       throw KernelError.value("`\(startName)` or `\(countName)` is out of range")
     }
-    return start..<start + (count == 0 ? Self.pageSizeMax : min(count, Self.pageSizeMax))
+    // One more member shows that a page is incomplete.
+    return start..<start + min(count == 0 ? .max : count, Self.pageSizeMax + 1)
   }
 
   private func add(_ reference: Reference) -> JSONValue {
@@ -162,9 +163,12 @@ final class AdapterStop {
     case .value(let value): members = filter == (value.isIndexed ? "named" : "indexed") ? [] : try value.members(range)
     case .source: members = []
     }
-    return members.map {
+    let shown: [JSONValue] = members.prefix(Self.pageSizeMax).map {
       .fields(present: [("name", .string($0.name))] + fields(of: $0.value, "value", $0.value.summary))
     }
+    guard members.count > shown.count else { return shown }
+    let mark: String = "the members from \(range.lowerBound + shown.count) on are not shown"
+    return shown + [["name": "…", "value": .string(mark), "variablesReference": .whole(0)]]
   }
 
   /// The members of a response that describe a value.

@@ -30,6 +30,13 @@ final class DebugAdapter: @unchecked Sendable {
     let thread: Int
     let title: String
     var requests: [Request] = []
+    /// The number of the request that is being answered.
+    var running: Int?
+
+    mutating func beginNext() -> Request? {
+      running = requests.first?.sequence
+      return requests.isEmpty ? nil : requests.removeFirst()
+    }
   }
 
   let debugger: Debugger
@@ -128,7 +135,9 @@ final class DebugAdapter: @unchecked Sendable {
       send("response", head + [("success", true), ("body", try answer())])
       return true
     } catch {
-      let message = JSONValue.string(ScriptError.list(error)[0].description)
+      let failure: ScriptError = ScriptError.list(error)[0]
+      // The protocol reserves this word.
+      let message = JSONValue.string(failure.kind == .interrupted ? "cancelled" : failure.description)
       let details: JSONValue = ["id": .whole(1), "format": "{text}", "variables": ["text": message]]
       send("response", head + [("success", false), ("message", message), ("body", ["error": details])])
       return false
@@ -190,13 +199,26 @@ final class DebugAdapter: @unchecked Sendable {
       return ["threads": .array(threads.map { ["id": .whole($0), "name": .string($1)] })]
     case "pause":
       guard isRunning.load(ordering: .acquiring) else { throw KernelError.value("the script is not running") }
-    case "cancel": debugger.interruptEvaluation()
+    case "cancel": cancel(arguments)
     case "terminate": break
     case "disconnect": isDisconnected = true
     case let command where Self.frameCommands.contains(command): throw Self.notStopped
     default: throw KernelError.value("there is no request `\(request.command)`")
     }
     return nil
+  }
+
+  /// Cancels the request `requestId`, whether it runs or waits. Without any id, it cancels the running one.
+  private func cancel(_ arguments: JSONValue) {
+    let id: Int? = arguments.member("requestId")?.wholeNumber
+    guard id != nil || arguments.member("progressId") == nil else { return }
+    let waiting: Request? = stop.withLock { stop in
+      // Under the lock, so that the next request is never interrupted instead.
+      if id == nil || id == stop?.running { debugger.interruptEvaluation() }
+      guard let index = stop?.requests.firstIndex(where: { $0.sequence == id }) else { return nil }
+      return stop?.requests.remove(at: index)
+    }
+    if let waiting { respond(to: waiting) { throw Interruption.error } }
   }
 
   private static let notStopped = KernelError.value("the script is not stopped")
@@ -277,7 +299,7 @@ final class DebugAdapter: @unchecked Sendable {
     frames.announce()
     var last: (request: Request, resumption: DebugResumption)?
     while last == nil, !debugger.hasQuit {
-      guard let request = stop.withLock({ $0?.requests.isEmpty == false ? $0?.requests.removeFirst() : nil }) else {
+      guard let request = stop.withLock({ $0?.beginNext() }) else {
         Self.pause()
         continue
       }

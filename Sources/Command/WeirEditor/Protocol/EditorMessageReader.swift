@@ -1,4 +1,5 @@
 import WeirAnalytics
+import WeirTables
 
 /// Cuts a stream of bytes into the messages of the Language Server Protocol or the Debug Adapter Protocol: header
 /// lines, an empty line, and a body of `Content-Length` bytes. After a malformed header it goes on at the next
@@ -67,7 +68,7 @@ package struct EditorMessageReader {
 extension JSONValue {
   /// The message with its header.
   package var framed: String {
-    let text = serialized
+    let text = ForeignBytes.repaired(serialized)
     return "Content-Length: \(text.utf8.count)\r\n\r\n\(text)"
   }
 }
