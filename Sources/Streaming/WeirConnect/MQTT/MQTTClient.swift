@@ -123,11 +123,18 @@ final class MQTTClient: @unchecked Sendable {
     try monitor.withLock {
       var rest = messages[...]
       var deadline = Deadline(milliseconds: qos == 0 ? 0 : options.publishMilliseconds)
+      // Only one pause is cut short, until the broker confirms a message.
+      var mayHurry = true
       while true {
-        let confirmed = try send(rest, to: topic, qos: qos, over: try awaitLink(until: deadline))
+        if !isUsable { try awaitLink(until: deadline, hurries: exchange(&mayHurry, with: false)) }
+        guard let link, isUsable, !state.isClosed else { throw failure }
+        let confirmed = try send(rest, to: topic, qos: qos, over: link)
         rest = rest.dropFirst(confirmed)
         if rest.isEmpty { return }
-        if confirmed > 0 { deadline = Deadline(milliseconds: options.publishMilliseconds) }
+        if confirmed > 0 {
+          deadline = Deadline(milliseconds: options.publishMilliseconds)
+          mayHurry = true
+        }
         // A broker may hang up at each attempt to send a message that it does not accept.
         guard qos == 1, !deadline.isOver else { throw failure }
       }
@@ -157,15 +164,15 @@ final class MQTTClient: @unchecked Sendable {
 
   private var isUsable: Bool { state.isConnected && link?.failure == nil }
 
-  /// Without a connection it makes one attempt, and more until `deadline` or the deadline of the outage.
-  private func awaitLink(until deadline: Deadline) throws -> MQTTLink {
-    while !isUsable, !state.isClosed {
-      try awaitAttempt()
-      guard !min(deadline, outageDeadline).isOver else { break }
-      _ = try wait(Self.pauses.lowerBound, until: { isUsable })
-    }
-    guard let link, isUsable, !state.isClosed else { throw failure }
-    return link
+  /// Waits for the network thread to connect, until `deadline` or the deadline of the outage. Then it makes a last
+  /// attempt, because the broker may have returned during a long pause.
+  /// - Parameter hurries: whether it also makes an attempt at once.
+  private func awaitLink(until deadline: Deadline, hurries: Bool) throws {
+    // The thread sets the deadline of the outage when it releases the failed link.
+    _ = try wait(MQTTLink.answerMilliseconds, until: { isUsable || !state.isConnected })
+    if hurries, !isUsable { try awaitAttempt() }
+    let end: Deadline = min(deadline, outageDeadline)
+    if !end.isOver, try !wait(end, until: { isUsable }) { try awaitAttempt() }
   }
 
   private var failure: KernelError {
@@ -186,7 +193,10 @@ final class MQTTClient: @unchecked Sendable {
 
   /// - Returns: false when the time is over.
   private func wait(_ milliseconds: Int, until isReady: () -> Bool) throws -> Bool {
-    let deadline = Deadline(milliseconds: milliseconds)
+    try wait(Deadline(milliseconds: milliseconds), until: isReady)
+  }
+
+  private func wait(_ deadline: Deadline, until isReady: () -> Bool) throws -> Bool {
     while !isReady(), !state.isClosed {
       guard !deadline.isOver else { return false }
       try Interruption.explaining { () throws(WaitFailure) in
