@@ -9,7 +9,7 @@ import WeirRuntime
   }
 
   @Test func theManualNamesTheFunctionsThatASettingCanOpen() throws {
-    let page = String(decoding: try Host.system.disk.read(ScriptFile.root + "/docs/rights.md"), as: UTF8.self)
+    let page = String(decoding: try Host.system.disk.contents(of: ScriptFile.root + "/docs/rights.md"), as: UTF8.self)
     let quoted: Set<String> = Set(page.split(separator: "`").map { String($0) })
     let names: [String] = LanguageCatalog.declarations.filter { $0.callers?.group == .operators }.map(\.name)
     #expect(names.contains("setLogLevel"))

@@ -8,7 +8,8 @@ package enum ScienceCatalog {
     Extension(topics: [
       FunctionTopic("Aggregates and statistics", timeSeries, seriesModels).forEveryone,
       FunctionTopic("Regression and learning", regression, learning).forEveryone,
-      FunctionTopic("Optimisation and interpolation", optimization, conicOptimization, minima, interpolation).forEveryone,
+      FunctionTopic("Optimisation and interpolation", optimization, conicOptimization, minima, interpolation)
+        .forEveryone,
       FunctionTopic("Finance", finance, bonds, options).forEveryone,
     ])
   }

@@ -25,7 +25,8 @@ package struct PartBudget {
   /// A share of the memory that is free now, or `spillThreshold`.
   package init(_ session: SessionContext, bytesMax: Int) {
     self.session = session
-    let share = max((MemoryPressure.freeBytes + BufferPool.memory.idle) / 100 * Self.sharePercent, Self.bytesRange.lowerBound)
+    let share = max(
+      (MemoryPressure.freeBytes + BufferPool.memory.idle) / 100 * Self.sharePercent, Self.bytesRange.lowerBound)
     bytes = min(session.site.settings.configuration.spillThreshold ?? share, bytesMax)
   }
 

@@ -46,7 +46,8 @@ final class ShardScan: Sendable {
   }
 
   /// See `ShardRows.forEachBatch`.
-  func forEachBatch(of keys: KeySelection, isBackward: Bool, bytesMax: Int, _ body: (SortedCells) throws -> Bool) throws {
+  func forEachBatch(of keys: KeySelection, isBackward: Bool, bytesMax: Int, _ body: (SortedCells) throws -> Bool) throws
+  {
     var keys: KeySelection = keys
     let share: Int = max(MemoryPressure.freeBytes / 3, SystemMemory.usedBytes / 16)
     while true {

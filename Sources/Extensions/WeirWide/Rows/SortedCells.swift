@@ -92,7 +92,9 @@ struct SortedCells: Sendable {
       remaining -= Self.bytes(of: entry)
       guard remaining <= 0 else { continue }
       let key: [UInt8] = try entry.key(keyTypes)
-      chunks = entries(from: isBackward ? key : [], through: isBackward ? [] : key).filter { !$0.isEmpty }.map { Array($0) }
+      chunks = entries(from: isBackward ? key : [], through: isBackward ? [] : key).filter { !$0.isEmpty }.map {
+        Array($0)
+      }
       byteCount = chunks.joined().reduce(0) { $0 + Self.bytes(of: $1) }
       return Cut(prefix: key, isAfter: !isBackward)
     }

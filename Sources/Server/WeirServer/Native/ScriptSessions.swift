@@ -56,7 +56,8 @@ final class ScriptSessions: ReclaimableMemory {
       entries.firstIndex { $0.session.id == id && $0.session.owner == owner }.map { entries.remove(at: $0) }
     }
     guard let found, now < found.expiryNanoseconds else {
-      throw ServerRefusal(400, "the session is unknown, has expired, was dropped to make room, or is running another request")
+      throw ServerRefusal(
+        400, "the session is unknown, has expired, was dropped to make room, or is running another request")
     }
     return found.session
   }
@@ -115,7 +116,8 @@ final class ScriptSessions: ReclaimableMemory {
 
   @inline(never)
   private func endFirst(where isChosen: (Entry) -> Bool) {
-    let ended: Entry? = entries.withLock { entries in entries.firstIndex(where: isChosen).map { entries.remove(at: $0) } }
+    let ended: Entry? = entries.withLock { entries in entries.firstIndex(where: isChosen).map { entries.remove(at: $0) }
+    }
     withExtendedLifetime(ended) {}
   }
 }

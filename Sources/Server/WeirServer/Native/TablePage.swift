@@ -35,7 +35,9 @@ enum TablePage {
       guard count > 0 else { continue }
       try BufferPool.checkRoom(rowNumbers: count)
       let positions: [Int] = Array(start..<start + count)
-      for (index, column) in columns.enumerated() { try column.append(contentsOf: try part.column(index, at: positions)) }
+      for (index, column) in columns.enumerated() {
+        try column.append(contentsOf: try part.column(index, at: positions))
+      }
     }
     return try Table(names: view.shape.names, columns: columns)
   }
