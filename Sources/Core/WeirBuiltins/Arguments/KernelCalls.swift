@@ -76,6 +76,12 @@ package func mappingNumbersInPieces(_ call: borrowing Call, _ index: Int, _ body
 
 /// Converts the first argument; on several threads where strings are read or written, or decimals are made.
 func castInPieces(_ call: borrowing Call, to type: ElementType, scale: Int = 0) throws -> Cell {
+  let result = try castUnchecked(call, to: type, scale: scale)
+  try call.checkCast(to: type, scale: scale, result: result)
+  return result
+}
+
+private func castUnchecked(_ call: borrowing Call, to type: ElementType, scale: Int) throws -> Cell {
   if type.category == .integral, call[0].elementType.isDecimal { return try valueToRound(call).cast(to: type) }
   guard let vector = call[0].vector, vector.count >= textRowsInPiecesMin, vector.type != type, type != .symbol,
     vector is StringVector && !type.isLiteral || vector is FixedVector && (type.isLiteral || type.isDecimal)

@@ -10,7 +10,7 @@ extension StandardCatalog {
   /// The function called `name`, which converts to `type`.
   @inline(never)
   private static func caster(_ name: String, _ type: ElementType) -> Builtin {
-    Builtin("\(name)([X])", scalar: { Cell.plainNumber($0, as: type) }, rowwiseFrom: 1) { call in
+    Builtin("\(name)([X])", scalar: { Cell.keptNumber($0, as: type) }, rowwiseFrom: 1) { call in
       guard call.has(0) else { return .null(type) }
       return try converted(call, to: type)
     }

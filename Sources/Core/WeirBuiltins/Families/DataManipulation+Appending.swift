@@ -10,6 +10,7 @@ extension StandardCatalog {
     Builtin("appendTuple!(mutable X, Y, [wholistic=false])") { call in
       let isWhole = try call.bool(2, default: false)
       if let lists = call[0].vector as? ArrayVector {
+        try Loss.check(call[1], for: lists)
         try Joining.append(call[1], to: lists)
         return call[0].copy()
       }
@@ -25,7 +26,8 @@ extension StandardCatalog {
     Builtin("join(X, Y)") { call in try Joining.joined(call[0], call[1]) },
     Builtin("join!(mutable X, Y)") { call in
       if let vector = call[0].vector {
-        try Joining.append(call[1], to: vector)
+        try Loss.check(call[1], for: vector)
+try Joining.append(call[1], to: vector)
       } else if let table = call[0].table {
         try table.update(.addColumnByUpdate) { snapshot in
           let joined = try Joining.joined(table, call[1]).snapshot
@@ -70,6 +72,7 @@ extension StandardCatalog {
     Builtin("replace(X, oldValue, newValue)", axis: .elementwise) { call in .vector(try Mutation.replaced(call)) }
       .usingScalars(.parameters),
     Builtin("replace!(mutable X, oldValue, newValue)") { call in
+      if let target = call[0].matrix?.values ?? call[0].vector { try Loss.check(call[2], for: target, call[0].form) }
       if let matrix = call[0].matrix {
         let values = try call.withFirst(.vector(matrix.values)) { try Mutation.replaced($0) }
         call.arguments[0] = .matrix(try matrix.withValues(values))
@@ -98,6 +101,7 @@ enum Mutation {
     case .table: try appendRows(call, to: call[0].unsafeObject(as: Table.self))
     case .set:
       let set = call[0].unsafeObject(as: SetObject.self)
+      try Loss.check(call[1], for: set.elements, .set)
       if let other = call[1].set {
         try set.insert(contentsOf: other.elements)
       } else {
@@ -114,6 +118,7 @@ enum Mutation {
     case .dictionary:
       guard let other = call[1].dictionary else { throw call.expected(1, "a dictionary") }
       let values = try other.values
+      try Loss.check(.vector(try other.keys), .vector(values), for: call[0].unsafeObject(as: DictionaryObject.self))
       try call[0].unsafeObject(as: DictionaryObject.self).set(try other.keys) { values.cell(at: $0) }
     default: throw call.expected(0, "a vector, tuple, matrix, set or table")
     }
@@ -129,6 +134,7 @@ enum Mutation {
     }
     return try target.withObject(as: Vector.self) { vector in
       guard !vector.storage.isNested else { return false }
+      if vector.storage.isFixedWidth, value.tag != vector.scalarTag { try Loss.check(arguments[1], for: vector) }
       try vector.append(arguments[1])
       return true
     }
@@ -136,7 +142,8 @@ enum Mutation {
 
   private static func appendNamed(_ call: borrowing Call, to vector: Vector) throws {
     guard !call[1].isMissing else { throw KernelError.arguments("\(call.name): the argument `newData` is missing") }
-    try Joining.append(call[1], to: vector)
+    try Loss.check(call[1], for: vector)
+try Joining.append(call[1], to: vector)
   }
 
   private static func appendRows(_ call: borrowing Call, to table: Table) throws {

@@ -93,7 +93,9 @@ extension StandardCatalog {
         try Interruption.check(atRow: row)
         let key = keys.cell(at: row)
         let parameter = parameters.cell(at: parameters.count == 1 ? 0 : row)
-        try dictionary.set(key, try updated(try dictionary.value(key), parameter, call))
+        let value = try updated(try dictionary.value(key), parameter, call)
+        try Loss.check(key, value, for: dictionary)
+        try dictionary.set(key, value)
       }
     }
     return call[0].copy()

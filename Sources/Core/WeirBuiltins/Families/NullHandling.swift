@@ -57,10 +57,12 @@ extension StandardCatalog {
       }
     },
     Builtin("nullFill(X, Y)", rowwiseFrom: 2) { call in
-      try NullFilling.replacement(call)
+      try call.checkFill()
+      return try NullFilling.replacement(call)
     }.takingPivot,
     Builtin("nullFill!(mutable X, Y)") { call in
-      try NullFilling.inPlace(call) { try NullFilling.replacement($0) }
+      try call.checkFill()
+      return try NullFilling.inPlace(call) { try NullFilling.replacement($0) }
     },
     Builtin("nanInfFill(X, Y)", rowwiseFrom: 1) { call in
       let fill = try call.double(1)

@@ -21,6 +21,8 @@ extension StandardCatalog {
       return .vector(try StringVector(call.session.scriptArguments))
     },
     Builtin("sleep(milliseconds|X)") { call in
+      // A loop that waits may never end its statement.
+      call.session.warnOfLosses()
       let milliseconds = try call.double(0)
       guard milliseconds >= 0 else { throw call.invalid(0, "must not be negative") }
       let session = call.session

@@ -29,7 +29,9 @@ extension StandardCatalog {
   {
     Builtin("\(name)([X])", axis: .elementwise, ascendsOver: type.temporalLine) { call in
       guard call.has(0) else { return .null(type) }
-      return try mapping(call) { try $0.cast(to: type) }
+      let result = try mapping(call) { try $0.cast(to: type) }
+      try call.checkCast(to: type, scale: 0, result: result)
+      return result
     }.joiningScalars
   }
 }

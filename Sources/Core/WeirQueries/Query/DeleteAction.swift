@@ -40,7 +40,9 @@ final class DeleteAction: Action {
   }
 
   override func run(_ frame: Frame) throws -> Completion {
-    try frame.running(at: span) { try frame.inStatement(if: isCompound) { try change(frame) } }
+    try frame.session.changingRows {
+try frame.running(at: span) { try frame.inStatement(if: isCompound) { try change(frame) } }
+}
   }
 
   private func change(_ frame: Frame) throws -> Completion {

@@ -53,14 +53,18 @@ final class InsertAction: Action {
     if let query {
       let value = try query.eval(frame)
       try checkOrder(of: value, table, frame)
+      frame.willStore(at: span)
       if let spilled = value.spilledResult { return try spilled.append(to: table) { try prepared($0, table) } }
       return try insert(try QuerySource.snapshot(value, at: query.span).columns, table)
     }
     if values.count > 1 {
-      return try insert(try frame.inStatement(if: isCompound) { try rowGroups(frame, table) }, table)
+      let rows = try frame.inStatement(if: isCompound) { try rowGroups(frame, table) }
+      frame.willStore(at: span)
+      return try insert(rows, table)
     }
-    return try table.appendValues(
-      try completed(try frame.inStatement(if: isCompound) { try group(frame, table) }, table))
+    let given = try frame.inStatement(if: isCompound) { try group(frame, table) }
+    frame.willStore(at: span)
+    return try table.appendValues(try completed(given, table))
   }
 
   /// Warns when the columns of a table are in another order than those that they go into.
@@ -73,7 +77,8 @@ final class InsertAction: Action {
 
   @inline(never)
   private func checkOrderOfValues(_ table: any RowTarget, _ frame: Frame) throws {
-    if let names = valueNames.take() { try checkOrder(of: names, table, frame) }
+    if let names = valueNames { try checkOrder(of: names, table, frame) }
+    valueNames = nil
   }
 
   private func checkOrder(of names: [String], _ table: any RowTarget, _ frame: Frame) throws {
@@ -108,6 +113,7 @@ final class InsertAction: Action {
       (cells + count).initialize(to: Cell(owning: value ?? Cell.void.intoRaw()))
       count += 1
     }
+    frame.willStore(at: span)
     return try table.appendRow(cells, count: count) ?? insert(cells, count: count, frame, table)
   }
 

@@ -45,7 +45,9 @@ final class UpdateTableAction: Action {
   }
 
   override func run(_ frame: Frame) throws -> Completion {
-    try frame.running(at: span) { try frame.inStatement(if: isCompound) { try change(frame) } }
+    try frame.session.changingRows {
+try frame.running(at: span) { try frame.inStatement(if: isCompound) { try change(frame) } }
+}
   }
 
   private func change(_ frame: Frame) throws -> Completion {
@@ -137,6 +139,7 @@ final class UpdateTableAction: Action {
     }
     func stored(_ values: [Vector], at rows: [Int]?, in columns: [Vector]) throws -> PartitionEdit {
       var snapshot = try TableSnapshot(names: targets.map { shape.names[$0] }, columns: columns)
+      try checkLosses(values, rows, snapshot, frame)
       for (setting, column) in zip(statement.settings, values) { try store(column, rows, setting, .free, &snapshot) }
       return .replace(Dictionary(uniqueKeysWithValues: zip(targets, snapshot.columns)))
     }
@@ -195,6 +198,7 @@ final class UpdateTableAction: Action {
     own.keyed = keyed.map { KeyedRows(table: $0, snapshot: snapshot) }
     let (columns, positions) = try computed(try source?.rows(frame, first: own) ?? own, snapshot, conditions, frame)
     try check(positions)
+    try checkLosses(columns, positions, snapshot, frame)
     frame.session.matchedRowCount = positions?.count ?? snapshot.rowCount
     let changed = positions ?? (snapshot.rowCount <= 1 ? Array(0..<snapshot.rowCount) : nil)
     if isPatched, let changed, changed.count <= max(1, snapshot.rowCount / UpdateTableAction.patchShare),
@@ -206,6 +210,23 @@ final class UpdateTableAction: Action {
       try store(column, positions, setting, lists, &snapshot)
     }
     return nil
+  }
+
+  /// Reports the values that their columns do not keep.
+  private func checkLosses(_ values: [Vector], _ rows: [Int]?, _ snapshot: TableSnapshot, _ frame: Frame) throws {
+    frame.willStore(at: span)
+    for (setting, given) in zip(statement.settings, values) {
+      guard let index = snapshot.columnIndex(try UpdateTableAction.columnName(setting.column)),
+        case let column = snapshot.columns[index], given.type != column.type || given.scale != column.scale
+      else { continue }
+      var stored = given
+      if let rows, rows.contains(-1) { stored = try given.gather(rows.indices.filter { rows[$0] >= 0 }) }
+      if statement.conditions.isEmpty {
+        try Loss.check(stored, replacing: column, named: snapshot.names[index])
+      } else {
+        try Loss.check(stored, for: column, named: snapshot.names[index])
+      }
+    }
   }
 
   /// Up to one of so many rows, writing where the columns lie takes less time than making new ones.

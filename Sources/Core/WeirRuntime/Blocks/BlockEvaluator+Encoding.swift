@@ -18,7 +18,7 @@ extension BlockEvaluator {
     }
     let strides = sources.indices.map { sources[..<$0].reduce(1) { $0 * $1.count } }
     // No row may have the value that the operation rejects, so the rows decide on errors.
-    let found = try frame.tolerating {
+    let found = try frame.trying {
       try RowTerm.apply(operation.kernel(), operands, frame) { term in
         guard let (codes, values) = term.encoding else { return term.value.copy() }
         guard sources.count > 1, let source = sources.firstIndex(where: { $0.codes === codes }) else {

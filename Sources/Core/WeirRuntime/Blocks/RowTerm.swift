@@ -33,7 +33,7 @@ final class RowTerm {
   /// the session, so it also gives the warnings.
   init?(_ operands: [RowTerm], rowCount: Int, _ frame: Frame, _ kernel: @escaping Kernel) throws {
     let rows = 0..<min(rowCount, RowTerm.sampleRows)
-    let found = try frame.tolerating {
+    let found = try frame.trying {
       try RowTerm.apply(kernel, operands, frame) { term in
         if term.isDeferred, let sample = term.sample { return .vector(sample) }
         return try term.computed(rows)
@@ -109,6 +109,7 @@ final class BlockWorker {
 
   init(for session: SessionContext) {
     state.initialize(to: ExecutionState(helping: session))
+    state.pointee.isTrial = true
     frame = Frame(header: header, state: state)
   }
 

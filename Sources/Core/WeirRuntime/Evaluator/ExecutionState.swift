@@ -53,6 +53,8 @@ package struct ExecutionState {
   var checks = CheckSchedule()
   /// The setting `warningsAsErrors`, under which every run is checked.
   var failsOnWarnings = false
+  /// Whether the caller computes all rows at once when the running step fails.
+  var isTrial = false
 
   /// The cells of the first segment: enough for about 1,000 nested calls.
   private static let firstCapacity = 1 << 13
@@ -73,6 +75,7 @@ package struct ExecutionState {
   init(helping session: SessionContext) {
     self.init(session: session, cancellation: session.cancellation, isHelper: true)
     propagatesNulls = session.state.pointee.propagatesNulls
+    failsOnWarnings = session.state.pointee.failsOnWarnings
   }
 
   /// Whether it belongs to a helper thread, which must not change the session, and so gives no warnings.

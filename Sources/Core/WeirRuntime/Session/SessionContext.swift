@@ -105,6 +105,10 @@ package final class SessionContext: TableReader {
   let lossReceiver: LossReceiver
   /// The outermost running text: a script, an entry at the prompt, or a request.
   var entry: SourceText?
+  /// Whether the running statement reads rows that its user may only have the right to change.
+  package var changesRows = false
+  /// An option of the command among `scriptArguments`, until the script is seen to read them.
+  package var unreadOption: String?
   package internal(set) var caughtErrors = CaughtErrors()
   /// Functions sent along with a function from another session, and not named by any script here yet.
   var received: [String: FunctionDefinition] = [:]
@@ -149,11 +153,17 @@ package final class SessionContext: TableReader {
     MemoryWatch.begin()
     state = .allocate(capacity: 1)
     lossReceiver = LossReceiver { [state] in
+ state.isLossDue()
+ } receive: { [state] in
       try state.pointee.session.takeUnretainedValue().report($0, at: state.pointee.callSpan)
     }
     state.initialize(to: ExecutionState(session: self, cancellation: cancellation))
     state.pointee.propagatesNulls = !site.settings.configuration.isNullLowest
     state.pointee.failsOnWarnings = site.settings.configuration.failsOnWarnings
+    // Typed instructions do not check for overflow.
+    if failsOnWarnings, !site.settings.configuration.disabledWarnings.contains(.overflow) {
+      state.pointee.typedLoopThreshold = .max
+    }
     state.pointee.blockRows = site.settings.configuration.blockRows
   }
 

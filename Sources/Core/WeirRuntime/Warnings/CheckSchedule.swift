@@ -51,6 +51,14 @@ extension UnsafeMutablePointer<ExecutionState> {
     return (pointee.failsOnWarnings || CheckSchedule.includes(pointee.checks.countRun(key)))
       && !pointee.refusesUserFunctions && !TrialRun.isUnderWay
   }
+
+  /// Counts a run with a loss at `callSpan`, and tells whether to describe it.
+  func isLossDue() -> Bool {
+    let span = pointee.callSpan
+    guard !pointee.failsOnWarnings, !pointee.isHelper, span != .none else { return true }
+    let run = pointee.checks.countRun(~(UInt64(span.file) << 32 | UInt64(span.start)))
+    return run <= 10_000 || CheckSchedule.includes(run)
+  }
 }
 
 extension Call {

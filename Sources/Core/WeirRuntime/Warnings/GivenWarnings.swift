@@ -13,6 +13,9 @@ final class GivenWarnings: Sendable {
 
   private struct State {
     var settled: Set<Key> = []
+    var expected: [SourceSpan: [Warning]] = [:]
+    /// The count at which the entries of texts that are gone are removed.
+    var expectedMax: Int = GivenWarnings.countMax
     var losses: [(key: Key, loss: Loss)] = []
     /// The comments of the text with the latest warning.
     var comments: (file: UInt32, found: WarningComments)?
@@ -25,7 +28,21 @@ final class GivenWarnings: Sendable {
   private let state: Mutex<State> = Mutex(State())
   let hasLosses: Atomic<Bool> = Atomic(false)
 
-  func has(_ key: Key) -> Bool { state.withLock { $0.settled.contains(key) } }
+  func has(_ key: Key) -> Bool {
+    state.withLock { $0.settled.contains(key) || $0.expected[key.span]?.contains(key.warning) == true }
+  }
+
+  func expect(_ warnings: [Warning], at span: SourceSpan, in sources: SourceLibrary) {
+    guard span != .none else { return }
+    state.withLock { state in
+      if state.expected.count >= state.expectedMax {
+        for known in Array(state.expected.keys) where sources[known] == nil { state.expected[known] = nil }
+        state.expectedMax = 2 * state.expected.count + Self.countMax
+      }
+      let known: [Warning]? = state.expected[span]
+      state.expected[span] = known.map { known in known + warnings.filter { !known.contains($0) } } ?? warnings
+    }
+  }
 
   /// Whether this is the first call with `key`. Without a location it always is.
   @discardableResult

@@ -8,6 +8,11 @@ extension SessionContext {
   /// The columns that one warning describes.
   private static let shownLossesMax: Int = 8
 
+  /// Silences warnings about an expression, because the code around it shows that its result is meant.
+  func expect(_ warnings: [Warning], at span: SourceSpan) {
+    givenWarnings.expect(warnings, at: span, in: sources)
+  }
+
   var failsOnWarnings: Bool { state.pointee.failsOnWarnings }
 
   /// Whether a warning may quote data. Code that runs with the rights of another user may have read data that the
@@ -15,6 +20,7 @@ extension SessionContext {
   package var showsValuesInWarnings: Bool {
     guard AccessGate.isActive else { return true }
     let identity: Identity = principal.identity
+    guard !changesRows || identity.user == "admin" else { return false }
     return identity.name == identity.user && Principal.current === principal && NoticeChannel.current === notices
   }
 
@@ -42,12 +48,24 @@ extension SessionContext {
   /// Adds a loss to those of the running statement. The threads that help with a query may call it.
   /// - Throws: `.value` when warnings are errors.
   package func report(_ loss: Loss, at span: SourceSpan) throws {
-    let key: GivenWarnings.Key = GivenWarnings.Key(warning: loss.kind, span: span, subject: loss.target)
-    guard loss.count > 0, !TrialRun.isUnderWay, isWanted(key) else { return }
+    guard wants(loss, at: span) else { return }
     var shown: Loss = loss
     if !showsValuesInWarnings { shown.example = nil }
     if failsOnWarnings { throw loss.kind.error(shown.text, at: span, hint: loss.hint) }
-    givenWarnings.add(shown, for: key)
+    givenWarnings.add(shown, for: GivenWarnings.Key(warning: loss.kind, span: span, subject: loss.target))
+  }
+
+  func wants(_ loss: Loss, at span: SourceSpan) -> Bool {
+    loss.count > 0 && !TrialRun.isUnderWay
+      && isWanted(GivenWarnings.Key(warning: loss.kind, span: span, subject: loss.target))
+  }
+
+  /// Runs an `update` or `delete`. With accounts, its warnings quote data only for the user `admin`.
+  @inline(__always)
+  package func changingRows<Value>(_ body: () throws -> Value) rethrows -> Value {
+    let outer: Bool = exchange(&changesRows, with: true)
+    defer { changesRows = outer }
+    return try body()
   }
 
   /// Gives one warning for each source location that has had losses since the last call.
@@ -83,7 +101,7 @@ extension SessionContext {
     return sources[span].map { givenWarnings.comments(of: $0).silences(warning, at: span) } ?? false
   }
 
-  private func isWanted(_ key: GivenWarnings.Key) -> Bool {
+  func isWanted(_ key: GivenWarnings.Key) -> Bool {
     guard !givenWarnings.has(key) else { return false }
     guard silences(key.warning, at: key.span) else { return true }
     givenWarnings.settle(key)
@@ -128,6 +146,11 @@ extension SourceLibrary {
 extension Lowerer {
   /// Gives a warning about the text. When warnings are errors, the unit does not run.
   package func warn(_ warning: Warning, at span: SourceSpan, _ text: String, hint: String) {
+    if let recorder {
+      guard session.isWanted(.init(warning: warning, span: span)) else { return }
+      return recorder.warn(
+        warning == .closureCopy ? .immutable : .type, text, at: span, hint: "\(hint) [\(warning.rawValue)]")
+    }
     // Stored code has to load under any setting.
     guard !isReceived || !session.failsOnWarnings else { return }
     do { try session.reportHabit(warning, at: span, text, hint: hint) } catch { report(ScriptError(error, at: span)) }

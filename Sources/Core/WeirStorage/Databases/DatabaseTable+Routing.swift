@@ -6,6 +6,8 @@ struct RoutedRows {
   var pieces: [(labels: [String], rows: [Int])]
   /// Rows that belong to none are not among them.
   var rowCount: Int
+  /// The rows that belong to no partition; nil without any.
+  var loss: Loss?
 }
 
 extension DatabaseTable {
@@ -20,6 +22,13 @@ extension DatabaseTable {
     }
     guard count > 0 else { return RoutedRows(pieces: [], rowCount: 0) }
     return try route(levelValues: try levelValues(rows, definition))
+  }
+
+  /// Routes the rows of a write that discards those without a partition, and reports them.
+  func routeNew(_ rows: [Vector]) throws -> RoutedRows {
+    let routed = try route(rows)
+    try routed.loss?.report()
+    return routed
   }
 
   /// For each level the values that it partitions the rows by.
@@ -61,7 +70,13 @@ extension DatabaseTable {
       pieces[recent[slot].group].rows.append(row)
     }
     pieces.sort { $0.code < $1.code }
-    return RoutedRows(pieces: pieces.map { (DatabaseTable.labels($0.code, levels), $0.rows) }, rowCount: kept)
+    var routed = RoutedRows(pieces: pieces.map { (DatabaseTable.labels($0.code, levels), $0.rows) }, rowCount: kept)
+    for level in places.indices where kept < count && routed.loss == nil {
+      routed.loss = places[level].firstIndex(of: -1).map {
+        .ofRows(count - kept, partitionedBy: definition.partitionColumns[level], columns[level], first: $0)
+      }
+    }
+    return routed
   }
 
   /// - Throws: `.value` for a null that no partition of a VALUE level takes, because its row would be lost.

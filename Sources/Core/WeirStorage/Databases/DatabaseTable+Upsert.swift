@@ -38,7 +38,7 @@ extension DatabaseTable {
       let name = try definition.require(name)
       return definition.columns.firstIndex { $0.name == name } ?? 0
     }
-    let routed = try route(rows)
+    let routed = try routeNew(rows)
     guard !routed.pieces.isEmpty else { return (0, 0) }
     var (inserted, updated) = (0, 0)
     try write(routed.pieces.map(\.labels)) { write in

@@ -53,7 +53,7 @@ extension DatabaseTable: SegmentedTable {
   private func appendWhileWriting(_ columns: [Vector]) throws -> Int {
     let definition = definition
     let rows = try definition.converted(try definition.completed(columns))
-    let routed = try route(rows)
+    let routed = try routeNew(rows)
     guard !routed.pieces.isEmpty else { return 0 }
     let add = { (merges: Bool) throws in
       try self.write(routed.pieces.map(\.labels)) { try $0.append(rows, routed, given: columns.count, merges: merges) }

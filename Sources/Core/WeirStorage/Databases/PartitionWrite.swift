@@ -132,7 +132,7 @@ struct PartitionWrite {
   /// - Parameter columns: may lack the columns that are newer than the rows.
   mutating func appendRouted(_ columns: [Vector]) throws {
     let rows = try definition.converted(try definition.completed(columns))
-    try append(rows, try table.route(rows), given: columns.count, merges: false)
+    try append(rows, try table.routeNew(rows), given: columns.count, merges: false)
   }
 
   mutating func append(_ rows: [Vector], _ routed: RoutedRows, given: Int, merges: Bool) throws {
@@ -199,7 +199,11 @@ struct PartitionWrite {
     var segments = partition.segments
     for index in segments.indices {
       guard let file = segments[index].files.removeValue(forKey: old.number) else { continue }
-      let values = try file.column().cast(to: new.type, scale: new.scale)
+      let given = try file.column()
+      let values = try given.cast(to: new.type, scale: new.scale)
+      var count = LossCount(to: new.type, scale: new.scale, isCast: true)
+      try count.add(given, result: values)
+      for loss in count.losses(in: "column `\(new.name)`") { try loss.report() }
       segments[index].files[new.number] = try write(values, new, partition.labels)
     }
     return DatabasePartition(labels: partition.labels, segments: segments, version: partition.version + 1)

@@ -96,6 +96,15 @@ extension Cell {
     }
   }
 
+  /// As `plainNumber`, but a number that would become null also gives `.missing`.
+  package static func keptNumber(_ number: RawCell, as type: ElementType) -> RawCell {
+    let result = plainNumber(number, as: type)
+    guard Int64(bitPattern: result.bits) == (type == .int ? Int64(Int32.min) : .min), type != .double else {
+      return result
+    }
+    return Cell(owning: number).isNull ? result : Cell.missing.raw
+  }
+
   /// Integers are cut to the width of a SHORT or CHAR (`short(65578)` is 42); what no INT can hold, and floats that do
   /// not fit, give null.
   private func castToInteger(_ type: ElementType) throws -> Cell {

@@ -100,6 +100,7 @@ extension Indexing {
   static func writeMatrix(_ matrix: MatrixObject, _ index: borrowing Cell, _ value: borrowing Cell) throws {
     guard let mask = index.matrix else { return try writeMatrix(matrix, .missing, index, value) }
     try checkMask(matrix, mask)
+    try Loss.check(value, for: matrix.values, .matrix)
     try matrix.values.replace(.list(mask.values.trueRows), with: value)
   }
 
@@ -121,6 +122,7 @@ extension Indexing {
       let base = columns[index] * matrix.rows
       for index in 0..<rows.count { positions.append(base + rows[index]) }
     }
+    try Loss.check(value, for: matrix.values, .matrix)
     if let other = value.matrix {
       guard other.values.count == positions.count else {
         throw KernelError.shape(

@@ -106,6 +106,7 @@ extension Indexing {
   ) throws {
     let rows = try ResolvedIndex(row, extent: vector.count)
     try rows.check(extent: vector.count)
+    try Loss.check(value, for: vector)
     // All rows are converted before the first is stored: on an error the vector stays unchanged.
     var written: [Vector] = []
     for index in 0..<rows.count {

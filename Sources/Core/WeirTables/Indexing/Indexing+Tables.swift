@@ -164,6 +164,7 @@ extension Indexing {
     }
     if let index = table.columnIndex(name) {
       let old = table.columns[index]
+      try Loss.check(given, replacing: old, named: table.names[index])
       table.columns[index] = try Table.converting(given, to: old, named: table.names[index]) {
         switch old.storage {
         case .any: return given
@@ -198,6 +199,7 @@ extension Indexing {
       for (place, index) in columns.indexes.enumerated() {
         let copy = snapshot.columns[index].sharingHeader()
         let part = try part(value, of: columns, place, snapshot.names[index], rows)
+        try Loss.check(part, as: copy.type, scale: copy.scale, in: "column `\(snapshot.names[index])`")
         try Table.converting(part.vector ?? Vector.repeating(part, count: 1), to: copy, named: snapshot.names[index]) {
           try copy.replace(rows, with: part)
         }

@@ -10,6 +10,7 @@ extension Indexing {
     case .vector: try writeVector(target.unsafeObject(as: Vector.self), index, value)
     case .pair:
       let elements = target.unsafeObject(as: PairObject.self).elements
+      try Loss.check(value, for: elements, .pair)
       try elements.replace(try ResolvedIndex(index, extent: 2), with: value)
     case .matrix: try writeMatrix(target.unsafeObject(as: MatrixObject.self), index, value)
     case .table: try writeTable(target.unsafeObject(as: Table.self), index, value)
@@ -75,6 +76,7 @@ extension Indexing {
     switch target.heapKind {
     case .table: try writeMember(target.unsafeObject(as: Table.self), name, value)
     case .dictionary:
+      try Loss.check(.void, value, for: target.unsafeObject(as: DictionaryObject.self))
       try target.unsafeObject(as: DictionaryObject.self).set(
         try key(name, of: target.unsafeObject(as: DictionaryObject.self)), kept(value))
     default: throw KernelError(.name, "a \(target.form) has no member `\(name)`")
@@ -108,6 +110,7 @@ extension Indexing {
 
   private static func writeVector(_ vector: Vector, _ index: borrowing Cell, _ value: borrowing Cell) throws {
     if vector.storage == .any || vector.storage == .array { return try writeTuple(vector, index, value) }
+    try Loss.check(value, for: vector)
     if !index.isHeap, index.elementType.category == .integral, !index.isNull {
       return try vector.replace(.position(Int(index.rawInteger)), with: value)
     }
@@ -149,6 +152,7 @@ extension Indexing {
   private static func writeDictionary(
     _ dictionary: DictionaryObject, _ index: borrowing Cell, _ value: borrowing Cell
   ) throws {
+    try Loss.check(index, value, for: dictionary)
     guard let keys = index.vector else {
       try dictionary.set(index, kept(value))
       return

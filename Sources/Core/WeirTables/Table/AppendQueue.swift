@@ -1,4 +1,5 @@
 import Synchronization
+import WeirHost
 
 /// Group commit: rows that several threads append to a table on disk. The thread that gets the table's lock writes all
 /// waiting rows with one sync.
@@ -49,6 +50,8 @@ extension Table {
   /// - Throws: as `append`, and `.io`.
   func appendTogether(_ columns: [Vector], _ queue: AppendQueue) throws -> Int {
     try TableRules.check(.insert, self)
+    // Another task may convert these rows.
+    try Loss.check(columns, for: try shape())
     let request = AppendQueue.Request(columns)
     queue.add(request)
     do { try lock.take(waits: true) } catch {
@@ -84,6 +87,8 @@ extension Table {
   }
 
   private func add(_ columns: [Vector], to next: inout TableSnapshot) throws -> Int {
+    let receiver = LossReceiver.suspend()
+    defer { LossReceiver.ofTask.value = receiver }
     var longer = next
     let added = try addRows(columns, to: &longer)
     try Interruption.check()

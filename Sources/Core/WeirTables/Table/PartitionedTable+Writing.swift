@@ -14,6 +14,9 @@ extension PartitionedTable {
     let places = try scheme.partitions(of: column)
     // One partition needs no rows gathered, and its own write is whole.
     if let first = places.first, first >= 0, places.allSatisfy({ $0 == first }) { return try parts[first].append(rows) }
+    if let first = places.firstIndex(of: -1) {
+      try Loss.ofRows(places.count { $0 < 0 }, partitionedBy: columnName, column, first: first).report()
+    }
     var chosen: [[Int]] = Array(repeating: [], count: parts.count)
     for (row, part) in places.enumerated() where part >= 0 { chosen[part].append(row) }
     let touched = parts.indices.filter { !chosen[$0].isEmpty }

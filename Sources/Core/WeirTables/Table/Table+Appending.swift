@@ -69,7 +69,7 @@ extension Table {
   {
     guard columns.count == snapshot.columns.count else { throw wrongColumnCount(kind) }
     let count = columns.first?.count ?? 0
-    return try columns.indices.map { index in
+    let rows: [Vector] = try columns.indices.map { index in
       guard columns[index].count == count else {
         throw KernelError.shape(
           "column `\(snapshot.names[index])` gets \(columns[index].count) rows where the first gets \(count)")
@@ -93,6 +93,8 @@ extension Table {
           .converted(to: column.type == .symbol ? .string : column.type, scale: column.scale)
       }
     }
+    try Loss.check(columns, for: snapshot)
+    return rows
   }
 
   /// Runs `body`, which writes values into a column.

@@ -145,6 +145,7 @@ extension TableSnapshot {
       guard values[index].type.isLiteral, values[index].storage != .array, columns.indices.contains(index),
         columns[index].type.isTemporal, columns[index].storage != .array
       else { return values[index] }
+      try Loss.check(values[index], for: columns[index], named: names[index])
       return try Table.converting(values[index], to: columns[index], named: names[index]) {
         try values[index].converted(to: columns[index].type, scale: 0)
       }

@@ -40,6 +40,22 @@ package struct Loss: Sendable {
   /// - Throws: `.value` when warnings are errors.
   package func report() throws { try LossReceiver.ofTask.value?.receive(self) }
 
+  /// Rows that belong to no partition.
+  /// - Parameter first: the row of `values` that is discarded first.
+  package static func ofRows(_ count: Int, partitionedBy column: String, _ values: Vector, first: Int) -> Loss {
+    Loss(
+      .lostRows, count: count, target: "the partitioning on `\(column)`", example: example(values.cell(at: first)),
+      hint: "add partitions for these values, or leave the rows out")
+  }
+
+  static func example(_ value: borrowing Cell) -> String {
+    if value.isNull { return "null" }
+    if let text = value.stringValue { return quoted(text) }
+    // Scripts print only six decimal places.
+    if value.elementType == .double { return "\(value.rawDouble)" }
+    return value.elementType == .float ? "\(Float(value.rawDouble))" : value.text
+  }
+
   /// A string as an example: in quotes, and shortened.
   package static func quoted(_ text: String) -> String {
     let start: String = String(text.unicodeScalars.prefix(40))
@@ -51,7 +67,19 @@ package struct Loss: Sendable {
 package final class LossReceiver {
   package static let ofTask: TaskLocal<LossReceiver> = TaskLocal()
 
+  /// Counts a lossy step, and tells whether to describe it. A long loop would otherwise spend its time on messages.
+  let isDue: () -> Bool
   let receive: (Loss) throws -> Void
 
-  package init(_ receive: @escaping (Loss) throws -> Void) { self.receive = receive }
+  package init(isDue: @escaping () -> Bool, receive: @escaping (Loss) throws -> Void) {
+    self.isDue = isDue
+    self.receive = receive
+  }
+
+  /// Stops the reports of the calling task, which is about to write rows that are not those of its statement.
+  /// - Returns: the receiver, which the caller puts back into `ofTask`.
+  package static func suspend() -> LossReceiver? {
+    defer { ofTask.value = nil }
+    return ofTask.value
+  }
 }

@@ -282,7 +282,9 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
         needsConversion = true
       }
     }
-    if needsConversion { rows.columns = try zip(columns, shape.columns).map(StreamEngine.converted) }
+    guard needsConversion else { return rows }
+    rows.columns = try zip(columns, shape.columns).map(StreamEngine.converted)
+    try Loss.check(columns, for: shape)
     return rows
   }
 

@@ -132,6 +132,8 @@ extension SeriesSite {
     }
     if !reading.hasBegun { try segments.findRemoved() }
     replayedHeadBytesMax = max(2 * min(try headBytesMax(), 1 << 40), 8 << 20)
+    let receiver = LossReceiver.suspend()
+    defer { LossReceiver.ofTask.value = receiver }
     isRepeating = true
     defer {
       (isRepeating, network.isReplaying) = (false, false)

@@ -57,7 +57,9 @@ struct BulkInsert {
     let zone = !utcColumns.isEmpty && utcColumns.contains(column.name.lowercased()) ? TimeZone.utc : self.zone
     if column.type.form == .time, !zone.showsOnce(values) { site.site.notifyOnce([zone.ambiguityNotice]) }
     if column.type.form == .text { site.reportImportedStrings(values, for: column) }
-    return try column.fitting(values, SeriesClock(precision: precision, zone: zone))
+    let stored = try column.fitting(values, SeriesClock(precision: precision, zone: zone))
+    try column.checkLosses(values, precision)
+    return stored
   }
 
   /// Rows whose column `tbname` names their child.

@@ -11,7 +11,7 @@ struct ValueReader {
   func value(_ expression: Expression?, for column: SeriesColumn) throws -> Scalar {
     guard let expression else { throw KernelError.arguments("`\(column.name)` gets no value") }
     do {
-      return try column.fitting(
+      return try column.fittingChecked(
         try written(expression, for: column), context.clock, takesNested: context.owner.legacy.acceptsAnyJSONTag)
     } catch { throw ScriptError(error, at: expression.span) }
   }
@@ -29,7 +29,7 @@ struct ValueReader {
     switch value {
     case .integer where form == .text, .real where form == .text || form.isDecimal: return nil
     case .text(let text) where form == .time && text.utf8.count <= 7: return nil
-    default: return try column.fitting(value, context.clock, takesNested: context.owner.legacy.acceptsAnyJSONTag)
+    default: return try column.fittingChecked(value, context.clock, takesNested: context.owner.legacy.acceptsAnyJSONTag)
     }
   }
 

@@ -103,6 +103,7 @@ package final class UnaryCallNode: Node {
       frame.state.pointee.pop(to: slab)
     }
     try frame.session.checkArgumentCount(function, slab, 1)
+    frame.state.pointee.callSpan = span
     if fuses { return try ChainEvaluation.call(function, slab, count: 1, frame, feedsChain) }
     return try function.invoke(Call(slab, count: 1, state: frame.state, function: function))
   }

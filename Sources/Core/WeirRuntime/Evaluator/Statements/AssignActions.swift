@@ -236,10 +236,11 @@ indirect enum AssignmentTarget {
       case .variable(let place): try assign(place, frame, value, operation)
       case .element(let container, let indices, let outer):
         let object = try container.eval(frame)
-        try assign(object, indices, frame, value, operation)
+        try assign(object, indices, frame, value, operation, at: span)
         try AssignmentTarget.writeBack(object, to: outer, frame, at: span)
       case .member(let container, let name, let outer):
         let object = try container.eval(frame)
+        frame.willStore(at: span)
         try assign(object, name, at: container.span, value, operation)
         try AssignmentTarget.writeBack(object, to: outer, frame, at: span)
       }
@@ -295,11 +296,12 @@ indirect enum AssignmentTarget {
 
   private func assign(
     _ object: borrowing Cell, _ indices: [Node?], _ frame: Frame, _ value: borrowing Cell,
-    _ operation: BinaryOperation?
+    _ operation: BinaryOperation?, at span: SourceSpan
   ) throws {
     if indices.count > 2 || object.heapKind == .dictionary && indices.count == 2 {
       let slab = ArgumentSlab(count: indices.count)
       for (place, node) in indices.enumerated() { slab[place] = try node?.eval(frame) ?? .missing }
+      frame.willStore(at: span)
       return try ElementChange.run(on: object) {
         let value =
           try operation.map {
@@ -313,6 +315,7 @@ indirect enum AssignmentTarget {
         throw KernelError.arguments("an assignment to an element needs an index")
       }
       let index = try CodeIndex.resolved(try node.eval(frame), of: object, frame.session)
+      frame.willStore(at: span)
       if operation == nil, try MetacodeChange.assign(to: index, of: object, value, where: .missing, frame.session) {
         return
       }
@@ -328,6 +331,7 @@ indirect enum AssignmentTarget {
     }
     let first = try indices[0]?.eval(frame) ?? .missing
     let second = try indices[1]?.eval(frame) ?? .missing
+    frame.willStore(at: span)
     if operation == nil, try MetacodeChange.assign(to: first, of: object, value, where: second, frame.session) {
       return
     }
@@ -474,6 +478,7 @@ final class VariableElementAction: Action {
 
   @inline(never)
   private func write(_ newValue: borrowing Cell, _ position: borrowing Cell, _ frame: Frame) throws {
+    frame.willStore(at: span)
     let cell = variable.cell(frame)
     if cell.pointee.isMissing {
       throw ScriptError(.name, "the variable `\(variable.name)` has no value here", at: span)

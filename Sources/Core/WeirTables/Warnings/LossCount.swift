@@ -1,0 +1,151 @@
+import WeirHost
+
+/// Counts the values that a conversion to one type does not keep.
+///
+///     var count = LossCount(to: .int, scale: 0, isCast: true)
+///     try count.add(strings, result: integers)
+///     for loss in count.losses(in: nil) { try loss.report() }
+package struct LossCount {
+  private let type: ElementType
+  private let scale: Int
+  private let isCast: Bool
+  private var found: [(kind: Warning, count: Int, values: Vector, row: Int)] = []
+
+  /// The converted copies of a block stay in the cache.
+  private static let blockRows: Int = 4096
+
+  package init(to type: ElementType, scale: Int, isCast: Bool) {
+    self.type = type
+    self.scale = type.isDecimal ? scale : 0
+    self.isCast = isCast
+  }
+
+  package var isEmpty: Bool { found.isEmpty }
+
+  /// - Parameter result: the converted values, if the caller has them.
+  package mutating func add(_ value: borrowing Cell, result: Vector? = nil) throws {
+    if let values = value.vector { return try add(values, result: result) }
+    if value.isScalar {
+      if let kind = try loss(ofScalar: value) { note(kind, try Vector.repeating(value, count: 1), 0) }
+      return
+    }
+    if let values = value.matrix?.values ?? value.pair?.elements ?? value.set?.elements { return try add(values) }
+    if let values = try value.dictionary?.values { try add(values) }
+  }
+
+  /// Whether a scalar, whose cast is not null, is a string that needs no second parse to show that it was read whole.
+  package func keepsPlainly(_ value: borrowing Cell) -> Bool {
+    guard var text = value.stringValue else { return false }
+    return !type.isNumeric || text.withUTF8(LossRule.isPlainNumber)
+  }
+
+  func loss(ofScalar value: borrowing Cell) throws -> Warning? {
+    let own: ElementType = value.elementType
+    return try LossRule(from: own, scale: own.isDecimal ? value.scale : 0, to: type, scale: scale, isCast: isCast)?
+      .loss(of: value, as: type, scale: scale)
+  }
+
+  @inline(never)
+  package mutating func add(_ values: Vector, result: Vector? = nil) throws {
+    if values.storage == .array, let lists = values as? ArrayVector { return try add(lists.values) }
+    if values.storage == .any {
+      for row in 0..<values.count {
+        try Interruption.check(atRow: row)
+        try add(values.cell(at: row))
+      }
+      return
+    }
+    guard let rule = LossRule(from: values.type, scale: values.scale, to: type, scale: scale, isCast: isCast) else {
+      return
+    }
+    guard values.count > 4 else { return try check(values, rule) { _ in true } }
+    for start in stride(from: 0, to: values.count, by: Self.blockRows) {
+      try Interruption.check()
+      let count: Int = min(Self.blockRows, values.count - start)
+      try add(block: values.slice(start, count), result: result?.slice(start, count), rule)
+    }
+  }
+
+  /// Clears most rows in a tight loop, and asks the rule about the others.
+  private mutating func add(block: Vector, result known: Vector?, _ rule: LossRule) throws {
+    switch rule {
+    case .always: try check(block, rule) { _ in true }
+    case .finerText:
+      let (strings, length) = (block as? StringVector, Cell.integer(0, type).text.utf8.count)
+      try check(block, rule) { strings?.bytes(at: $0).count ?? .max > length }
+    case .parsing:
+      let result: Vector = try known ?? block.cast(to: type, scale: scale)
+      let (hasNull, mayBeCut) = (result.hasNull, type.isNumeric)
+      guard hasNull || mayBeCut, let strings = try block.asStrings() else { return }
+      try check(strings, rule) {
+        hasNull && result.isNull(at: $0) || mayBeCut && !LossRule.isPlainNumber(strings.bytes(at: $0))
+      }
+    case .range where type == .float:
+      let numbers: UnsafeMutablePointer<Double> = block.pointer(Double.self)
+      try check(block, rule) { abs(numbers[$0]) > Double(Float.greatestFiniteMagnitude) }
+    case .range:
+      let result: Vector = try known ?? block.cast(to: type, scale: scale)
+      if result.hasNull { try check(block, rule) { result.isNull(at: $0) } }
+    case .roundTrip where block.type.isDecimal: try check(block, rule) { _ in true }
+    case .roundTrip(let kind): try compare(block, try known ?? block.cast(to: type, scale: scale), kind)
+    }
+  }
+
+  @inline(__always)
+  private mutating func check(_ values: Vector, _ rule: LossRule, where isSuspect: (Int) -> Bool) throws {
+    for row in 0..<values.count where isSuspect(row) { try check(values, at: row, rule) }
+  }
+
+  @inline(never)
+  private mutating func check(_ values: Vector, at row: Int, _ rule: LossRule) throws {
+    guard !values.isNull(at: row), let kind = try rule.loss(of: values.cell(at: row), as: type, scale: scale) else {
+      return
+    }
+    note(kind, values, row)
+  }
+
+  /// `LossRule.roundTrip` for a block.
+  private mutating func compare(_ block: Vector, _ result: Vector, _ kind: Warning) throws {
+    let own: ElementType = block.type
+    let given: Vector = try own.isFloating ? block.doubles() : block.longs()
+    let kept: Vector = try own.isFloating ? result.doubles() : result.cast(to: own).longs()
+    defer { withExtendedLifetime((given, kept)) {} }
+    let (before, after) = (given.pointer(UInt64.self), kept.pointer(UInt64.self))
+    for row in 0..<block.count where before[row] != after[row] {
+      if own.isFloating, !LossRule.differ(Double(bitPattern: before[row]), Double(bitPattern: after[row]), own) {
+        continue
+      }
+      note(result.isNull(at: row) ? .lostValue : kind, block, row)
+    }
+  }
+
+  private mutating func note(_ kind: Warning, _ values: Vector, _ row: Int) {
+    for index in found.indices where found[index].kind == kind { return found[index].count += 1 }
+    found.append((kind, 1, values, row))
+  }
+
+  /// - Parameter place: follows the name of the type, as in "column `qty`"; nil for a cast.
+  package func losses(in place: String?) -> [Loss] {
+    let name: String = type.name + (type.isDecimal ? "(\(scale))" : "")
+    return found.map { kind, count, values, row in
+      Loss(
+        kind, count: count, target: place.map { "the \(name) \($0)" } ?? name,
+        example: Loss.example(values.cell(at: row)), hint: hint(kind, isForString: values.type.isLiteral))
+    }
+  }
+
+  private func hint(_ kind: Warning, isForString: Bool) -> String {
+    switch kind {
+    case .cutString: "the rest of such a string is ignored, so clean it first, as with `strReplace`"
+    case .lostFraction: "use a type that keeps all digits, or convert the values with `\(type.name.lowercased())`"
+    case .lostTime: "use a finer type, or convert the values with `\(type.name.lowercased())`"
+    default: isForString ? "the result is null, so clean the strings, or use `nullFill`" : "use a wider type"
+    }
+  }
+}
+
+extension Vector {
+  fileprivate func asStrings() throws -> StringVector? {
+    try (storage == .symbol ? cast(to: .string) : self) as? StringVector
+  }
+}
