@@ -69,7 +69,8 @@ package struct RunSettings: Equatable, Sendable {
     if words[..<place].contains("--check") {
       isPortable = isPortable || words.contains("--portable")
       isStrict = isStrict || words.contains("--strict")
-      words.removeAll { $0 == "--portable" || $0 == "--strict" }
+      failsOnWarnings = failsOnWarnings || words.contains("--warnings-as-errors")
+      words.removeAll { $0 == "--warnings-as-errors" || $0 == "--portable" || $0 == "--strict" }
     }
   }
 

@@ -28,6 +28,8 @@ final class SessionEngine: Engine, @unchecked Sendable {
     client = SessionFactory(catalog: LanguageCatalog.functions, moduleDirectories: settings.moduleDirectories)
       .makeSession(at: Site(on: settings.host, settings: settings.site), output: sink)
     client.scriptArguments = settings.arguments
+    client.unreadOption = settings.arguments.map { String($0.prefix { $0 != "=" }) }
+      .first { $0.hasPrefix("-") && $0 != "-" && $0 != "--" && CommandOption.named($0) != nil }
     trailingOptions = TrailingOptions(settings.arguments)
     nodes = NodeSessions(of: client)
     errorStyle = settings.errorStyle

@@ -66,7 +66,7 @@ extension Call {
       rows.dropFirst(first + 1).contains(where: { !texts.isNull(at: $0) })
     else { return }
     try warn(
-      .datePattern,
+      .lostValue,
       "no string matches the date pattern, so all results are null",
       hint: !session.showsValuesInWarnings
         ? "check the pattern" : "the first string is \"\(texts.text(at: first).prefix(40))\"")

@@ -1,5 +1,6 @@
 import WeirRuntime
 import WeirSyntax
+import WeirTables
 
 /// Finds the variables that an `update` or `delete` is meant to read, but that a column of their name hides.
 ///
@@ -38,6 +39,13 @@ package struct HiddenVariables {
       return nil
     }
     for expression in conditions + settings.map(\.value) { _ = try search.rewrite(expression) }
+  }
+
+  /// A query only gets a warning, where `check` rejects a change.
+  func warn(of conditions: [Expression], in session: SessionContext) throws {
+    do { try check(conditions: conditions, settings: []) } catch let error as ScriptError where error.kind == .name {
+      try session.warn(.hiddenVariable, at: error.span, error.text, hint: "rename the variable")
+    }
   }
 
   private func check(sides: [Expression]) throws {

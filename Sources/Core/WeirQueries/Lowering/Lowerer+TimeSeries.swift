@@ -15,6 +15,7 @@ extension Lowerer {
     }
     guard isTimeSeries(statement, scope), let series = session.timeSeries else { return nil }
     noteDatabases(of: statement)
+    checkMonths(in: statement)
     recorder?.seriesStatements[statement.span] = statement
     return TimeSeriesAction(statement, series, capturedNodes(scope) { $0.visit(statement) })
   }
@@ -29,6 +30,7 @@ extension Lowerer {
     _ query: SelectStatement, _ series: any TimeSeriesStatements, _ scope: Scope, at span: SourceSpan
   ) -> Node {
     recorder?.seriesStatements[span] = query.statement
+    for condition in query.conditions { condition.forEachPart { checkSelfComparison($0, scope) } }
     var tables: [(name: String, node: Node)] = []
     let outer = exchange(&expandsCommonTables, with: query.hints.contains(SelectStatement.commonTableHint))
     defer { expandsCommonTables = outer }
@@ -284,11 +286,19 @@ final class TimeSeriesAction: Action {
 
   override func run(_ frame: Frame) throws -> Completion {
     do {
-      let run = {
+      let run: () throws -> Cell = {
         // Its subqueries must not take the versions of a statement that has called its function.
         try frame.inStatement(if: frame.session.statement != nil) {
           try frame.running(at: self.span) {
-            try self.series.run(self.statement, try self.variables.values(frame), in: frame.session)
+            let values = try self.variables.values(frame)
+            frame.willStore(at: self.span)
+            let outer = frame.session.changesRows
+            defer { frame.session.changesRows = outer }
+            switch self.statement.kind {
+            case .update, .delete: frame.session.changesRows = true
+            default: break
+            }
+            return try self.series.run(self.statement, values, in: frame.session)
           }
         }
       }

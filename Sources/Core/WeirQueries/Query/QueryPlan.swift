@@ -267,6 +267,13 @@ package final class QueryPlans {
     }
     let plan = try QueryPlan(statement, for: source, scope, isPartitioned: isPartitioned, meanings: meanings)
     try changeGuard?.checkNames(plan.columns, scope, session)
+    let lowerer = Lowerer(session: session, module: scope.module)
+    try lowerer.checkMistakes(in: statement, scope, plan.columns)
+    let isVariable = { [scope] (name: String) in lowerer.isVariable(name, scope) }
+    if changeGuard == nil, names.contains(where: { plan.columns.index(of: $0) != nil && isVariable($0) }) {
+      try HiddenVariables(column: { plan.columns.index(of: $0) }, isVariable: isVariable)
+        .warn(of: statement.conditions, in: session)
+    }
     plan.columns.outer = outer
     plan.columns.subqueryResults = subqueryResults
     guard Shortcut.cachedPlans.isOn else { return plan }

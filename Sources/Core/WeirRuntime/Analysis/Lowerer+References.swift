@@ -75,6 +75,8 @@ extension Lowerer {
     default: break
     }
     checkDates(in: expression, scope, late, recorder)
+    if late?.isScriptQuery != false { checkMistakes(in: expression, scope, nil) }
+    if late != nil { checkSelfComparison(expression, scope) }
   }
 
   private func observe(
@@ -174,7 +176,7 @@ extension Lowerer {
         _ = unknownFunction(text, late.scope, at: late.span, isCalled: true)
       }
     }
-    for variable in recorder.shadows where !variable.isRead { warnOfCopy(variable.name, at: variable.span, recorder) }
+    for variable in recorder.shadows where !variable.isRead { warnOfCopy(variable.name, at: variable.span) }
   }
 }
 

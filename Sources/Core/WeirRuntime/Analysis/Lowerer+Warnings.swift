@@ -1,4 +1,5 @@
 import WeirSyntax
+import WeirTables
 
 // Warnings: code that runs without an error and does something else than it seems to.
 extension Lowerer {
@@ -12,8 +13,8 @@ extension Lowerer {
       else { return }
       let (date, number) = first == .date ? (left, right) : (right, left)
       let literal = Self.dateLiteral(meantBy: session.text(of: number.span))
-      recorder.warn(
-        .type, "`\(session.text(of: date.span))` is a date, and is compared with a number", at: number.span,
+      warn(
+        .dateNumber, at: number.span, "`\(session.text(of: date.span))` is a date, and is compared with a number",
         hint: literal.map { "write `\($0)`" } ?? "dates are written like `2024.01.05`")
     }
     switch expression.kind {
@@ -28,8 +29,9 @@ extension Lowerer {
     case .binary(_, _, let day) where day.integerLiteral != nil && expression.span.range.count <= 12:
       let text = String(session.text(of: expression.span).filter { $0 != "(" && $0 != ")" })
       guard let literal = Self.dateLiteral(meantBy: text) else { return }
-      recorder.warn(
-        .type, "`\(text)` is arithmetic and gives a number, not a date", at: expression.span, hint: "write `\(literal)`"
+      warn(
+        .dateNumber, at: expression.span, "`\(text)` is arithmetic and gives a number, not a date",
+        hint: "write `\(literal)`"
       )
     default: return
     }
@@ -85,12 +87,12 @@ extension Lowerer {
   /// uses the same name.
   func noteShadow(_ target: Expression, _ scope: Scope, _ recorder: SymbolRecorder) {
     guard let name = target.plainName, let own = scope.symbols[name] else { return }
-    if scope.isCaptured(name) { warnOfCopy(name, at: target.span, recorder) } else { recorder.shadows.append(own) }
+    if scope.isCaptured(name) { warnOfCopy(name, at: target.span) } else { recorder.shadows.append(own) }
   }
 
-  func warnOfCopy(_ name: String, at span: SourceSpan, _ recorder: SymbolRecorder) {
-    recorder.warn(
-      .immutable, "this assignment changes only a copy of `\(name)`", at: span, hint: Self.captureHint(name))
+  func warnOfCopy(_ name: String, at span: SourceSpan) {
+    warn(
+      .closureCopy, at: span, "this assignment changes only a copy of `\(name)`", hint: Self.captureHint(name))
   }
 }
 

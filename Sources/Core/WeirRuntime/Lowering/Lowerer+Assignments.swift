@@ -5,6 +5,7 @@ extension Lowerer {
   func lowerAssignment(_ assignment: Assignment, _ scope: Scope, at span: SourceSpan) -> Action {
     let value = lower(assignment.value, scope)
     checkReturn(value, use: ReturnEvidence.medium)
+    note(assignment, scope)
     guard assignment.targets.count == 1 else {
       for target in assignment.targets { checkContainer(target, scope) }
       return DestructureAction(assignment.targets.compactMap { target($0, scope) }, value, span: span)
@@ -78,7 +79,10 @@ extension Lowerer {
       return AssignAction(
         place, lowerBinary(operation, FieldNode(field, name: name, span: nameSpan), value, at: span), span: span)
     }
-    return OperatorNodes.update(operation, place, value, span)
+    let checked = checkedArithmetic(operation).map {
+      CheckedOperandNode($0, variable: lowerName(Name(name), scope, at: nameSpan), operand: value, in: span)
+    }
+    return OperatorNodes.update(operation, place, checked ?? value, span)
       ?? failedAction(.unsupported, "`\(operation.rawValue)=` cannot be run yet", at: span)
   }
 

@@ -8,7 +8,10 @@ extension Lowerer {
       return failed(.depth, "nested too deeply for this thread", at: span, hint: "use variables for the parts")
     }
     if let recorder { observe(expression, scope, nil, recorder) }
-    if recorder == nil { reportHabits(in: expression, scope.columns) }
+    if recorder == nil {
+reportHabits(in: expression, scope.columns)
+checkMistakes(in: expression, scope, scope.columns)
+}
     if isPortable, recorder == nil { refuseOwnForms(in: expression, scope) }
     switch expression.kind {
     case .constant(let constant): return lowerConstant(constant, at: span)
@@ -34,6 +37,11 @@ extension Lowerer {
         let nodes = (lowerOperand(left, scope), lowerOperand(right, scope))
         if operation == .join, left.plainName != nil {
           explain(errorsFrom: known, within: left.span, "`=` gives a variable its value")
+        }
+        if operation == .divide, scope.columns == nil, right.isTotal, left.isTotal {
+          let ratio = KernelOperatorNode(.divide, left: nodes.0, right: nodes.1, span: span)
+          ratio.isRatio = true
+          return ratio
         }
         return lowerBinary(operation, nodes.0, nodes.1, at: span)
       }
@@ -93,6 +101,13 @@ extension Lowerer {
     case .orSign: return LogicalNode(.orSign, left: left, right: right, span: span)
     case .range: return RangeNode(first: left, last: right, span: span)
     default: break
+    }
+    var right = right
+    if let kernel = checkedArithmetic(operation) {
+      guard operation == .add, left is LocalNode || left is GlobalNode else {
+        return KernelOperatorNode(kernel, left: left, right: right, span: span)
+      }
+      right = CheckedOperandNode(kernel, variable: left, operand: right, in: span)
     }
     if let kernel = OperatorFunctions.kernel(operation).map(session.configured) {
       // The specialised comparisons never give null.

@@ -4,6 +4,7 @@ import WeirTables
 extension Lowerer {
   func block(_ statements: [Statement], _ scope: Scope, at span: SourceSpan) -> Action {
     let actions = statements.map { lower($0, scope) }
+    checkResults(of: statements, scope)
     return actions.count == 1 ? actions[0] : BlockAction(actions, span: span)
   }
 
@@ -66,6 +67,7 @@ extension Lowerer {
         ? ContinueAction(span: span) : failedAction(.syntax, "`continue` stands outside of a loop", at: span)
     case .returnValues(let values): return lowerReturn(values, scope, at: span)
     case .tryCatch(let body, let exception, let handler):
+      if body.count == 1 { noteTrial(at: body[0].span) }
       let bodyAction = block(body, scope, at: span)
       let place = statementVariable(exception, scope)
       return TryAction(body: bodyAction, exception: place, handler: block(handler, scope, at: span), span: span)
@@ -73,6 +75,7 @@ extension Lowerer {
     case .assertion(let label, let condition):
       return AssertAction(label: label.map(labelText), lower(condition, scope), span: span)
     case .timer(let count, let body):
+      noteTrial(at: span)
       let countNode = count.map { lower($0, scope) }
       return TimerAction(count: countNode, body: block(body, scope, at: span), span: span)
     case .share(let share): return lowerShare(share, scope, at: span)

@@ -24,6 +24,7 @@ package final class Scope {
   var tableParameters = TableParameters()
   /// Loops around what is being lowered.
   var loops = 0
+  var assignedValues: [String: AssignedValue] = [:]
   /// Whether several returned scalars stay a tuple, as they do in a function with `@jit`.
   var returnsTuples = false
   /// For the scope of a method: its class.

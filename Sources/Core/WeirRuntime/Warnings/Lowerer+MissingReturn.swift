@@ -88,7 +88,7 @@ extension Lowerer {
   }
 
   /// Whether an expression only computes a value.
-  private func hasNoEffect(_ expression: Expression) -> Bool {
+  func hasNoEffect(_ expression: Expression) -> Bool {
     switch expression.kind {
     case .constant, .constants, .name, .vector, .tuple, .dictionary, .unary, .binary, .comparisons, .conditional,
       .index, .member:

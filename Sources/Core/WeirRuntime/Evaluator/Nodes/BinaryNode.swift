@@ -94,7 +94,7 @@ class BinaryNode: Node {
   private final func apply(
     _ left: consuming Cell, _ right: consuming Cell, _ frame: Frame, _ forChain: Bool
   ) throws -> Cell {
-    try DateComparison.check(operation, left, self.left.node, right, self.right.node, frame)
+    try OperandCheck.check(operation, left, self.left.node, right, self.right.node, at: span, frame)
     do { return try ChainEvaluation.apply(operation, left, right, frame, forChain) } catch { throw placed(error) }
   }
 

@@ -271,6 +271,9 @@ final class ElementNode: PartNode {
     do {
       guard value.heapKind == .function || index.heapKind == .function || index.heapKind == .code else {
         let element = try Indexing.read(value, index)
+        if index.raw.isInteger, value.heapKind == .vector, MissingKey.isNull(element) {
+          try OperandCheck.checkPosition(index.rawInteger, self.index.node, in: value, at: span, frame)
+        }
         if hasConstantIndex || isOperand, value.heapKind == .dictionary, MissingKey.isNull(element) {
           try MissingKey.check(index, in: value, isConstant: hasConstantIndex, isOperand: isOperand, at: span, frame)
         }

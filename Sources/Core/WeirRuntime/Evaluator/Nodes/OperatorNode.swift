@@ -109,6 +109,8 @@ final class LogicalNode: Node {
 
 /// Any other operator of `OperatorKernel` between two operands.
 package final class KernelOperatorNode: Node {
+  /// Whether it divides one total by another.
+  var isRatio = false
   let operation: BinaryOperation
   let left: Node
   let right: Node
@@ -125,7 +127,8 @@ package final class KernelOperatorNode: Node {
   package override func eval(_ frame: Frame) throws -> Cell {
     let leftValue = try left.eval(frame)
     let rightValue = try right.eval(frame)
-    try DateComparison.check(operation, leftValue, left, rightValue, right, frame)
+    try OperandCheck.check(operation, leftValue, left, rightValue, right, at: span, frame)
+    if isRatio { try OperandCheck.checkDivision(leftValue, rightValue, at: span, frame) }
     do { return try ChainEvaluation.apply(operation, leftValue, rightValue, frame, feedsChain) } catch {
       throw placed(error)
     }

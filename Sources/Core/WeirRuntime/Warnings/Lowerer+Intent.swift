@@ -1,0 +1,75 @@
+import WeirSyntax
+import WeirTables
+
+/// What the text shows about the value that a variable was given last.
+struct AssignedValue {
+  let span: SourceSpan
+  /// Whether it is a literal such as `24h`, or a multiple of one.
+  let isHours: Bool
+  /// Whether it is written as numbers.
+  let isNumeric: Bool
+}
+
+// Code that shows that a null, a rounding or an overflow is meant. Its operands get no warning.
+extension Lowerer {
+  private static let ofNulls: [Warning] = [.lostValue, .missingKey, .indexRange]
+
+  func noteIntent(of expression: Expression, _ scope: Scope) {
+    switch expression.kind {
+    case .isNull(let operand, _): expectNull(operand, scope)
+    case .binary(.equal, let left, let right), .binary(.notEqual, let left, let right):
+      if case .constant(.null) = right.kind { expectNull(left, scope) }
+    case .binary(.modulo, let left, _), .binary(.bitAnd, let left, _), .binary(.bitXor, let left, _):
+      // Hash functions and generators of random numbers wrap around.
+      left.forEachPart { if case .binary = $0.kind { session.expect([.overflow], at: $0.span) } }
+    case .caseWhen(let cases):
+      for branch in cases.branches { expectUnused(branch.value) }
+      expectUnused(cases.otherwise)
+    case .call(let callee, let arguments):
+      noteIntent(ofCall: callee.plainName, arguments.first?.value, arguments.dropFirst(), scope)
+    case .methodCall(let target, let method, let arguments):
+      noteIntent(ofCall: method.text, target, arguments[...], scope)
+    default: return
+    }
+  }
+
+  private func noteIntent(ofCall name: String?, _ first: Expression?, _ rest: ArraySlice<Argument>, _ scope: Scope) {
+    switch name {
+    case "isNull", "isValid", "hasNull", "nullFill", "nullFill!", "ifNull", "coalesce", "dropna", "ffill", "bfill":
+      expectNull(first, scope)
+      for argument in rest { expectNull(argument.value, scope) }
+    case "iif": for argument in rest { expectUnused(argument.value) }
+    case "int", "long", "floor":
+      if let first, case .binary(.divide, _, _) = first.kind { session.expect([.integerDivision], at: first.span) }
+    case "args", "run": session.unreadOption = nil
+    default: return
+    }
+  }
+
+  private func expectNull(_ operand: Expression?, _ scope: Scope) {
+    guard let operand, !operand.isNumber else { return }
+    guard let name = operand.plainName else { return session.expect(Self.ofNulls, at: operand.span) }
+    if let span = scope.assignedValues[name]?.span { session.expect(Self.ofNulls, at: span) }
+  }
+
+  /// A branch is computed also for the rows that do not take it.
+  private func expectUnused(_ branch: Expression?) {
+    branch?.forEachPart { part in
+      switch part.kind {
+      case .call, .methodCall, .cast, .index, .binary(.cast, _, _):
+        session.expect([.lostValue, .cutString, .indexRange], at: part.span)
+      default: return
+      }
+    }
+  }
+
+  func note(_ assignment: Assignment, _ scope: Scope) {
+    if let operation = assignment.operation, let target = assignment.targets.first {
+      return checkHours(in: Expression(.binary(operation, target, assignment.value)), scope, nil)
+    }
+    guard let name = assignment.targets.first?.plainName else { return }
+    let value: Expression = assignment.value
+    scope.assignedValues[name] = AssignedValue(
+      span: value.span, isHours: isHours(value, scope), isNumeric: isNumeric(value, scope, nil))
+  }
+}
