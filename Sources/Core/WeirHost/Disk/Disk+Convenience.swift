@@ -165,6 +165,9 @@ package enum FilePath {
     return slash == trimmed.startIndex ? "/" : String(trimmed[..<slash])
   }
 
+  /// The last name: `b` for `a/b`.
+  package static func name(of path: String) -> String { String(path.split(separator: "/").last ?? "") }
+
   /// `name` within `directory`; an absolute `name` is returned unchanged.
   package static func join(_ directory: String, _ name: String) -> String {
     if name.hasPrefix("/") || directory.isEmpty { return name }

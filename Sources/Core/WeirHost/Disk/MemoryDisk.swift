@@ -122,9 +122,15 @@ package final class MemoryDisk: Disk {
     let targetKey = Self.normal(target)
     try run { state throws(HostError) in
       guard let node = state.visible[key] else { throw HostError("rename", path: path, code: ENOENT) }
-      // Directories stay where they are until something in the project moves one.
-      guard case .file = node else { throw HostError("rename", path: path, code: EISDIR) }
-      if case .directory = state.visible[targetKey] { throw HostError("rename", path: path, code: EISDIR) }
+      guard key != targetKey else { return }
+      switch (node, state.visible[targetKey]) {
+      case (.file, .directory): throw HostError("rename", path: path, code: EISDIR)
+      case (.directory, _) where targetKey.hasPrefix(key + "/"): throw HostError("rename", path: path, code: EINVAL)
+      case (.directory, .file): throw HostError("rename", path: path, code: ENOTDIR)
+      case (.directory, .directory) where !state.names(in: targetKey).isEmpty:
+        throw HostError("rename", path: path, code: ENOTEMPTY)
+      default: break
+      }
       try state.requireParent(of: targetKey, "rename", target)
       try state.change("rename", path) { state in state.apply(.move(key, targetKey, node)) }
     }
@@ -159,7 +165,7 @@ package final class MemoryDisk: Disk {
     try run { state throws(HostError) in
       guard state.visible[key] == nil else { throw HostError("make directory", path: path, code: EEXIST) }
       try state.requireParent(of: key, "make directory", path)
-      try state.change("make directory", path) { state in state.apply(.add(key, .directory)) }
+      try state.change("make directory", path) { state in state.apply(.add(key, .directory(DirectoryIdentity()))) }
     }
   }
 

@@ -3,7 +3,7 @@ import CLibrary
 /// The names of a `MemoryDisk` by normalised path: the visible ones, and those that survive a power loss.
 struct MemoryDiskState {
   enum Node {
-    case directory
+    case directory(DirectoryIdentity)
     case file(MemoryContent)
   }
 
@@ -24,23 +24,26 @@ struct MemoryDiskState {
       case .move(let key, let target, let node):
         nodes[key] = nil
         nodes[target] = node
-      }
-    }
-
-    func concerns(_ directory: String) -> Bool {
-      switch self {
-      case .add(let key, _), .remove(let key): FilePath.parent(of: key) == directory
-      case .move(let key, let target, _):
-        FilePath.parent(of: key) == directory || FilePath.parent(of: target) == directory
+        guard case .directory = node else { return }
+        for inner in nodes.keys.filter({ $0.hasPrefix(key + "/") }) {
+          nodes[target + inner.dropFirst(key.count)] = nodes.removeValue(forKey: inner)
+        }
       }
     }
   }
 
-  private(set) var visible: [String: Node] = ["/": .directory]
-  private var durable: [String: Node] = ["/": .directory]
-  /// What leads from `durable` to `visible`.
-  private var unsynced: [NameChange] = []
+  /// The new meaning of a name in a directory, wherever that directory is moved. A nil node removes the name.
+  private struct Link {
+    let directory: DirectoryIdentity
+    let name: String
+    let node: Node?
+  }
 
+  private static let root = DirectoryIdentity()
+  private(set) var visible: [String: Node] = ["/": .directory(root)]
+  private var durable: [DirectoryIdentity: [String: Node]] = [:]
+  /// The atomic changes that lead from `durable` to `visible`.
+  private var unsynced: [[Link]] = []
   /// Locks by normalised path. A power loss releases them.
   var locks: [String: LockHolder] = [:]
 
@@ -74,40 +77,66 @@ struct MemoryDiskState {
   }
 
   mutating func apply(_ change: NameChange) {
+    switch change {
+    case .add(let key, let node): unsynced.append([link(key, to: node)])
+    case .remove(let key): unsynced.append([link(key, to: nil)])
+    case .move(let key, let target, let node): unsynced.append([link(key, to: nil), link(target, to: node)])
+    }
     change.apply(to: &visible)
-    unsynced.append(change)
+  }
+
+  private func identity(of key: String) -> DirectoryIdentity? {
+    if case .directory(let identity) = visible[key] { identity } else { nil }
+  }
+
+  private func link(_ key: String, to node: Node?) -> Link {
+    guard let parent = identity(of: FilePath.parent(of: key)) else { preconditionFailure("\(key) has no directory") }
+    return Link(directory: parent, name: FilePath.name(of: key), node: node)
+  }
+
+  private mutating func makeDurable(_ links: [Link]) {
+    for link in links { durable[link.directory, default: [:]][link.name] = link.node }
   }
 
   mutating func syncNames(in directory: String) {
-    for change in unsynced where change.concerns(directory) { change.apply(to: &durable) }
-    unsynced.removeAll { $0.concerns(directory) }
+    let synced = identity(of: directory)
+    let concerns = { (links: [Link]) in links.contains { $0.directory == synced } }
+    for links in unsynced where concerns(links) { makeDurable(links) }
+    unsynced.removeAll(where: concerns)
   }
 
   mutating func losePower(_ survival: Survival) {
     var survival = survival
-    for change in unsynced where survival.next() { change.apply(to: &durable) }
+    for links in unsynced where survival.next() { makeDurable(links) }
     unsynced = []
-    // A name in a directory that is not there is not there.
-    let left = durable.filter { hasParents($0.key) }
+    let left = durableNodes(in: Self.root, at: "/", below: [])
     durable = [:]
+    visible = ["/": .directory(Self.root)]
     for key in left.keys.sorted() {
-      guard case .file(let file) = left[key] else {
-        durable[key] = .directory
-        continue
+      if case .file(let file) = left[key] {
+        visible[key] = .file(file.afterPowerLoss(&survival))
+      } else {
+        visible[key] = .directory(DirectoryIdentity())
       }
-      durable[key] = .file(file.afterPowerLoss(&survival))
+      makeDurable([link(key, to: visible[key])])
     }
-    visible = durable
     locks = [:]
     faults = DiskFaults()
     isStopped = false
   }
 
-  private func hasParents(_ key: String) -> Bool {
-    guard key != "/" else { return true }
-    let parent = FilePath.parent(of: key)
-    guard case .directory = durable[parent] else { return false }
-    return hasParents(parent)
+  /// The durable nodes that can be reached from a directory, by path.
+  private func durableNodes(
+    in directory: DirectoryIdentity, at path: String, below ancestors: [DirectoryIdentity]
+  ) -> [String: Node] {
+    var nodes: [String: Node] = [:]
+    for (name, node) in durable[directory] ?? [:] where !ancestors.contains(directory) {
+      let key = FilePath.join(path, name)
+      nodes[key] = node
+      guard case .directory(let inner) = node else { continue }
+      nodes.merge(durableNodes(in: inner, at: key, below: ancestors + [directory])) { first, _ in first }
+    }
+    return nodes
   }
 
   // MARK: Questions
@@ -120,10 +149,11 @@ struct MemoryDiskState {
 
   /// The directories whose sync makes the names in `directory` and on the path to it durable, from the root down.
   func unsyncedDirectories(on directory: String) -> [String] {
-    var found = unsynced.contains { $0.concerns(directory) } ? [directory] : []
+    var found = unsynced.joined().contains { $0.directory == identity(of: directory) } ? [directory] : []
     var child = directory
     while child != "/" {
-      let isNew = unsynced.contains { if case .add(let key, _) = $0 { key == child } else { false } }
+      let own = identity(of: child)
+      let isNew = unsynced.joined().contains { if case .directory(let new) = $0.node { new == own } else { false } }
       child = FilePath.parent(of: child)
       if isNew { found.append(child) }
     }
@@ -147,3 +177,9 @@ struct MemoryDiskState {
 
 /// A lock on a file of a `MemoryDisk`.
 final class MemoryLock: FileLock {}
+
+/// The inode of a directory of a `MemoryDisk`, which stays the same through a rename.
+final class DirectoryIdentity: Hashable, Sendable {
+  static func == (left: DirectoryIdentity, right: DirectoryIdentity) -> Bool { left === right }
+  func hash(into hasher: inout Hasher) { hasher.combine(ObjectIdentifier(self)) }
+}

@@ -132,8 +132,7 @@ package struct BackupFolder {
   private func move(_ source: String, into target: String) throws {
     for name in try disk.list(source) {
       let (from, to) = (FilePath.join(source, name), FilePath.join(target, name))
-      // A simulated disk renames only files. On a real one a rename needs no room, so a full disk allows it.
-      if disk is MemoryDisk, try disk.entryKind(of: from) == .directory { try disk.makeDurableDirectories(to) }
+      // A rename needs no room, so a full disk allows it.
       if try disk.entryKind(of: to) == .directory { try move(from, into: to) } else { try disk.rename(from, to: to) }
     }
     try disk.syncDirectory(target)
