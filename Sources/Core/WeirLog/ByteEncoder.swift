@@ -82,6 +82,17 @@ package struct FilePlace: Sendable {
 
   /// The error for a damaged file.
   package func damaged(_ reason: String) -> KernelError {
-    KernelError(.io, "the file '\(path)' is damaged at byte \(offset): \(reason)")
+    .corruption("the file '\(path)' is damaged at byte \(offset): \(reason)")
+  }
+
+  /// The error for a file that has to exist, and does not.
+  package var missing: KernelError { .corruption("the file '\(path)' is missing") }
+}
+
+extension KernelError {
+  package static let recoveryHint = "restore a backup, or rescue the data directory with `weir recover`"
+
+  package static func corruption(_ text: String) -> KernelError {
+    KernelError(.io, text, hint: recoveryHint, cause: .corruption)
   }
 }

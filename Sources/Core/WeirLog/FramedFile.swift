@@ -23,8 +23,18 @@ package enum FramedFile {
     let file = try disk.map(path)
     file.watch()
     try withExtendedLifetime(file) {
-      if kind == .log { try verifyLog(file.bytes, path) } else { try verifyManifest(file.bytes, path) }
+      if kind == .log { _ = try verifyLog(file.bytes, path) } else { try verifyManifest(file.bytes, path) }
     }
+  }
+
+  /// Also checks that a log has its header, and is as long as its mark says.
+  package static func verify(log path: String, upTo mark: LogEndMark?, on disk: any Disk) throws {
+    guard try disk.exists(path) else { throw FilePlace(path).missing }
+    let file = try disk.map(path)
+    file.watch()
+    let end = try withExtendedLifetime(file) { try verifyLog(file.bytes, path) }
+    guard end.offset > 0 else { throw end.damaged("it has no beginning") }
+    try mark?.require(end: end)
   }
 
   private static func verifyManifest(_ bytes: UnsafeRawBufferPointer, _ path: String) throws {
@@ -40,7 +50,8 @@ package enum FramedFile {
     guard decoder.isAtEnd else { throw decoder.next.damaged("something stands behind its end") }
   }
 
-  private static func verifyLog(_ bytes: UnsafeRawBufferPointer, _ path: String) throws {
+  /// - Returns: the end of the last record.
+  private static func verifyLog(_ bytes: UnsafeRawBufferPointer, _ path: String) throws -> FilePlace {
     var reader = LogReader(bytes, path)
     reader.isShared = bytes.dropFirst(LogFragment.headerBytes).starts(with: "weirmap".utf8)
     try reader.requireWholeSectors()
@@ -49,5 +60,6 @@ package enum FramedFile {
       count += 1
       try Interruption.check(atRow: count)
     }
+    return reader.place
   }
 }

@@ -64,6 +64,9 @@ package struct LogEndMark: Sendable, Equatable {
   package func missingFile(_ logPath: String) -> KernelError { loss("the file '\(logPath)' is missing") }
 
   private func loss(_ text: String) -> KernelError {
-    KernelError(.io, text, hint: "restore it from a copy, or remove '\(path)' to go on without the lost records")
+    KernelError(
+      .io, text,
+      hint: "restore it from a copy, run `weir recover`, or remove '\(path)' to go on without the lost records",
+      cause: .corruption)
   }
 }

@@ -30,7 +30,7 @@ package struct ManifestDirectory {
     KernelError(
       .io,
       "the file '\(path(manifestName))' is missing, but data files are beside it: restore it from a copy, or remove "
-        + "the directory '\(directory)'")
+        + "the directory '\(directory)'", hint: "`weir recover` rescues the readable data", cause: .corruption)
   }
 
   /// Begins a drop: from here on the data files do not count.

@@ -57,3 +57,26 @@ package enum ManifestFile {
     }
   }
 }
+
+extension ManifestFile {
+  /// Corrects a file in which exactly one bit of the length, the checksum or the contents is wrong. The difference of
+  /// the two checksums tells its position. Other damage passes for that once in 8,000 times in a file of the largest
+  /// accepted size, 64 KiB, and less often in smaller ones.
+  /// - Returns: false if the file has no such error.
+  package static func correctBit(in path: String, on disk: any Disk) throws -> Bool {
+    guard let size = try disk.status(of: path)?.size, (17...1 << 16).contains(size) else { return false }
+    let bytes = try disk.contents(of: path)
+    var contents = Array(bytes[16...])
+    let stored = bytes.withUnsafeBytes { UInt32(littleEndian: $0.loadUnaligned(fromByteOffset: 12, as: UInt32.self)) }
+    let syndrome = Checksum.of(contents) ^ stored
+    var effect: UInt32 = 1
+    for bit in (0..<contents.count * 8).reversed() {
+      effect = effect >> 1 ^ (effect & 1) * 0x82F6_3B78
+      if effect == syndrome { contents[bit / 8] ^= 1 << UInt8(bit % 8) }
+    }
+    let corrected = Array(bytes[..<8]) + framed(contents, kind: "")
+    guard zip(bytes, corrected).reduce(0, { $0 + ($1.0 ^ $1.1).nonzeroBitCount }) == 1 else { return false }
+    try disk.replace(path, with: corrected)
+    return true
+  }
+}

@@ -75,13 +75,18 @@ package final class SegmentedLog: @unchecked Sendable {
   /// - Throws: `.io` that names the file.
   package static func requireFiles(in directory: String, on disk: any Disk) throws {
     let files = SegmentFiles(directory, disk, 0)
-    let mark = try LogIndex.marks(in: FilePath.join(directory, "index.log"), on: disk).last
+    let mark = try indexMarks(in: directory, on: disk).last
     let numbers = try onDisk { try disk.list(directory) }.compactMap(SegmentFiles.number).sorted()
     if let (before, _) = zip(numbers, numbers.dropFirst()).first(where: { $0 + 1 != $1 }) {
       throw KernelError(.io, "the file '\(files.path(before + 1))' is missing")
     }
     guard let mark, try disk.status(of: files.path(mark.file))?.size ?? 0 <= mark.position.byteOffset else { return }
     throw KernelError(.io, "the file '\(files.path(mark.file))' is missing or cut short: index.log lists more rows")
+  }
+
+  static func indexMarks(in directory: String, on disk: any Disk) throws -> [LogIndex.Mark] {
+    let path = FilePath.join(directory, "index.log")
+    return try onDisk { try disk.exists(path) } ? try LogIndex.marks(in: path, on: disk) : []
   }
 
   private var files: SegmentFiles { SegmentFiles(directory, host.disk, identity) }

@@ -102,6 +102,14 @@ extension Disk {
 
   package func exists(_ path: String) throws(HostError) -> Bool { try status(of: path) != nil }
 
+  /// The paths of the entries of one kind in a directory; none if there is no such directory.
+  package func paths(in directory: String, of kind: FileStatus.Kind) throws -> [String] {
+    guard try status(of: directory)?.kind == .directory else { return [] }
+    do {
+      return try list(directory).map { FilePath.join(directory, $0) }.filter { try status(of: $0)?.kind == kind }
+    } catch let error as HostError where error.isMissingFile { return [] }
+  }
+
   /// Makes a directory and its missing parents; an existing directory is not an error.
   package func makeDirectories(_ path: String) throws(HostError) {
     if let status = try status(of: path) {

@@ -24,10 +24,27 @@ final class LocalFileLock: FileLock {
     return .taken(lock)
   }
 
+  /// Takes a shared lock, and leaves the file unchanged.
+  static func share(_ path: String) throws(HostError) -> LockAttempt {
+    let descriptor = LocalFile.open(path, O_RDONLY)
+    guard descriptor >= 0 else { throw .last("lock", path) }
+    let lock = LocalFileLock(descriptor)
+    guard flock(descriptor, LOCK_SH | LOCK_NB) != 0 else { return .taken(lock) }
+    guard errno == EWOULDBLOCK else { throw .last("lock", path) }
+    return .refused(holder: lock.writtenNumber())
+  }
+
   /// Nil where the holder has not written it yet.
   private func writtenNumber() -> Int? {
     var bytes = [UInt8](repeating: 0, count: 32)
     let count = pread(descriptor, &bytes, bytes.count, 0)
     return count > 0 ? Int(String(decoding: bytes.prefix(count).prefix { $0 != 10 }, as: UTF8.self)) : nil
+  }
+}
+
+extension Disk {
+  /// Keeps others from locking an existing file, without writing to it.
+  package func lockUnchanged(_ path: String) throws(HostError) -> LockAttempt {
+    self is LocalDisk ? try LocalFileLock.share(path) : try lock(path)
   }
 }

@@ -6,6 +6,8 @@
 package enum ErrorCause: Sendable, Equatable {
   /// The input changed during the read, as when another process replaces a file. A retry reads the new input.
   case changedInput
+  /// A stored file is corrupt or missing.
+  case corruption
   /// The disk or the quota has no room for a write.
   case diskFull
   /// A spill file cannot be made, written or read.

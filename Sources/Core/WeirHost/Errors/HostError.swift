@@ -49,6 +49,9 @@ package struct HostError: CausedError, Equatable, CustomStringConvertible {
     self.path == temporary ? HostError(operation, path: path, code: code) : self
   }
 
+  /// Whether the device has failed, as at a bad sector.
+  package var isDeviceFailure: Bool { code == EIO || code == EBADMSG }
+
   package var isMissingFile: Bool { code == ENOENT }
 
   package var cause: ErrorCause? {
