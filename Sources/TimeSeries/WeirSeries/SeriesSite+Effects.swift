@@ -8,6 +8,7 @@ extension SeriesSite {
   /// - Throws: `.io`, `.memory`. Nothing has changed then, unless the error says that the outcome is unknown.
   func commit(_ effects: [SeriesEffect]) throws {
     guard !effects.isEmpty else { return }
+    if hasRefusedDatabases { for effect in effects { try store(changedBy: effect)?.requireReadable() } }
     let record: Int
     do { record = try self.record(effects) } catch let error as KernelError where error.cause == .diskFull {
       guard effects.allSatisfy(\.isDrop), segments.releaseReserve() else { throw error }
@@ -228,7 +229,9 @@ extension SeriesSite {
     case .table(let table):
       try network.announceDrop(of: table, now: now)
       defer { reportLostSources { $0.table === table } }
-      if table.family != nil { try table.store.erase(table.store.sealedTimes(ofTables: [table.ordinal])) }
+      if table.family != nil, table.store.failure == nil {
+        try table.store.erase(table.store.sealedTimes(ofTables: [table.ordinal]))
+      }
       table.database.remove(table)
     case .family(let family):
       for child in family.children { try network.announceDrop(of: child, withFamily: true, now: now) }

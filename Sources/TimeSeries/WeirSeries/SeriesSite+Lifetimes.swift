@@ -178,7 +178,7 @@ extension SeriesSite {
 
   /// - Returns: the time of the next check; nil if no table has a lifetime.
   private func dropExpiredTables(of database: SeriesDatabase) throws -> Int64? {
-    guard database.failure == nil else { return nil }
+    guard !hasRefusedDatabases || database.firstFailure == nil else { return nil }
     let (unit, clock) = (try lifetimeUnit(), lifetimeClock)
     // `drop table` refuses a table to which a stream writes, so that one stays until the stream is dropped.
     func end(of table: SeriesTable) -> Int64? {

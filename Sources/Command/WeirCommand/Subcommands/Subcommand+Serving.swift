@@ -1,4 +1,5 @@
 import Synchronization
+import Weir
 import WeirCluster
 import WeirHost
 import WeirRuntime
@@ -127,7 +128,12 @@ extension CommandLineTool {
     // The default home is opened at its first use, so that servers which store nothing can run side by side.
     if request.settings.home ?? HomeDirectory.named != nil {
       _ = try engine.session.site.databases.home.open()
-      try engine.session.asTask { try SeriesSite.of(engine.session).open() }
+      if !site.isReadOnly { try StoreChecks.completeInventory(of: engine.session.site.databases.home) }
+      do { try engine.session.asTask { try SeriesSite.of(engine.session).open() } } catch
+        where ErrorCause.of(error) == .corruption
+      {
+        streams.report("weir: the time-series databases cannot be used: \(error)")
+      }
       engine.session.site.retention.start(at: engine.session.site)
     }
     if let plan, let nodePorts {

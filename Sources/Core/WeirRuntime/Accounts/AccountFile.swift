@@ -9,6 +9,7 @@ struct AccountFile: Sendable {
   private let databases: DatabaseCatalog
   private var home: DatabaseHome { databases.home }
 
+  static let owner = "the accounts"
   private static let mark: FormatMark = "weiracc2"
   /// The format whose keys lack their number of rounds.
   private static let firstMark: FormatMark = "weiracc1"
@@ -52,7 +53,9 @@ struct AccountFile: Sendable {
     encoder.add(names: tables)
     // The keys let a reader try passwords against them. The draft passes its permissions on to the file.
     _ = try onDisk { try home.disk.open(try home.disk.followingLinks(path) + ".tmp", .ownerOnly) }
+    try home.inventory.noteCreation(of: path)
     try ManifestFile.replace(path, kind: Self.mark, with: encoder.bytes, on: home.disk)
+    home.inventory.add(path, of: Self.owner, as: .presence)
   }
 }
 

@@ -1,6 +1,7 @@
 import Synchronization
 import WeirHost
 import WeirLog
+import WeirStorage
 import WeirSyntax
 import WeirTables
 
@@ -26,8 +27,8 @@ package struct FunctionView: Sendable {
 package final class FunctionViews: Sendable {
   private let directory: String
   private let isReadOnly: Bool
-  /// Views by name; nil until they are first read.
-  private let known = Mutex<[String: FunctionView]?>(nil)
+  /// Views by name, or the errors of their files; nil until they are first read.
+  private let known = Mutex<[String: Result<FunctionView, KernelError>]?>(nil)
 
   init(_ settings: SiteSettings) {
     directory = FilePath.join(FilePath.normalized(settings.home ?? HomeDirectory.path), "functionViews")
@@ -37,31 +38,47 @@ package final class FunctionViews: Sendable {
   /// All views in alphabetical order.
   /// - Throws: `.io` when a file cannot be read.
   package func all(on disk: any Disk) throws -> [FunctionView] {
-    try views(on: disk).values.sorted { $0.name < $1.name }
+    try views(on: disk).sorted { $0.key < $1.key }.map { try $0.value.get() }
   }
 
-  func view(_ name: String, on disk: any Disk) throws -> FunctionView? { try views(on: disk)[name] }
+  func view(_ name: String, on disk: any Disk) throws -> FunctionView? { try views(on: disk)[name]?.get() }
 
-  private func views(on disk: any Disk) throws -> [String: FunctionView] {
+  private func views(on disk: any Disk) throws -> [String: Result<FunctionView, KernelError>] {
     try known.withLock { known in
       if let known { return known }
-      var views: [String: FunctionView] = [:]
-      if try disk.exists(directory) {
-        for file in try disk.list(directory) where file.hasSuffix(FunctionView.fileEnding) {
-          let path = FilePath.join(directory, file)
-          let bytes = try disk.contents(of: path)
-          guard try FunctionView.mark.matches(bytes, in: path),
-            let view = FunctionView(fileText: String(decoding: bytes, as: UTF8.self))
-          else {
-            throw KernelError(.io, "'\(path)' is no function view")
-          }
-          views[view.name] = view
+      var views: [String: Result<FunctionView, KernelError>] = [:]
+      for path in try Self.files(in: directory, on: disk) {
+        do {
+          let view = try Self.read(path, inventory(disk))
+          views[view.name] = .success(view)
+        } catch let error as KernelError where error.cause == .corruption {
+          views[Self.name(ofFile: path)] = .failure(error)
         }
       }
       known = views
       return views
     }
   }
+
+  private func inventory(_ disk: any Disk) -> Inventory { Inventory(of: FilePath.parent(of: directory), on: disk) }
+
+  static func files(in directory: String, on disk: any Disk) throws -> [String] {
+    try disk.paths(in: directory, of: .file).filter { $0.hasSuffix(FunctionView.fileEnding) }
+  }
+
+  static func read(_ path: String, _ inventory: Inventory) throws -> FunctionView {
+    let bytes = try inventory.checkedContents(of: path)
+    guard try FunctionView.mark.matches(bytes, in: path),
+      let view = FunctionView(fileText: String(decoding: bytes, as: UTF8.self))
+    else { throw KernelError.corruption("'\(path)' is no function view") }
+    return view
+  }
+
+  private static func name(ofFile path: String) -> String {
+    FilePath.name(of: path).split(separator: ".").dropLast().joined(separator: "::")
+  }
+
+  static func owner(ofFile path: String) -> String { "the function view \(name(ofFile: path))" }
 
   /// Stores a view; replaces an older one with its name.
   /// - Throws: `.io`; then nothing has changed, unless the error says that the outcome is unknown.
@@ -72,8 +89,11 @@ package final class FunctionViews: Sendable {
       // After an error the files are read again.
       var views = known.take()
       try disk.makeDurableDirectories(directory)
-      try disk.commit(Array(view.fileText.utf8), to: path(of: view.name))
-      views?[view.name] = view
+      let path = path(of: view.name)
+      try inventory(disk).remove(path)
+      try disk.commit(Array(view.fileText.utf8), to: path)
+      inventory(disk).add(path, of: Self.owner(ofFile: path), as: .text)
+      views?[view.name] = .success(view)
       known = views
     }
   }
@@ -83,8 +103,12 @@ package final class FunctionViews: Sendable {
     try requireWritable()
     _ = try views(on: disk)
     try known.withLock { known in
-      guard known?[name] != nil else { throw KernelError(.name, "there is no function view `\(name)`") }
-      try disk.remove(path(of: name))
+      guard try known?[name] != nil || !name.contains("/") && inventory(disk).entry(of: path(of: name)) != nil && !disk.exists(path(of: name)) else {
+        throw KernelError(.name, "there is no function view `\(name)`")
+      }
+      try inventory(disk).remove(path(of: name))
+      guard known?[name] != nil else { return }
+      try disk.removeTree(path(of: name))
       known?[name] = nil
       try disk.syncCommit(in: directory)
     }
@@ -355,7 +379,9 @@ extension SessionContext {
       throw KernelError.noPrivilege("Only administrators and users with VIEW_OWNER execute function \(function)")
     }
     let module = name.split(separator: ":").dropLast().joined(separator: "::")
-    if let view = keptView(name) ?? keptView(module), view.owner != identity.name {
+    // The owner of a damaged view is not known.
+    let (views, disk) = (site.functionViews, site.host.disk)
+    if let view = try views.view(name, on: disk) ?? views.view(module, on: disk), view.owner != identity.name {
       throw KernelError.noPrivilege("The function view \(view.name) is that of another user")
     }
   }

@@ -31,8 +31,8 @@ package enum ExtensionHook: Sendable {
   /// Returns the limits of TDengine that a statement exceeds. With `readsTables`, the task holds the lock of the
   /// time-series tables; otherwise only the text is checked.
   case refusals(@Sendable (Statement, SessionContext, _ readsTables: Bool) -> [ScriptError])
-  /// Returns the check of a copy of a site's home. It is called before the files are copied.
-  case copyCheck(@Sendable (Site) throws -> HomeBackup.Verifier)
+  /// Checks the new copy of a home, before it replaces the earlier one.
+  case copyCheck(@Sendable (HomeCheck) throws -> Void)
   /// The limits of DolphinDB.
   case serverRules(any ServerRules)
 }

@@ -17,7 +17,7 @@ package final class FunctionCatalog: Sendable {
   package let timeSeries: (@Sendable (SessionContext) -> any TimeSeriesStatements)?
   package let wideFeed: (@Sendable (String, SessionContext) throws -> Table?)?
   package let refusals: (@Sendable (Statement, SessionContext, _ readsTables: Bool) -> [ScriptError])?
-  let copyCheck: (@Sendable (Site) throws -> HomeBackup.Verifier)?
+  let copyCheck: (@Sendable (HomeCheck) throws -> Void)?
   let serverRules: (any ServerRules)?
   let files: (@Sendable (String, SessionContext) throws -> Cell)?
   /// Returns the text of `help` for a declaration; nil where the catalog has no texts.

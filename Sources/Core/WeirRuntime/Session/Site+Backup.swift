@@ -18,7 +18,7 @@ extension Site {
     where !FilePath.normalized(folder).hasPrefix(home) && settings.directory != "." {
       settings.notify("weir: '\(folder)' lies outside of the home, so the backup leaves it out")
     }
-    let options = HomeBackup.Options(rereads: rereads, verify: try catalog.copyCheck?(self), check: check)
+    let options = HomeBackup.Options(rereads: rereads, verify: catalog.copyCheck, check: check)
     return try HomeBackup.run(databases.home, to: target, options)
   }
 

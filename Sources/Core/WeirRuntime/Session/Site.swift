@@ -62,7 +62,8 @@ package final class Site: Sendable {
     calendars = TradingCalendars(
       HolidayFiles(
         on: host.disk, home: settings.directory, setting: settings.configuration.values["marketHolidayDir"],
-        isReadOnly: settings.isReadOnly),
+        isReadOnly: settings.isReadOnly,
+        observer: CalendarInventory(disk: host.disk, home: settings.directory, notify: notifyOnce)),
       notifyOfEnd: settings.configuration.hasStrictCalendars ? nil : notifyOnce)
     functionViews = FunctionViews(settings)
     log = ProcessLog(settings.configuration)

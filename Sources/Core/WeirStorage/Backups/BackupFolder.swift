@@ -42,6 +42,9 @@ package struct BackupFolder {
   /// Whether a backup has begun in this folder.
   package func exists() throws -> Bool { try disk.exists(FilePath.join(directory, Self.ownName)) }
 
+  /// Whether the last backup was interrupted while it moved its files.
+  package func hasPendingCommit() throws -> Bool { try disk.exists(own("commit")) }
+
   /// Takes the lock of the folder. A backup whose command was killed gets a moment to stop.
   /// - Throws: `.io` when another process keeps it.
   func lock() throws -> any FileLock {

@@ -29,20 +29,16 @@ package struct BackupRequest: Sendable {
 
   /// Makes a backup in this process if the home is free, and otherwise in the server that has it.
   package static func backUp(
-    _ home: DatabaseHome, to target: String, rereads: Bool, identity: UInt64
+    _ home: DatabaseHome, to target: String, _ options: HomeBackup.Options, identity: UInt64
   ) throws -> HomeBackup.Report {
     try onDisk {
       guard try home.exists(), let holder = try holder(of: FilePath.join(home.directory, "lock"), home) else {
-        return try HomeBackup.run(home, to: target, .init(rereads: rereads))
+        return try HomeBackup.run(home, to: target, options)
       }
       let absolute = target.isEmpty ? "" : FilePath.join(try home.disk.canonical("."), target)
-      return try BackupRequest(home: home, identity: identity, target: absolute, rereads: rereads).send(to: holder)
+      return try BackupRequest(home: home, identity: identity, target: absolute, rereads: options.rereads).send(
+        to: holder, options)
     }
-  }
-
-  /// Whether a home exists, and no process has it.
-  package static func isFree(_ home: DatabaseHome) throws -> Bool {
-    try onDisk { try home.exists() && holder(of: FilePath.join(home.directory, "lock"), home) == nil }
   }
 
   /// The process that holds a lock, 0 when its id is unknown; nil for a free lock.
@@ -51,7 +47,7 @@ package struct BackupRequest: Sendable {
     return holder ?? 0
   }
 
-  private func send(to holder: Int) throws -> HomeBackup.Report {
+  private func send(to holder: Int, _ options: HomeBackup.Options) throws -> HomeBackup.Report {
     let (disk, request, answer) = (home.disk, Self.path(home), Self.path(home, ".answer"))
     let lock = try takeLock()
     defer { withExtendedLifetime(lock) {} }
@@ -69,7 +65,7 @@ package struct BackupRequest: Sendable {
       steps += 1
       if isGone || steps >= Self.patienceSteps, try disk.exists(request) {
         try disk.remove(request)
-        if isGone { return try HomeBackup.run(home, to: target, .init(rereads: rereads)) }
+        if isGone { return try HomeBackup.run(home, to: target, options) }
         throw KernelError(
           .io, "the process \(holder) has the home '\(home.directory)', and takes no requests as `weir serve` does",
           hint: "call backupHome in that process, or end it")

@@ -22,6 +22,8 @@ package final class HomeBackup {
     let verify: Verifier
     /// Called between two steps; its error stops the backup.
     let check: () throws -> Void
+    /// Called before the copy if no session can write to the home.
+    package var prepareFreeHome: () throws -> Void = {}
 
     package init(
       rereads: Bool = false, verify: Verifier? = nil, check: @escaping () throws -> Void = { try Interruption.check() }
@@ -85,6 +87,7 @@ package final class HomeBackup {
       guard try home.exists() else { throw KernelError(.io, "there is no home directory '\(home.directory)'") }
       let lock = try home.excludeOtherWriters()
       let source = try disk.canonical(home.directory)
+      if lock != nil { try options.prepareFreeHome() }
       let folder = BackupFolder(try resolved(target, beside: source, on: disk), on: disk)
       return try withExtendedLifetime((lock, try folder.open(for: source))) {
         do { return try copy(source, to: folder, options) } catch {
@@ -97,14 +100,14 @@ package final class HomeBackup {
   }
 
   /// Makes the target directory.
-  private static func resolved(_ target: String, beside home: String, on disk: any Disk) throws -> String {
+  package static func resolved(_ target: String, beside home: String, on disk: any Disk) throws -> String {
     guard !target.isEmpty else { throw KernelError.value("the folder of a backup needs a name") }
     var existing = target
     while try !disk.exists(existing), FilePath.parent(of: existing) != existing {
       existing = FilePath.parent(of: existing)
     }
     func contains(_ outer: String, _ inner: String) -> Bool { (inner + "/").hasPrefix(FilePath.join(outer, "")) }
-    let overlap = KernelError.value("the backup '\(target)' and the home '\(home)' must not lie within each other")
+    let overlap = KernelError.value("the copy '\(target)' and the home '\(home)' must not lie within each other")
     guard !contains(home, try disk.canonical(existing)) else { throw overlap }
     try disk.makeDurableDirectories(target)
     let path = try disk.canonical(target)
@@ -146,7 +149,7 @@ package final class HomeBackup {
     let failures = found.failures.prefix(3).joined(separator: "; ")
     throw KernelError(
       .io, "the data directory is damaged, so the backup in '\(folder.directory)' is unchanged: \(failures)",
-      hint: "`weir verify` lists all damaged files")
+      hint: "`weir verify` lists all damage, and `weir recover` rescues the rest", cause: .corruption)
   }
 
   /// Whether a path is left out: locks, requests for backups, and the records of a home that is a copy itself.

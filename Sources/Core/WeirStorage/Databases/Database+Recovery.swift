@@ -11,8 +11,15 @@ extension Database {
     let numbers = Set(current.tables.values)
     var known: Set<String> = []
     var directories: Set<String> = []
+    var unreadable: Set<String> = []
     for number in numbers {
-      for partition in try readVersion(of: number).partitions.all {
+      let version: DatabaseTableVersion
+      do { version = try readVersion(of: number) } catch let error as KernelError where error.kind == .io {
+        // The table keeps all its files, and reports the error when it is opened.
+        unreadable.insert(Database.folder(of: number))
+        continue
+      }
+      for partition in version.partitions.all {
         let files = partition.files
         guard !files.isEmpty else { continue }
         for file in files { known.insert(file.path) }
@@ -23,9 +30,10 @@ extension Database {
         }
       }
     }
-    try Sweep(disk: disk, tables: numbers, database: self, usedDirectories: directories) { known.contains($0) }
-      .run(in: path)
-    let pending = current.pending.keys.sorted()
+    try Sweep(disk: disk, tables: numbers, database: self, usedDirectories: directories) {
+      known.contains($0) || !unreadable.isEmpty && unreadable.contains(FilePath.name(of: FilePath.parent(of: $0)))
+    }.run(in: path)
+    let pending = current.pending.keys.filter { !unreadable.contains(Database.folder(of: $0)) }.sorted()
     if !pending.isEmpty { settle(pending) { try readVersion(of: $0) } }
   }
 
@@ -58,6 +66,34 @@ extension Database {
     }
   }
 
+  /// Drops a database that cannot be opened.
+  static func removeFiles(in path: String, on disk: any Disk) throws {
+    let (manifest, dropped) = (FilePath.join(path, manifestName), FilePath.join(path, droppedName))
+    try onDisk { try disk.exists(manifest) ? disk.rename(manifest, to: dropped) : disk.write([], to: dropped) }
+    try disk.syncCommit(in: path)
+    try Sweep(disk: disk, tables: []) { _ in false }.run(in: path)
+    try finishDrop(in: path, on: disk)
+  }
+
+  /// Removes the files of a table that cannot be opened, and that the database no longer names.
+  static func removeFiles(of table: Int, in path: String, on disk: any Disk) throws {
+    func removeFolders(below directory: String) throws {
+      try disk.removeTree(FilePath.join(directory, folder(of: table)))
+      for inner in try disk.paths(in: directory, of: .directory) where !FilePath.name(of: inner).contains(".") {
+        // A local database may share its directory with links and other databases.
+        guard try disk.linkTarget(of: inner) == nil, try disk.paths(in: inner, of: .file).isEmpty else { continue }
+        try removeFolders(below: inner)
+      }
+    }
+    try removeFolders(below: path)
+    try disk.removeTree(manifestPath(of: table, in: path))
+  }
+
+  /// The name of the database in a folder of `dfs`, for one whose manifest cannot tell it.
+  package static func name(ofFolder path: String) -> String {
+    DatabasePlace.scheme + PathWord.decoded(FilePath.name(of: path))
+  }
+
   /// Whether the manifest of a database is there.
   /// - Throws: `.io` when manifests of tables are there without it.
   static func hasManifest(in path: String, on disk: any Disk) throws -> Bool {
@@ -70,8 +106,7 @@ extension Database {
       guard try disk.list(path).contains(where: Sweep.isManifestOfTable) else { return false }
       throw KernelError(
         .io,
-        "the file '\(manifest)' is missing, but tables of the database are there: restore it from a copy, or remove "
-          + "the directory '\(path)'")
+        "the file '\(manifest)' is missing, but tables of the database are there: restore it from a copy", hint: "`weir recover` rescues the tables, and `dropDatabase` removes them", cause: .corruption)
     }
   }
 

@@ -130,9 +130,18 @@ package final class Database: Sendable {
   func enter(_ next: Phase) throws {
     try changing.withLock {
       let names = [Database.manifestName, Database.droppedName].map { FilePath.join(path, $0) }
+      if next == .dropped, lock == nil { try home.inventory.remove(names[0]) }
       try onDisk { try next == .present ? disk.rename(names[1], to: names[0]) : disk.rename(names[0], to: names[1]) }
       phase.withLock { $0 = next }
     }
+  }
+
+  /// Called when the creation of the database is durable.
+  func addToInventory() { changing.withLock { renewInventoryEntry() } }
+
+  private func renewInventoryEntry() {
+    guard lock == nil, phase.withLock({ $0 == .present }) else { return }
+    home.inventory.add(FilePath.join(path, Database.manifestName), of: "the database \(directory)", as: .manifest)
   }
 
   // MARK: Changing
@@ -165,6 +174,7 @@ package final class Database: Sendable {
         throw isUndone ? error : KernelError.unknownOutcome(of: error)
       }
       state.withLock { $0 = next }
+      renewInventoryEntry()
       return result
     }
   }

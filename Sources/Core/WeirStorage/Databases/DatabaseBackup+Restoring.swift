@@ -33,6 +33,13 @@ extension DatabaseBackup {
       self.newName = newName
       self.mode = mode
     }
+
+    fileprivate func replacesAllRows(by list: BackupList) -> Bool {
+      switch mode {
+      case .table, .partitions: list.isWhole && list.copiesByPath.allSatisfy { paths?.contains($0.path) ?? true }
+      case .migration, .append: false
+      }
+    }
   }
 
   package struct RestoreReport {
@@ -49,12 +56,19 @@ extension DatabaseBackup {
     let lists = try tables.map { try required($0.table) }
     var report = RestoreReport()
     func open(
-      _ name: String, _ list: BackupList, in database: Database, _ commit: DatabaseCommit
+      _ request: Restoration, _ list: BackupList, in database: Database, _ commit: DatabaseCommit
     ) throws
       -> DatabaseTable
     {
-      if database.tableNumber(name) != nil { return try databases.table(name, in: database) }
-      let table = try commit.create(name, keepingIdentitiesOf: list.definition)
+      let name = request.newName
+      let damaged = try databases.damagedTable(name, in: database)
+      if damaged == nil, database.tableNumber(name) != nil { return try databases.table(name, in: database) }
+      guard damaged == nil || request.replacesAllRows(by: list) else {
+        throw KernelError(
+          .io, "the table \(name) of \(database.directory) is damaged, and this restore replaces only a part of it",
+          hint: "use `restoreTable` with a backup of the whole table, or call `dropTable` first")
+      }
+      let table = try commit.create(name, keepingIdentitiesOf: list.definition, replacingDamaged: damaged)
       if table.definition.duplicates != list.definition.duplicates {
         report.notices.append(Database.keyNotice(list.definition.sortColumns, of: name))
       }
@@ -64,7 +78,7 @@ extension DatabaseBackup {
       try databases.reserving(tables.map(\.newName), in: database) {
         try databases.commit(in: database) { commit in
           for (request, list) in zip(tables, lists) {
-            let table = try open(request.newName, list, in: database, commit)
+            let table = try open(request, list, in: database, commit)
             try table.check(.insert)
             if case .append = request.mode {} else { try table.check(.delete) }
             commit.write(to: table) { write in
@@ -74,7 +88,12 @@ extension DatabaseBackup {
         }
       }
     }
-    if let database = try databases.existing(target) {
+    let existing: Database?
+    do { existing = try databases.existing(target) } catch let error as KernelError where error.cause == .corruption {
+      // Nothing tells whether the database has tables that the backup lacks.
+      throw error.hinting("call `dropDatabase` before the restore, or rescue the tables with `weir recover`")
+    }
+    if let database = existing {
       try fill(database)
     } else {
       let state = try stateForNewDatabase(lists.first?.origin)
@@ -82,6 +101,8 @@ extension DatabaseBackup {
         target, levels: state.levels.map(\.scheme), sequenceCount: state.sequenceCount, engine: state.engine,
         atomicity: state.atomicity, granularity: state.granularity, fill: fill)
     }
+    let manifest = FilePath.join(try DatabasePlace(target, home: databases.home).path, Database.manifestName)
+    try databases.afterCommit { try databases.home.inventory.noteRestore(of: manifest) }
     return report
   }
 
@@ -180,6 +201,9 @@ private final class TableRestore {
 
   private func isUnchanged(_ old: [ReplacedRows.Part], _ rows: [Vector]) throws -> Bool {
     guard case .partitions(isForced: false, _) = request.mode, hasSamePaths else { return false }
+    do {
+      for part in old { for file in view.partitions[part.partition].files { try file.verify() } }
+    } catch  where ErrorCause.of(error) == .corruption { return false }
     return try liveColumns(old).elementsEqual(rows) { try $0.count == $1.count && $0.storedBytes() == $1.storedBytes() }
   }
 

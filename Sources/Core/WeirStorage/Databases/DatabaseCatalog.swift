@@ -213,6 +213,7 @@ package final class DatabaseCatalog: Sendable {
   /// Makes the files of a database that does not exist until `finish`.
   private func draft(_ place: DatabasePlace, _ first: DatabaseState) throws -> Database {
     try schemas.forget(place.directory)
+    try home.inventory.noteCreation(of: FilePath.join(place.path, Database.manifestName))
     let taken = try take(place)
     try onDisk { try home.disk.makeDirectories(place.path) }
     let manifest = FilePath.join(place.path, Database.droppedName)
@@ -241,6 +242,7 @@ package final class DatabaseCatalog: Sendable {
       throw error
     }
     try home.disk.syncCommit(in: database.path)
+    database.addToInventory()
   }
 
   /// Lets go of a database that does not exist, and returns its tables.
@@ -283,8 +285,13 @@ package final class DatabaseCatalog: Sendable {
         return try home.disk.list(folder).compactMap { name in
           let manifest = FilePath.join(FilePath.join(folder, name), Database.manifestName)
           guard try home.disk.exists(manifest) else { return nil }
+          do {
           let state = try DatabaseState(reading: manifest, on: home.disk)
           return withRetention && state.retention == nil ? nil : state.directory
+          } catch where ErrorCause.of(error) == .corruption {
+            // Opening the database reports the damage.
+            return withRetention ? nil : Database.name(ofFolder: name)
+          }
         }.sorted()
       }
     }
@@ -292,7 +299,7 @@ package final class DatabaseCatalog: Sendable {
 
   /// Drops a database durably, after its writers have finished. Its files are deleted when their last readers end.
   package func drop(_ directory: String, ifExists: Bool = false) throws {
-    var isDone = false
+    var isDone = try dropIfDamaged(directory)
     while !isDone, let database = try ifExists ? existing(directory) : database(directory) {
       try AccessGate.require(.drop, to: database.secured())
       try database.requireWritable()
@@ -304,9 +311,43 @@ package final class DatabaseCatalog: Sendable {
     }
   }
 
+  /// Drops a database whose manifest is corrupt or missing.
+  /// - Returns: false if the usual drop has to follow.
+  private func dropIfDamaged(_ directory: String) throws -> Bool {
+    try lock.withLock {
+      let place = try locate(directory)
+      let manifest = FilePath.join(place.path, Database.manifestName)
+      do {
+        guard try existing(directory) == nil, try home.inventory.entry(of: manifest) != nil else { return false }
+      } catch where ErrorCause.of(error) == .corruption && !home.isReadOnly {
+        // This is the damage that the drop removes.
+      }
+      guard !home.isReadOnly else { return false }
+      let secured = SecuredObject(.partitioned, database: place.directory)
+      try AccessGate.require(.drop, to: secured)
+      try TableTransaction.refuse(changesOf: place.directory)
+      if let open = state.withLock({ $0.databases[place.path] }) {
+        // It may have writers, so it gets its manifest back for the usual drop.
+        try onDisk { try home.disk.makeDirectories(place.path) }
+        try open.change { _ in }
+        return false
+      }
+      // A new database is being made in the place of a lost one.
+      if try onDisk({ try home.disk.exists(FilePath.join(place.path, Database.droppedName)) }) { return false }
+      try withExtendedLifetime(try take(place)) {
+        if !place.isInHome { try schemas.forget(place.directory) }
+        try home.inventory.remove(manifest)
+        if try onDisk({ try home.disk.exists(place.path) }) { try Database.removeFiles(in: place.path, on: home.disk) }
+      }
+      schemas.reload()
+      try afterCommit { try AccessGate.noteRemoval(of: secured) }
+      return true
+    }
+  }
+
   private func drop(_ database: Database, at directory: String) throws {
     try lock.withLock {
-      for name in database.tableNames { _ = try table(name, in: database) }
+      let damaged = try database.tableNames.compactMap { try damagedTable($0, in: database) }
       // Only the databases of the home lose their names in catalogs by themselves.
       if try !locate(directory).isInHome { try schemas.forget(database.directory) }
       try database.enter(.dropped)
@@ -315,6 +356,7 @@ package final class DatabaseCatalog: Sendable {
         for table in tables { table.close() }
         throw error
       }
+      for number in damaged { discard(damaged: number, in: database) }
       removeRemains(of: database, tables)
       try afterCommit { try AccessGate.noteRemoval(of: database.secured()) }
     }
@@ -347,6 +389,21 @@ package final class DatabaseCatalog: Sendable {
       let table = try DatabaseTable(opening: number, in: database)
       state.withLock { $0.tables[key] = table }
       return table
+    }
+  }
+
+  /// Opens a table if it exists.
+  /// - Returns: its number if its manifest is corrupt or missing, and otherwise nil.
+  func damagedTable(_ name: String, in database: Database) throws -> Int? {
+    guard let number = database.tableNumber(name) else { return nil }
+    do { _ = try table(name, in: database) } catch where ErrorCause.of(error) == .corruption { return number }
+    return nil
+  }
+
+  /// Removes the files of a damaged table that the database does not name.
+  func discard(damaged number: Int, in database: Database) {
+    do { try Database.removeFiles(of: number, in: database.path, on: home.disk) } catch {
+      // The files count for nothing. The next opening of the database removes them.
     }
   }
 
@@ -384,10 +441,10 @@ package final class DatabaseCatalog: Sendable {
 
   /// Makes the files of a table that the database does not name yet, and reserves its name.
   func draft(
-    _ name: String, _ definition: TableDefinition, replacing old: DatabaseTable?, in database: Database
+    _ name: String, _ definition: TableDefinition, replacing old: Int?, in database: Database
   ) throws -> DatabaseTable {
     try lock.withLock {
-      guard database.tableNumber(name) == old?.number, !hasDraft(name, in: database) else {
+      guard database.tableNumber(name) == old, !hasDraft(name, in: database) else {
         throw DatabaseCatalog.taken(name, database)
       }
       let number = try database.change { state in
@@ -420,6 +477,11 @@ package final class DatabaseCatalog: Sendable {
     try AccessGate.require(.drop, to: database.secured(table: name))
     try reserving([name], in: database) {
       if ifExists, database.tableNumber(name) == nil { return }
+      if let number = try damagedTable(name, in: database) {
+        try lock.withLock { try database.change { $0.tables[name] = nil } }
+        discard(damaged: number, in: database)
+        return try afterCommit { try AccessGate.noteRemoval(of: database.secured(table: name)) }
+      }
       let table = try table(name, in: database)
       try database.holding(tables: [table]) {
         try lock.withLock {

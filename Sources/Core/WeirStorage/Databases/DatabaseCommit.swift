@@ -15,6 +15,8 @@ package final class DatabaseCommit {
     let name: String
     let table: DatabaseTable
     let replaced: DatabaseTable?
+    /// The number of a table that has the name, and cannot be opened.
+    let damaged: Int?
   }
 
   private typealias Write = (table: DatabaseTable, collect: (inout PartitionWrite) throws -> Void)
@@ -47,7 +49,8 @@ package final class DatabaseCommit {
 
   /// Makes a table as `create` does, whose columns are those of a backup.
   func create(
-    _ name: String, keepingIdentitiesOf definition: TableDefinition, replacing replaced: DatabaseTable? = nil
+    _ name: String, keepingIdentitiesOf definition: TableDefinition, replacing replaced: DatabaseTable? = nil,
+    replacingDamaged damaged: Int? = nil
   ) throws -> DatabaseTable {
     let secured = database.secured(table: name)
     try AccessGate.require(.create, to: secured)
@@ -56,10 +59,10 @@ package final class DatabaseCommit {
     try DatabaseCatalog.requireTableName(name)
     let definition = try database.applyingEngine(to: definition)
     try database.check(definition)
-    let table = try catalog.draft(name, definition, replacing: replaced, in: database)
-    drafts.append(Draft(name: name, table: table, replaced: replaced))
+    let table = try catalog.draft(name, definition, replacing: replaced?.number ?? damaged, in: database)
+    drafts.append(Draft(name: name, table: table, replaced: replaced, damaged: damaged))
     // The owner may fill the table. An owner of a table that never comes to be is replaced at the next creation.
-    if replaced == nil { try AccessGate.noteCreation(of: secured) }
+    if replaced == nil, damaged == nil { try AccessGate.noteCreation(of: secured) }
     return table
   }
 
@@ -110,6 +113,7 @@ package final class DatabaseCommit {
     let steps = { try shared.map { (table: $0.table, step: try $0.table.prepare($0.write.apply(to:))) } }
     try Self.publishing(shared.map(\.table)[...]) { try publish(try steps()) }
     for table in drafts.compactMap(\.replaced) { catalog.discard(table) }
+    for number in drafts.compactMap(\.damaged) { catalog.discard(damaged: number, in: database) }
   }
 
   private func publish(_ steps: [(table: DatabaseTable, step: DatabaseTable.Step)]) throws {
@@ -118,7 +122,7 @@ package final class DatabaseCommit {
     let outcome = Result {
       try database.change { state in
         for draft in drafts {
-          guard state.tables[draft.name] == draft.replaced?.number else {
+          guard state.tables[draft.name] == draft.replaced?.number ?? draft.damaged else {
             throw KernelError(.name, "The table \(draft.name) of \(database.directory) was changed meanwhile.")
           }
           state.tables[draft.name] = draft.table.number

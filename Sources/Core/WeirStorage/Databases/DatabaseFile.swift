@@ -203,8 +203,15 @@ final class DatabaseFile: Sendable {
 
   private func reading<Value>(_ body: (MappedFile) throws -> Value) throws -> Value {
     do { return try body(try onDisk { try disk.map(path) }) } catch let error as KernelError {
-      throw try onDisk { try disk.exists(path) } ? error : error.caused(by: .changedInput)
+      guard try !onDisk({ try disk.exists(path) }) else { throw error }
+      throw error.hinting(KernelError.recoveryHint).caused(by: .changedInput)
     }
+  }
+
+  /// Checks the bytes on the disk, also if the column is in memory.
+  func verify() throws {
+    guard try onDisk({ try disk.exists(path) }) else { throw FilePlace(path).missing }
+    try ColumnFile.verify(path, on: disk, identity: identity)
   }
 
   func byteCount() throws -> Int { try onDisk { try disk.status(of: path)?.size ?? 0 } }

@@ -69,6 +69,7 @@ struct DatabaseTableVersion: Sendable {
   /// - Throws: `.io` for a manifest that is missing or damaged.
   init(of table: Int, _ state: DatabaseState, in directory: String, on disk: any Disk) throws {
     let path = Database.manifestPath(of: table, in: directory)
+    guard try onDisk({ try disk.exists(path) }) else { throw FilePlace(path).missing }
     self = try ManifestFile.read(path, kind: Self.kind, orEarlier: Self.earlierKind, on: disk) { decoder, _ in
       try DatabaseTableVersion(&decoder, of: table, in: directory, on: disk)
     }

@@ -26,6 +26,15 @@ package enum PathWord {
     return String(decoding: name[..<end], as: UTF8.self) + "%" + String(hash(word), radix: 16)
   }
 
+  /// The word of a name. That of a shortened name is not known, so such a name stays as it is.
+  package static func decoded(_ name: String) -> String {
+    let parts = name.split(separator: "%", omittingEmptySubsequences: false)
+    let word = parts.dropFirst().reduce(String(parts[0])) { word, part in
+      word + (UInt8(part.prefix(2), radix: 16).map { String(Unicode.Scalar($0)) } ?? "") + part.dropFirst(2)
+    }
+    return encoded(word) == name ? word : name
+  }
+
   static func hash(_ word: String) -> UInt64 {
     word.utf8.reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x0000_0100_0000_01B3 }
   }

@@ -9,6 +9,7 @@ import WeirTables
 package final class SchemaCatalogs: Sendable {
   private static let kind: FormatMark = "weircat1"
 
+  package static let owner = "the catalogs"
   private let home: DatabaseHome
   /// By catalog the database of each schema; nil before the file is read.
   private let known = Mutex<[String: [String: String]]?>(nil)
@@ -110,6 +111,7 @@ package final class SchemaCatalogs: Sendable {
       throw KernelError(.immutable, "catalogs cannot be changed: the home directory is only read (--read-only)")
     }
     try onDisk { try home.disk.makeDurableDirectories(try home.open()) }
+    try home.inventory.noteCreation(of: path)
     var encoder = ByteEncoder()
     encoder.add(UInt32(catalogs.count))
     for (catalog, schemas) in catalogs.sorted(by: { $0.key < $1.key }) {
@@ -124,6 +126,7 @@ package final class SchemaCatalogs: Sendable {
       reload()
       throw error
     }
+    home.inventory.add(path, of: Self.owner, as: .manifest)
     known.withLock { $0 = catalogs }
   }
 

@@ -53,6 +53,8 @@ package final class SegmentFile: Sendable {
   /// The checksum of the footer, which identifies the file.
   package let checksum: UInt32
 
+  package var columnTypes: [ElementType] { columns.map(\.type) }
+
   /// The memory of the dictionaries.
   package var dictionaryBytes: Int { columns.reduce(0) { $0 + ($1.dictionary?.texts.byteCount ?? 0) } }
 
@@ -265,10 +267,12 @@ package final class SegmentFile: Sendable {
     return isWidened || type == column.type ? result : try result.cast(to: column.type)
   }
 
-  /// Verifies the checksum of every block.
+  /// Verifies the checksum of every block, or of those with some rows.
   /// - Throws: `.io` for a damaged block.
-  package func verify() throws {
-    for column in columns { try forEachBlock(of: column, [0..<rowCount]) { _, _, _ in try Interruption.check() } }
+  package func verify(rows: Range<Int>? = nil) throws {
+    for column in columns {
+      try forEachBlock(of: column, [rows ?? 0..<rowCount]) { _, _, _ in try Interruption.check() }
+    }
   }
 
   /// Calls `body` with each block that has wanted rows, its row count, and those rows counted from its start.

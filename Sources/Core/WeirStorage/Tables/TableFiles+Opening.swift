@@ -30,7 +30,7 @@ extension TableFiles {
   }
 
   /// Refuses to overwrite a table that has lost its manifest. An interrupted `create` leaves only the first log, empty.
-  private static func requireNoRows(_ place: TablePlace, _ disk: any Disk) throws {
+  static func requireNoRows(_ place: TablePlace, _ disk: any Disk) throws {
     let names = try onDisk { try disk.status(of: place.folder)?.kind == .directory ? try disk.list(place.folder) : [] }
     for name in names where TablePlace.isOwn(name) && name.hasSuffix(".log") {
       let log = FilePath.join(place.folder, name)
@@ -133,7 +133,7 @@ extension TableFiles {
   }
 
   /// Nil when there is no mark, or only that of an earlier log.
-  private static func endMark(of manifest: TableManifest, _ place: TablePlace, _ disk: any Disk) throws -> LogEndMark? {
+  static func endMark(of manifest: TableManifest, _ place: TablePlace, _ disk: any Disk) throws -> LogEndMark? {
     let mark = try onDisk { try LogEndMark.read(place.endMark, on: disk) }
     return mark?.fileNumber == Int64(truncatingIfNeeded: manifest.logNumber) ? mark : nil
   }

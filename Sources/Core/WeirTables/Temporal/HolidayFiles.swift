@@ -1,5 +1,12 @@
 import WeirHost
 
+/// Keeps the records by which the loss or corruption of a calendar's file is noticed.
+package protocol HolidayFileObserver: Sendable {
+  func willRead(_ path: String) throws
+  func willChange(_ path: String) throws
+  func didWrite(_ path: String)
+}
+
 /// The users' trading calendars on disk, in the format of DolphinDB: `NAME.csv` with the header `holidayDate` or
 /// `tradingDate`, and one date per line.
 package struct HolidayFiles: Sendable {
@@ -7,9 +14,11 @@ package struct HolidayFiles: Sendable {
   let directory: String
   /// Whether changes stay in memory.
   private let isReadOnly: Bool
+  private let observer: any HolidayFileObserver
 
   /// - Parameter setting: `marketHolidayDir`; a relative path starts at the home.
-  package init(on disk: any Disk, home: String, setting: String?, isReadOnly: Bool) {
+  package init(on disk: any Disk, home: String, setting: String?, isReadOnly: Bool, observer: any HolidayFileObserver) {
+    self.observer = observer
     (self.disk, self.isReadOnly) = (disk, isReadOnly)
     directory = FilePath.join(home, setting.flatMap { $0.isEmpty ? nil : $0 } ?? "marketHoliday")
   }
@@ -30,6 +39,7 @@ package struct HolidayFiles: Sendable {
   /// - Throws: `.value` for a line that is no date.
   func read(_ names: [String]) throws -> TradingCalendar? {
     let path = try path(names)
+    try observer.willRead(path)
     guard try disk.exists(path) else { return nil }
     var (kind, days) = (TradingCalendar.Kind.holidayDate, [Int]())
     let text = try DecodedText.string(try disk.copiedContents(of: path), path: path)
@@ -66,11 +76,15 @@ package struct HolidayFiles: Sendable {
       text += Cell.integer(Int64(day), .date).text + "\n"
     }
     try disk.makeDurableDirectories(directory)
-    try disk.commit(Array(text.utf8), to: try path(names))
+    let path = try path(names)
+    try observer.willChange(path)
+    try disk.commit(Array(text.utf8), to: path)
+    observer.didWrite(path)
   }
 
   func remove(_ names: [String]) throws {
     while !isReadOnly, case let path = try path(names), try disk.exists(path) {
+      try observer.willChange(path)
       try disk.remove(path)
       try disk.syncCommit(in: FilePath.parent(of: path))
     }

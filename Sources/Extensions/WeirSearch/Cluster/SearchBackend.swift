@@ -34,7 +34,7 @@ package struct LocalSearchBackend: SearchBackend {
 
   func definition(of table: String) throws -> SearchTableDefinition? {
     try cluster.requireRunning("havenask")
-    return cluster.state.tables[table].map {
+    return try cluster.state.table(table).map {
       SearchTableDefinition(schemaText: $0.manifest.schemaText, shardCount: $0.shards.count)
     }
   }

@@ -6,7 +6,7 @@ extension SearchCluster {
     try requireRunning(subject == "swift" ? "swift" : "havenask")
     var tables = state.tables.values.sorted { $0.name < $1.name }
     if let name = command.options["table"], subject == "table" || subject == "bs" {
-      guard let table = state.tables[name] else { throw SearchFailure("unknown table \(name.cited)") }
+      guard let table = try state.table(name) else { throw SearchFailure("unknown table \(name.cited)") }
       tables = [table]
     }
     switch subject {

@@ -7,8 +7,12 @@ extension SearchCluster {
   func loadTable(_ name: String, _ paths: SearchPaths) throws -> SearchTable {
     let directory = store.directory(ofTable: name)
     let manifest = try SearchTableManifest.read(in: directory, on: host.disk)
-    guard let topic = try store.topic(name) else { throw SearchFailure("its topic is not below data_root_path") }
+    guard let topic = try store.topic(name) else {
+      try store.requireNoLoss(ofTopic: name)
+      throw SearchFailure("its topic is not below data_root_path")
+    }
     let table = try SearchTable(name, manifest, in: directory, topic: topic, host: host)
+    try store.addToInventory(table: name)
     let isServer = if case .server = owner { true } else { false }
     try table.load(paths, buildsInBackground: isServer)
     return table
@@ -107,6 +111,7 @@ extension SearchCluster {
     let name = command.options["table"] ?? ""
     guard try store.tableNames().contains(name) else { throw SearchFailure("unknown table \(name.cited)") }
     state.tables.removeValue(forKey: name)?.close()
+    state.damagedTables[name] = nil
     updateRoles()
     try store.removeTable(name)
     if command.options["keeptopic"] == nil { try store.removeTopic(name) }

@@ -144,6 +144,7 @@ package final class SearchCluster: @unchecked Sendable {
       }
     }
     state = next
+    report.errors += next.damagedTables.values.sorted().map { "warning: " + $0 }
     report.output.append("\(service) is running")
     let addresses = service == "havenask" ? next.layout.nodes.compactMap(httpAddress) : []
     report.output += addresses.map { "a qrs answers at \($0)" }
@@ -152,7 +153,9 @@ package final class SearchCluster: @unchecked Sendable {
   private func startHavenask(_ next: inout SearchClusterState, _ paths: SearchPaths) throws {
     for name in try store.tableNames() {
       do { next.tables[name] = try loadTable(name, paths) } catch {
-        throw SearchFailure("cannot load the table \(name.cited): \(error); `hape delete table` with -c removes it")
+        let reason = "cannot load the table \(name.cited): \(error); `hape delete table` with -c removes it"
+        guard ErrorCause.of(error) == .corruption else { throw SearchFailure(reason) }
+        next.damagedTables[name] = reason
       }
     }
     next.layout.setRoles(next.tables.values.map(\.shards.count).max() ?? 0, configuration)
@@ -175,6 +178,7 @@ package final class SearchCluster: @unchecked Sendable {
     for replica in ports.keys { ports.removeValue(forKey: replica)?.close() }
     for table in next.tables.values { table.close() }
     next.tables = [:]
+    next.damagedTables = [:]
     next.layout.setRoles(0, configuration)
     try store.closeTopics()
   }

@@ -5,6 +5,8 @@ import WeirTables
 /// A checked folder of settings: `global.conf`, and those parts of `cluster_templates` that change results.
 package struct SearchConfiguration: Sendable {
   package let folder: String
+  /// Weir's home, whose inventory lists the tables below it.
+  let home: String
   /// The folders of tables and of topics on the disk.
   package private(set) var storeRoot = ""
   private(set) var topicRoot = ""
@@ -40,6 +42,7 @@ package struct SearchConfiguration: Sendable {
   /// - Throws: `SearchFailure` with all faults.
   package init(folder: String, _ paths: SearchPaths, isChecked: Bool = true) throws {
     self.folder = folder
+    home = paths.home
     let path = folder + "/global.conf"
     guard try paths.exists(path) else { throw SearchFailure("'\(path)' does not exist; -c names a folder with it") }
     let sections = read(try paths.text(path))

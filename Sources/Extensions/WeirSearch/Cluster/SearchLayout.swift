@@ -151,6 +151,15 @@ struct SearchLayout: Sendable {
 struct SearchClusterState: Sendable {
   var layout = SearchLayout()
   var tables: [String: SearchTable] = [:]
+  /// The errors of the tables that have a corrupt or missing file.
+  var damagedTables: [String: String] = [:]
+
+  /// Nil for an unknown name.
+  /// - Throws: the error of a damaged table.
+  func table(_ name: String) throws -> SearchTable? {
+    if let reason = damagedTables[name] { throw SearchFailure(reason) }
+    return tables[name]
+  }
 
   func runs(_ service: String) -> Bool {
     layout.nodes.contains { $0.kind == (service == "swift" ? .swiftAdmin : .havenaskAdmin) }

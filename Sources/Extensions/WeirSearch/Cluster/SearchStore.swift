@@ -1,5 +1,6 @@
 import WeirHost
 import WeirLog
+import WeirStorage
 
 /// The folders of a cluster on the disk, locked for this process. Used by one command at a time.
 package final class SearchStore {
@@ -7,6 +8,7 @@ package final class SearchStore {
   private let topicRoot: String
   private let disk: any Disk
   private let locks: [any FileLock]
+  private let inventory: Inventory
   private let owners: SearchTopicOwners
   private var openTopics: [String: SearchTopic] = [:]
 
@@ -15,6 +17,7 @@ package final class SearchStore {
 
   init(_ configuration: SearchConfiguration, on disk: any Disk) throws {
     (root, topicRoot, self.disk) = (configuration.storeRoot, configuration.topicRoot, disk)
+    inventory = Inventory(of: configuration.home, on: disk)
     owners = SearchTopicOwners(storeRoot: root, topicRoot: topicRoot, disk: disk)
     locks = try [Self.lockPath(in: root), topicRoot + "/swift.lock"].map { path in
       try disk.makeDurableDirectories(FilePath.parent(of: path))
@@ -138,5 +141,21 @@ package final class SearchStore {
     if try disk.list(topicsDirectory).isEmpty { try disk.removeTree(topicsDirectory) }
   }
 
-  private func remove(_ directory: String) throws { try files(in: directory).remove() }
+  private func remove(_ directory: String) throws {
+    try inventory.remove("\(directory)/\(SearchTopic.manifestName)")
+    try files(in: directory).remove()
+  }
+
+  /// - Throws: `.io` if the inventory lists a topic that the store does not have.
+  func requireNoLoss(ofTopic name: String) throws {
+    let manifest = "\(topicsDirectory)/\(name)/\(SearchTopic.manifestName)"
+    if try inventory.entry(of: manifest) != nil { throw FilePlace(manifest).missing }
+  }
+
+  /// Adds a table and its topic to the inventory of the home.
+  func addToInventory(table name: String) throws {
+    for folder in [directory(ofTable: name), "\(topicsDirectory)/\(name)"] {
+      try inventory.addUnlisted("\(folder)/\(SearchTopic.manifestName)", of: SearchCheck.owner(name), as: .manifest)
+    }
+  }
 }

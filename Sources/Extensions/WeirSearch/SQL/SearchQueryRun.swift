@@ -21,12 +21,12 @@ final class SearchQueryRun {
 
   private func table(_ name: String, for access: TableAccess) throws -> SearchTable {
     try AccessGate.require(access, to: SecuredObject(.search, table: name), for: user)
-    guard let table = state.tables[name] else { throw SearchFailure("unknown table \(name.cited)") }
+    guard let table = try state.table(name) else { throw SearchFailure("unknown table \(name.cited)") }
     return table
   }
 
   func contents(ofTable name: String) throws -> SearchSource.Contents {
-    let owner = SearchSource.owner(ofSummary: name).flatMap { state.tables[$0] }
+    let owner = try SearchSource.owner(ofSummary: name).flatMap(state.table)
     guard owner == nil || owner?.schema.summaryColumns != nil else {
       throw SearchFailure("unknown table \(name.cited): the schema has no SUMMARY index")
     }

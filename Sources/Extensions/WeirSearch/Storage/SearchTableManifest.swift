@@ -37,7 +37,9 @@ struct SearchTableManifest: Sendable {
   }
 
   static func read(in directory: String, on disk: any Disk) throws -> SearchTableManifest {
-    try ManifestFile.read("\(directory)/\(SearchTopic.manifestName)", kind: mark, on: disk) { decoder in
+    let path = "\(directory)/\(SearchTopic.manifestName)"
+    guard try onDisk({ try disk.exists(path) }) else { throw FilePlace(path).missing }
+    return try ManifestFile.read(path, kind: mark, on: disk) { decoder in
       let texts = try (0..<5).map { _ in try decoder.text() }
       let numbers = try (0..<4).map { _ in try decoder.count() }
       guard let state = BuildState(rawValue: texts[3]) else { throw decoder.next.newer("an unknown build state") }

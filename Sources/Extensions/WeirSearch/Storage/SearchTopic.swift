@@ -1,5 +1,6 @@
 import WeirHost
 import WeirLog
+import WeirStorage
 
 /// A log on disk for each partition, and its `LogEndMark`.
 ///
@@ -55,6 +56,7 @@ final class SearchTopic: @unchecked Sendable {
   /// A topic without open logs.
   private static func readManifest(in directory: String, on disk: any Disk) throws -> SearchTopic {
     let path = "\(directory)/\(manifestName)"
+    guard try onDisk({ try disk.exists(path) }) else { throw FilePlace(path).missing }
     let isFirstFormat = try onDisk { try disk.contents(of: path) }.starts(with: mark.bytes)
     return try ManifestFile.read(path, kind: isFirstFormat ? mark : snapshotMark, on: disk) { decoder in
       let partitions = Int(try decoder.number(UInt16.self))
@@ -62,26 +64,48 @@ final class SearchTopic: @unchecked Sendable {
     }
   }
 
-  /// Checks that the manifest and the log of each partition are there, with whole snapshots, and changes nothing.
-  /// - Throws: `.io` that names the missing file.
-  static func requireFiles(in directory: String, on disk: any Disk) throws {
+  /// A topic whose logs are not open; nil for the remains of one that was being made or removed.
+  /// - Throws: `.io` for a manifest that is damaged or lost.
+  static func unopened(in directory: String, on disk: any Disk) throws -> SearchTopic? {
     let files = ManifestDirectory(directory, manifestName: manifestName, on: disk)
     // A crash while a topic is made leaves logs without records.
     let isLost = try files.hasLostManifest { name in
       try name.hasSuffix(".log") && RecordLog.hasRecords("\(directory)/\(name)", on: disk)
     }
     if isLost { throw files.lostManifestError }
-    guard try disk.exists("\(directory)/\(manifestName)") else { return }
-    let topic = try readManifest(in: directory, on: disk)
-    for path in (0..<topic.partitionCount).map(topic.path) where try !disk.exists(path) {
-      throw KernelError(.io, "the file '\(path)' is missing")
+    return try disk.exists("\(directory)/\(manifestName)") ? try readManifest(in: directory, on: disk) : nil
+  }
+
+  /// Checks the log of a partition of an unopened topic, and changes nothing.
+  func verify(_ partition: Int) throws {
+    try FramedFile.verify(log: path(partition), upTo: try LogEndMark.read(markPath(partition), on: disk), on: disk)
+    sizes[partition] = SearchLogSize()
+    try RecordLog.look(path(partition), on: disk, identity: UInt64(partition)) { try count($0, at: $1, in: partition) }
+    try requireWholeSnapshot(partition)
+  }
+
+  /// Replaces the log of a partition of an unopened topic by its readable records.
+  func rewrite(_ partition: Int, _ rescue: HomeRescue) throws {
+    let log = rescue.makeLogRescue()
+    let length = try LogEndMark.read(markPath(partition), on: disk)?.byteCount ?? 0
+    var records: [[UInt8]] = []
+    sizes[partition] = SearchLogSize()
+    snapshots[partition] = nil
+    try log.read(path(partition), length: length) { record, place in
+      guard log.isKeeping else { return }
+      try record.withUnsafeBytes { try count($0, at: place, in: partition) }
+      records.append(record)
     }
-    for partition in 0..<topic.partitionCount {
-      try RecordLog.look(topic.path(partition), on: disk, identity: UInt64(partition)) {
-        try topic.count($0, at: $1, in: partition)
-      }
-      try topic.requireWholeSnapshot(partition)
+    let kept = sizes[partition].messages
+    if let snapshot = snapshots[partition], kept < snapshot.documentCount {
+      records[0] = SearchLogSnapshot(coveredCount: snapshot.coveredCount, documentCount: kept).record
     }
+    try RecordLog.rewrite(path(partition), on: disk, identity: UInt64(partition)) { try records.forEach($0) }
+    try disk.removeTree(markPath(partition))
+    guard !log.gaps.isEmpty || kept < snapshots[partition]?.documentCount ?? 0 else {
+      return rescue.report("its log is written anew, with all documents")
+    }
+    rescue.report("lost all but \(kept) writes: \(log.gaps.isEmpty ? rescue.reason : log.summary)")
   }
 
   static func open(_ directory: String, on disk: any Disk) throws -> SearchTopic {
@@ -92,6 +116,7 @@ final class SearchTopic: @unchecked Sendable {
   }
 
   private func openLog(_ partition: Int) throws -> RecordLog {
+    guard try onDisk({ try disk.exists(path(partition)) }) else { throw FilePlace(path(partition)).missing }
     marks[partition] = try onDisk { try LogEndMark.read(markPath(partition), on: disk) }
     sizes[partition] = SearchLogSize()
     let log = try RecordLog.open(path(partition), on: disk, identity: UInt64(partition), mark: marks[partition]) {

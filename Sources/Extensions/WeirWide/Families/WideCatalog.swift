@@ -34,7 +34,11 @@ package enum WideCatalog {
     },
     Builtin("dropWideTable(instance, tableName)") { call in
       let site = WideSite.of(call.session)
-      try onDisk { try site.store.drop(try site.table(try call.string(1), in: try call.string(0))) }
+      let (instance, name) = (try call.string(0), try call.string(1))
+      try onDisk {
+        guard try !site.store.dropIfDamaged(name, in: instance, fileBytes: site.logFileBytes) else { return }
+        try site.store.drop(try site.table(name, in: instance))
+      }
       return .missing
     },
   ]

@@ -44,7 +44,7 @@ struct ShardFiles: Sendable {
     if let mark, mark.fileNumber > logTimes.last ?? -1 { throw mark.missingFile(path(.log, mark.fileNumber)) }
     if logTimes.isEmpty, snapshotTime == 0 { return }
     guard logTimes.contains(snapshotTime) else {
-      throw KernelError(.io, "the file '\(path(.log, snapshotTime))' is missing, or a snapshot that replaces it")
+      throw KernelError.corruption("the file '\(path(.log, snapshotTime))' is missing, or a snapshot that replaces it")
     }
     let file = try open(.log, lastTime)
     while let bytes = try file.next() { lastTime = try WriteRecord(bytes).time }

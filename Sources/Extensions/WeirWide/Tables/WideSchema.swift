@@ -1,5 +1,6 @@
 import WeirHost
 import WeirLog
+import WeirStorage
 import WeirTables
 
 /// The part of a wide table's definition that never changes.
@@ -85,7 +86,12 @@ struct WideManifest {
     ManifestDirectory(directory, manifestName: name, on: disk)
   }
 
-  func write(in directory: String, on disk: any Disk) throws {
+  static func owner(in directory: String) -> String {
+    "the wide table "
+      + directory.split(separator: "/").suffix(2).map { PathWord.decoded(String($0)) }.joined(separator: ".")
+  }
+
+  func write(in directory: String, of home: DatabaseHome) throws {
     var encoder = ByteEncoder()
     encoder.add(schema.instance)
     encoder.add(schema.name)
@@ -109,7 +115,8 @@ struct WideManifest {
       options.encode(to: &encoder)
     }
     let bytes = ManifestFile.framed(encoder.bytes, kind: isFirstFormat ? "weirwid1" : "weirwid2")
-    try disk.commit(bytes, to: Self.path(in: directory))
+    try home.disk.commit(bytes, to: Self.path(in: directory))
+    home.inventory.add(Self.path(in: directory), of: Self.owner(in: directory), as: .manifest)
   }
 
   /// Nil when there is no table in the directory.

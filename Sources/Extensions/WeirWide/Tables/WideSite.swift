@@ -51,8 +51,8 @@ package final class WideSite: SiteService {
 
   /// The tables that the user may read.
   package func tableNames() throws -> [(instance: String, name: String)] {
-    try onDisk { try store.schemas() }.filter { try AccessGate.permits(.read, to: $0.secured) }.map {
-      ($0.instance, $0.name)
+    try onDisk { try store.names() }.filter {
+      try AccessGate.permits(.read, to: SecuredObject(.wide, database: $0.instance, table: $0.name))
     }
   }
 

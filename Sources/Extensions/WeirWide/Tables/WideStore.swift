@@ -61,10 +61,11 @@ final class WideStore: @unchecked Sendable {
       if let table = try table(schema.name, in: schema.instance, fileBytes: fileBytes) { return (table, false) }
       try AccessGate.require(.create, to: schema.secured)
       let directory = directory(schema.instance, schema.name)
+      try home.inventory.noteCreation(of: WideManifest.path(in: directory))
       // A drop that was cut short may have left files.
       try WideManifest.files(in: directory, on: home.disk).remove()
       try home.disk.makeDurableDirectories(directory)
-      try manifest.write(in: directory, on: home.disk)
+      try manifest.write(in: directory, of: home)
       let table = WideTable(manifest, in: directory, of: home, fileBytes: fileBytes)
       tables[directory] = table
       try AccessGate.noteCreation(of: schema.secured)
@@ -78,14 +79,42 @@ final class WideStore: @unchecked Sendable {
     try lock.withLock { try table.drop() }
   }
 
-  /// The schemas of all tables.
-  /// - Throws: `.io` when a manifest is damaged.
-  func schemas() throws -> [WideSchema] {
-    func entries(_ path: String) throws -> [String] {
-      guard try home.disk.status(of: path)?.kind == .directory else { return [] }
-      return try home.disk.list(path).sorted().map { FilePath.join(path, $0) }
+  /// Drops a table whose manifest is corrupt or missing.
+  /// - Returns: false for any other table.
+  func dropIfDamaged(_ name: String, in instance: String, fileBytes: Int) throws -> Bool {
+    try lock.withLock {
+      let directory = directory(instance, name)
+      let manifest = WideManifest.path(in: directory)
+      do {
+        guard try table(name, in: instance, fileBytes: fileBytes) == nil, try home.inventory.entry(of: manifest) != nil
+        else { return false }
+      } catch  where ErrorCause.of(error) == .corruption {
+        // This is the damage that the drop removes.
+      }
+      try AccessGate.require(.drop, to: SecuredObject(.wide, database: instance, table: name))
+      try Self.requireWritable(home)
+      _ = try home.open()
+      try home.inventory.remove(manifest)
+      try WideManifest.files(in: directory, on: home.disk).remove()
+      return true
     }
-    return try entries(directory()).flatMap(entries).compactMap { try WideManifest.read(in: $0, on: home.disk)?.schema }
+  }
+
+  /// The directories that may hold a table.
+  static func directories(in home: String, on disk: any Disk) throws -> [String] {
+    try disk.paths(in: FilePath.join(home, "wide"), of: .directory).flatMap { try disk.paths(in: $0, of: .directory) }
+  }
+
+  /// The names of all tables. A damaged one is listed by its directory; opening it reports the damage.
+  func names() throws -> [(instance: String, name: String)] {
+    try Self.directories(in: home.directory, on: home.disk).compactMap { path in
+      do { return try WideManifest.read(in: path, on: home.disk).map { ($0.schema.instance, $0.schema.name) } } catch {
+        guard ErrorCause.of(error) == .corruption else { throw error }
+        return (
+          PathWord.decoded(FilePath.name(of: FilePath.parent(of: path))), PathWord.decoded(FilePath.name(of: path))
+        )
+      }
+    }
   }
 
   /// Says that a table is missing, and lists the tables of its instance.

@@ -110,7 +110,7 @@ final class WideTable: @unchecked Sendable {
       // The log is replayed with the present number of versions, so earlier writes must be in a snapshot.
       if next.versionsMax != options.versionsMax { for shard in shards { try writeSnapshot(of: shard, at: site) } }
       if next.versionsMax < options.versionsMax { next.hasLoweredVersions = true }
-      try WideManifest(schema: schema, options: next, changelog: changelog).write(in: directory, on: home.disk)
+      try WideManifest(schema: schema, options: next, changelog: changelog).write(in: directory, of: home)
       adopt(next)
       do { try close() } catch { throw KernelError.unknownOutcome(of: error) }
     }
@@ -281,6 +281,7 @@ final class WideTable: @unchecked Sendable {
         throw KernelError.value("the wide table `\(publishedName)` cannot be dropped while its change log is read")
       }
       let files = WideManifest.files(in: directory, on: home.disk)
+      try home.inventory.remove(WideManifest.path(in: directory))
       try files.markDropped()
       isDropped = true
       for shard in shards { shard.discard() }
@@ -311,7 +312,7 @@ final class WideTable: @unchecked Sendable {
       next.hours = hours
       next.keptFrom =
         changelog.hours == 0 ? next.startTime : changelog.cutoff(at: Self.removalTime(WideSite.of(session)))
-      try WideManifest(schema: schema, options: options, changelog: next).write(in: directory, on: home.disk)
+      try WideManifest(schema: schema, options: options, changelog: next).write(in: directory, of: home)
       changelog = next
       try tidying(at: WideSite.of(session)) {
         if hours == 0 { for shard in shards { try writeSnapshot(of: shard, at: WideSite.of(session)) } }

@@ -2,6 +2,7 @@ import WeirHost
 import WeirLog
 import WeirRaft
 import WeirStorage
+import WeirStreams
 import WeirTables
 
 /// The folder `cluster` of a home, with the disks of a served cluster.
@@ -80,6 +81,7 @@ package struct ClusterHome: Sendable {
       return try onDisk {
         try disk.rename(draft, to: manifest)
         try disk.syncDirectory(directory)
+        try addUnlisted()
       }
     }
     try onDisk { try disk.makeDurableDirectories(directory) }
@@ -104,10 +106,6 @@ package struct ClusterHome: Sendable {
     return try ManifestFile.read(manifest, kind: Self.kind, on: disk) { try Members(from: &$0) }
   }
 
-  private func logFolders(of members: Members) -> [String] {
-    members.nodes.flatMap { node in members.groupIDs.map { logFolder(of: node, group: $0) } }
-  }
-
   /// - Throws: `.io` where there are logs without their manifest.
   private func requireNoOrphans() throws {
     let hasOrphans = try onDisk {
@@ -122,16 +120,41 @@ package struct ClusterHome: Sendable {
       .io, "the file '\(manifest)' is missing", hint: "restore the home from a backup, or choose another --home")
   }
 
-  /// Checks that the manifest and all logs are there.
+  private static let owner = "the cluster"
+
+  /// Adds the manifest to the inventory of the home.
+  /// - Returns: the folders of the nodes.
+  @discardableResult
+  package func addUnlisted() throws -> [String] {
+    try Inventory(of: home, on: disk).addUnlisted(manifest, of: Self.owner, as: .manifest)
+    return try disk.exists(manifest) ? try disk.paths(in: directory, of: .directory) : []
+  }
+
+  /// Checks the manifest, the Raft files and the replicated tables. They have no rescue: a node that forgot a part of
+  /// its log could undo a commit, so only the running cluster rebuilds it.
   /// - Returns: the folders of the nodes, which are checked as homes.
   package func verifyFiles(_ check: HomeCheck) throws -> [String] {
     var members: Members?
-    try check.attempt {
+    let isReadable = try check.attempt(of: Self.owner) {
       members = try readMembers()
       if members == nil { try requireNoOrphans() }
     }
+    if !isReadable { check.cover(directory) }
     guard let members else { return [] }
-    for log in logFolders(of: members) { try check.attempt { try RaftStorage.requireFiles(in: log, on: disk) } }
+    for node in members.nodes {
+      let owner = "the node \(node), which `rebuildDataNode` repairs"
+      for group in members.groupIDs {
+        let log = logFolder(of: node, group: group)
+        check.cover(log)
+        try check.attempt(of: "the Raft group \(group) on \(owner)") { try RaftStorage.verify(in: log, on: disk) }
+        let replicas = FilePath.join(folder(of: node), "persistence/raftGroup\(group)")
+        for table in try disk.paths(in: replicas, of: .directory) {
+          try check.attempt(of: "the replicated table \(FilePath.name(of: table)) on \(owner)") {
+            for part in try disk.paths(in: table, of: .directory) { try StreamCheck.verify(part, on: disk) }
+          }
+        }
+      }
+    }
     return try members.nodes.map(folder).filter { path in try onDisk { try disk.exists(path) } }
   }
 }

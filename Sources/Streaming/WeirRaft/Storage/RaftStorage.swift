@@ -56,6 +56,16 @@ package final class RaftStorage {
     try SegmentedLog.requireFiles(in: folder, on: disk)
   }
 
+  /// Also checks the checksums of the snapshot and the log.
+  package static func verify(in directory: String, on disk: any Disk) throws {
+    try requireFiles(in: directory, on: disk)
+    _ = try readSnapshot(directory, on: disk)
+    let folder = LogLoss.logDirectory(directory, try LogLoss.read(directory, on: disk))
+    for path in try disk.paths(in: folder, of: .file) where FilePath.name(of: path).hasPrefix("data") {
+      try FramedFile.verify(path, as: .log, on: disk)
+    }
+  }
+
   /// Returns when everything is on the disk.
   /// - Throws: `.io`. The server then has to restart. A failed sync is never repeated, because the system may have
   ///   dropped the unwritten bytes.

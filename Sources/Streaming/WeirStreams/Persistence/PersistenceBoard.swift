@@ -1,5 +1,6 @@
 import WeirHost
 import WeirRuntime
+import WeirStorage
 import WeirTables
 
 /// The persisted stream tables of a site.
@@ -7,6 +8,7 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
   // Unchecked: everything that changes is read and written under the monitor.
   private let settings: PersistenceSettings
   private let host: Host
+  private let inventory: Inventory
   private let isReadOnly: Bool
   /// The site as the topics of its tables name it.
   private let publisher: String
@@ -21,6 +23,7 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
     let settings = try PersistenceSettings(site.settings)
     let (host, notify) = (site.host, site.settings.notify)
     (self.settings, self.host, isReadOnly, self.notify) = (settings, host, site.settings.isReadOnly, notify)
+    inventory = Inventory(of: site.settings.directory, on: host.disk)
     publisher = StreamHub.publisher(site)
     workers = (0..<settings.workerCount).map {
       PersistenceWorker(number: $0, on: host, queueRowsMax: settings.queueRowsMax, notify: notify)
@@ -48,8 +51,14 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
     let directory = try directory(of: name)
     try monitor.withLock {
       guard table.sink == nil, tables[name] == nil else { throw PersistenceBoard.isPersisted }
+      let schema = StreamCheck.schema(in: directory)
+      if try inventory.noteCreation(of: schema) {
+        notify("weir: \(name): the rows of earlier runs are missing, with their directory '\(directory)'")
+      }
       let files = try StreamFiles(
         directory, of: name, try table.columnShape(), options, fileBytes: settings.fileBytes, on: host)
+      inventory.add(schema, of: StreamCheck.owner(in: directory), as: .manifest)
+      files.didWiden = { [inventory] in inventory.add(schema, of: StreamCheck.owner(in: directory), as: .manifest) }
       for loss in files.losses { notify("weir: \(name): \(loss)") }
       let offsets = files.offsets
       try TopicOffset.cutAll(
@@ -125,6 +134,7 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
   func clear(_ table: Table) throws {
     guard let persistence = table.sink as? TablePersistence else { return }
     _ = try close(table)
+    try inventory.remove(StreamCheck.schema(in: persistence.files.directory))
     try persistence.files.remove()
   }
 
@@ -146,7 +156,9 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
 
   /// Removes the files of a table that is not open.
   /// - Throws: `.io`, also where another process has it.
-  func removeFiles(of name: String) throws { try StreamFiles.remove(try directory(of: name), of: name, on: host.disk) }
+  func removeFiles(of name: String) throws {
+    try StreamFiles.remove(try directory(of: name), of: name, from: inventory, on: host.disk)
+  }
 
   /// The names of tables on disk that are not open, in alphabetical order.
   func closedTables() throws -> [String] {
@@ -171,7 +183,12 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
     for worker in workers { try worker.settle(until: Deadline(milliseconds: PersistenceBoard.patienceMilliseconds)) }
   }
 
-  func writeQueuedRows() throws { for worker in workers { try worker.writeQueuedRows() } }
+  func writeQueuedRows() throws {
+    for worker in workers { try worker.writeQueuedRows() }
+    for table in monitor.withLock({ tables.sorted { $0.key < $1.key }.map(\.value) }) {
+      try (table.sink as? TablePersistence)?.files.markEnd()
+    }
+  }
 
   /// A statement waits no longer for the rows of earlier ones.
   private static let patienceMilliseconds = 1000

@@ -15,6 +15,8 @@ final class StreamFiles: @unchecked Sendable {
   private let log: SegmentedLog
   /// The columns of the table, without rows.
   private var shape: TableSnapshot
+  /// Called when the schema has been replaced. It is set before the table is shared.
+  var didWiden: () -> Void = {}
 
   /// Rows of one entry of the log, unless a write has so many that their entries would be too many.
   private static let entryRows = 1 << 16
@@ -117,6 +119,7 @@ final class StreamFiles: @unchecked Sendable {
   func widen(to table: TableSnapshot) throws {
     try monitor.withLock {
       try StreamSchema(table).write(to: directory, on: host.disk)
+      didWiden()
       shape = try TableSnapshot(names: table.names, columns: table.columns.map { try $0.emptyLike(capacity: 0) })
     }
   }
@@ -124,6 +127,15 @@ final class StreamFiles: @unchecked Sendable {
   /// Returns when all rows have reached the disk.
   /// - Throws: `.io`
   func sync() throws { try monitor.withLock { try log.sync() } }
+
+  /// Records the end of the rows, so that a backup notices a file that was cut.
+  func markEnd() throws {
+    try monitor.withLock {
+      guard lock != nil else { return }
+      try log.sync()
+      log.markEnd()
+    }
+  }
 
   /// Drops full files that nobody has written to for long.
   /// - Throws: `.io`
@@ -213,8 +225,9 @@ final class StreamFiles: @unchecked Sendable {
 
   /// Removes a table that nobody has open.
   /// - Throws: `.io`
-  static func remove(_ directory: String, of name: String, on disk: any Disk) throws {
+  static func remove(_ directory: String, of name: String, from inventory: Inventory, on disk: any Disk) throws {
     let lock = try lock(directory, name, on: disk)
+    try inventory.remove(StreamCheck.schema(in: directory))
     try withExtendedLifetime(lock) { try removeDirectory(directory, on: disk) }
   }
 

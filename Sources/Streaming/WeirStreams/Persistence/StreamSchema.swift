@@ -48,7 +48,7 @@ struct StreamSchema: Equatable {
     }
   }
 
-  private static func read(_ directory: String, on disk: any Disk) throws -> StreamSchema {
+  static func read(_ directory: String, on disk: any Disk) throws -> StreamSchema {
     try ManifestFile.read(FilePath.join(directory, fileName), kind: kind, on: disk) { decoder in
       var columns: [Column] = []
       for _ in 0..<(try decoder.number(UInt32.self)) {

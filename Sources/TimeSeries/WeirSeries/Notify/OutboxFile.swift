@@ -142,9 +142,12 @@ final class OutboxFile {
     guard try home.disk.exists(directory) else { return }
     for name in try home.disk.list(directory).sorted() where !name.hasSuffix(draftSuffix) {
       let path = FilePath.join(directory, name)
-      try check.attempt {
+      check.cover(path)
+      try check.attempt(of: "the unsent events of a stream") {
         // A server removes the file when its events have left.
         if try home.disk.exists(path), let damage = try read(path, on: home.disk).damage { throw damage }
+      } rescue: { rescue in
+        try rescue.leaveOut(path)
       }
     }
   }

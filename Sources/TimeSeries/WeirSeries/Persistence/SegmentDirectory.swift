@@ -94,7 +94,10 @@ final class SegmentDirectory {
     let path = path(number)
     guard let disk = home?.disk else { throw KernelError(.io, "the segment '\(path)' has no home") }
     guard openFiles.withLock({ $0.count }) < Self.openCountMax else { return { try disk.open(path, .read) } }
-    let file = try onDisk { try disk.open(path, .read) }
+    let file: any OpenFile
+    do { file = try disk.open(path, .read) } catch {
+      throw error.isMissingFile ? FilePlace(path).missing : KernelError(error)
+    }
     openFiles.withLock { $0[number] = file }
     return { file }
   }

@@ -77,7 +77,7 @@ final class SeriesJournal {
     throw KernelError(
       .io,
       "the file '\(FilePath.join(directory, lost))' is missing, but other files of time-series databases are there: "
-        + "restore it from a copy, or remove the directory '\(directory)'")
+        + "restore it from a copy, or remove the directory '\(directory)'", hint: "`weir recover` rescues the other data", cause: .corruption)
   }
 
   private static func readMark(_ directory: String, _ disk: any Disk) throws -> LogEndMark? {
@@ -198,6 +198,37 @@ final class SeriesJournal {
     let end = FilePlace(path, position?.byteOffset ?? 0)
     if reading.imageBytes == nil { throw cutImage(at: end) }
     try require(mark, end: end, of: number, in: directory)
+  }
+
+  /// Passes the intact records of a damaged journal to `replay`.
+  /// - Returns: false if there is no file.
+  static func read(in directory: String, on disk: any Disk, by rescue: LogRescue, _ replay: Replay) throws -> Bool {
+    guard let number = try disk.list(directory).compactMap(number).max() else { return false }
+    var reading = Reading()
+    do { reading = try Reading(directory, number, disk) } catch let refusal {
+      // The mark of a newer release counts only under a right checksum.
+      do { try FramedFile.verify(path(directory, number), as: .log, on: disk) } catch { reading.version = version }
+      if reading.version != version { throw refusal }
+    }
+    let mark = try readMark(directory, disk)
+    let length = mark?.fileNumber == Int64(number) ? mark?.byteCount : nil
+    try rescue.read(path(directory, number), length: length ?? 0) { record, place in
+      try record.withUnsafeBytes { try reading.take($0, at: place, replay) }
+    }
+    if let mark, mark.fileNumber > number {
+      try rescue.noteGap(FilePlace(path(directory, Int(mark.fileNumber))).missing.text)
+    } else if reading.imageBytes == nil, rescue.gaps.isEmpty {
+      try rescue.noteGap("'\(path(directory, number))' is cut short")
+    }
+    return true
+  }
+
+  /// Replaces a damaged journal by an empty one.
+  static func recreate(in directory: String, on disk: any Disk) throws -> SeriesJournal {
+    for name in try disk.list(directory) where number(name) != nil || name == markName {
+      try disk.remove(FilePath.join(directory, name))
+    }
+    return try create(in: directory, on: disk)
   }
 
   private func removeOthers() throws(HostError) {

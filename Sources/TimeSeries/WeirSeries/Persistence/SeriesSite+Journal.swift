@@ -48,7 +48,9 @@ extension SeriesSite {
     // Another process may have made databases since this one looked.
     try openJournal()
     if journal == nil {
+      try home.inventory.noteCreation(of: directory(home), exists: false)
       let new = try SeriesJournal.create(in: directory(home), on: home.disk)
+      home.inventory.add(directory(home), of: SeriesCheck.owner, as: .presence)
       new.statementBytesMin = try headBytesMax()
       journal = new
       segments.makeReserve()

@@ -126,7 +126,7 @@ extension SeriesSite {
     }
   }
 
-  private func replaying(_ home: DatabaseHome, _ body: () throws -> Void) throws {
+  func replaying(_ home: DatabaseHome, _ body: () throws -> Void) throws {
     if attempts == nil {
       attempts = try onDisk { try RecoveryAttempts(in: directory(home), on: home.disk, isReadOnly: !isRead) }
     }
@@ -142,7 +142,7 @@ extension SeriesSite {
     try SeriesSite.whole(body)
   }
 
-  private func replay(_ record: JournalRecord, at place: FilePlace, format: Int) throws {
+  func replay(_ record: JournalRecord, at place: FilePlace, format: Int) throws {
     replayedFormat = format
     if flushes.heads.bytes > replayedHeadBytesMax { try flushDuringReplay() }
     if case .image(let bytes, let start) = record {

@@ -36,7 +36,7 @@ struct SeriesSnapshot {
   init(_ source: SeriesSource, tables: [Int]? = nil, now: Int64? = nil) throws {
     guard let rows = source.store, let database = source.database else { preconditionFailure("only tables are stored") }
     self.tables = tables ?? source.ordinals
-    (store, columns, precision) = (rows.snapshot(of: self.tables), source.findColumns(), source.precision)
+    (store, columns, precision) = (try rows.snapshot(of: self.tables), source.findColumns(), source.precision)
     readPrecision = precision
     if case .table(let table) = source.kind, table.family == nil {
       let tags = try zip(table.tagColumns, table.tags).map { try Vector.of([$1], $0.type.form) }

@@ -20,6 +20,7 @@ extension SeriesSite {
       let parts = try checked()
       // A large insert writes its segments before its effects are recorded.
       for part in parts { try requireInsert(of: part) }
+      for part in parts { try part.store.requireReadable() }
       for part in parts { try part.requireKeys() }
       for part in parts { try requireUnexpired(part) }
       if let part = parts.first(where: { $0.store.isVirtual }) {
@@ -102,7 +103,7 @@ extension SeriesSite {
     _ record: inout SingleRowRecord?
   ) throws -> Bool {
     try requireNoCall()
-    if store.isVirtual || lifetimes.rule == .sinceLastChange { return false }
+    if store.isVirtual || hasRefusedDatabases || lifetimes.rule == .sinceLastChange { return false }
     guard !network.isTarget(store), !hasHome || (journal?.isWritable == true && record != nil) else { return false }
     if database.retention.keepMilliseconds != nil {
       let first = network.firstRegularTime(of: store, in: database, now: now) ?? database.firstTime(now: now)

@@ -113,7 +113,7 @@ extension StatementRun {
 
   func resume(_ control: StreamControl) throws {
     guard let stream = try stream(control.name, ifExists: control.ifExists) else { return }
-    for name in [stream.sourceDatabase, stream.targetDatabase] { try site.database(name)?.requireReadable() }
+    if let failure = site.damage(under: stream) { throw failure }
     if let wait = stream.functionWait { throw KernelError(.name, wait.reason, cause: .unknownName) }
     if !site.isRepeating { stream.release() }
     try site.commit([.stream(stream.number, .resume(ignoresUntreated: control.ignoreUntreated))])

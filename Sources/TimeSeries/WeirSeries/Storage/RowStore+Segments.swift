@@ -106,7 +106,7 @@ extension RowStore {
   }
 
   /// - Parameter tables: ascending, so that neighbours share a decoded block.
-  private func lastSealedTimes(of tables: [Int]) throws -> [Int64] {
+  func lastSealedTimes(of tables: [Int]) throws -> [Int64] {
     var last = [Int64](repeating: .min, count: tables.count)
     for view in segments.reversed() where last.contains(where: { $0 < view.times.upperBound }) {
       let index = try view.segment.index()

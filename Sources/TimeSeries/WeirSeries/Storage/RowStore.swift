@@ -45,6 +45,8 @@ final class RowStore {
   private(set) var version = 0
   /// By the time of their first row.
   var segments: [SegmentView] = []
+  /// Why the table is refused: see `SeriesSite+Damage`.
+  var failure: (any Error)?
   /// By table, the rows of the head that had expired when they were inserted. Queries see these rows
   /// until the head is flushed, so that a script with fixed timestamps finds the rows that it has just written.
   var shownExpiredRows: [Int: ShownKeys] = [:]
@@ -80,6 +82,7 @@ final class RowStore {
     segments = other.segments
     shownExpiredRows = other.shownExpiredRows
     frozenColumns = other.frozenColumns
+    failure = other.failure
   }
 
   /// A store with the columns and tables of another, and no rows.
@@ -88,6 +91,9 @@ final class RowStore {
     columns = try other.columns.map { try StoredType(of: $0).empty() }
     lines = [Line](repeating: Line(), count: other.lines.count)
   }
+
+  /// - Throws: the error for which replay has refused the table.
+  func requireReadable() throws { if let failure { throw failure } }
 
   deinit { meter?.add(-meteredBytes) }
 
@@ -415,7 +421,8 @@ final class RowStore {
   }
 
   /// The present rows of some tables.
-  func snapshot(of tables: [Int]) -> StoreSnapshot {
+  func snapshot(of tables: [Int]) throws -> StoreSnapshot {
+    try requireReadable()
     for table in tables { collect(table) }
     return StoreSnapshot(
       segments: segments, head: columns.map { $0.sharingHeader() }, lines: lines, shownExpiredRows: shownExpiredRows)

@@ -141,6 +141,18 @@ final class SegmentIndex: Sendable {
     return index < runs.count && runs[index].table == table ? runs[index] : nil
   }
 
+  /// Bounds of the times in some whole blocks, which are known without reading them.
+  func times(around rows: Range<Int>) -> [Int64] {
+    runs.filter { $0.rows.overlaps(rows) }.flatMap { run in
+      [
+        run.rows.lowerBound < rows.lowerBound
+          ? blockTimes[rows.lowerBound / SegmentFile.blockRows] : run.times.lowerBound,
+        run.rows.upperBound > rows.upperBound
+          ? blockTimes[rows.upperBound / SegmentFile.blockRows] : run.times.upperBound,
+      ]
+    }
+  }
+
   /// Finds rows by their time. It keeps the last block that it has decoded.
   struct Cursor {
     private let index: SegmentIndex

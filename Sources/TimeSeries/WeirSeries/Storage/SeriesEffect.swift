@@ -32,6 +32,17 @@ enum SeriesEffect {
   /// The clock has reached the wake time of some streams.
   case wake
 
+  /// The table whose rows or definition the effect changes.
+  var table: SeriesPath? {
+    switch self {
+    case .insert(let rows): rows.path
+    case .createChildren(let path, _), .dropTable(let path), .setTags(let path, _), .delete(let path, _),
+      .alter(let path, _), .createTable(let path, _, _, _), .addSegments(let path, _, _), .setOptions(let path, _):
+      path
+    default: nil
+    }
+  }
+
   var setsOptions: Bool { if case .setOptions = self { true } else { false } }
 
   /// Whether the journal of an earlier release has to be converted before it takes the effect.

@@ -99,6 +99,7 @@ extension SeriesSite {
         try TopicMeta.creation(of: table).forEach(add)
       }
     }
+    home.inventory.add(path, of: "the topic \(topic.name)", as: .presence)
     let log = try TopicLog(path, on: home.disk, clock: clock)
     topicLogs.add(log, named: name)
     return log

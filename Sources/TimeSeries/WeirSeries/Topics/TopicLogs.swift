@@ -70,6 +70,9 @@ final class TopicLogs {
   /// Removes the log of a topic that was dropped.
   /// - Parameter journal: has the record of the drop, which goes to the disk first; nil during replay.
   func remove(of topic: SeriesTopic, in home: DatabaseHome, after journal: SeriesJournal?) throws {
+    let path = FilePath.join(Self.directory(in: home), Self.name(of: topic))
+    // The entry of a lost log goes too.
+    if journal != nil, entries[Self.name(of: topic)] == nil { try home.inventory.remove(path) }
     guard let entry = entries.removeValue(forKey: Self.name(of: topic)) else { return }
     if case .success(let log) = entry {
       log.markRemoved()
@@ -77,8 +80,8 @@ final class TopicLogs {
     }
     targets.byStore = [:]
     // After a crash, a draft is removed, and a part of a log would be damage.
-    let path = FilePath.join(Self.directory(in: home), Self.name(of: topic))
     try journal?.sync()
+    try home.inventory.remove(path)
     try onDisk {
       try home.disk.rename(path, to: path + Self.draftSuffix)
       try home.disk.syncDirectory(Self.directory(in: home))
@@ -110,17 +113,20 @@ final class TopicLogs {
     arrivals.withLock { if writeCount == version { arrivals.wait(until: deadline) } }
   }
 
-  /// Checks that each log has its manifest and all its files. `HomeCheck` reads their checksums.
+  /// Checks that each log has its manifest and all its messages.
   static func verify(in home: DatabaseHome, _ check: HomeCheck) throws {
     for name in try names(in: home) where !name.hasSuffix(draftSuffix) {
       let path = FilePath.join(directory(in: home), name)
-      try check.attempt {
+      check.cover(path)
+      let owner = try home.inventory.entry(of: path)?.owner
+      try check.attempt(of: owner ?? "the topic in '\(path)'") {
         guard try home.disk.exists(path) else { return }
         _ = try TopicLog.readManifest(in: path, on: home.disk)
         try TopicLog.requireFiles(in: path, on: home.disk)
-        for file in try home.disk.list(path) where file.hasPrefix("data") {
-          try FramedFile.verify(FilePath.join(path, file), as: .log, on: home.disk)
-        }
+        try SegmentedLog.verify(in: path, on: home.disk)
+      } rescue: { rescue in
+        try home.inventory.remove(path)
+        try rescue.leaveOut(path, consequence: "lost its messages and offsets, and begins again with the stored rows")
       }
     }
   }

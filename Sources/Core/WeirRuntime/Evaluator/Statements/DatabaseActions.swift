@@ -173,7 +173,7 @@ final class DropStoredAction: CatalogAction {
   override func carryOut(_ frame: Frame, _ databases: DatabaseCatalog) throws {
     for (name, table) in names {
       let directory = try name.directory(frame.session)
-      if ifExists, try !databases.exists(directory) { continue }
+      if ifExists, table != nil, try !databases.exists(directory) { continue }
       guard let table else {
         try databases.drop(directory, ifExists: ifExists)
         continue

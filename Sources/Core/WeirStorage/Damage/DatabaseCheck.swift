@@ -1,0 +1,118 @@
+import WeirHost
+import WeirLog
+
+/// Checks and rescues the partitioned database in a directory, if there is one.
+final class DatabaseCheck {
+  private let check: HomeCheck
+  private let path: String
+  private var disk: any Disk { check.disk }
+  private var manifest: String { FilePath.join(path, Database.manifestName) }
+  private var isInHome: Bool { FilePath.parent(of: path) == check.path("dfs") }
+
+  init(_ check: HomeCheck, _ path: String) {
+    self.check = check
+    self.path = path
+  }
+
+  private func state() throws -> DatabaseState? {
+    try Database.hasManifest(in: path, on: disk) ? try DatabaseState(reading: manifest, on: disk) : nil
+  }
+
+  /// Nil for a table that has been dropped meanwhile.
+  private func version(of table: Int) throws -> DatabaseTableVersion? {
+    guard let state = try state(), state.tables.values.contains(table) else { return nil }
+    return try DatabaseTableVersion(of: table, state, in: path, on: disk)
+  }
+
+  func run() throws {
+    var found: DatabaseState?
+    if isInHome { check.cover(path) }
+    try check.attempt(of: "the database \(isInHome ? Database.name(ofFolder: path) : path)") {
+      found = try state()
+    } rescue: { [self] rescue in
+      if try rescue.correct(manifest: manifest) { return found = try state() }
+      try Database.removeFiles(in: path, on: disk)
+      try Inventory(of: check.directory, on: disk).remove(manifest)
+      try rescue.leaveOut(consequence: "lost with all its tables")
+    }
+    guard var state = found else { return }
+    if let rescue = check.rescue { try addUnlistedTables(to: &state, rescue) }
+    for (name, table) in state.tables.sorted(by: { $0.value < $1.value }) {
+      try checkTable(table, named: name, state)
+    }
+  }
+
+  /// A spare copy of the manifest may be older than the newest tables.
+  private func addUnlistedTables(to state: inout DatabaseState, _ rescue: HomeRescue) throws {
+    let highest = try Database.highestTable(in: path, on: disk)
+    guard highest >= state.nextTable else { return }
+    for table in state.nextTable...highest where try disk.exists(Database.manifestPath(of: table, in: path)) {
+      state.tables["recovered_\(table)"] = table
+      rescue.report("its name is lost", of: "the table recovered_\(table) of \(state.directory)")
+    }
+    state.nextTable = highest + 1
+    try state.write(to: manifest, on: disk)
+  }
+
+  private func checkTable(_ table: Int, named name: String, _ database: DatabaseState) throws {
+    let (owner, file) = ("the table \(name) of \(database.directory)", Database.manifestPath(of: table, in: path))
+    var found: DatabaseTableVersion?
+    try check.attempt(of: owner) {
+      found = try version(of: table)
+    } rescue: { [self] rescue in
+      if try rescue.correct(manifest: file) { return found = try version(of: table) }
+      var next = try state()
+      next?.tables[name] = nil
+      next?.pending[table] = nil
+      try next?.write(to: manifest, on: disk)
+      try Database.removeFiles(of: table, in: path, on: disk)
+      try rescue.leaveOut(consequence: "lost with all its partitions")
+    }
+    guard var next = found else { return }
+    var isChanged = false
+    for partition in next.partitions.all {
+      let place = owner + (partition.path.isEmpty ? "" : ", partition /\(partition.path)")
+      var bad = try damagedSegments(of: partition, in: table, owner: place)
+      guard let rescue = check.rescue else { continue }
+      if zip(database.levels, partition.labels).contains(where: { $0.place(of: $1) == nil }) {
+        rescue.begin(place, reason: "the scheme in '\(manifest)' lacks the partition")
+        bad = Array(partition.segments.indices)
+      }
+      guard !bad.isEmpty else { continue }
+      next.partitions[partition.path] = Self.remainder(of: partition, without: bad, rescue)
+      isChanged = true
+    }
+    if isChanged { try next.write(to: file, on: disk) }
+  }
+
+  private func damagedSegments(of partition: DatabasePartition, in table: Int, owner: String) throws -> [Int] {
+    var bad: [Int] = []
+    for (index, segment) in partition.segments.enumerated() {
+      for file in segment.files.values.sorted(by: { $0.path < $1.path }) where !check.checkedFiles.contains(file.path) {
+        try check.attempt(of: owner) {
+          do { try file.verify() } catch {
+            // A writer may have merged the file into another one since.
+            let present = try version(of: table)?.partitions[partition.path]?.files ?? []
+            if present.contains(where: { $0.path == file.path }) { throw error }
+          }
+        } rescue: { _ in
+          bad.append(index)
+        }
+      }
+    }
+    return bad
+  }
+
+  private static func remainder(
+    of partition: DatabasePartition, without bad: [Int], _ rescue: HomeRescue
+  ) -> DatabasePartition? {
+    // A delta names rows by their positions among all earlier segments, so none can follow a gap.
+    let kept = partition.segments.indices.filter { partition.hasDeltas ? $0 < bad[0] : !bad.contains($0) }
+    let rest = DatabasePartition(
+      labels: partition.labels, segments: kept.map { partition.segments[$0] }, version: partition.version + 1)
+    let older = partition.hasDeltas && !kept.isEmpty ? ", and the others may have older values" : ""
+    rescue.report(
+      "lost \(partition.rowCount - rest.rowCount) of \(partition.rowCount) rows\(older), because \(rescue.reason)")
+    return kept.isEmpty ? nil : rest
+  }
+}

@@ -1,0 +1,54 @@
+import WeirHost
+import WeirLog
+
+extension HomeCheck {
+  /// Checks that the objects of an inventory exist. A rescue puts spare copies back, before the stores read them.
+  package func checkInventory(of root: String) throws {
+    let inventory = Inventory(of: root, on: disk)
+    cover(inventory.folder)
+    for listed in try inventory.entries() {
+      try attempt(of: listed.owner) {
+        if let entry = try inventory.entry(at: listed.location) { try check(entry) }
+      } rescue: { [self] rescue in
+        try restore(listed, rescue)
+      }
+    }
+  }
+
+  private func check(_ entry: Inventory.Entry) throws {
+    let advice = "to accept the loss, remove '\(entry.location)'"
+    guard !entry.isOfLoss else {
+      throw KernelError.corruption("'\(entry.path)' was lost, and has been created again (\(advice))")
+    }
+    guard try disk.exists(entry.path) else {
+      let missing = FilePlace(entry.path).missing
+      throw try hasRemains(entry) && entry.kind == .manifest ? missing : .corruption("\(missing.text) (\(advice))")
+    }
+    guard entry.kind != .presence else { return }
+    let bytes = try disk.copiedContents(of: entry.path)
+    if entry.contradicts(bytes) { throw entry.mismatch }
+    guard entry.kind == .manifest else { return }
+    try FramedFile.verify(entry.path, as: .manifest, on: disk)
+    // No checksum covers the mark. Its next version may have the same contents.
+    let isNextVersion = bytes.prefix(7) == entry.spare.prefix(7) && bytes[7] &- 1 == entry.spare.dropFirst(7).first
+    if bytes != entry.spare, !isNextVersion, bytes.dropFirst(8) == entry.spare.dropFirst(8) {
+      throw FilePlace(entry.path).damaged("it is no file of this kind")
+    }
+  }
+
+  private func hasRemains(_ entry: Inventory.Entry) throws -> Bool {
+    let folder = FilePath.parent(of: entry.path)
+    return try disk.exists(folder) && !disk.list(folder).isEmpty
+  }
+
+  private func restore(_ entry: Inventory.Entry, _ rescue: HomeRescue) throws {
+    guard !entry.isOfLoss, entry.kind != .presence, try entry.kind != .manifest || hasRemains(entry) else {
+      try disk.remove(entry.location)
+      if !entry.isOfLoss { rescue.lostPaths.append(entry.path) }
+      return rescue.report("lost with '\(entry.path)'" + (entry.isOfLoss ? ", and created again since" : ""))
+    }
+    try disk.makeDirectories(FilePath.parent(of: entry.path))
+    try disk.replace(entry.path, with: entry.spare)
+    rescue.report("'\(entry.path)' is restored from its spare copy")
+  }
+}

@@ -1,0 +1,49 @@
+import WeirHost
+import WeirLog
+
+extension HomeCheck {
+  /// Checks the MVCC table whose columns and log are in a folder, if there is one.
+  func checkVersionedTable(in folder: String) throws {
+    let place = try TablePlace(FilePath.parent(of: folder), FilePath.name(of: folder))
+    guard try disk.exists(place.symbols) || disk.exists(place.manifest) else { return }
+    let files = try disk.paths(in: folder, of: .file).filter {
+      $0 == place.endMark || TablePlace.isOwn(FilePath.name(of: $0))
+    }
+    guard !files.isEmpty else { return }
+    for path in files + [place.symbols, place.manifest] { cover(path) }
+    try attempt(of: "the MVCC table \(place.name)") {
+      guard try place.isThere(on: disk) else { return try TableFiles.requireNoRows(place, disk) }
+      let manifest = try verifyColumns(of: place)
+      let length = try TableFiles.endMark(of: manifest, place, disk)
+      try FramedFile.verify(log: place.log(manifest.logNumber), upTo: length, on: disk)
+    } rescue: { [self] rescue in
+      _ = try rescue.correct(manifest: place.manifest)
+      guard try failure(of: { try rescueLog(of: place, rescue) }) != nil else { return }
+      for path in files { try disk.removeTree(path) }
+      try rescue.leaveOut(place.symbols, place.manifest, consequence: "lost with all its rows")
+    }
+  }
+
+  private func verifyColumns(of place: TablePlace) throws -> TableManifest {
+    let manifest = try TableManifest.read(place, on: disk)
+    try RecordLog.look(place.symbols, on: disk, identity: manifest.identity) { _, _ in }
+    for piece in manifest.columns.flatMap(\.pieces) {
+      try ColumnFile.verify(place.column(piece.number), on: disk, identity: piece.identity)
+    }
+    return manifest
+  }
+
+  private func rescueLog(of place: TablePlace, _ rescue: HomeRescue) throws {
+    let manifest = try verifyColumns(of: place)
+    let path = place.log(manifest.logNumber)
+    let length = try TableFiles.endMark(of: manifest, place, disk)?.byteCount ?? 0
+    // Records name rows by their positions, so none can follow a gap.
+    let log = LogRescue(skipsBadRecords: false, on: disk)
+    try RecordLog.rewrite(path, on: disk, identity: manifest.logIdentity) { add in
+      try log.read(path, length: length) { record, _ in if log.isKeeping { try add(record) } }
+    }
+    try disk.removeTree(place.endMark)
+    let rowCount = try TableFiles.open(place, on: disk, StorageLimits()) { _ in nil }.table.rowCount
+    if !log.gaps.isEmpty { rescue.report("lost the changes after a state with \(rowCount) rows: \(log.summary)") }
+  }
+}

@@ -1,0 +1,56 @@
+import WeirHost
+import WeirLog
+
+/// The options and the report of `weir recover`. The stores repair a copy of the home, during a `HomeCheck` of it.
+package final class HomeRescue {
+  package let skipsBadRecords: Bool
+  package let clock: any Clock
+  package private(set) var lines: [String] = []
+  /// The files and folders of the objects that are lost.
+  package internal(set) var lostPaths: [String] = []
+  private let disk: any Disk
+  private var logs: [LogRescue] = []
+  /// The object that is being rescued, and the error of its check.
+  private var owner: String?
+  package private(set) var reason = ""
+
+  package init(skipsBadRecords: Bool, on host: Host) {
+    self.skipsBadRecords = skipsBadRecords
+    clock = host.clock
+    disk = host.disk
+  }
+
+  func begin(_ owner: String?, reason: String) {
+    self.owner = owner
+    self.reason = reason
+  }
+
+  /// - Parameter other: an object other than the one whose check has failed.
+  package func report(_ text: String, of other: String? = nil) {
+    lines.append(((other ?? owner).map { $0 + ": " } ?? "") + text)
+  }
+
+  /// Removes the files of an object that cannot be read.
+  package func leaveOut(_ paths: String..., consequence: String = "lost") throws {
+    lostPaths += paths
+    for path in paths { try disk.removeTree(path) }
+    report("\(consequence), because \(reason)")
+  }
+
+  /// Returns a reader for a damaged log, with the user's choice for its bad records.
+  package func makeLogRescue() -> LogRescue {
+    logs.append(LogRescue(skipsBadRecords: skipsBadRecords, on: disk))
+    return logs[logs.count - 1]
+  }
+
+  /// Whether skipping the bad records would keep more.
+  package var hasLeftOutRecords: Bool { logs.contains { $0.hasLeftOutRecords } }
+
+  /// Corrects one wrong bit in a manifest.
+  /// - Returns: false if it has other damage.
+  package func correct(manifest path: String) throws -> Bool {
+    guard try ManifestFile.correctBit(in: path, on: disk) else { return false }
+    report("one wrong bit in '\(path)' is corrected")
+    return true
+  }
+}
