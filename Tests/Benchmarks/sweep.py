@@ -67,9 +67,9 @@ def catalogue() -> Iterator[Call]:
                 yield from candidates(topic, name, parameters.split(", "))
 
 
-def run(weir: str, rows: int, body: str, texts: list[str]) -> list[str]:
+def run(weir: str, rows: int, body: str, texts: list[str], setup: str = "") -> list[str]:
     """The value of `body` for each `text`, or an empty string where it fails."""
-    script = f"""{TABLE.replace("ROWS", str(rows))}
+    script = f"""{TABLE.replace("ROWS", str(rows))}{setup}
 def measured(text) {{ {body} }}
 for (text in file("texts.txt").readLines({len(texts) + 1})) {{
   try {{ print("=" + string(measured(text))) }} catch (error) {{ print("=") }}
