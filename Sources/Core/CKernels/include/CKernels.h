@@ -320,3 +320,39 @@ bool weir_clock_part(const int64_t *values, size_t count, int64_t unit, int64_t 
 /// The lowest and the highest of integers; of none, the highest and the lowest that there can be.
 void weir_extremes_i32(const int32_t *values, size_t count, int32_t *lowest, int32_t *highest);
 void weir_extremes_i64(const int64_t *values, size_t count, int64_t *lowest, int64_t *highest);
+
+/// A column of unscaled decimals or of integers. The kernels on it compute the rows from `start` up to `end`, and
+/// return false after an overflow.
+typedef struct {
+  const void *values;
+  /// The bytes of an element: 1, 2, 4, 8 or 16.
+  size_t width;
+  /// The bytes from one row to the next; 0 for a scalar.
+  size_t step;
+  /// The power of ten, up to 38, by which a kernel multiplies the values.
+  int added_digits;
+} weir_decimals;
+
+/// `WEIR_NEAREST` rounds half away from zero.
+typedef enum { WEIR_TRUNCATE, WEIR_NEAREST, WEIR_FLOOR, WEIR_CEILING } weir_rounding;
+typedef enum { WEIR_FAIL, WEIR_GIVE_NULL, WEIR_SATURATE } weir_overflow;
+
+/// The double that is nearest to a signed integer of two words.
+double weir_double_of_int128(uint64_t low, uint64_t high);
+
+/// Ignores `added_digits`.
+void weir_decimals_to_doubles(weir_decimals column, size_t start, size_t end, double divisor, double *results);
+
+/// Rounds the last digits away, and then applies `added_digits`. A result has `width` bytes.
+bool weir_rescale_decimals(
+    weir_decimals column, size_t start, size_t end, int dropped_digits, weir_rounding rounding, weir_overflow overflow,
+    void *results, size_t width);
+
+/// The operations from `WEIR_ADD` to `WEIR_MAXIMUM`. Quotients are truncated. A null, or a divisor of zero, gives null.
+bool weir_combine_decimals(
+    weir_operation operation, weir_decimals left, weir_decimals right, size_t start, size_t end, void *results,
+    size_t width);
+
+/// `answers` has the results for less, equal and greater. Null is less than all numbers.
+bool weir_compare_decimals(
+    weir_decimals left, weir_decimals right, size_t start, size_t end, const int8_t *answers, int8_t *results);

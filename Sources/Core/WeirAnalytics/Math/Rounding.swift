@@ -22,26 +22,8 @@ package enum Rounding {
   }
 
   private static func integers(ofDecimals vector: Vector, _ rule: Rule) throws -> Vector {
-    let unit: Int128 = DecimalScale.power(vector.scale)
-    let result = try FixedVector(.long, count: vector.count)
-    let target = result.pointer(Int64.self)
-    for row in 0..<vector.count {
-      try Interruption.check(atRow: row)
-      guard let value = DecimalElements.unscaled(vector, row) else {
-        target[row] = Int64.null
-        continue
-      }
-      let (whole, rest) = value.quotientAndRemainder(dividingBy: unit)
-      let leavesZero: Bool
-      switch rule {
-      case .floor: leavesZero = rest < 0
-      case .ceil: leavesZero = rest > 0
-      case .round: leavesZero = rest.magnitude * 2 >= unit.magnitude
-      }
-      let rounded: Int128 = leavesZero ? whole + value.signum() : whole
-      target[row] = Int64(exactly: rounded) ?? Int64.null
-    }
-    return result
+    let rounding: weir_rounding = rule == .floor ? WEIR_FLOOR : rule == .ceil ? WEIR_CEILING : WEIR_NEAREST
+    return try DecimalScale.rescaled(vector, to: .long, scale: 0, rounding: rounding, onOverflow: WEIR_GIVE_NULL)
   }
 
   /// Rounds to `digits` digits after the point. The result is DOUBLE; a FLOAT stays FLOAT, a DECIMAL keeps its type and
@@ -70,17 +52,6 @@ package enum Rounding {
 
   private static func decimals(_ vector: Vector, _ digits: Int) throws -> Vector {
     guard digits < vector.scale else { return vector }
-    let unit = DecimalScale.power(vector.scale - digits)
-    let result = try FixedVector(vector.type, count: vector.count, scale: vector.scale)
-    for row in 0..<vector.count {
-      try Interruption.check(atRow: row)
-      guard let value = DecimalElements.unscaled(vector, row) else {
-        DecimalElements.storeNull(result, row)
-        continue
-      }
-      let half = value < 0 ? -unit / 2 : unit / 2
-      try DecimalElements.store((value + half) / unit * unit, result, row)
-    }
-    return result
+    return try DecimalScale.rescaled(vector, to: vector.type, scale: vector.scale, digits: digits)
   }
 }

@@ -48,7 +48,8 @@ package struct MergeForm: Sendable {
   }
 
   package static let sum = MergeForm(.aggregates([.sum]), readsSums: true, slots: AggregateSlots.sum) {
-    try Aggregate.sum.byGroup($0, $1)
+    // The partial sums of DECIMAL32 would be widened a second time.
+    $0[0].type == .decimal64 ? nil : try Aggregate.sum.byGroup($0, $1)
   }
   package static let maximum = again(.maximum, AggregateSlots.maximum, pick: .greatest)
   package static let minimum = again(.minimum, AggregateSlots.minimum, pick: .least)

@@ -7,6 +7,7 @@ package enum Numbers {
     if let fixed = vector as? FixedVector {
       if fixed.storage == .double { return fixed }
       if fixed.type.isNumeric, let cast = try fixed.castNumbers(to: .double) { return cast }
+      if fixed.type.isDecimal, let cast = try DecimalScale.cast(fixed, to: .double, scale: 0) { return cast }
       if fixed.type.isTemporal || fixed.type == .duration { return try doubles(asIntegers(fixed)) }
       if fixed.type == .void { return try allNull(fixed.count) }
     }

@@ -56,7 +56,7 @@ extension Aggregate {
 
   @inline(__always)
   private static func sums(_ column: Vector, _ rows: some StateRows) throws -> Vector? {
-    if column.type.isDecimal { return nil }
+    if column.rowType.isDecimal { return try DecimalSum.sums(column, rows) }
     if let integers = integers(column) { return try longs(try rows.integerSums(integers)) }
     return try finished(try rows.doubleSums(try Numbers.doubles(column))) { $0.count == 0 ? .null : $0.sum }
   }
@@ -158,24 +158,5 @@ extension Aggregate {
     var sums = EightSums()
     sums.add(values, count)
     return sums.total
-  }
-}
-
-/// Sums of decimals keep their scale and take the next wider type.
-enum DecimalSum {
-  /// Nil for a vector of anything else.
-  /// - Throws: `.overflow` when the sum does not fit.
-  static func whole(_ vector: Vector) throws -> Cell? {
-    guard vector.rowType.isDecimal else { return nil }
-    let type: ElementType = vector.type == .decimal32 ? .decimal64 : .decimal128
-    var sum: Int128 = 0
-    var isEmpty = true
-    for row in 0..<vector.count where !vector.isNull(at: row) {
-      let (next, overflow) = sum.addingReportingOverflow(vector.cell(at: row).unscaledDecimal)
-      guard !overflow else { throw KernelError(.overflow, "Decimal math overflow") }
-      sum = next
-      isEmpty = false
-    }
-    return isEmpty ? .null(type, scale: vector.scale) : try DecimalScale.cell(sum, type, scale: vector.scale)
   }
 }

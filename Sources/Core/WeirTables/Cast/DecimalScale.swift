@@ -28,11 +28,15 @@ package enum DecimalScale {
   /// - Precondition: `exponent` is from 0 to 38.
   package static func power(_ exponent: Int) -> Int128 { powers[exponent] }
 
-  private static func doublePower(_ exponent: Int) -> Double {
+  static func doublePower(_ exponent: Int) -> Double {
     doublePowers.indices.contains(exponent) ? doublePowers[exponent] : pow(10, Double(exponent))
   }
 
-  package static func double(_ value: Int128, scale: Int) -> Double { Double(value) / doublePower(scale) }
+  /// Avoids `Double.init`, which is an unspecialised generic for `Int128`.
+  package static func double(_ value: Int128, scale: Int) -> Double {
+    let words = Wide(value)
+    return weir_double_of_int128(words.low, words.high) / doublePower(scale)
+  }
 
   /// Changes the scale of an unscaled decimal; surplus digits are truncated.
   /// - Throws: `.overflow` when the result does not fit 128 bits.

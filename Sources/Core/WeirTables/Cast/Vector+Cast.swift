@@ -7,6 +7,9 @@ extension Vector {
   package final func converted(to type: ElementType, scale: Int) throws -> Vector {
     if self.type == type, self.scale == scale, storage != .array { return self }
     if self.type.isNumeric, type.isNumeric { return try cast(to: type) }
+    if rowType.isDecimal || rowType.isNumeric, type.isDecimal || type.isNumeric {
+      return try cast(to: type, scale: scale)
+    }
     if type.isLiteral, self.type.isLiteral { return try cast(to: type) }
     let result = try Vector.empty(type, capacity: count, scale: scale)
     for index in 0..<count {
@@ -21,6 +24,11 @@ extension Vector {
   package final func cast(to type: ElementType, scale: Int = 0) throws -> Vector {
     if self.type == type, self.scale == scale || !type.isDecimal, storage != .array { return self }
     if let fixed = self as? FixedVector, let result = try fixed.castNumbers(to: type) ?? fixed.castTemporal(to: type) {
+      return result
+    }
+    if self.type.isDecimal, let fixed = self as? FixedVector,
+      let result = try DecimalScale.cast(fixed, to: type, scale: scale)
+    {
       return result
     }
     if type.isDecimal, self.type.isNumeric, storage.isFixedWidth { return try decimals(type, scale: scale) }
@@ -69,16 +77,14 @@ extension Vector {
 
   /// Converts numbers as `castScalar` does.
   private func decimals(_ target: ElementType, scale: Int) throws -> Vector {
+    guard type.isFloating else { return try DecimalScale.rescaled(self, to: target, scale: scale) }
     let result = try FixedVector(target, count: count, scale: scale)
-    let source = try type.isFloating ? doubles() : longs()
+    let source = try doubles()
     defer { withExtendedLifetime(source) {} }
-    let isFloating = type.isFloating
     for row in 0..<count {
       try Interruption.check(atRow: row)
-      if isFloating, case let value = source.pointer(Double.self)[row], !value.isNull {
+      if case let value = source.pointer(Double.self)[row], !value.isNull {
         try DecimalElements.store(try DecimalScale.unscaled(value, scale: scale), result, row)
-      } else if !isFloating, case let value = source.pointer(Int64.self)[row], !value.isNull {
-        try DecimalElements.store(try DecimalScale.rescale(Int128(value), from: 0, to: scale), result, row)
       } else {
         DecimalElements.storeNull(result, row)
       }

@@ -1,3 +1,5 @@
+import CKernels
+
 /// Arithmetic and comparison where a side is a DECIMAL.
 enum DecimalOperators {
   /// With a float both sides become DOUBLE; integers count as decimals without digits behind the point.
@@ -52,50 +54,20 @@ enum DecimalOperators {
         .overflow, "Scale out of bound (valid range: [0, \(DecimalScale.max(type))], but get: \(scale))")
     }
     let result = try FixedVector(type, count: count, scale: scale)
-    for row in 0..<count {
-      try Interruption.check(atRow: row)
-      let values = (unscaled(left, row), unscaled(right, row))
-      guard let first = values.0, let second = values.1 else {
-        DecimalElements.storeNull(result, row)
-        continue
+    // A dividend gets the digits that the divisor takes away.
+    let added: (Int, Int) =
+      switch operation {
+      case .multiply: (0, 0)
+      case .divide: (scales.1, 0)
+      default: (scale - scales.0, scale - scales.1)
       }
-      guard let value = try combine(operation, first, scales.0, second, scales.1, scale) else {
-        DecimalElements.storeNull(result, row)
-        continue
-      }
-      try DecimalElements.store(value, result, row)
+    let first = weir_decimals(left.vector, isScalar: left.isScalar, addedDigits: added.0)
+    let second = weir_decimals(right.vector, isScalar: right.isScalar, addedDigits: added.1)
+    try Interruption.inChunks(count) { start, end in
+      guard weir_combine_decimals(operation.loopOperation, first, second, start, end, result.raw, result.storage.width)
+      else { throw DecimalScale.overflow }
     }
-    return result
-  }
-
-  /// nil stands for null: division by zero.
-  private static func combine(
-    _ operation: BinaryOperation, _ left: Int128, _ leftScale: Int, _ right: Int128, _ rightScale: Int, _ scale: Int
-  ) throws -> Int128? {
-    switch operation {
-    case .multiply: return try checked(left.multipliedReportingOverflow(by: right))
-    case .divide:
-      guard right != 0 else { return nil }
-      return try DecimalScale.rescale(left, from: leftScale, to: leftScale + rightScale) / right
-    default: break
-    }
-    let first = try DecimalScale.rescale(left, from: leftScale, to: scale)
-    let second = try DecimalScale.rescale(right, from: rightScale, to: scale)
-    switch operation {
-    case .add: return try checked(first.addingReportingOverflow(second))
-    case .subtract: return try checked(first.subtractingReportingOverflow(second))
-    case .minimum: return min(first, second)
-    case .maximum: return max(first, second)
-    default:
-      guard second != 0 else { return nil }
-      let remainder = first % second
-      return remainder != 0 && (remainder < 0) != (second < 0) ? remainder + second : remainder
-    }
-  }
-
-  private static func checked(_ result: (partialValue: Int128, overflow: Bool)) throws -> Int128 {
-    guard !result.overflow else { throw KernelError(.overflow, "Decimal math overflow") }
-    return result.partialValue
+    return withExtendedLifetime((left, right)) { result }
   }
 
   private static func compare(
@@ -103,28 +75,15 @@ enum DecimalOperators {
   ) throws -> Vector {
     let scale = max(left.vector.scale, right.vector.scale)
     let result = try FixedVector(.bool, count: count)
-    let target = result.pointer(Int8.self)
-    for row in 0..<count {
-      try Interruption.check(atRow: row)
-      let order: Int
-      switch (unscaled(left, row), unscaled(right, row)) {
-      case (nil, nil): order = 0
-      case (nil, _): order = -1
-      case (_, nil): order = 1
-      case (let first?, let second?):
-        let values = (
-          try DecimalScale.rescale(first, from: left.vector.scale, to: scale),
-          try DecimalScale.rescale(second, from: right.vector.scale, to: scale)
-        )
-        order = values.0 < values.1 ? -1 : values.0 == values.1 ? 0 : 1
+    let first = weir_decimals(left.vector, isScalar: left.isScalar, addedDigits: scale - left.vector.scale)
+    let second = weir_decimals(right.vector, isScalar: right.isScalar, addedDigits: scale - right.vector.scale)
+    let answers: [Int8] = [operation.holds(-1) ? 1 : 0, operation.holds(0) ? 1 : 0, operation.holds(1) ? 1 : 0]
+    try Interruption.inChunks(count) { start, end in
+      guard weir_compare_decimals(first, second, start, end, answers, result.pointer(Int8.self)) else {
+        throw DecimalScale.overflow
       }
-      target[row] = operation.holds(order) ? 1 : 0
     }
-    return result
-  }
-
-  private static func unscaled(_ operand: FlatOperand, _ row: Int) -> Int128? {
-    DecimalElements.unscaled(operand.vector, operand.index(row))
+    return withExtendedLifetime((left, right)) { result }
   }
 }
 

@@ -55,7 +55,7 @@ enum PairLoop {
 }
 
 extension BinaryOperation {
-  fileprivate var loopOperation: weir_operation {
+  var loopOperation: weir_operation {
     switch self {
     case .add: WEIR_ADD
     case .subtract: WEIR_SUBTRACT
