@@ -68,6 +68,19 @@ struct LargestDouble: AggregateState {
   var value: Double { isEmpty ? .null : largest }
 }
 
+private struct DecimalBounds: AggregateState {
+  var smallest = Int128.max
+  var largest = Int128.null
+
+  @inline(__always) mutating func add(_ value: Int128) { merge(DecimalBounds(smallest: value, largest: value)) }
+
+  @inline(__always)
+  mutating func merge(_ later: DecimalBounds) {
+    smallest = min(smallest, later.smallest)
+    largest = max(largest, later.largest)
+  }
+}
+
 extension Aggregate {
   /// The smallest value, of the column's own type.
   package static let minimum = Aggregate { columns, threads in
@@ -172,9 +185,24 @@ extension Aggregate {
     case .int64:
       try narrowed(
         rows.states(IntegerRows(values: vector.pointer(Int64.self)), Integers.self), vector, Int64.self, integer)
-    case .double: try finished(rows.states(DoubleRows(values: vector.pointer(Double.self)), Doubles.self), double)
+    case .double, .float:
+      try withExtendedLifetime(try Numbers.doubles(vector)) { values in
+        try finished(rows.states(DoubleRows(values: values.pointer(Double.self)), Doubles.self), double)
+      }.cast(to: vector.type)
+    case .wide where vector.type.isDecimal:
+      try decimalExtremes(vector, rows, isLargest: Integers.self == LargestInteger.self)
     default: nil
     }
+  }
+
+  @inline(never)
+  private static func decimalExtremes(_ vector: Vector, _ rows: some StateRows, isLargest: Bool) throws -> Vector {
+    let states: [DecimalBounds] = rows.states(DecimalRows(vector), DecimalBounds.self)
+    let result = try FixedVector(vector.type, count: states.count, scale: vector.scale)
+    for (row, state) in states.enumerated() {
+      result.pointer(Wide.self)[row] = Wide(isLargest || state.largest.isNull ? state.largest : state.smallest)
+    }
+    return result
   }
 
   @inline(__always)
@@ -195,8 +223,12 @@ package enum ExtremePlace {
   /// The row number of the largest or smallest value; nil when all elements are null.
   /// - Parameter isLast: takes the last row of equal ones, not the first.
   package static func find(_ vector: Vector, isLargest: Bool, isLast: Bool = false) throws -> Int? {
-    if vector.storage == .any { return try find(Numbers.doubles(vector), isLargest: isLargest, isLast: isLast) }
+    defer { withExtendedLifetime(vector) {} }
     switch vector.storage {
+    case .any, .float, .int16,
+      .int8 where vector.type.isNumeric:
+      return try find(Numbers.doubles(vector), isLargest: isLargest, isLast: isLast)
+    case .wide where vector.type.isDecimal: return find(DecimalRows(vector), vector.count, isLargest, isLast)
     case .int32: return find(IntegerRows(values: vector.pointer(Int32.self)), vector.count, isLargest, isLast)
     case .int64: return find(IntegerRows(values: vector.pointer(Int64.self)), vector.count, isLargest, isLast)
     case .double: return find(DoubleRows(values: vector.pointer(Double.self)), vector.count, isLargest, isLast)
