@@ -31,7 +31,7 @@ package enum VectorSearch {
     if values.type.isIntegerLike, wanted.type.isIntegerLike {
       return (try values.cast(to: .long), try wanted.cast(to: .long))
     }
-    if values.type.isDecimal, wanted.type.isDecimal, let exact = try DecimalScale.aligned(values, wanted) {
+    if values.type.isDecimal, wanted.type.isDecimal, let exact = try DecimalScale.alignedForSearch(values, wanted) {
       return exact
     }
     return (try values.doubles(), try wanted.doubles())

@@ -1,3 +1,5 @@
+import CKernels
+
 extension DecimalScale {
   /// Converts decimals, or decimals and integers, to one type and scale without losing a digit. Equal numbers then
   /// have equal bits.
@@ -9,5 +11,25 @@ extension DecimalScale {
     let first: Vector = try DecimalElements.widening(from: common) { try left.cast(to: $0, scale: scale) }
     let second: Vector = try DecimalElements.widening(from: first.type) { try right.cast(to: $0, scale: scale) }
     return (try first.cast(to: second.type, scale: scale), second)
+  }
+
+  /// Aligns two sides that are only compared with each other. A number that does not fit becomes the largest or the
+  /// smallest DECIMAL128, so it keeps its order to the numbers of the other side, which have up to 38 digits.
+  package static func alignedForSearch(_ left: Vector, _ right: Vector) throws -> (Vector, Vector)? {
+    do {
+      return try aligned(left, right)
+    } catch let error as KernelError where error.kind == .overflow && left is FixedVector && right is FixedVector {
+      let scale: Int = Swift.max(left.scale, right.scale)
+      return (
+        try rescaled(left, to: .decimal128, scale: scale, onOverflow: WEIR_SATURATE),
+        try rescaled(right, to: .decimal128, scale: scale, onOverflow: WEIR_SATURATE)
+      )
+    }
+  }
+
+  /// Whether a decimal scalar has digits other than zero beyond `scale`.
+  static func exceeds(_ value: borrowing Cell, scale: Int) -> Bool {
+    guard value.isScalar, value.elementType.isDecimal, value.scale > scale, !value.isNull else { return false }
+    return value.unscaledDecimal % power(value.scale - scale) != 0
   }
 }

@@ -148,16 +148,23 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
     return try key.convertedForStorage(keyVector.type, scale: keyVector.scale)
   }
 
+  /// Whether a decimal has more digits than the keys. It then equals none of them, although storing it rounds it.
+  private func isTooFine(_ key: borrowing Cell) -> Bool {
+    keyVector.type.isDecimal && DecimalScale.exceeds(key, scale: keyVector.scale)
+  }
+
   /// The value of `key`, or nil.
   /// - Throws: `.type` when `key` cannot be a key of this dictionary.
   package func value(_ key: borrowing Cell) throws -> Cell? {
     guard lock == nil else { return try sharedValue(key) }
     // The common case, without a conversion.
     if key.tag == keyVector.scalarTag { return position(key).map { valueVector.cell(at: $0) } }
+    if isTooFine(key) { return nil }
     return position(try self.key(key)).map { valueVector.cell(at: $0) }
   }
 
   private func sharedValue(_ key: borrowing Cell) throws -> Cell? {
+    if isTooFine(key) { return nil }
     let key = try self.key(key)
     return guarded {
       guard let position = position(key) else { return nil }
@@ -231,6 +238,7 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
   }
 
   package func contains(_ key: borrowing Cell) throws -> Bool {
+    if isTooFine(key) { return false }
     let key = try self.key(key)
     return guarded { position(key) != nil }
   }
@@ -308,7 +316,8 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
     let own = AnyVector(capacity: keys.count)
     for row in 0..<keys.count {
       try Interruption.check(atRow: row)
-      own.push(try key(keys.cell(at: row)))
+      let wanted = keys.cell(at: row)
+      if !isTooFine(wanted) { own.push(try key(wanted)) }
     }
     for row in 0..<own.count { own.withCell(row) { _ = erasePresent($0) } }
     giveBackErased()
@@ -331,6 +340,7 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
   /// - Returns: whether the key existed.
   @discardableResult
   package func erase(_ key: borrowing Cell) throws -> Bool {
+    if isTooFine(key) { return false }
     let key = try self.key(key)
     return try change {
       guarded {

@@ -220,7 +220,7 @@ package enum InOperator {
       guard let common = TemporalOperators.commonType(types.0, types.1) else { throw incomparable(types.0, types.1) }
       return (try TemporalAlignment.convert(values, to: common), try TemporalAlignment.convert(keys, to: common))
     }
-    if types.1.isDecimal, let exact = try DecimalScale.aligned(values, keys) { return exact }
+    if types.1.isDecimal, let exact = try DecimalScale.alignedForSearch(values, keys) { return exact }
     if types.1.isDecimal, types.0.isNumeric || types.0.isLiteral {
       return (try values.cast(to: types.1, scale: keys.scale), keys)
     }
