@@ -60,10 +60,12 @@ extension MergeFormula {
     let partials = [
       ("x0", "firstNot(\(x))"), ("y0", "firstNot(\(y))"), ("n", "count(\(w))"), ("weight", "sum(\(w))"),
       ("xw", "wsum(\(x) - x0, \(w))"), ("yw", "wsum(\(y) - y0, \(w))"), ("xy", "wsum((\(x) - x0) * (\(y) - y0), \(w))"),
+      // An infinity times zero is NaN, which `count` skips.
+      ("infinite", "count(\(x) * 0 + \(y) * 0 + \(w) * 0) < count(\(w))"),
     ]
     let (a, b) = (offset("x"), offset("y"))
     let merged = "sum(xy + \(a) * yw + \(b) * xw + \(a) * \(b) * weight) \\ sum(weight) * sum(n) \\ (sum(n) - 1)"
-    return MergeFormula(3, partials, originCount: 2, merged: merged)
+    return MergeFormula(3, partials, originCount: 2, merged: "iif(any(infinite), double(), \(merged))")
   }()
 
   static let tanimoto = products("1 - sum(xy) \\ (sum(xx) + sum(yy) - sum(xy))")
