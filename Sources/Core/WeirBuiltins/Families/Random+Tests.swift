@@ -257,7 +257,7 @@ extension StandardCatalog {
     let mean = groups.reduce(0) { $0 + $1.count * $1.mean } / total
     let between = groups.reduce(0) { $0 + $1.count * ($1.mean - mean) * ($1.mean - mean) }
     let within = groups.filter { $0.count > 1 }.reduce(0) { $0 + ($1.count - 1) * $1.variance }
-    let freedom = (Double(groups.count - 1), total - Double(groups.count))
+    let freedom = (Double(max(groups.count - 1, 0)), total - Double(groups.count))
     let statistic = (between / freedom.0) / (within / freedom.1)
     let distribution = Distribution.f(numerator: freedom.0, denominator: freedom.1)
     let probability: Double = freedom.0 > 0 && freedom.1 > 0 ? 1 - distribution.cumulative(statistic) : .nan
