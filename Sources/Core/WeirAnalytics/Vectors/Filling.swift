@@ -22,32 +22,25 @@ package enum Filling {
 
   /// An empty row of an array vector takes the last row that is not; a null in a column the last value of the column.
   private static func forwardRows(_ lists: ArrayVector) throws -> Vector {
-    let result = try lists.emptyLike(capacity: lists.count)
-    var lastRow: Vector?
-    var lastOfColumn: [Int: Cell.Box] = [:]
-    for index in 0..<lists.count {
-      try Interruption.check(atRow: index)
-      var row = lists.row(index)
-      if lists.isNull(at: index) {
-        row = lastRow ?? row
-      } else if row.hasNull {
-        let filled = try row.emptyLike(capacity: row.count)
-        for column in 0..<row.count {
-          if row.isNull(at: column), let box = lastOfColumn[column] {
-            try filled.append(box.cell)
-          } else {
-            try filled.append(row.cell(at: column))
-          }
-        }
-        row = filled
-      }
-      for column in 0..<row.count where !row.isNull(at: column) {
-        lastOfColumn[column] = Cell.Box(row.cell(at: column))
-      }
-      if !lists.isNull(at: index) { lastRow = row }
-      try result.append(.vector(row))
+    let offsets: [Int] = lists.offsets
+    let values: Vector = lists.values
+    var lastRow: Int?
+    let rows: [Int] = try (0..<lists.count).mapRows { row in
+      if !lists.isNull(at: row) { lastRow = row }
+      return lastRow ?? row
     }
-    return result
+    guard values.hasNull else { return try lists.gather(rows) }
+    var lastOfColumn: [Int] = []
+    var positions = [Int](repeating: -1, count: values.count)
+    for row in 0..<lists.count {
+      try Interruption.check(atRow: row)
+      for (column, position) in (offsets[row]..<offsets[row + 1]).enumerated() {
+        if column == lastOfColumn.count { lastOfColumn.append(-1) }
+        if !values.isNull(at: position) { lastOfColumn[column] = position }
+        positions[position] = lastOfColumn[column]
+      }
+    }
+    return try ArrayVector(offsets: offsets, values: try values.gather(positions)).gather(rows)
   }
 
   /// As `forwardRows`, from the last row to the first.

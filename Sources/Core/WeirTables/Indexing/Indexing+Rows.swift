@@ -35,12 +35,7 @@ extension Indexing {
   }
 
   private static func columnOf(_ vector: Vector, _ position: Int) throws -> Vector {
-    let type = (vector as? ArrayVector)?.type
-    if let type {
-      let result = try Vector.empty(type, capacity: vector.count, scale: vector.scale)
-      for row in 0..<vector.count { try result.append(vector.cell(at: row).vector?.element(position) ?? .void) }
-      return result
-    }
+    if let lists = vector as? ArrayVector { return try lists.column(position) }
     var cells = VectorBuilder(capacity: vector.count)
     for row in 0..<vector.count {
       try Interruption.check(atRow: row)
@@ -52,11 +47,11 @@ extension Indexing {
 
   /// A range or several positions of every row, padded with null. An open end takes what each row has.
   private static func columnsOf(_ vector: Vector, _ index: borrowing Cell) throws -> Vector {
+    if let lists = vector as? ArrayVector { return try lists.columns(index) }
     let isOpen = index.pair?.elements.isNull(at: 1) ?? index.isMissing
     let first = (0..<vector.count).lazy.compactMap { vector.cell(at: $0).vector?.type }.first
-    let type =
-      vector.storage == .array ? vector.type : first ?? (vector.count > 0 ? vector.cell(at: 0).elementType : .void)
-    if vector.storage == .any, isOpen || type.isLiteral || type == .any {
+    let type = first ?? (vector.count > 0 ? vector.cell(at: 0).elementType : .void)
+    if isOpen || type.isLiteral || type == .any {
       return try tupleColumns(vector, index, isOpen: isOpen)
     }
     let result = try ArrayVector(type, scale: vector.scale)
@@ -88,7 +83,8 @@ extension Indexing {
     guard flags.count == vector.count else {
       throw KernelError.shape("\(flags.count) rows of flags for \(vector.count) rows")
     }
-    let type = vector.storage == .array ? vector.type : vector.count > 0 ? vector.cell(at: 0).elementType : .void
+    if let lists = vector as? ArrayVector { return try lists.filtered(by: flags) }
+    let type = vector.count > 0 ? vector.cell(at: 0).elementType : .void
     let result = try ArrayVector(type, scale: vector.scale)
     for row in 0..<vector.count {
       try result.append(
@@ -117,6 +113,12 @@ extension Indexing {
       let values = old.sharingHeader()
       try values.replace(columns, with: try rowPart(value, index, rows: rows.count, columns: columns.count))
       written.append(values)
+    }
+    if vector.storage == .array, !written.isEmpty {
+      // One pass for all rows: `set` copies the whole array vector.
+      let offsets: [Int] = try ArrayVector.offsets(count: written.count) { written[$0].count }
+      let lists = ArrayVector(offsets: offsets, values: try Vector.concatenated(written))
+      return vector.become(try vector.replacing(written.indices.map { rows[$0] }, with: lists))
     }
     for (index, values) in written.enumerated() { try vector.set(rows[index], .vector(values)) }
   }

@@ -58,9 +58,6 @@ enum ArrayOperators {
       throw KernelError.shape(
         "`\(operation.spelling)` needs one element per row of the array vector: \(shape.count), got \(vector.count)")
     }
-    var rows: [Int] = []
-    rows.reserveCapacity(shape.values.count)
-    for row in 0..<shape.count { for _ in shape.offsets[row]..<shape.offsets[row + 1] { rows.append(row) } }
-    return FlatOperand(try vector.gather(rows), isScalar: false)
+    return FlatOperand(try vector.repeatedRuns(shape.offsets), isScalar: false)
   }
 }

@@ -32,6 +32,6 @@ extension ArrayVector {
     for row in 0..<count where offsets[row + 1] - offsets[row] != width {
       throw KernelError.shape("the rows of the array vector differ in length")
     }
-    return try (0..<width).map { column in try values.gather((0..<count).map { offsets[$0] + column }) }
+    return try (0..<width).map { try column($0) }
   }
 }

@@ -29,15 +29,15 @@ package final class ArrayVector: Vector, @unchecked Sendable {
   }
 
   package override func gather(_ indices: UnsafeBufferPointer<Int>, _ threads: any Threads) throws -> Vector {
-    let gathered = try values.emptyLike(capacity: 0)
-    var ends = [0]
-    ends.reserveCapacity(indices.count + 1)
-    for (place, index) in indices.enumerated() {
-      try Interruption.check(atRow: place)
-      if index >= 0, index < count { try gathered.append(contentsOf: row(index)) }
-      ends.append(gathered.count)
+    let offsets: [Int] = offsets
+    let bound = UInt(count)
+    var starts = [Int](repeating: 0, count: indices.count)
+    let ends: [Int] = try Self.offsets(count: indices.count) { row in
+      guard UInt(bitPattern: indices[row]) < bound else { return 0 }
+      starts[row] = offsets[indices[row]]
+      return offsets[indices[row] &+ 1] &- offsets[indices[row]]
     }
-    return ArrayVector(offsets: ends, values: gathered)
+    return try copyingRanges(from: starts, to: ends, threads)
   }
 
   package override func slice(_ start: Int, _ count: Int) -> Vector {
@@ -96,12 +96,7 @@ package final class ArrayVector: Vector, @unchecked Sendable {
   /// Appends each element of `other` as a row. An empty vector of a tuple becomes a row with one null, as documented.
   package override func append(contentsOf other: Vector) throws {
     // Converted first: when a row does not fit, the vector stays unchanged.
-    let rows = try emptyLike(capacity: other.count)
-    for index in 0..<other.count {
-      try Interruption.check(atRow: index)
-      let row = other.cell(at: index)
-      try rows.append(other.storage == .any && row.vector?.count == 0 ? .void : row)
-    }
+    let rows: ArrayVector = try converted(rows: other)
     try checkGrowth(by: rows.count)
     let before = values.count
     try values.append(contentsOf: rows.values)
@@ -110,10 +105,26 @@ package final class ArrayVector: Vector, @unchecked Sendable {
     raw = values.raw
   }
 
+  private func converted(rows other: Vector) throws -> ArrayVector {
+    if let lists = other as? ArrayVector {
+      let own: Vector = lists.values.slice(0, lists.offsets[lists.count])
+      return ArrayVector(offsets: lists.offsets, values: try own.converted(to: type, scale: scale))
+    }
+    let rows = try emptyLike(capacity: other.count)
+    for index in 0..<other.count {
+      try Interruption.check(atRow: index)
+      let row = other.cell(at: index)
+      try rows.append(other.storage == .any && row.vector?.count == 0 ? .void : row)
+    }
+    return rows
+  }
+
   package override func set(_ index: Int, _ value: borrowing Cell) throws {
     try checkIndex(index)
-    let rebuilt = try emptyLike(capacity: count)
-    for row in 0..<count { try rebuilt.append(row == index ? value.copy() : cell(at: row)) }
+    let rebuilt = try emptyLike(capacity: values.count)
+    try rebuilt.append(contentsOf: slice(0, index))
+    try rebuilt.append(value)
+    try rebuilt.append(contentsOf: slice(index + 1, count - index - 1))
     become(rebuilt)
   }
 }
