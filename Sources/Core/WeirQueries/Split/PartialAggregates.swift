@@ -175,7 +175,7 @@ package final class PartialAggregates {
     for argument in aggregation.arguments {
       // In memory, means and spreads of other types than numbers are computed from all rows, to keep their last digits.
       guard let vector = try value(of: argument, query).vector, vector.count == query.rows.rowCount,
-        aggregation.width == 1 || (plan.isOfParts ? !vector.storage.isNested : vector.type.isNumeric)
+        aggregation.width == 1 || (plan.isOfParts ? !vector.storage.isNested : vector.rowType.isNumeric)
       else { return nil }
       columns.append(vector)
     }

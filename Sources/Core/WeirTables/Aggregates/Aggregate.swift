@@ -33,7 +33,8 @@ extension Aggregate {
           Reduction.whole(
             DoubleRows(values: values.pointer(Double.self)), count: values.count, threads: threads, State.self)))
     } byGroup: { columns, grouping in
-      try doubles(columns[0], grouping, state, finish)
+      let (column, grouping) = try grouping.flattening(columns[0])
+      return try doubles(column, grouping, state, finish)
     } byRange: { columns, ranges in
       try doubles(columns[0], ranges, state, finish)
     }

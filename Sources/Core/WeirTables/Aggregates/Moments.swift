@@ -121,7 +121,8 @@ extension Aggregate {
     Aggregate { columns, _ in
       .double(value(try Numbers.present(columns[0])))
     } byGroup: { columns, grouping in
-      try GroupedValues(columns[0], grouping).map(value)
+      let (column, grouping) = try grouping.flattening(columns[0])
+      return try GroupedValues(column, grouping).map(value)
     }
   }
 }

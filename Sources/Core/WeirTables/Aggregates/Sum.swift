@@ -49,7 +49,8 @@ extension Aggregate {
     let total = try wholeDoubles(columns[0], threads)
     return .double(total.count == 0 ? .null : total.sum)
   } byGroup: { columns, grouping in
-    try sums(columns[0], grouping)
+    let (column, grouping) = try grouping.flattening(columns[0])
+    return try sums(column, grouping)
   } byRange: { columns, ranges in
     try sums(columns[0], ranges)
   }
@@ -75,7 +76,8 @@ extension Aggregate {
     }
     return .double(try wholeDoubles(columns[0], threads).average)
   } byGroup: { columns, grouping in
-    try averages(columns[0], grouping)
+    let (column, grouping) = try grouping.flattening(columns[0])
+    return try averages(column, grouping)
   } byRange: { columns, ranges in
     try averages(columns[0], ranges, isExact: ranges.areSeparate && columns[0].storage == .int64)
   }

@@ -38,6 +38,19 @@ package struct RowGrouping: @unchecked Sendable {
 
   package var rowCount: Int { ids.count }
 
+  /// For an array vector, returns its values, each in the group of its row. Any other column stays as it is.
+  func flattening(_ column: Vector) throws -> (Vector, RowGrouping) {
+    guard let lists = column as? ArrayVector, let repeated = try ids.repeatedRuns(lists.offsets) as? FixedVector else {
+      return (column, self)
+    }
+    let offsets: [Int] = lists.offsets
+    var firsts = [Int](repeating: -1, count: groupCount)
+    for row in (0..<rowCount).reversed() where offsets[row] < offsets[row + 1] {
+      firsts[Int(ids.pointer(Int32.self)[row])] = offsets[row]
+    }
+    return (lists.values, RowGrouping(ids: repeated, groupCount: groupCount, firstRows: firsts, threads: threads))
+  }
+
   /// Row numbers sorted by group, and the offset of each group (`groupCount + 1` offsets): a stable counting sort.
   package func sortedRows() throws -> (rows: [Int], offsets: [Int]) {
     let pointer = ids.pointer(Int32.self)
