@@ -19,7 +19,7 @@ package enum TextRows {
     text.isASCII ? try body(text) : try ForeignBytes.withBytes(of: text, body)
   }
 
-  private static func strings(of vector: Vector) throws -> StringVector {
+  static func strings(of vector: Vector) throws -> StringVector {
     if let strings = vector as? StringVector { return strings }
     guard vector.type.isLiteral || vector.type == .char || vector.type == .void || isTextTuple(vector) else {
       throw KernelError.type("a string is expected, got \(vector.type.name)")

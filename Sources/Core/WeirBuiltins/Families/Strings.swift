@@ -58,14 +58,9 @@ extension StandardCatalog {
         return .vector(try StringArguments.split(try call.string(0), by: try call.string(1)))
       }
       let delimiter = try call.string(1, default: ",")
-      let result = AnyVector(capacity: texts.count)
-      try naming(call.name) {
-        try TextRows.forEach(texts) {
-          result.push(.vector(try StringArguments.split(String(decoding: $0, as: UTF8.self), by: delimiter)))
-        }
-      }
-      result.isColumnar = true
-      return .vector(result)
+      let threads = call.session.host.threads
+      let parts = try naming(call.name) { try TextSearch.split(texts, Array(delimiter.utf8), threads) }
+      return .vector(try AnyVector(packing: parts, isColumnar: true))
     }.takingRowByRow(0),
     Builtin("toCharArray(X)") { call in
       guard let texts = call[0].vector else { return .vector(try StringArguments.chars(try call.string(0))) }

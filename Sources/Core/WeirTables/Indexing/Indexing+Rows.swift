@@ -35,7 +35,7 @@ extension Indexing {
   }
 
   private static func columnOf(_ vector: Vector, _ position: Int) throws -> Vector {
-    if let lists = vector as? ArrayVector { return try lists.column(position) }
+    if let lists = vector as? ArrayVector ?? (vector as? AnyVector)?.packedRows { return try lists.column(position) }
     var cells = VectorBuilder(capacity: vector.count)
     for row in 0..<vector.count {
       try Interruption.check(atRow: row)

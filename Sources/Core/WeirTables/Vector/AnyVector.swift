@@ -4,19 +4,49 @@ import WeirHost
 /// The cells of a tuple in one block, shared by the headers over it.
 final class CellBlock: @unchecked Sendable {
   // Unchecked: as `Buffer`.
-  let base: UnsafeMutablePointer<Cell>
+  /// The memory of the cells, which are not initialised while the block is packed.
+  fileprivate let cells: UnsafeMutablePointer<Cell>
+  /// The rows that become the cells when one of those is first needed.
+  private let lists = Mutex<ArrayVector?>(nil)
+  private let isPacked = Atomic(false)
   let capacity: Int
   private let filled = Atomic(0)
   var used: Int { filled.load(ordering: .relaxed) }
 
   init(capacity: Int) {
     self.capacity = max(capacity, 4)
-    base = .allocate(capacity: self.capacity)
+    cells = .allocate(capacity: self.capacity)
+  }
+
+  /// A block with a cell for each row.
+  convenience init(packing rows: ArrayVector) {
+    self.init(capacity: rows.count)
+    lists.withLock { $0 = rows }
+    filled.store(rows.count, ordering: .relaxed)
+    isPacked.store(true, ordering: .releasing)
   }
 
   deinit {
-    base.deinitialize(count: used)
-    base.deallocate()
+    if !isPacked.load(ordering: .acquiring) { cells.deinitialize(count: used) }
+    cells.deallocate()
+  }
+
+  @inline(__always)
+  var base: UnsafeMutablePointer<Cell> {
+    if _slowPath(isPacked.load(ordering: .acquiring)) { unpack() }
+    return cells
+  }
+
+  var packedRows: ArrayVector? { isPacked.load(ordering: .acquiring) ? lists.withLock { $0 } : nil }
+
+  @inline(never)
+  private func unpack() {
+    lists.withLock { lists in
+      guard let rows = lists else { return }
+      for row in 0..<rows.count { (cells + row).initialize(to: rows.cell(at: row)) }
+      lists = nil
+      isPacked.store(false, ordering: .releasing)
+    }
   }
 
   /// Adds a cell for the only holder of the block.
@@ -57,7 +87,7 @@ package final class AnyVector: Vector, @unchecked Sendable {
   private init(block: CellBlock, start: Int, count: Int) {
     self.block = block
     self.start = start
-    super.init(type: .any, storage: .any, scale: 0, count: count, raw: UnsafeMutableRawPointer(block.base + start))
+    super.init(type: .any, storage: .any, scale: 0, count: count, raw: UnsafeMutableRawPointer(block.cells + start))
   }
 
   package convenience init(capacity: Int) {
@@ -67,6 +97,22 @@ package final class AnyVector: Vector, @unchecked Sendable {
   package convenience init(vectors: [Vector]) {
     self.init(capacity: vectors.count)
     for vector in vectors { push(.vector(vector)) }
+  }
+
+  /// A tuple with a vector for each row. The vectors are made when the first element is read, so a reader of
+  /// `packedRows` never pays for them. The caller must not change `rows` afterwards.
+  package convenience init(packing rows: ArrayVector, isColumnar: Bool) throws {
+    precondition(!rows.values.storage.isNested, "the rows hold scalars")
+    try BufferPool.checkRoom(elements: rows.count)
+    self.init(block: CellBlock(packing: rows), start: 0, count: rows.count)
+    self.isColumnar = isColumnar
+    nesting = Cell.vector(rows.values).nesting + 1
+  }
+
+  /// The elements as the rows of an array vector, for reading; nil without elements, or if they are separate vectors.
+  package var packedRows: ArrayVector? {
+    guard count > 0, let rows = block.packedRows else { return nil }
+    return count == rows.count ? rows : rows.slice(start, count) as? ArrayVector
   }
 
   /// Calls `body` with an element, without a new reference to it.
