@@ -19,8 +19,7 @@ extension RowValues {
   /// - Parameter isDense: whether equal values count once. The ties method must then be `min`.
   /// - Returns: nil for long rows, for values other than numbers and times, and for `groupCount` or `precision`.
   package func countedRanks(_ options: RankOptions, isDense: Bool) throws -> (values: Vector, ends: [Int])? {
-    guard options.groupCount == nil, options.precision == nil, values.storage.isFixedWidth,
-      values.type.isNumeric || values.type.isTemporal, let (all, ends) = try shortRows()
+    guard options.groupCount == nil, options.precision == nil, hasOrderKeys, let (all, ends) = try shortRows()
     else { return nil }
     let isDouble = options.asPercent || options.ties == .average
     let keys = try OrderKey.column(of: all)

@@ -85,6 +85,22 @@ package struct RowValues {
   /// The number of values in each row of a table or matrix; nil for lists.
   package var commonWidth: Int? { if case .columns(let count) = layout { count } else { nil } }
 
+  /// Whether `OrderKey` takes the values.
+  var hasOrderKeys: Bool {
+    values.storage.isFixedWidth && values.storage != .wide
+      && (values.type.isNumeric || values.type.isTemporal || values.type.isDecimal)
+  }
+
+  /// Returns the rows as an array vector, which shares the values if they are stored row by row.
+  package func lists() throws -> ArrayVector {
+    switch layout {
+    case .lists(let offsets): return ArrayVector(offsets: offsets, values: values)
+    case .columns(let count):
+      let flat: Vector = count <= 1 || rowCount == 0 ? values : try values.transposed(rows: rowCount, columns: count)
+      return ArrayVector(offsets: (0...rowCount).map { $0 * count }, values: flat)
+    }
+  }
+
   /// Whether `values` has the values of each row next to each other, in the order of the rows.
   var isStoredByRows: Bool { commonWidth ?? 1 == 1 }
 
@@ -141,20 +157,18 @@ package struct RowValues {
   }
 
   /// The aggregate of each row.
-  package func aggregate(_ aggregate: Aggregate) throws -> Vector {
-    if let result = try aggregate.byGroup([values], try grouping()) { return result }
-    if rowCount == 0, values.type.isDecimal {
-      // A sum has a wider type than its decimals, also without rows.
-      let zero = try Vector.repeating(try DecimalScale.cell(0, values.type, scale: values.scale), count: 1)
-      let result = try aggregate.whole([zero], SerialThreads())
-      return try Vector.empty(result.elementType, capacity: 0, scale: result.scale)
+  package func aggregate(_ aggregate: Aggregate, _ threads: any Threads = SerialThreads()) throws -> Vector {
+    if case .lists(let offsets) = layout {
+      let ranges = RowRanges(starts: Array(offsets.dropLast()), ends: Array(offsets.dropFirst()), threads: threads)
+      if let result = try aggregate.byRange([values], ranges) { return result }
     }
+    if let result = try aggregate.byGroup([values], try grouping()) { return result }
     return try mapToScalars { try aggregate.whole([$0], SerialThreads()) }
   }
 
   /// The index of the largest or smallest value in each row, as `ExtremePlace` finds it; -1 for a row without a value.
   package func extremePlaces(isLargest: Bool, isLast: Bool) throws -> Vector {
-    guard rowCount > 0, values.type.isNumeric || values.type.isTemporal, values.storage.isFixedWidth else {
+    guard rowCount > 0, hasOrderKeys else {
       return try mapToScalars { .int(try ExtremePlace.find($0, isLargest: isLargest, isLast: isLast) ?? -1) }
     }
     let keys = try OrderKey.column(of: values)

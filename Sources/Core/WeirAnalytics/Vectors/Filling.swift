@@ -122,11 +122,3 @@ package enum Filling {
     return try with.gather((0..<count).mapRows { values.isNull(at: $0) ? $0 + count : $0 })
   }
 }
-
-extension Cell {
-  /// A cell that can be kept in a collection.
-  final class Box {
-    let cell: Cell
-    init(_ cell: consuming Cell) { self.cell = cell }
-  }
-}

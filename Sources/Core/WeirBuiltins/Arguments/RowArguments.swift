@@ -33,7 +33,7 @@ enum RowArguments {
     guard let vector = cell.vector else { return nil }
     if let lists = vector as? ArrayVector { return RowValues(lists: lists) }
     guard let tuple = vector as? AnyVector, tuple.isColumnar else { return nil }
-    return try RowValues(rows: try elements(tuple))
+    return try tuple.packedRows.map { RowValues(lists: $0) } ?? RowValues(rows: try elements(tuple))
   }
 
   private static func elements(_ tuple: AnyVector) throws -> [Vector] {
@@ -85,7 +85,8 @@ enum RowArguments {
   /// The values of all rows, row after row, as the form that the rows came from.
   /// - Parameter ends: the end offset of each row.
   static func assembled(_ values: Vector, ends: [Int], like template: borrowing Cell) throws -> Cell {
-    guard template.tuple?.isColumnar == true || template.vector is ArrayVector else {
+    if template.vector is ArrayVector { return .vector(ArrayVector(offsets: [0] + ends, values: values)) }
+    guard template.tuple?.isColumnar == true else {
       return try columns(ofRows: values, ends.count, ends.first ?? 0, like: template)
     }
     let rows = try (0..<ends.count).mapRows { row -> Vector in

@@ -91,7 +91,7 @@ extension StandardCatalog {
     try dictionary.change {
       for row in 0..<keys.count {
         try Interruption.check(atRow: row)
-        let key = keys.cell(at: row)
+        let key = try dictionary.key(keys.cell(at: row))
         let parameter = parameters.cell(at: parameters.count == 1 ? 0 : row)
         let value = try updated(try dictionary.value(key), parameter, call)
         try Loss.check(key, value, for: dictionary)

@@ -9,12 +9,9 @@ extension StandardCatalog {
     rowRunning("rowCumprod", .multiply),
     rowRunning("rowCummax", .maximum),
     rowRunning("rowCummin", .minimum),
-    Builtin("rowMove(X, steps)") { call in
-      let steps = try call.int(1)
-      return try RowArguments.map(call) { try moved($0, steps) }
-    },
-    Builtin("rowPrev(X)") { call in try RowArguments.map(call) { try moved($0, 1) } },
-    Builtin("rowNext(X)") { call in try RowArguments.map(call) { try moved($0, -1) } },
+    Builtin("rowMove(X, steps)") { call in try movedRows(call, try call.int(1)) },
+    Builtin("rowPrev(X)") { call in try movedRows(call, 1) },
+    Builtin("rowNext(X)") { call in try movedRows(call, -1) },
     Builtin(
       "rowRank(X, [ascending=true], [groupNum], [ignoreNA=true], [tiesMethod='min'], [percent=false], [precision])"
     ) { call in
@@ -56,16 +53,20 @@ extension StandardCatalog {
   private static func rowRunning(_ name: String, _ operation: BinaryOperation) -> Builtin {
     Builtin("\(name)(X)") { call in
       func allRows(_ rows: RowValues) throws -> (values: Vector, ends: [Int])? {
-        guard rows.values.storage == .double, let (values, ends) = try rows.shortRows() else { return nil }
-        return (try runningDoubles(values, operation, ends: ends), ends)
+        guard rows.rowCount > 0, RunningRows.takes(rows.values, operation) else { return nil }
+        let lists: ArrayVector = try rows.lists()
+        return (try RunningRows.values(of: lists, operation), Array(lists.offsets.dropFirst()))
       }
       return try RowArguments.map(call, allRows: allRows) { try running($0, operation) }
     }
   }
 
-  private static func moved(_ row: Vector, _ steps: Int) throws -> Vector {
-    let distance = max(-row.count, min(row.count, steps))
-    return try row.gather((0..<row.count).map { $0 - distance })
+  private static func movedRows(_ call: borrowing Call, _ steps: Int) throws -> Cell {
+    try assembled(try RowArguments.rows(call, 0).lists().movingColumns(by: steps), like: call[0])
+  }
+
+  private static func assembled(_ lists: ArrayVector, like template: borrowing Cell) throws -> Cell {
+    try RowArguments.assembled(lists.values, ends: Array(lists.offsets.dropFirst()), like: template)
   }
 
   private static func pick(_ call: borrowing Call) throws -> Cell {
@@ -93,10 +94,10 @@ extension StandardCatalog {
     guard let how = QuoteAlignment(rawValue: try call.string(2).lowercased()) else {
       throw call.invalid(2, "must be bid, allBid, ask or allAsk")
     }
-    let places = try (0..<left.rowCount).map { try how.align(try left.row($0), try right.row($0)) }
+    let places = try how.align(try left.lists(), try right.lists())
     let result = AnyVector(capacity: 2)
-    result.push(try RowArguments.assembled(places.map { $0.left }, like: call[0]))
-    result.push(try RowArguments.assembled(places.map { $0.right }, like: call[0]))
+    result.push(try assembled(places.left, like: call[0]))
+    result.push(try assembled(places.right, like: call[0]))
     return .vector(result)
   }
 }

@@ -31,15 +31,12 @@ extension StandardCatalog {
     }
     let (x, y, ends) = try pairs.doubles()
     let products = try OperatorKernel.apply(.multiply, .vector(x), .vector(y)).vector ?? x
-    return try RowArguments.assembled(try runningDoubles(products, .add, ends: ends), ends: ends, like: call[0])
+    let sums: Vector = try RunningRows.values(of: ArrayVector(offsets: [0] + ends, values: products), .add)
+    return try RowArguments.assembled(sums, ends: ends, like: call[0])
   }
 
   /// Each value combined with all before it; a null repeats the previous result.
   static func running(_ row: Vector, _ operation: BinaryOperation) throws -> Vector {
-    if row.type == .double, row.storage == .double { return try runningDoubles(row, operation) }
-    if row.type.isIntegerLike, row is FixedVector, operation == .maximum || operation == .minimum {
-      return try (operation == .maximum ? WindowExtremes.maximum : WindowExtremes.minimum)(row, .cumulative())
-    }
     let result = try row.emptyLike(capacity: row.count)
     var state = Cell.null(row.type, scale: row.scale)
     for index in 0..<row.count {
@@ -53,32 +50,5 @@ extension StandardCatalog {
       try result.append(state)
     }
     return result
-  }
-
-  /// - Parameter ends: the offsets at which the computation starts again.
-  static func runningDoubles(_ row: Vector, _ operation: BinaryOperation, ends: [Int] = []) throws -> Vector {
-    let result = try FixedVector(.double, count: row.count)
-    let (values, target) = (row.pointer(Double.self), result.pointer(Double.self))
-    var state = Double.null
-    var next = 0
-    for index in 0..<row.count {
-      while next < ends.count, ends[next] == index {
-        state = .null
-        next += 1
-      }
-      let value = values[index]
-      if state.isNull {
-        state = value
-      } else if !value.isNull {
-        switch operation {
-        case .add: state += value
-        case .multiply: state *= value
-        case .maximum: state = state > value ? state : value
-        default: state = state < value ? state : value
-        }
-      }
-      target[index] = state
-    }
-    return withExtendedLifetime(row) { result }
   }
 }

@@ -43,7 +43,7 @@ extension StandardCatalog {
   @inline(never)
   private static func row(_ name: String, _ aggregate: Aggregate) -> Builtin {
     Builtin("\(name)(args...)", rowwiseFrom: 2) { call in
-      .vector(try RowArguments.rows(call).aggregate(aggregate))
+      .vector(try RowArguments.rows(call).aggregate(aggregate, call.session.host.threads))
     }
   }
 

@@ -138,7 +138,8 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
   /// Calls `body` with the values, those of erased keys included.
   func withValues<Result>(_ body: (Vector) -> Result) -> Result { guarded { body(valueVector) } }
 
-  private func key(_ key: borrowing Cell) throws -> Cell {
+  /// Returns a key as `set` stores it.
+  package func key(_ key: borrowing Cell) throws -> Cell {
     if key.tag == keyVector.scalarTag { return key.copy() }
     guard key.isScalar else { throw KernelError.type("a \(key.form) cannot be the key of a dictionary") }
     // A text of one letter, as a character is the key of a dictionary of texts.

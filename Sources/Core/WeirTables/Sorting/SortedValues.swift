@@ -8,7 +8,8 @@ enum SortedValues {
   static func make(_ vector: FixedVector, descending: Bool, _ threads: any Threads) throws -> FixedVector? {
     switch vector.storage {
     case .int8 where vector.type != .void: try counted(vector, Int8.self, descending)
-    case .int16: try counted(vector, Int16.self, descending)
+    // Clearing the 65,536 counters takes as long as sorting thousands of values.
+    case .int16 where vector.count >= 4096: try counted(vector, Int16.self, descending)
     case .int32: try sorted(vector, Int32.self, UInt32.self, descending, threads)
     case .int64: try sorted(vector, Int64.self, UInt64.self, descending, threads)
     case .float: try sorted(vector, Float.self, UInt64.self, descending, threads)

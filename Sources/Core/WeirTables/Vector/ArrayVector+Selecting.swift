@@ -91,8 +91,31 @@ extension ArrayVector {
     }
   }
 
+  /// Returns the values of each row at the indices in the same row of `indices`, which are LONG.
+  package func picking(_ indices: ArrayVector) throws -> ArrayVector {
+    precondition(indices.count == count && indices.type == .long, "a row of indices for each row")
+    defer { withExtendedLifetime(indices) {} }
+    let offsets: [Int] = offsets
+    let ends: [Int] = indices.offsets
+    let source = indices.values.pointer(Int.self)
+    return try gathering(ends) { row, column in
+      let wanted: Int = source[ends[row] &+ column]
+      return wanted >= 0 && wanted < offsets[row &+ 1] &- offsets[row] ? offsets[row] &+ wanted : -1
+    }
+  }
+
+  /// Moves the values of each row to the right, and fills the gap with nulls.
+  package func movingColumns(by steps: Int) throws -> ArrayVector {
+    let offsets: [Int] = offsets
+    let distance: Int = max(-values.count, min(values.count, steps))
+    return try gathering(offsets) { row, column in
+      let position: Int = offsets[row] &+ column &- distance
+      return position >= offsets[row] && position < offsets[row &+ 1] ? position : -1
+    }
+  }
+
   /// Returns the values of each row whose flags are true. A flag beyond the end of its row selects null.
-  func filtered(by flags: ArrayVector) throws -> ArrayVector {
+  package func filtered(by flags: ArrayVector) throws -> ArrayVector {
     precondition(flags.count == count && flags.type == .bool, "a row of flags for each row")
     let offsets: [Int] = offsets
     let flagOffsets: [Int] = flags.offsets
