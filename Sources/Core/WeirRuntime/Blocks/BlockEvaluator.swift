@@ -77,6 +77,7 @@ final class BlockEvaluator {
 
   /// The operation as a deferred step; nil when it has to run on all rows at once.
   private func step(_ operation: NodeOperation, _ operands: [RowTerm]) throws -> RowTerm? {
+    if operands.contains(where: \.hasLists) { return try stepOnLists(operation, operands) }
     guard let rows = try operation.rowOperands(operands), operands[rows].contains(where: \.hasRows),
       operands.indices.allSatisfy({ index in
         let term = operands[index]
@@ -93,6 +94,24 @@ final class BlockEvaluator {
       let step = try RowTerm(plain, rowCount: rowCount, frame, operation.kernel()), step.type != .symbol
     else { return nil }
     return step
+  }
+
+  /// An operation on array vectors as a deferred step, so that only a block of its values is in memory at a time.
+  private func stepOnLists(_ operation: NodeOperation, _ operands: [RowTerm]) throws -> RowTerm? {
+    let fits: Bool
+    if case .index = operation.kind {
+      fits = !operands[1].hasRows && (operands[1].isPlainScalar || operands[1].value.pair != nil)
+    } else if operation.declaration?.takesRows == true {
+      // A short vector stands beside each row, as the weights of `rowWavg` do.
+      fits = operands.allSatisfy {
+        $0.hasRows ? $0.hasLists : $0.isPlainScalar || Self.size(of: $0) ?? .max <= Self.listCountMax
+      }
+    } else {
+      guard let rows = try operation.rowOperands(operands) else { return nil }
+      fits = operands.indices.allSatisfy { operands[$0].isPlainScalar || rows.contains($0) && operands[$0].hasRows }
+    }
+    guard fits, operands.allSatisfy({ $0.sample?.type.isLiteral != true }) else { return nil }
+    return try RowTerm(operands, rowCount: rowCount, frame, operation.kernel())
   }
 
   /// The number of elements of a list of scalars; nil for other values.

@@ -8,6 +8,8 @@ public struct NodeOperation {
     case elementwise
     /// Each row takes one of the operands at these indices. `iif` also fuses with chains.
     case choice(among: [Int], fuses: Bool = false)
+    /// `x[i]` of an array vector, which takes columns for an integer or a pair.
+    case index
     case call(Function)
   }
 
@@ -44,6 +46,7 @@ public struct NodeOperation {
 
   /// The operands that it takes row by row; nil when it needs all rows at once.
   func rowOperands(_ terms: [RowTerm]) throws -> Range<Int>? {
+    if case .index = kind { return nil }
     guard case .call = kind else { return terms.indices }
     guard let declaration, !declaration.takesWholeColumns, let rows = declaration.rowArguments(of: terms.count) else {
       return nil

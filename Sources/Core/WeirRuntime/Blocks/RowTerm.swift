@@ -20,17 +20,17 @@ final class RowTerm {
   /// Whether several steps use it, so that a block of it is kept.
   var isShared = false
 
-  /// A computed value. It has rows if it is a chain or a vector of scalars with `rowCount` elements.
+  /// A computed value. It has rows if it is a chain or a vector of scalars or lists with `rowCount` elements.
   init(_ value: consuming Cell, rowCount: Int) throws {
     chain = value.isChain ? try ElementChain.ofValues(value).flatMap { $0.count == rowCount ? $0 : nil } : nil
     // A header of its own: a later operand may write to the variable that the value comes from.
-    sample = value.vector.flatMap { $0.count == rowCount && !$0.storage.isNested ? $0.sharingHeader() : nil }
+    sample = value.vector.flatMap { $0.count == rowCount && $0.storage != .any ? $0.sharingHeader() : nil }
     step = nil
     self.value = value
   }
 
-  /// A deferred step; nil unless it gives a scalar for each row of a sample. The sample is computed on the thread of
-  /// the session, so it also gives the warnings.
+  /// A deferred step; nil unless it gives a scalar or a list for each row of a sample. The sample is computed on the
+  /// thread of the session, so it also gives the warnings.
   init?(_ operands: [RowTerm], rowCount: Int, _ frame: Frame, _ kernel: @escaping Kernel) throws {
     let rows = 0..<min(rowCount, RowTerm.sampleRows)
     let found = try frame.trying {
@@ -39,7 +39,7 @@ final class RowTerm {
         return try term.computed(rows)
       }.vector
     }
-    guard let found = found ?? nil, found.count == rows.count, !found.storage.isNested else { return nil }
+    guard let found = found ?? nil, found.count == rows.count, found.storage != .any else { return nil }
     value = .missing
     step = (kernel, operands)
     chain = nil
@@ -48,7 +48,8 @@ final class RowTerm {
 
   var isDeferred: Bool { step != nil }
   var hasRows: Bool { sample != nil || chain != nil }
-  var type: ElementType { sample?.type ?? chain?.type ?? (value.isChain ? .any : value.elementType) }
+  var hasLists: Bool { sample?.storage == .array }
+  var type: ElementType { sample?.rowType ?? chain?.type ?? (value.isChain ? .any : value.elementType) }
 
   /// Whether it is a scalar that threads may share. Functions and objects run code of the session.
   var isPlainScalar: Bool {

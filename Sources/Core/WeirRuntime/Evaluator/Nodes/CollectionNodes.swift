@@ -222,6 +222,15 @@ final class ElementNode: PartNode {
     return try read(container, pair, frame)
   }
 
+  override func asOperation(_ frame: Frame) throws -> NodeOperation? {
+    guard !feedsAggregate, target.node is ColumnNode, try target.node.eval(frame).vector?.storage == .array else {
+      return nil
+    }
+    return NodeOperation(kind: .index, operands: [target.node, index.node]) { [span] in
+      IndexNode($0[0], [$0[1]], span: span)
+    }
+  }
+
   /// Whether the index can be the name of a column.
   var mayNameColumn: Bool {
     guard let constant = index.node as? ConstantNode else { return isPlain }
