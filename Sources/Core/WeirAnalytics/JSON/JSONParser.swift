@@ -81,15 +81,18 @@ package struct JSONParser {
   package static func documents(_ text: String) throws -> [JSONValue] { try documents(Array(text.utf8), path: nil) }
 
   static func documents(_ bytes: [UInt8], path: String?) throws -> [JSONValue] {
-    try bytes.withUnsafeBufferPointer { bytes in
-      var parser = JSONParser(bytes, path: path)
-      var tree = JSONTreeBuilder()
-      while true {
-        parser.skipBlanks()
-        if !tree.values.isEmpty, parser.take(",") { parser.skipBlanks() }
-        guard parser.index < bytes.count else { return tree.values }
-        try parser.value(&tree)
-      }
+    var tree = JSONTreeBuilder()
+    try bytes.withUnsafeBufferPointer { try readDocuments($0, path: path, into: &tree) }
+    return tree.values
+  }
+
+  static func readDocuments(_ bytes: TextBytes, path: String?, into builder: inout some JSONBuilder & ~Copyable) throws {
+    var parser = JSONParser(bytes, path: path)
+    parser.skipBlanks()
+    while parser.index < bytes.count {
+      try parser.value(&builder)
+      parser.skipBlanks()
+      if parser.take(",") { parser.skipBlanks() }
     }
   }
 

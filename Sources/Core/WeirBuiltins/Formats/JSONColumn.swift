@@ -51,14 +51,32 @@ struct JSONColumn {
     }
   }
 
-  /// The table that objects make. Its columns are those of the first ten objects, with types that hold all values.
-  /// - Source: DolphinDB function reference, `parseJsonTable`.
-  static func table(of objects: [[JSONValue.Member]], isExact: Bool) throws -> [JSONColumn] {
-    let columns = try find(objects.prefix(10), isExact: isExact)
-    if try fill(columns, objects, isExact: isExact) { return columns }
-    let wider = try find(objects[...], isExact: isExact).prefix(columns.count)
-    _ = try fill(Array(wider), objects, isExact: isExact)
-    return Array(wider)
+  /// The values of a column for some objects.
+  enum Part {
+    case converted(Vector)
+    /// These are converted one by one, because a value may not fit.
+    case parsed([JSONValue])
+  }
+
+  /// Reads the member of each object. Several threads may call it at once.
+  func part(of objects: [Int], in tape: JSONTape, isExact: Bool) throws -> Part {
+    let members: [Int] = tape.members(named: name, of: objects, isExact: isExact)
+    if pattern == nil, zone == nil, values.storage != .any, Shortcut.largeKernels.isOn,
+      let part = try isArray ? tape.lists(members, as: type) : tape.column(members, as: type)
+    {
+      return .converted(part)
+    }
+    return .parsed(try members.indices.mapRows { tape.value(at: members[$0]) })
+  }
+
+  /// Adds the rows of a part, and returns whether all values fitted.
+  func append(_ part: Part) throws -> Bool {
+    switch part {
+    case .converted(let vector):
+      try values.append(contentsOf: vector)
+      return true
+    case .parsed(let members): return try members.indices.filterRows { try !add(members[$0]) }.isEmpty
+    }
   }
 
   /// Adds a row for each object.
@@ -80,15 +98,17 @@ struct JSONColumn {
   }
 
   /// Warns of an object that has filled a column with a null because it misspells the key.
+  /// - Parameter object: returns the members of a row. It gets ascending rows.
   static func checkKeys(
-    _ columns: [JSONColumn], _ objects: [[JSONValue.Member]], isExact: Bool, _ call: borrowing Call
+    _ columns: [JSONColumn], isExact: Bool, _ call: borrowing Call, object: (Int) throws -> [JSONValue.Member]
   ) throws {
-    let incomplete = objects.indices.lazy.filter { row in columns.contains { $0.values.isNull(at: row) } }
-    guard !incomplete.isEmpty, call.isCheckDue() else { return }
+    let sparse: [Vector] = columns.map(\.values).filter(\.hasNull)
+    guard let rowCount = sparse.first?.count, call.isCheckDue() else { return }
+    let incomplete = Array((0..<rowCount).lazy.filter { row in sparse.contains { $0.isNull(at: row) } }.prefix(1000))
     let spelling = { (name: String) in isExact ? name : name.lowercased() }
     var checked: Set<[String]> = []
-    for row in incomplete.prefix(1000) {
-      let keys = objects[row].map { spelling($0.name) }
+    for row in incomplete {
+      let keys = try object(row).map { spelling($0.name) }
       guard checked.insert(keys).inserted else { continue }
       if let (text, hint) = Misspelling.warning(keys: keys, columns: columns.map { spelling($0.name) }) {
         return try call.warn(.jsonKey, text, hint: hint)
@@ -155,7 +175,10 @@ struct JSONColumn {
   /// - Returns: whether the column, if its type was found, holds the value as it is.
   private func add(_ members: [JSONValue.Member], isExact: Bool) throws -> Bool {
     let wanted = isExact ? name : name.lowercased()
-    let value = members.last { (isExact ? $0.name : $0.name.lowercased()) == wanted }?.value ?? .null
+    return try add(members.last { (isExact ? $0.name : $0.name.lowercased()) == wanted }?.value ?? .null)
+  }
+
+  private func add(_ value: JSONValue) throws -> Bool {
     guard isArray else {
       try values.append(try cell(value))
       return fits(value)

@@ -25,7 +25,7 @@ enum JSONFiles {
     for index in columns.indices { columns[index].zone = zone }
     guard !columns.isEmpty else { throw KernelError(.io, "'\(inputs[0].path)' has no records") }
     _ = try JSONColumn.fill(columns, objects, isExact: true)
-    if schema != nil { try JSONColumn.checkKeys(columns, objects, isExact: true, call) }
+    if schema != nil { try JSONColumn.checkKeys(columns, isExact: true, call) { objects[$0] } }
     try JSONColumn.reportLosses(columns, call)
     if schema == nil { notices += mixedColumnNotices(objects, path: inputs[0].path) }
     let vectors = try columns.map { column -> Vector in

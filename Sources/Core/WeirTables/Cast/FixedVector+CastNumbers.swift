@@ -21,9 +21,11 @@ extension FixedVector {
   private func castToBool() throws -> FixedVector {
     let result = try FixedVector(.bool, count: count)
     let target = result.pointer(Int8.self)
-    for row in 0..<count {
-      try Interruption.check(atRow: row)
-      target[row] = isNull(at: row) ? .null : try cell(at: row).asDouble() != 0 ? 1 : 0
+    let numbers: FixedVector = try doubles()
+    defer { withExtendedLifetime(numbers) {} }
+    let source = numbers.pointer(Double.self)
+    try Interruption.inChunks(count) { start, end in
+      for row in start..<end { target[row] = source[row].isNull ? .null : source[row] != 0 ? 1 : 0 }
     }
     return result
   }
