@@ -9,9 +9,10 @@ package enum CholeskyDecomposition {
   /// The factor `L`, computed from the lower triangle of `matrix`; nil when the matrix is not positive definite.
   /// - Precondition: the matrix is square.
   package static func lower(_ matrix: DenseMatrix) -> DenseMatrix? {
+    if let lower = OpenBLAS.library(for: matrix)?.cholesky(matrix) { return lower }
     let size = matrix.rows
     var result = DenseMatrix(zeros: size, size)
-    for column in 0..<size {
+    for column in 0..<size where !StopFlag.isRaised {
       var diagonal = matrix[column, column]
       for k in 0..<column { diagonal -= result[column, k] * result[column, k] }
       guard diagonal > 0 else { return nil }

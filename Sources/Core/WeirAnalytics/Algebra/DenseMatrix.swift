@@ -69,6 +69,13 @@ package struct DenseMatrix: Sendable, Equatable {
     return Double(sign: .plus, exponent: min(-largest.exponent, 1000), significand: 1)
   }
 
+  /// The sign of the first large element of a column. The largest one would not do: in a symmetric vector, rounding
+  /// errors would choose between two.
+  func sign(ofColumn index: Int) -> Double {
+    let limit: Double = 0.618 * column(index).reduce(0) { max($0, abs($1)) }
+    return column(index).first { abs($0) > limit } ?? 0 < 0 ? -1 : 1
+  }
+
   func scaled(by factor: Double) -> DenseMatrix {
     factor == 1 ? self : DenseMatrix(rows: rows, columns: columns, values: values.map { $0 * factor })
   }

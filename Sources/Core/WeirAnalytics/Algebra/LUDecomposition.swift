@@ -15,6 +15,18 @@ package struct LUDecomposition: Sendable {
   package init(_ matrix: DenseMatrix) {
     packed = matrix
     permutation = Array(0..<matrix.rows)
+    if let (factors, pivots) = OpenBLAS.library(for: matrix)?.lu(matrix) {
+      packed = factors
+      for (step, row) in pivots.enumerated() where row != step {
+        permutation.swapAt(step, row)
+        sign = -sign
+      }
+      // The library multiplies by reciprocals, so equal rows may leave a rounding error in place of a zero pivot.
+      if !hasPivot(below: 1e-10) { return }
+      packed = matrix
+      permutation = Array(0..<matrix.rows)
+      sign = 1
+    }
     for step in 0..<min(matrix.rows, matrix.columns) where !StopFlag.isRaised {
       exchange(step, pivotRow(step))
       eliminate(step)
@@ -93,10 +105,13 @@ package struct LUDecomposition: Sendable {
   package var determinant: Double { (0..<packed.rows).reduce(sign) { $0 * packed[$1, $1] } }
 
   /// Whether the matrix is singular, up to rounding errors.
-  package var isSingular: Bool {
+  package var isSingular: Bool { hasPivot(below: Double(packed.rows) * .ulpOfOne) }
+
+  /// Whether a pivot is at most this share of the largest one.
+  private func hasPivot(below share: Double) -> Bool {
     let diagonal = (0..<min(packed.rows, packed.columns)).map { abs(packed[$0, $0]) }
     guard let largest = diagonal.max(), let smallest = diagonal.min() else { return true }
-    return smallest <= largest * Double(packed.rows) * 2.220446049250313e-16
+    return smallest <= largest * share
   }
 
   /// Solves `A X = right`.
@@ -105,6 +120,9 @@ package struct LUDecomposition: Sendable {
     var result = DenseMatrix(zeros: right.rows, right.columns)
     for column in 0..<right.columns where !StopFlag.isRaised {
       for row in 0..<right.rows { result[row, column] = right[permutation[row], column] }
+    }
+    if let solution = OpenBLAS.library(for: right)?.solve(packed, result) { return solution }
+    for column in 0..<right.columns where !StopFlag.isRaised {
       for step in 0..<right.rows {
         let known = result[step, column]
         for row in (step + 1)..<max(right.rows, step + 1) { result[row, column] -= packed[row, step] * known }

@@ -67,6 +67,10 @@ extension DenseMatrix {
 
   /// - Precondition: `columns == other.rows`.
   package func multiplied(by other: DenseMatrix, threads: any Threads = SerialThreads()) -> DenseMatrix {
+    let elements: Int = max(values.count, other.values.count, rows * other.columns)
+    if let library = OpenBLAS.library(forSide: min(rows, columns, other.columns), elements: elements) {
+      return library.product(self, other, threads)
+    }
     var result = DenseMatrix(zeros: rows, other.columns)
     let panelRows = Int(WEIR_PANEL_ROWS)
     let panels = (rows + panelRows - 1) / panelRows

@@ -17,7 +17,8 @@ package struct QRDecomposition: Sendable {
     let scale = matrix.safeScale
     packed = matrix.scaled(by: scale)
     permutation = Array(0..<matrix.columns)
-    for step in 0..<min(matrix.rows, matrix.columns) where !StopFlag.isRaised {
+    if !pivoting, let result = OpenBLAS.library(for: packed)?.qr(packed) { (packed, factors) = result }
+    for step in factors.count..<min(matrix.rows, matrix.columns) where !StopFlag.isRaised {
       if pivoting { exchange(step, longestColumn(step)) }
       let factor = reflect(step)
       factors.append(factor)
@@ -83,6 +84,8 @@ package struct QRDecomposition: Sendable {
 
   /// The first `count` columns of `Q`.
   package func orthogonal(columns count: Int) -> DenseMatrix {
+    let library = OpenBLAS.library(forSide: min(factors.count, count), elements: packed.rows * count)
+    if let result = library?.orthogonal(packed, factors: factors, columns: count) { return result }
     var result = DenseMatrix(zeros: packed.rows, count)
     for index in 0..<min(count, packed.rows) { result[index, index] = 1 }
     // The columns before `step` are still those of the identity, which its reflector does not change.

@@ -27,6 +27,9 @@ package struct SingularValues: Sendable {
   package static func values(of matrix: DenseMatrix) -> [Double] {
     let scale = matrix.safeScale
     var work = (matrix.rows >= matrix.columns ? matrix : matrix.transposed).scaled(by: scale)
+    if let (_, values, _) = OpenBLAS.library(for: work)?.singularValues(work, withVectors: false) {
+      return values.map { $0 / scale }
+    }
     var noVectors = DenseMatrix(zeros: 0, work.columns)
     orthogonalize(&work, &noVectors)
     return norms(work).map { $0 / scale }.sorted(by: >)
@@ -50,6 +53,9 @@ package struct SingularValues: Sendable {
   private static func tall(_ matrix: DenseMatrix) -> (DenseMatrix, [Double], DenseMatrix) {
     let scale = matrix.safeScale
     var work = matrix.scaled(by: scale)
+    if let (left, values, right) = OpenBLAS.library(for: work)?.singularValues(work, withVectors: true) {
+      return (left, values.map { $0 / scale }, right)
+    }
     var vectors = DenseMatrix.identity(matrix.columns)
     orthogonalize(&work, &vectors)
     let (left, values, right) = sorted(work, vectors)
@@ -132,11 +138,13 @@ package struct SingularValues: Sendable {
   }
 
   /// Signs are free; Householder's method, which others use, leaves the first row of `U` mostly negative, and so is it
-  /// here.
+  /// here. In a large matrix each vector gets a sign that does not depend on the algorithm.
   private mutating func fixSigns() {
-    for index in 0..<values.count {
-      let sum = left.column(index).reduce(0, +)
-      guard index == 0, sum > 0 else { continue }
+    let isLarge: Bool = values.count >= OpenBLAS.sideMin
+    for index in 0..<values.count where !StopFlag.isRaised {
+      let sum: Double = index == 0 ? left.column(index).reduce(0, +) : 0
+      // The sum of a centred vector is only a rounding error.
+      guard isLarge && abs(sum) < 1e-6 ? left.sign(ofColumn: index) < 0 : sum > 0 else { continue }
       for row in 0..<left.rows { left[row, index] = -left[row, index] }
       for column in 0..<right.columns { right[index, column] = -right[index, column] }
     }

@@ -8,7 +8,7 @@ import WeirTables
 ///
 /// After an interruption the result is incomplete; the evaluator then throws before a script can see it.
 package struct SymmetricEigen: Sendable {
-  /// The eigenvalues, not sorted.
+  /// The eigenvalues. Only those of a large matrix are sorted, in ascending order.
   package private(set) var values: [Double]
   /// One eigenvector per column.
   package private(set) var vectors: DenseMatrix
@@ -30,11 +30,25 @@ package struct SymmetricEigen: Sendable {
     values = Array(repeating: 0, count: size)
     if work.takesPlainRotations {
       diagonalize(&work)
-    } else {
+    } else if let result = OpenBLAS.library(for: work)?.eigen(work) {
+      (values, vectors) = result
+    } else if !StopFlag.isRaised {
       var room = [Double](repeating: 0, count: weir_jacobi_room(size, size))
       weir_jacobi_eigen(work.values, size, &values, &vectors.values, &room) { StopFlag.isRaised }
     }
     values = values.map { $0 / scale }
+    if size >= OpenBLAS.sideMin, !StopFlag.isRaised { normalize() }
+  }
+
+  /// Gives the results an order and signs that do not depend on the algorithm.
+  private mutating func normalize() {
+    let unsorted: SymmetricEigen = self
+    let order: [Int] = values.indices.sorted { unsorted.values[$0] < unsorted.values[$1] }
+    for (column, source) in order.enumerated() {
+      values[column] = unsorted.values[source]
+      let sign: Double = unsorted.vectors.sign(ofColumn: source)
+      for row in 0..<vectors.rows { vectors[row, column] = sign * unsorted.vectors[row, source] + 0 }
+    }
   }
 
   private mutating func diagonalize(_ work: inout DenseMatrix) {

@@ -25,7 +25,12 @@ package enum SystemProcess {
   }
 
   /// Ends the process normally: buffers of the C library are written.
-  package static func end(_ status: Int32) -> Never { exit(status) }
+  package static func end(_ status: Int32) -> Never {
+    guard ForeignCall.isRunning else { exit(status) }
+    // `exit` would wait for the abandoned call.
+    fflush(nil)
+    _exit(status)
+  }
 
   /// Ends the process immediately; allowed in a signal handler.
   package static func endAtOnce(_ status: Int32) -> Never { _exit(status) }

@@ -1,0 +1,51 @@
+import CLibrary
+import Synchronization
+
+/// Runs a long call into a library that cannot be interrupted. The call gets its own thread, so that the caller can
+/// stop waiting for it. An abandoned call runs to its end, and so must own all memory that it uses.
+///
+///     guard let values = ForeignCall.run({ decomposed(matrix) }) else { return }  // interrupted
+package enum ForeignCall {
+  private static let runningCount = Atomic(0)
+
+  /// Whether the calling task belongs to a simulation, whose results must not depend on installed libraries.
+  package static var isSimulated: Bool { SimulatedTask.current != nil }
+
+  static var isRunning: Bool { runningCount.load(ordering: .acquiring) > 0 }
+
+  /// A library frees its memory when the process exits, so that has to wait for the calls.
+  private static let exitHandler: Int32 = atexit { while ForeignCall.isRunning { usleep(1000) } }
+
+  /// Returns the value of `body`; nil if the stop flag was raised first.
+  package static func run<Value: Sendable>(_ body: @escaping @Sendable () -> Value) -> Value? {
+    _ = exitHandler
+    let outcome = ForeignResult<Value>()
+    runningCount.add(1, ordering: .relaxed)
+    let work: @Sendable () -> Void = {
+      let value: Value = body()
+      runningCount.subtract(1, ordering: .releasing)
+      outcome.lock.withLock {
+        outcome.value = value
+        outcome.lock.wakeAll()
+      }
+    }
+    do {
+      _ = try PosixThread(name: "weir-library", stackBytes: 8 << 20, work)
+    } catch {
+      // Without a thread, the call only cannot be interrupted.
+      work()
+    }
+    return outcome.lock.withLock {
+      while outcome.value == nil, !StopFlag.isRaised { outcome.lock.wait(milliseconds: Monitor.stepMilliseconds) }
+      return outcome.value
+    }
+  }
+}
+
+private final class ForeignResult<Value>: @unchecked Sendable {
+  // Unchecked: `value` is read and written under the lock.
+  let lock = SystemLock()
+  var value: Value?
+
+  deinit { lock.deallocate() }
+}
