@@ -43,8 +43,8 @@ extension StandardCatalog {
       let session = call.session
       return .sums { try crossStat($0[0], $0[1], session) }
     },
-    Builtin("corrMatrix(X)") { call in try columnsByColumns(call, .correlation) },
-    Builtin("covarMatrix(X)") { call in try columnsByColumns(call, .covariance) },
+    Builtin("corrMatrix(X)") { call in try columnsByColumns(call, isCorrelation: true) },
+    Builtin("covarMatrix(X)") { call in try columnsByColumns(call, isCorrelation: false) },
   ]
 
   static let statisticsDistances: [Builtin] = [
@@ -119,30 +119,12 @@ extension StandardCatalog {
     return result
   }
 
-  private static func columnsByColumns(_ call: borrowing Call, _ aggregate: Aggregate) throws -> Cell {
+  private static func columnsByColumns(_ call: borrowing Call, isCorrelation: Bool) throws -> Cell {
     guard let matrix = call[0].matrix else { throw call.expected(0, "a matrix") }
-    let columns = try (0..<matrix.columns).map { column in
-      try Interruption.check()
-      return try withZeros(matrix.column(column))
-    }
-    let values = try FixedVector(.double, count: columns.count * columns.count)
-    for (row, left) in columns.enumerated() {
-      for (column, right) in columns.enumerated() {
-        try Interruption.check()
-        values.pointer(Double.self)[column * columns.count + row] = try aggregate.whole(
-          [left, right], call.session.host.threads
-        ).asDouble()
-      }
-    }
+    let values = try CovarianceMatrix.values(of: matrix, isCorrelation: isCorrelation, call.session.host.threads)
     return .matrix(
       try MatrixObject(
-        values: values, rows: columns.count, columns: columns.count, rowLabels: matrix.columnLabels,
+        values: values, rows: matrix.columns, columns: matrix.columns, rowLabels: matrix.columnLabels,
         columnLabels: matrix.columnLabels))
-  }
-
-  private static func withZeros(_ column: Vector) throws -> Vector {
-    let doubles = try Numbers.doubles(column)
-    let source = doubles.pointer(Double.self)
-    return try Numbers.vector((0..<column.count).mapRows { source[$0].isNull ? 0 : source[$0] })
   }
 }

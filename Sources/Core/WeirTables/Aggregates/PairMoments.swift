@@ -5,6 +5,14 @@ import CKernels
 package struct PairMoments: AggregateState {
   package init() {}
 
+  /// The moments of columns whose origins have been subtracted.
+  package init(count: Int, sums: (Double, Double), squares: (Double, Double), products: Double) {
+    self.count = Double(count)
+    (sumX, sumY) = sums
+    (squaresX, squaresY) = squares
+    self.products = products
+  }
+
   var count = 0.0
   var originX = 0.0
   var originY = 0.0
@@ -47,7 +55,7 @@ package struct PairMoments: AggregateState {
   private var scatterY: Double { max(0, squaresY - sumY * sumY / count) }
   private var scatterXY: Double { products - sumX * sumY / count }
 
-  var covariance: Double { count < 2 ? .null : (scatterXY / (count - 1)).orNull }
+  package var covariance: Double { count < 2 ? .null : (scatterXY / (count - 1)).orNull }
   var populationCovariance: Double { count < 1 ? .null : (scatterXY / count).orNull }
 
   /// Null when a variance is below 10^-12, which is taken as zero.
