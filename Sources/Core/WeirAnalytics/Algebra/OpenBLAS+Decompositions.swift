@@ -31,7 +31,9 @@ extension OpenBLAS {
 
   /// Calls a routine with `arguments` and its status, and returns that status.
   @inline(never)
-  private func run(_ routine: Routine, on matrix: DenseMatrix, _ arguments: @escaping @Sendable () -> [Argument]) -> Int? {
+  private func run(
+    _ routine: Routine, on matrix: DenseMatrix, _ arguments: @escaping @Sendable () -> [Argument]
+  ) -> Int? {
     guard !StopFlag.isRaised, matrix.values.allSatisfy({ $0.isFinite }) else { return nil }
     return ForeignCall.run { [self] in
       let status = Workspace(count: 1)

@@ -34,7 +34,8 @@ extension TextSearch {
     }
   }
 
-  private static func partOffsets(_ texts: StringVector, _ delimiter: TextBytes, _ threads: any Threads) throws -> [Int] {
+  private static func partOffsets(_ texts: StringVector, _ delimiter: TextBytes, _ threads: any Threads) throws -> [Int]
+  {
     let source = texts.pointer(UInt64.self)
     let arena: StringArena = texts.arena
     return try .build(texts.count + 1) { offsets in
@@ -51,7 +52,9 @@ extension TextSearch {
   }
 
   @inline(__always)
-  private static func forEachPart(of text: TextBytes, _ delimiter: TextBytes, _ body: (_ start: Int, _ end: Int) -> Void) {
+  private static func forEachPart(
+    of text: TextBytes, _ delimiter: TextBytes, _ body: (_ start: Int, _ end: Int) -> Void
+  ) {
     var start: Int = 0
     if delimiter.count == 1 {
       let byte: UInt8 = delimiter[0]
