@@ -105,7 +105,7 @@ extension DenseMatrix {
   }
 
   /// Four sums side by side do not wait for each other.
-  private static func dot(
+  package static func dot(
     _ values: UnsafeBufferPointer<Double>, from start: Int, _ vector: UnsafeBufferPointer<Double>
   ) -> Double {
     var sums = SIMD4<Double>()

@@ -86,7 +86,9 @@ package struct JSONParser {
     return tree.values
   }
 
-  static func readDocuments(_ bytes: TextBytes, path: String?, into builder: inout some JSONBuilder & ~Copyable) throws {
+  static func readDocuments(
+    _ bytes: TextBytes, path: String?, into builder: inout some JSONBuilder & ~Copyable
+  ) throws {
     var parser = JSONParser(bytes, path: path)
     parser.skipBlanks()
     while parser.index < bytes.count {

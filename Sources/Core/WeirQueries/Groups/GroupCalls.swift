@@ -74,10 +74,27 @@ final class GroupCalls: @unchecked Sendable {
     return try kernel(Call(list.base, count: list.count, state: frame.state, function: function), grouping)
   }
 
+  /// A row for each group from `Builtin.groupedLists`.
+  func lists(_ columns: [Vector], offsets: [Int]) throws -> ArrayVector? {
+    let list = try arguments(columns)
+    defer { withExtendedLifetime(list) {} }
+    guard let kernel = function.declaration.groupedLists else { return nil }
+    return try kernel(Call(list.base, count: list.count, state: frame.state, function: function), offsets)
+  }
+
+  /// The values of `x[i]` for such rows and a constant index; nil for any other call.
+  private func element(of operands: [ValuesByGroup]) throws -> ValuesByGroup? {
+    guard function.name == "at", indices == [0], constants.count == 2, case .cells(let tuple) = operands[0],
+      let rows = tuple.packedRows, constants.base[1].isScalar, constants.base[1].elementType.category == .integral
+    else { return nil }
+    return try ValuesByGroup(elementsOf: rows.column(Int(constants.base[1].rawInteger)))
+  }
+
   // MARK: Calls
 
   /// - Parameter offsets: the first row of each group, and the number of rows.
   func values(_ operands: [ValuesByGroup], offsets: [Int]) throws -> ValuesByGroup {
+    if let values = try element(of: operands) { return values }
     let groupCount = offsets.count - 1
     let batchRowsMin = ExecutionMode.size(Self.batchRowsMin, eager: max(1, offsets[groupCount] / 8))
     var batches: [Range<Int>] = []

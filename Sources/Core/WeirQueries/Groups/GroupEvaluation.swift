@@ -233,6 +233,7 @@ final class GroupEvaluation {
       return value.isScalar || bound.subqueries.isEmpty ? ValuesByGroup(same: value) : nil
     case .operation(let operation):
       if let values = try kernelValuesOfSource(step, operation) { return values }
+      if let values = try listValues(operation, values: { try innerValues($0) }) { return values }
       let operands = try operation.operands.map { try innerValues($0) }
       current = step
       return try values(step, operation, operands, widens: widens)

@@ -172,8 +172,9 @@ extension ItemAnalysis {
       }
     case .call, .prefix, .infix, .methodCall:
       guard let call = WrittenCall(expression), case .name(let name) = call.callee.kind,
-        // Such a function shows the names of its columns.
-        (binder.lowerer.function(named: name.text) as? BuiltinFunction)?.declaration.wantsArgumentNames != true
+        case let declaration = (binder.lowerer.function(named: name.text) as? BuiltinFunction)?.declaration,
+        // Such a function shows the names of its columns, except in a vector. `GroupCalls` keeps no table.
+        declaration?.wantsArgumentNames != true || declaration?.groupedLists != nil
       else { return nil }
       if case .methodCall = expression.kind { return try expression.replacingOperands(by: replace) }
       return try Expression(.call(call.callee, call.arguments), span: expression.span).replacingOperands(by: replace)

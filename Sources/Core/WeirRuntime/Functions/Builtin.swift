@@ -179,6 +179,9 @@ package final class Builtin: @unchecked Sendable {
   /// A grouped kernel that also gets the arguments which are no columns, such as `q` of `quantile`. The columns of the
   /// call have the rows of all groups. It gives nil for arguments that it does not take.
   package private(set) var groupedCall: (@Sendable (borrowing Call, RowGrouping) throws -> Vector?)?
+  /// A kernel for a function that gives a vector for each group, such as `ols`. The columns of the call, also those in
+  /// a tuple, have the rows of all groups, which begin at the offsets. It gives nil for other arguments.
+  package private(set) var groupedLists: (@Sendable (borrowing Call, _ offsets: [Int]) throws -> ArrayVector?)?
 
   package init(
     _ signature: String, aliases: [String] = [], axis: AxisRule = .whole, isAggregate: Bool? = nil,
@@ -256,6 +259,12 @@ package final class Builtin: @unchecked Sendable {
   /// Sets `callers`, unless they are declared already.
   package func callable(by callers: Callers) -> Builtin {
     if self.callers == nil { self.callers = callers }
+    return self
+  }
+
+  /// Sets `groupedLists`.
+  package func groupingLists(by kernel: @escaping @Sendable (borrowing Call, [Int]) throws -> ArrayVector?) -> Builtin {
+    groupedLists = kernel
     return self
   }
 

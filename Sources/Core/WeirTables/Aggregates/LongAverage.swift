@@ -18,5 +18,7 @@ struct LongAverage: AggregateState {
     count &+= later.count
   }
 
-  var average: Double { count == 0 ? .null : DecimalScale.double(Int128(high) << 32 + Int128(low), scale: 0) / Double(count) }
+  var average: Double {
+    count == 0 ? .null : DecimalScale.double(Int128(high) << 32 + Int128(low), scale: 0) / Double(count)
+  }
 }

@@ -5,6 +5,9 @@ package enum OrderKey {
   /// The keys of all elements, as a LONG vector.
   /// - Precondition: the elements are numbers or times of a fixed width.
   package static func column(of vector: Vector) throws -> Vector {
+    if vector.type == .decimal32, let fixed = vector as? FixedVector {
+      return try fixed.reinterpreted(as: .int).longs()
+    }
     guard vector.type.isFloating else { return try vector.longs() }
     let (doubles, keys) = (try vector.doubles(), try FixedVector(.long, count: vector.count))
     let (source, target) = (doubles.pointer(Double.self), keys.pointer(Int64.self))

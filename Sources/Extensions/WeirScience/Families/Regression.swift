@@ -13,12 +13,17 @@ extension ScienceCatalog {
       guard ["default", "svd"].contains(try call.string(4, default: "default")) else {
         throw call.invalid(4, "must be \"default\" or \"svd\"")
       }
+      if let rows = call[0].vector?.count, rows <= SmallRegression.rowsMax, Shortcut.groupedEvaluation.isOn,
+        let coefficients = try smallRegressions(call, offsets: [0, rows])
+      {
+        return .vector(coefficients.values)
+      }
       let input = try RegressionInput(call, intercept: 2)
       let fit = try LeastSquares(
         input.response, input.factors, hasIntercept: input.hasIntercept,
         requiresUnique: try !call.bool(5, default: true))
       return try RegressionReport.cell(fit, input, mode: try call.int(3, default: 0), call, modeAt: 3)
-    },
+    }.pure.groupingLists(by: smallRegressions),
     Builtin("wls(Y, X, W, [intercept=true], [mode=0])", wantsArgumentNames: true) { call in
       let input = try RegressionInput(call, intercept: 3)
       let weights = try numbers(call, 2)
@@ -38,6 +43,26 @@ extension ScienceCatalog {
           LeastSquares.residuals(input.response, input.factors, coefficients, hasIntercept: input.hasIntercept)))
     },
   ]
+
+  /// Returns the coefficients of `ols` for each range of rows; nil unless the call asks only for those, of few factors.
+  private static func smallRegressions(_ call: borrowing Call, offsets: [Int]) throws -> ArrayVector? {
+    guard let response = call[0].vector, !call.has(4), !call.has(5), try call.int(3, default: 0) == 0
+    else { return nil }
+    let factorCount: Int = call[1].tuple?.count ?? call[1].matrix?.columns ?? 1
+    guard (1...SmallRegression.factorsMax).contains(factorCount) else { return nil }
+    var columns: [Vector] = [response]
+    for index in 0..<factorCount {
+      guard let column = call[1].tuple?.cell(at: index).vector ?? call[1].matrix?.column(index) ?? call[1].vector else {
+        return nil
+      }
+      columns.append(column)
+    }
+    guard columns.allSatisfy({ $0.count == offsets.last && ($0.rowType.isNumeric || $0.rowType.isDecimal) }),
+      (1..<offsets.count).allSatisfy({ offsets[$0] > offsets[$0 - 1] })
+    else { return nil }
+    return try SmallRegression.coefficients(
+      columns, offsets: offsets, hasIntercept: try call.bool(2, default: true), call.session.host.threads)
+  }
 }
 
 /// The response and the factors that the functions of regression take, nulls as 0.
