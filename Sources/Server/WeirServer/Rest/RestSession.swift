@@ -10,12 +10,12 @@ final class RestSession: Sendable {
   private let port: RestPort
   private let connections: ClientConnections
   // Only the thread that runs a statement uses it.
-  private nonisolated(unsafe) let output: LastValueOutput
+  private nonisolated(unsafe) let runner: RestRunner
 
   init(_ port: RestPort, _ client: ServerClient) {
     self.port = port
-    output = LastValueOutput(print: port.server.site.notices.report)
-    remote = port.server.makeSession(for: client, output: output)
+    runner = RestRunner(print: port.server.site.notices.report)
+    remote = port.server.makeSession(for: client, output: runner)
     connections = ClientConnections.of(remote.context)
     remote.context.prefersTimeSeries = true
   }
@@ -74,16 +74,7 @@ final class RestSession: Sendable {
   func run<Value>(_ text: String, encode: (RestResult) throws -> Value) throws(RestFailure) -> Value {
     do {
       return try remote.perform { session in
-        let declared = DeclaredColumns()
-        defer { output.clear() }
-        session.matchedRowCount = 0
-        try asJob(text, in: session) {
-          let statement = Self.withoutFinalComma(text)
-          guard try !SeriesSite.insertLiterals(statement, name: "statement", in: session) else { return }
-          try declared.recording { try session.run(statement, name: "statement", reading: .request) }
-        }
-        guard let value = output.last else { return try encode(.update(session.matchedRowCount)) }
-        return try encode(.rows(try Self.columns(of: value.cell, declared, in: session)))
+        try encode(try asJob(text, in: session) { try runner.run(text, in: session) })
       }
     } catch { throw failure(error) }
   }
@@ -92,14 +83,6 @@ final class RestSession: Sendable {
   func takeNotices() -> String {
     let notices = remote.context.notices.take()
     return notices.isEmpty ? "" : RestJSON.member(notices: notices.map(\.text))
-  }
-
-  /// Programs that write the rows of an insert in a loop leave a comma after the last one, which TDengine takes.
-  private static func withoutFinalComma(_ text: String) -> String {
-    guard let last = text.utf8.lastIndex(where: { $0 > UInt8(ascii: " ") && $0 != UInt8(ascii: ";") }),
-      text.utf8[last] == UInt8(ascii: ","), text.drop(while: \.isWhitespace).prefix(6).lowercased() == "insert"
-    else { return text }
-    return String(text[..<last])
   }
 
   /// Stores points.
@@ -138,27 +121,6 @@ final class RestSession: Sendable {
   /// Lets other sessions list and cancel the request.
   func asJob<Value>(_ text: String, in session: SessionContext, _ body: () throws -> Value) rethrows -> Value {
     try port.jobs.run(text, in: session, priority: 4, parallelism: 2, body)
-  }
-
-  private static func columns(
-    of value: borrowing Cell, _ declared: DeclaredColumns, in session: SessionContext
-  ) throws -> [RestColumn] {
-    guard let table = try value.table?.snapshot ?? value.readableRows() else {
-      let isPlain = value.isScalar && value.function == nil && value.heapKind != .resource && !value.isVoid
-      let values =
-        if value.form == .vector, let vector = value.vector { vector.sharingHeader() } else {
-          try isPlain ? Vector.repeating(value, count: 1) : StringVector([RestColumn.printed(value)])
-        }
-      return [try RestColumn("value", values, zone: session.host.clock.localZone)]
-    }
-    let zone = (table.isTimeSeries ? session.timeSeriesZone : nil) ?? session.host.clock.localZone
-    guard let declarations = declared.columns(of: table) else {
-      var columns = try zip(table.names, table.columns).map { try RestColumn($0, $1.sharingHeader(), zone: zone) }
-      // Tools expect a string in the note of every column that `describe` lists.
-      if table.names == ["field", "type", "length", "note"] { try columns[3].replaceNullsWithEmptyStrings() }
-      return columns
-    }
-    return try zip(declarations, table.columns).map { try RestColumn($0, $1, zone: zone) }
   }
 
   /// The code of an error, and its message with the source location.
@@ -205,18 +167,4 @@ extension RestColumn {
 extension RestFailure {
   /// The code as TDengine writes it: `0x2600`.
   var codeText: String { "0x" + String(0x10000 | code, radix: 16, uppercase: true).dropFirst() }
-}
-
-/// Keeps the value of the last statement.
-private final class LastValueOutput: OutputSink {
-  private(set) var last: EmbeddedValue?
-  private var shown: EmbeddedValue?
-  private let print: @Sendable (String) -> Void
-
-  init(print: @escaping @Sendable (String) -> Void) { self.print = print }
-
-  func show(_ value: borrowing Cell, in session: SessionContext) { shown = EmbeddedValue(value.copy()) }
-  func print(_ text: String, value: borrowing Cell, in session: SessionContext) { print(text) }
-  func endStatement() { last = shown.take() }
-  func clear() { (last, shown) = (nil, nil) }
 }

@@ -7,7 +7,7 @@ package enum TimePrecision: String, Sendable, Comparable {
   case microseconds = "us"
   case nanoseconds = "ns"
 
-  var ticksPerSecond: Int64 {
+  package var ticksPerSecond: Int64 {
     switch self {
     case .milliseconds: 1_000
     case .microseconds: 1_000_000
@@ -41,6 +41,11 @@ package enum TimePrecision: String, Sendable, Comparable {
 
   /// The same in months, and ten thousand years at most.
   var monthsMax: Int64 { min(spanMax / (31 * ticksPerDay), 120_000) }
+
+  /// Reads a timestamp as a statement does; nil for any other text.
+  package func ticks(ofText text: String, in zone: TimeZone) -> Int64? {
+    SeriesClock(precision: self, zone: zone).ticks(ofText: text)
+  }
 
   func ticks(ofNanoseconds nanoseconds: Int64) -> Int64 {
     TemporalConversion.floorDivide(nanoseconds, nanosecondsPerTick)

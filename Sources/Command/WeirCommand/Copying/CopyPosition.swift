@@ -1,0 +1,43 @@
+import WeirAnalytics
+import WeirEditor
+import WeirHost
+
+/// The last row that the target has confirmed. Tables go in the order of their names, and supertables first.
+///
+/// A resumed copy may send rows again, which then replace themselves.
+struct CopyPosition {
+  var isNormalTable: Bool = false
+  /// The supertable or normal table; empty before the first row.
+  var table: String = ""
+  /// The table that has the row.
+  var child: String = ""
+  var key: [JSONValue] = []
+
+  func isPast(_ other: CopiedTable) -> Bool {
+    isNormalTable == other.tags.isEmpty ? other.name.utf8.lexicographicallyPrecedes(table.utf8) : isNormalTable
+  }
+
+  /// - Parameter created: see `CopiedDatabase.Options`.
+  func save(to path: String, on disk: any Disk, created: String) throws {
+    let fields: JSONValue = .fields([
+      "version": .whole(1), "created": .string(created), "isNormalTable": .bool(isNormalTable), "table": .string(table),
+      "child": .string(child), "key": .array(key),
+    ])
+    try disk.replace(path, with: Array(fields.serialized.utf8))
+  }
+
+  /// - Returns: nil without a file, or if the target has been created again since.
+  static func load(from path: String, on disk: any Disk, created: String) throws -> CopyPosition? {
+    guard try disk.exists(path) else { return nil }
+    let damaged = KernelError(.io, "'\(path)' is no position of a copy", hint: "remove it, and copy with --overwrite")
+    let text = String(decoding: try disk.contents(of: path), as: UTF8.self)
+    let fields: JSONValue
+    do { fields = try JSONParser.document(text) } catch { throw damaged }
+    guard fields.member("version")?.number == "1", case .bool(let isNormalTable)? = fields.member("isNormalTable"),
+      let table = fields.member("table")?.text, let child = fields.member("child")?.text,
+      let key = fields.member("key")?.elements
+    else { throw damaged }
+    guard fields.member("created")?.text == created else { return nil }
+    return CopyPosition(isNormalTable: isNormalTable, table: table, child: child, key: key)
+  }
+}

@@ -1,0 +1,65 @@
+import WeirAnalytics
+import WeirHost
+import WeirServer
+import WeirWire
+
+extension DatabaseCopy {
+  /// Copies the tables and rows after a position. One statement inserts into as many tables as fit.
+  func copyTables(from start: CopyPosition) throws {
+    let batch = StatementBatch("insert into") { statement, rowCount in
+      try self.target.run(statement)
+      try self.confirm(rowCount: rowCount)
+    }
+    try forEachTable { table in
+      guard try create(table), !start.isPast(table) else { return }
+      let resumed: CopyPosition? = start.table == table.name ? start : nil
+      guard !table.tags.isEmpty else { return try copyRows(of: table.name, table, after: resumed?.key, into: batch) }
+      try source.forEachPage(
+        selecting: ["tbname"] + table.tags.map(\.item), modifier: "tags ", from: source.path(table.name),
+        startingAt: resumed?.child
+      ) { page in
+        for child in page where !canName(child.name) { omit(child.name, because: "the target cannot take its name") }
+        let children = page.filter { canName($0.name) }
+        try create(children, of: table)
+        for (name, _) in children {
+          try copyRows(of: name, table, after: resumed?.child == name ? resumed?.key : nil, into: batch)
+        }
+      }
+    }
+    try batch.flush()
+  }
+
+  private func copyRows(
+    of name: String, _ table: CopiedTable, after first: [JSONValue]?, into batch: StatementBatch
+  ) throws {
+    let keys: [CopiedTable.Column] = table.keys
+    let types: [RestType] = table.columns.map(\.type)
+    let query: String = "select \(table.columns.map(\.item).joined(separator: ", ")) from \(source.path(name))"
+    let order: String = " order by \(keys.map(\.quoted).joined(separator: ", ")) limit \(table.pageLength)"
+    let head: String = " \(target.path(name)) (\(table.columns.map(\.quoted).joined(separator: ","))) values "
+    var bound: [String] = try Self.conditions(after: first ?? [], of: keys)
+    while true {
+      let rows = try source.run(
+        query + CopiedDatabase.filter(conditions(for: table) + bound) + order, width: types.count)
+      for row in rows {
+        let values: String = try RestClient.literals(row, of: types)
+        if RestClient.hasReplacedBytes(values) { doubtfulRowCount += 1 }
+        try batch.add("(" + values + ")", after: head)
+        position = CopyPosition(
+          isNormalTable: table.tags.isEmpty, table: table.name, child: name,
+          key: keys.count == 1 ? [row[0]] : [row[0], row[1]])
+      }
+      guard rows.count == table.pageLength else { return }
+      let next: [String] = try Self.conditions(after: position.key, of: keys)
+      guard next != bound else { throw KernelError(.io, "\(request.source) returns the same rows of `\(name)` again") }
+      bound = next
+    }
+  }
+
+  /// The conditions for the rows after a key; none for an empty key.
+  private static func conditions(after key: [JSONValue], of columns: [CopiedTable.Column]) throws -> [String] {
+    let later: [String] = try zip(columns, key).map { "\($0.quoted) > \(try $0.literal($1))" }
+    guard later.count == 2 else { return later }
+    return ["\(columns[0].quoted) >= \(try columns[0].literal(key[0]))", "(\(later[0]) or \(later[1]))"]
+  }
+}

@@ -1,0 +1,97 @@
+import WeirAnalytics
+import WeirHost
+import WeirRuntime
+import WeirSeries
+import WeirTables
+import WeirWire
+
+/// Sends statements to the REST port of a TDengine or Weir server, or runs them in this process with the same answers.
+///
+///     let client = try RestClient(to: address, as: account)
+///     for row in try client.run("show databases").rows { … }
+package final class RestClient {
+  package struct Answer {
+    package let names: [String]
+    /// Each row has a value for each name.
+    package let rows: [[JSONValue]]
+  }
+
+  private let name: String
+  private let exchange: (String) throws -> (status: Int, body: [UInt8])
+
+  package init(to address: ServerAddress, as account: ServerAccount) throws {
+    let tls = address.usesTLS ? try TLSContext(trusting: address.authorityFile, on: Host.system.disk) : nil
+    let login: [UInt8] = try Array("\(account.user):\(account.password)".utf8).withUnsafeBufferPointer(Base64.encoded)
+    let headers: [(String, String)] = [("Authorization", "Basic " + String(decoding: login, as: UTF8.self))]
+    BrokenPipe.ignoreForSockets()
+    name = address.description
+    exchange = { text in
+      let reply = try HTTPClient.exchange(
+        Array(text.utf8), host: address.host, port: address.port, path: "/rest/sql", headers: headers,
+        timeout: .minutes(10), tls: tls)
+      return (reply.status, reply.body)
+    }
+  }
+
+  /// A client of the time-series databases at the site of a session.
+  package init(beside other: SessionContext) {
+    let runner = RestRunner(print: { _ in })
+    let session: SessionContext = SessionFactory(catalog: other.catalog).makeSession(at: other.site, output: runner)
+    session.prefersTimeSeries = true
+    name = "the data directory"
+    exchange = { text in
+      do {
+        return (200, try session.enterFromOutside { try RestJSON.encoded(try runner.run(text, in: session)) })
+      } catch {
+        let first: ScriptError = ScriptError.list(error)[0]
+        throw first.cause.flatMap { RestFailure($0, first.description) } ?? RestFailure(first.description)
+      }
+    }
+  }
+
+  /// - Throws: `RestFailure` for a statement that is refused; `.io` without an answer in TDengine's form.
+  package func run(_ text: String) throws -> Answer {
+    let (status, body) = try exchange(text)
+    let foreign = KernelError(.io, "\(name) does not answer as TDengine's REST port does (HTTP status \(status))")
+    let answer: JSONValue
+    do { answer = try JSONParser.document(String(decoding: body, as: UTF8.self)) } catch { throw foreign }
+    guard let code = answer.member("code")?.number.flatMap({ Int($0) }) else { throw foreign }
+    guard code == 0 else { throw RestFailure(code: code, answer.member("desc")?.text ?? "error \(code)") }
+    guard let names = answer.member("column_meta")?.elements?.map({ $0.element(1)?.text ?? "" }), !names.isEmpty,
+      let rows = answer.member("data")?.elements?.map({ $0.elements ?? [] }),
+      rows.allSatisfy({ $0.count == names.count })
+    else { throw foreign }
+    return Answer(names: names, rows: rows)
+  }
+
+  /// The literals that insert the values of an answer again, with commas between. Timestamps must come as ticks.
+  /// - Throws: `.value` for a list, an object, or a shape that is not well-known binary.
+  package static func literals(_ values: [JSONValue], of types: [RestType]) throws -> String {
+    var text: String = ""
+    for (value, type) in zip(values, types) {
+      if !text.isEmpty { text += "," }
+      text += try literal(value, of: type)
+    }
+    return text
+  }
+
+  /// Whether a text has U+FFFD, which a server writes into JSON for bytes that are not UTF-8.
+  package static func hasReplacedBytes(_ text: String) -> Bool { text.unicodeScalars.contains("\u{FFFD}") }
+
+  private static func literal(_ value: JSONValue, of type: RestType) throws -> String {
+    switch (value, type) {
+    case (.null, _): return "NULL"
+    case (.bool(let flag), _): return flag ? "true" : "false"
+    case (.number(let digits), .float) where digits.hasSuffix("38"):
+      // The shortest digits of the greatest FLOAT lie above it.
+      guard let number = Float(digits), number.magnitude == .greatestFiniteMagnitude else { return digits }
+      return String(Double(number))
+    case (.number(let digits), _): return digits
+    case (.string(let digits), .varbinary), (.string(let digits), .blob): return SQLValues.quoted("\\x" + digits)
+    case (.string(let digits), .geometry):
+      return SQLValues.quoted(try ShapeBinary.text(of: BinaryText.bytes(of: "\\x" + digits.uppercased()) ?? []))
+    case (.string(let text), _): return SQLValues.quoted(text)
+    case (.array, _), (.object, _): throw KernelError.value("a list or an object is no \(type.name)")
+    }
+  }
+}
