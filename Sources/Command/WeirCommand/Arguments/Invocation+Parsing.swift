@@ -16,7 +16,10 @@ extension Invocation {
     var format = OutputFormat.console
     var readsInit = true
     while let word = reader.takeOption() {
-      guard let option = CommandOption.named(word) else { throw UsageError(description: "unknown option '\(word)'") }
+      guard let option = CommandOption.named(word) else {
+        let hint = ["-s": "; use -c for the statements of 'taos -s'", "-f": "; name the file of 'taos -f' without it"]
+        throw UsageError(description: "unknown option '\(word)'" + (hint[word] ?? ""))
+      }
       switch option.kind {
       case .json: format = .json
       case .noInit: readsInit = false

@@ -103,6 +103,7 @@ package struct TextInput: Sendable {
       ([0x28, 0xB5, 0x2F, 0xFD], "it is compressed; unpack it first: unzstd '\(path)'"),
       ([0xFD, 0x37, 0x7A, 0x58, 0x5A, 0x00], "it is compressed; unpack it first: unxz -k '\(path)'"),
       (Array("BZh91AY&SY".utf8), "it is compressed; unpack it first: bunzip2 -k '\(path)'"),
+      DecodedText.avro,
       (Array("ARROW1\0".utf8), "it is an Arrow IPC (Feather) file; read it with `feather::load`"),
       ([0xFF, 0xFF, 0xFF, 0xFF], "it is an Arrow IPC stream; read it with `feather::load`"),
       ([0xD0, 0xCF, 0x11, 0xE0], "it is an old or encrypted Excel workbook; save it as .xlsx without a password"),

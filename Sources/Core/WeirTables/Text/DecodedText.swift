@@ -50,6 +50,7 @@ package struct DecodedText: Sendable {
   /// The text of a script or of settings, with LF for every kind of line end.
   /// - Throws: as `init`, and `.io` for binary data.
   package static func string(_ bytes: [UInt8], path: String) throws -> String {
+    if bytes.starts(with: avro.mark) { throw KernelError(.io, "cannot read '\(path)': \(avro.advice)") }
     let text = try DecodedText(bytes.withUnsafeBytes { MappedFile(copying: $0) }, path: path)
     let utf8 = withExtendedLifetime(text) { withLineFeeds(text.bytes, convertsReturns: true) }
     let isUTF8 = text.guessedCodePage == nil && String(validating: utf8, as: UTF8.self) != nil
@@ -159,4 +160,13 @@ extension Disk {
   package func text(of path: String) throws -> String {
     try DecodedText.string(try onDisk { try contents(of: path) }, path: path)
   }
+}
+
+extension DecodedText {
+  /// The first bytes of an Avro file, in which taosdump stores tags and rows, and the advice for one.
+  package static let avro: (mark: [UInt8], advice: String) = (
+    Array("Obj\u{1}".utf8),
+    "it is an Avro file, which Weir does not read; for a dump of TDengine, load it into a server with `taosdump -i`, "
+      + "and then use `weir copy http://HOST:6041/DB DB --home DIR`"
+  )
 }
