@@ -103,6 +103,7 @@ extension SeriesSite: TimeSeriesStatements {
     var result = rows
     if query.hints.contains(SelectStatement.exportHint) {
       try result.keepRepeatedHoursApart(clock)
+      result.hasISOTimes = query.hints.contains(SelectStatement.isoTimesHint)
       // A TINYINT is shown as CHAR, which a file would get as a character.
       for index in result.columns.indices where result.columns[index].type.kind == .integer(bytes: 1, isSigned: true) {
         result.columns[index].type = DataType(.integer(bytes: 2, isSigned: true))

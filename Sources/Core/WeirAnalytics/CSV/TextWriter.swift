@@ -5,6 +5,8 @@ import WeirTables
 package struct TextWriter {
   /// Gets the first record of a file before rows are appended to it.
   package var checkHeader: (([String]) throws -> Void)?
+  /// Writes the rows of a file as `SQLValues`.
+  package var writesSQLValues = false
   private let format: TextFormat
   private let records: RecordWriter
   private let threads: any Threads
@@ -44,7 +46,11 @@ package struct TextWriter {
     let destination = try TextDestination(path, on: disk)
     let head = (byteOrderMark ? DecodedText.byteOrderMark : []) + (try header(names))
     func produce(_ sink: UserFile.Sink) throws {
-      try withoutActuallyEscaping(sink) { sink in try parts { try records.write($0.map(escaped), threads, to: sink) } }
+      try withoutActuallyEscaping(sink) { sink in
+        try parts {
+          try writesSQLValues ? SQLValues.write($0, to: sink) : records.write($0.map(escaped), threads, to: sink)
+        }
+      }
     }
     guard isAppending else { return try destination.replace(head: head, produce) }
     try destination.append(head: head, check: { try checkHeader?($0.firstRecord(format)) }, produce)

@@ -4,8 +4,8 @@ import WeirTables
 /// The records of a CSV file as strings, for readers that convert the cells themselves.
 ///
 /// Decoding, delimiter, titles and double quotes are those of `TextLoader`. A cell may also stand in single quotes,
-/// where a backslash escapes a quote or a backslash; a single quote that no other closes is an apostrophe.
-/// Blanks around cells are dropped, and so are empty records.
+/// where a backslash escapes a quote or a backslash, and `\n` and `\r` are line breaks. A single quote that no other
+/// closes is an apostrophe. Blanks around cells are dropped, and so are empty records.
 package struct ValueRecords {
   package struct Record {
     package let line: Int
@@ -121,9 +121,10 @@ package struct ValueRecords {
     var text: [UInt8] = []
     var position = start + 1
     while position.pointee != 10, position.pointee != singleQuote || position[1] == singleQuote {
-      let isEscape = position.pointee == UInt8(ascii: "\\") && "'\"\\".utf8.contains(position[1])
+      let isEscape = position.pointee == UInt8(ascii: "\\") && "'\"\\nr".utf8.contains(position[1])
       if isEscape || position.pointee == singleQuote { position += 1 }
-      text.append(position.pointee)
+      let byte = position.pointee
+      text.append(isEscape && byte == UInt8(ascii: "n") ? 10 : isEscape && byte == UInt8(ascii: "r") ? 13 : byte)
       position += 1
     }
     guard position.pointee == singleQuote, let rest = scanner.field(at: position + 1), rest.trimmed.isEmpty else {

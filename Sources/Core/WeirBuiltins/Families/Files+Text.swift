@@ -23,7 +23,8 @@ extension StandardCatalog {
       }
     },
     Builtin(
-      "saveText(obj, filename, [delimiter], [append=false], [header=true], [bom], [spreadsheet=false], [isoTimes=false])"
+      "saveText(obj, filename, [delimiter], [append=false], [header=true], [bom], [spreadsheet=false], "
+        + "[isoTimes=false], [sqlValues=false])"
     ) { call in
       try naming(call.name) {
         let spilled = call[0].spilledResult
@@ -40,6 +41,10 @@ extension StandardCatalog {
           threads: call.session.host.threads)
         let bom = try call.string(5, default: "")
         guard bom.isEmpty || bom.lowercased() == "utf-8" else { throw call.invalid(5, "must be \"UTF-8\" or left out") }
+        writer.writesSQLValues = try call.bool(8, default: false)
+        if writer.writesSQLValues, try isSpreadsheet || !bom.isEmpty || call.string(2, default: ",") != "," {
+          throw call.invalid(8, "cannot be combined with `delimiter`, `bom` or `spreadsheet`")
+        }
         try TextArguments.checkDestination(try call.string(1), of: &writer, names: names, call)
         try writer.write(
           names: try call.bool(4, default: true) ? names : nil, to: try call.string(1), on: call.session.host.disk,

@@ -17,6 +17,11 @@ extension Lowerer: QueryLowering {
     if isExported { (node as? TimeSeriesQueryNode)?.noteExport() }
   }
 
+  package func useISOTimes(in node: Node) -> Bool {
+    (node as? TimeSeriesQueryNode)?.noteISOTimes()
+    return node is TimeSeriesQueryNode
+  }
+
   package func allowUnreadRows(of node: Node) { (node as? TimeSeriesTableNode)?.mayStayUnread = true }
 }
 

@@ -387,6 +387,7 @@ final class TimeSeriesQueryNode: Node, SpillingNode {
 
   /// Tells the query that its rows go straight into a text file.
   func noteExport() { query.hints.append(SelectStatement.exportHint) }
+  func noteISOTimes() { query.hints.append(SelectStatement.isoTimesHint) }
 
   override func eval(_ frame: Frame) throws -> Cell {
     do {

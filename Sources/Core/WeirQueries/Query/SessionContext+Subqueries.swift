@@ -24,4 +24,6 @@ extension SessionContext {
 extension SelectStatement {
   /// The hint of a query on time-series tables whose rows go straight into a text file. No script can write it.
   package static var exportHint: String { "export to text" }
+  /// Marks an export whose times have the form of ISO 8601.
+  package static var isoTimesHint: String { "ISO times" }
 }

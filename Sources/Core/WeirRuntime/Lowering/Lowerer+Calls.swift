@@ -80,6 +80,16 @@ extension Lowerer {
     }
   }
 
+  /// Prepares a time-series query for the options of `saveText`.
+  /// - Returns: `sqlValues=true` for `select … >> 'file'` under `portable`, whose file TDengine must be able to load.
+  private func exportOptions(_ arguments: [Argument], _ position: Int, _ node: Node) -> [ArgumentNode] {
+    guard case .select(let query)? = arguments[position].value?.kind else { return [] }
+    let isForServer = query.isExported && isPortable
+    let hasOption = arguments.count > 7 || arguments.contains { ["isoTimes", "sqlValues"].contains($0.keyword?.text) }
+    guard isForServer || hasOption, queries.useISOTimes(in: node), isForServer else { return [] }
+    return [ArgumentNode(keyword: "sqlValues", node: ConstantNode(.bool(true), span: query.span))]
+  }
+
   /// The same for a known function: a name that is given for its parameter `func` means a function also where a
   /// variable or column is called so.
   private func argumentNodes(_ arguments: [Argument], of function: Function, _ scope: Scope) -> [ArgumentNode] {
@@ -94,6 +104,7 @@ extension Lowerer {
       for (position, argument) in nodes.enumerated() where argument.keyword.map({ $0 == name }) ?? (position == index) {
         guard let node = argument.node else { continue }
         queries.allowSpilledResult(of: node, isExported: function.name == "saveText")
+        if function.name == "saveText" { nodes += exportOptions(arguments, position, node) }
       }
     }
     guard function.parameters.list.first?.name == "func" else { return nodes }

@@ -25,6 +25,9 @@ package protocol QueryLowering: AnyObject {
   func operand(_ node: Node) -> Node
   /// Lets a query leave a large result on disk. The rows of an exported one go straight into a text file.
   func allowSpilledResult(of node: Node, isExported: Bool)
+  /// Lets an exported time-series query write the times that need an offset as in ISO 8601.
+  /// - Returns: false for any other node.
+  func useISOTimes(in node: Node) -> Bool
   /// Lets a time-series table evaluate to `UnreadRows`.
   func allowUnreadRows(of node: Node)
 }

@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirHost
 import WeirRuntime
 import WeirTables
@@ -44,7 +45,7 @@ extension SeriesResult {
   /// A column as the session has it.
   func shownColumn(_ index: Int, _ clock: SeriesClock) throws -> Vector {
     let shown = try clock.shown(values[index], columns[index].type)
-    return columnsWithOffsets.contains(index) ? try Self.texts(shown, of: values[index], clock) : shown
+    return columnsWithOffsets.contains(index) ? try texts(shown, of: values[index], clock) : shown
   }
 
   /// Tells an `OriginObserver` of the session what the table of this result has lost.
@@ -76,15 +77,16 @@ extension SeriesResult {
     columnsWithOffsets = found
   }
 
-  private static func texts(_ shown: Vector, of ticks: Vector, _ clock: SeriesClock) throws -> Vector {
+  private func texts(_ shown: Vector, of ticks: Vector, _ clock: SeriesClock) throws -> Vector {
     func twoDigits(_ number: Int64) -> String { (number < 10 ? "0" : "") + String(number) }
     return try StringVector(
       (0..<shown.count).map { row -> String in
         let tick = ticks.integer(at: row)
-        guard clock.isInSecondPass(tick) else { return tick.isNull ? "" : shown.text(at: row) }
+        let text = (hasISOTimes ? ISOTimes.text(shown.cell(at: row)) : nil) ?? shown.text(at: row)
+        guard clock.isInSecondPass(tick) else { return tick.isNull ? "" : text }
         let minutes = clock.offset(atTick: tick) / clock.precision.ticksPerSecond / 60
         let offset = "\(minutes < 0 ? "-" : "+")\(twoDigits(abs(minutes) / 60)):\(twoDigits(abs(minutes) % 60))"
-        return shown.text(at: row) + offset
+        return text + offset
       })
   }
 }

@@ -24,6 +24,8 @@ struct SeriesResult {
   var untypedColumns: Set<Int> = []
   /// The indices of the columns of times that `table` gives as strings: see `keepRepeatedHoursApart`.
   var columnsWithOffsets: Set<Int> = []
+  /// Whether those strings have the form of ISO 8601.
+  var hasISOTimes = false
 
   func batch(now: Int64) -> RowBatch { RowBatch(values, count: count, now: now) }
 
