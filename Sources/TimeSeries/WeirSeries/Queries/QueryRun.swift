@@ -19,7 +19,7 @@ final class QueryRun {
     var result = try single(try statement.inPlainForm(context), maySpill: maySpill || !statement.setOperations.isEmpty)
     for operation in statement.setOperations {
       let (first, second) = (result, try run(operation.query, maySpill: true))
-      context.caller?.statementSession?.checkColumnOrder(
+      try context.caller?.statementSession?.checkColumnOrder(
         second.columns.map(\.name), of: operation, into: first.columns.map(\.name))
       let untyped = context.owner.legacy.keepsNullColumnType ? [] : first.untypedColumns
       result = try context.attempt {
