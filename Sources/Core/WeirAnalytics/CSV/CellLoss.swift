@@ -2,6 +2,7 @@ import WeirTables
 
 /// The ways in which a cell of a file can differ from the value that its column gets.
 package enum CellLoss: Int, CaseIterable {
+  /// The value is null or infinite.
   case nulled
   /// Words or units around a number are dropped, as in `error 404` and `1.5M`.
   case cut
@@ -53,6 +54,12 @@ package enum CellLoss: Int, CaseIterable {
     // Most cells that the fast path leaves are long fractions, or have quotes or a decimal comma.
     let marks: Int = bytes.count { $0 &- 48 > 9 }
     if marks == 0, bytes.count <= 15 { return nil }
+    if type.isFloating, bytes.count > 38 || bytes.contains(where: { $0 | 32 == UInt8(ascii: "e") }),
+      let value = NumberScan.slowDouble(bytes), type == .float ? Float(value).isInfinite : value.isInfinite
+    {
+      self = .nulled
+      return
+    }
     if type.isFloating, marks > 0, bytes.allSatisfy({ $0 &- 48 <= 9 || $0 &- 44 <= 2 }),
       marks > 1 || bytes[0] != 45
     {
