@@ -499,6 +499,20 @@ def test_a_dropped_file_becomes_a_table(console: Console) -> None:
     expect(console.results).to_have_text("100")
 
 
+def test_an_import_takes_a_header_and_skips_bad_rows(console: Console) -> None:
+    console.button("Import").click()
+    dialog = console.page.locator("#list")
+    content = b"a,1\n2,3\n4\n5,6,7\n"
+    dialog.locator("[type=file]").set_input_files({"name": "t.csv", "mimeType": "text/csv", "buffer": content})
+    dialog.get_by_label("Skip bad rows").check()
+    expect(dialog).to_contain_text("2 rows skipped")
+    dialog.get_by_label("Pad short rows").check()
+    expect(dialog).to_contain_text("3 rows × 2 columns")
+    dialog.get_by_label("First line").select_option("column names")
+    expect(dialog).to_contain_text("2 rows × 2 columns")
+    expect(dialog).to_contain_text("line 4: 3 cells instead of 2")
+
+
 def test_an_import_takes_a_layout_and_a_pattern_and_is_corrected(console: Console) -> None:
     console.button("Import").click()
     dialog = console.page.locator("#list")

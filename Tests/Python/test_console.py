@@ -419,6 +419,16 @@ def test_an_import_takes_a_layout_and_date_patterns(server: Server, connect: Con
     assert "skipRows" in upload(page, "a.csv", content, skipRows=-1) + upload(page, "a.csv", content, skipRows="1")
 
 
+def test_an_import_pads_and_skips_rows(server: Server, connect: Connect) -> None:
+    page, content = connect(), b"a,1\n2,3\n4\n5,6,7\n"
+    answer = upload(page, "a.csv", content, containHeader=True, nullPadding=True, rejects=True, variable="t")
+    assert (answer["table"]["rows"], answer["rejects"]["rowCount"]) == ([["2", "3"], ["4", None]], 1)
+    (server.directory / "a.csv").write_bytes(content)
+    outputs = page.run(f"tRejects.line[0]\n{answer['script']}tRejects.line[0]")
+    assert [output["text"] for output in outputs] == ["4", "4"]
+    assert "no workbook" in upload(page, "a.csv", content, sheet='"')
+
+
 @pytest.mark.parametrize("line", [".shell touch made", "\\! touch made", ".edit made", ".cd /"])
 def test_the_console_has_no_shell(server: Server, connect: Connect, line: str) -> None:
     assert "only at the prompt" in connect().refusal("run", script=line)

@@ -3,6 +3,7 @@
 import json
 import os
 import queue
+import signal
 import subprocess
 from pathlib import Path
 
@@ -279,3 +280,16 @@ def test_the_adapter_ends_with_its_input_while_the_script_is_stopped(tmp_path):
         assert editor.process.wait(timeout=4) == 0
     finally:
         editor.process.kill()
+
+
+def test_a_breakpoint_in_a_state_function_has_a_remark(editor):
+    script = "@state\ndef f(x) {\n  return deltas(x)\n}\ndef g(x) {\n  return x\n}\n"
+    [[inside, outside]] = editor.launch(script, {"main.dos": [{"line": 3}, {"line": 6}]})
+    assert "does not stop here" in inside["message"] and "message" not in outside
+
+
+def test_a_signal_after_the_run_is_a_normal_end(editor):
+    editor.launch("1")
+    editor.wait("terminated")
+    editor.process.send_signal(signal.SIGINT)
+    assert editor.process.wait(timeout=30) == 0

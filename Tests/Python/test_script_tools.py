@@ -313,3 +313,19 @@ def test_coverage_counts_the_lines_of_all_files_and_sessions(weir, tmp_path):
     if shutil.which("genhtml"):
         subprocess.run(["genhtml", "-q", "-o", "html", "lcov.info"], cwd=tmp_path, check=True, timeout=60)
         assert "m.dos" in "".join(page.read_text() for page in tmp_path.glob("html/**/index.html"))
+
+
+def test_coverage_counts_the_lines_that_an_engine_compiles(weir):
+    script = """@state
+def change(x, isRatio) {
+  if (isRatio) {
+    return ratios(x)
+  }
+  return deltas(x)
+}
+@testing: case="a"
+t = table(1:0, `k`x, [SYMBOL, DOUBLE])
+e = createReactiveStateEngine("e", <change(x, false)>, t, t, `k)
+"""
+    result = weir("test", "--coverage", "a.dos", script=script)
+    assert re.search(r"a.dos .* % +4\n", result.stdout), result.stdout
