@@ -48,9 +48,11 @@ struct CopiedDatabase {
       let answer: RestClient.Answer = try client.run(statement)
       guard answer.names.count >= width else { throw RestFailure("the answer has too few columns") }
       return answer.rows
-    } catch let failure as RestFailure {
-      throw KernelError(.io, "\(location): \(failure.message); the statement began with: \(statement.prefix(120))")
-    }
+    } catch let failure as RestFailure { throw explained(failure, of: statement) }
+  }
+
+  func explained(_ failure: RestFailure, of statement: String) -> KernelError {
+    KernelError(.io, "\(location): \(failure.message); the statement began with: \(statement.prefix(120))")
   }
 
   /// The value of an aggregate; 0 without rows.

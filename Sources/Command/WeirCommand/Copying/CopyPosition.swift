@@ -12,6 +12,8 @@ struct CopyPosition {
   /// The table that has the row.
   var child: String = ""
   var key: [JSONValue] = []
+  /// The number of rows up to this one.
+  var rowCount: Int = 0
 
   func isPast(_ other: CopiedTable) -> Bool {
     isNormalTable == other.tags.isEmpty ? other.name.utf8.lexicographicallyPrecedes(table.utf8) : isNormalTable
@@ -21,7 +23,7 @@ struct CopyPosition {
   func save(to path: String, on disk: any Disk, created: String) throws {
     let fields: JSONValue = .fields([
       "version": .whole(1), "created": .string(created), "isNormalTable": .bool(isNormalTable), "table": .string(table),
-      "child": .string(child), "key": .array(key),
+      "child": .string(child), "key": .array(key), "rowCount": .whole(rowCount),
     ])
     try disk.replace(path, with: Array(fields.serialized.utf8))
   }
@@ -35,9 +37,10 @@ struct CopyPosition {
     do { fields = try JSONParser.document(text) } catch { throw damaged }
     guard fields.member("version")?.number == "1", case .bool(let isNormalTable)? = fields.member("isNormalTable"),
       let table = fields.member("table")?.text, let child = fields.member("child")?.text,
-      let key = fields.member("key")?.elements
+      let key = fields.member("key")?.elements, let rowCount = fields.member("rowCount")?.number.flatMap({ Int($0) }),
+      rowCount < 1 << 62
     else { throw damaged }
     guard fields.member("created")?.text == created else { return nil }
-    return CopyPosition(isNormalTable: isNormalTable, table: table, child: child, key: key)
+    return CopyPosition(isNormalTable: isNormalTable, table: table, child: child, key: key, rowCount: rowCount)
   }
 }

@@ -72,12 +72,13 @@ extension DatabaseCopy {
     ) { page in
       for child in page { present[Array(child.name.utf8)] = child.values }
     }
-    let batch = StatementBatch("create table") { statement, _ in try self.target.run(statement) }
+    let batch = StatementBatch("create table", to: target) { self.omit($0.table, because: $1) }
     let clause: String = "using \(target.path(table.name)) (\(table.tags.map(\.quoted).joined(separator: ",")))"
     for (name, values) in children {
       let tags: [String] = try zip(table.tags, values).map { try $0.literal($1) }
       guard let old = present[Array(name.utf8)] else {
-        try batch.add(" \(target.path(name)) \(clause) tags (\(tags.joined(separator: ",")))")
+        let text: String = " \(target.path(name)) \(clause) tags (\(tags.joined(separator: ",")))"
+        try batch.add(StatementBatch.Part(table: name, text: text))
         continue
       }
       for (index, tag) in table.tags.enumerated() where !tag.areEqual(old[index], values[index]) {

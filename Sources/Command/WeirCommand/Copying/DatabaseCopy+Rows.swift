@@ -6,10 +6,8 @@ import WeirWire
 extension DatabaseCopy {
   /// Copies the tables and rows after a position. One statement inserts into as many tables as fit.
   func copyTables(from start: CopyPosition) throws {
-    let batch = StatementBatch("insert into") { statement, rowCount in
-      try self.target.run(statement)
-      try self.confirm(rowCount: rowCount)
-    }
+    let batch = StatementBatch("insert into", to: target, reject: omitRow)
+    batch.didFlush = confirm
     try forEachTable { table in
       guard try create(table), !start.isPast(table) else { return }
       let resumed: CopyPosition? = start.table == table.name ? start : nil
@@ -21,7 +19,7 @@ extension DatabaseCopy {
         for child in page where !canName(child.name) { omit(child.name, because: "the target cannot take its name") }
         let children = page.filter { canName($0.name) }
         try create(children, of: table)
-        for (name, _) in children {
+        for (name, _) in children where !omittedTables.contains(name) {
           try copyRows(of: name, table, after: resumed?.child == name ? resumed?.key : nil, into: batch)
         }
       }
@@ -44,10 +42,10 @@ extension DatabaseCopy {
       for row in rows {
         let values: String = try RestClient.literals(row, of: types)
         if RestClient.hasReplacedBytes(values) { doubtfulRowCount += 1 }
-        try batch.add("(" + values + ")", after: head)
+        try batch.add(StatementBatch.Part(table: name, head: head, text: "(" + values + ")"))
         position = CopyPosition(
           isNormalTable: table.tags.isEmpty, table: table.name, child: name,
-          key: keys.count == 1 ? [row[0]] : [row[0], row[1]])
+          key: keys.count == 1 ? [row[0]] : [row[0], row[1]], rowCount: position.rowCount + 1)
       }
       guard rows.count == table.pageLength else { return }
       let next: [String] = try Self.conditions(after: position.key, of: keys)

@@ -24,8 +24,8 @@ final class DatabaseCopy {
   var doubtfulRowCount: Int = 0
   private let streams: Streams
   private var isComplete: Bool = true
+  private var omittedRowCount: Int = 0
   private var totalRowCount: Int = 0
-  private var copiedRowCount: Int = 0
   private var nextProgressNanoseconds: Int64 = 0
 
   init(_ request: CopyRequest, _ session: SessionContext, _ streams: Streams) throws {
@@ -123,13 +123,12 @@ final class DatabaseCopy {
   }
 
   /// Records that the target has the rows up to `position`, and shows the progress every two seconds.
-  func confirm(rowCount: Int) throws {
+  func confirm() throws {
     try savePosition()
-    copiedRowCount += rowCount
     let now: Int64 = session.host.clock.monotonicNanoseconds()
     guard now >= nextProgressNanoseconds else { return }
     nextProgressNanoseconds = now + 2_000_000_000
-    streams.report("sent \(copiedRowCount) of \(totalRowCount) rows, now at `\(position.child)`")
+    streams.report("sent \(position.rowCount) of \(totalRowCount) rows, now at `\(position.child)`")
   }
 
   // MARK: The report
@@ -140,6 +139,15 @@ final class DatabaseCopy {
     omittedTables.insert(table)
     isComplete = false
     tell("not copied: table `\(table)`: \(reason)")
+  }
+
+  /// - Throws: `CopyConflict` after 1,000 rows, because finding each one takes several requests.
+  func omitRow(_ row: StatementBatch.Part, because reason: String) throws {
+    isComplete = false
+    omittedRowCount += 1
+    tell("not copied: the row \(row.text.prefix(60)) of `\(row.table)`: \(reason)")
+    guard omittedRowCount == 1_000 else { return }
+    throw CopyConflict(description: "the target has refused 1000 rows; alter its table, or choose another time range")
   }
 
   private func listOtherObjects() throws {

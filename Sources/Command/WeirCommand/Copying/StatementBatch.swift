@@ -1,44 +1,67 @@
-import WeirHost
 import WeirTables
+import WeirWire
 
 /// Joins the parts of an `insert` or `create table` into statements that are short enough for TDengine.
 ///
-///     try batch.add("(1, 2)", after: " t values ")
+///     try batch.add(.init(table: "t", head: " t values ", text: "(1, 2)"))
 ///     try batch.flush()
 final class StatementBatch {
+  /// One row, or one child table.
+  struct Part {
+    let table: String
+    /// Written once before successive parts that share it.
+    var head: String = ""
+    let text: String
+  }
+
+  /// Called when all parts so far are stored or rejected.
+  var didFlush: () throws -> Void = {}
+
   /// TDengine takes less than 1 MiB.
   private static let bytesMax: Int = 1_000_000
+  /// The codes for a value that is invalid, out of range or too long.
+  private static let valueCodes: [Int] = [0x0216, 0x060B, 0x2653]
 
   private let opening: String
-  private let send: (_ statement: String, _ partCount: Int) throws -> Void
-  private var text: String = ""
-  private var lastHead: String?
-  private var partCount: Int = 0
+  private let target: CopiedDatabase
+  private let reject: (Part, _ reason: String) throws -> Void
+  private var parts: [Part] = []
+  private var text: String
 
-  init(_ opening: String, send: @escaping (_ statement: String, _ partCount: Int) throws -> Void) {
+  /// - Parameter reject: gets each part that is too long, or has a value that the target refuses.
+  init(_ opening: String, to target: CopiedDatabase, reject: @escaping (Part, _ reason: String) throws -> Void) {
     self.opening = opening
-    self.send = send
+    self.target = target
+    self.reject = reject
+    text = opening
   }
 
   /// Sends the earlier parts first if this one does not fit beside them.
-  /// - Parameter head: written once before successive parts that share it.
-  /// - Throws: `.range` for a part that fits into no statement.
-  func add(_ part: String, after head: String = "") throws {
-    let bytes: Int = opening.utf8.count + head.utf8.count + part.utf8.count
-    guard bytes <= Self.bytesMax else {
-      throw KernelError.range("one row needs more than \(Self.bytesMax) bytes: \(opening)\((head + part).prefix(200))")
+  func add(_ part: Part) throws {
+    let bytes: Int = part.head.utf8.count + part.text.utf8.count
+    guard opening.utf8.count + bytes <= Self.bytesMax else {
+      return try reject(part, "a statement has at most \(Self.bytesMax) bytes")
     }
     if text.utf8.count + bytes > Self.bytesMax { try flush() }
-    if lastHead?.hasSameBytes(as: head) != true { text += head }
-    lastHead = head
-    text += part
-    partCount += 1
+    if parts.last?.table.hasSameBytes(as: part.table) != true { text += part.head }
+    text += part.text
+    parts.append(part)
   }
 
+  /// Sends the parts. If the target refuses a value, it gets each half on its own.
   func flush() throws {
-    if partCount > 0 { try send(opening + text, partCount) }
-    text = ""
-    lastHead = nil
-    partCount = 0
+    guard !parts.isEmpty else { return }
+    do { _ = try target.client.run(text) } catch let failure as RestFailure {
+      guard Self.valueCodes.contains(failure.code) else { throw target.explained(failure, of: text) }
+      if parts.count == 1 { try reject(parts[0], failure.message) }
+      for half in [parts[..<(parts.count / 2)], parts[(parts.count / 2)...]] where parts.count > 1 {
+        let batch = StatementBatch(opening, to: target, reject: reject)
+        for part in half { try batch.add(part) }
+        try batch.flush()
+      }
+    }
+    parts = []
+    text = opening
+    try didFlush()
   }
 }
