@@ -135,6 +135,9 @@ static const WeirManualPage pages[] = {
   {"clusters", (const unsigned char[]){
 #embed "../../../docs/clusters.md" suffix(, 0)
   }},
+  {"moving", (const unsigned char[]){
+#embed "../../../docs/moving.md" suffix(, 0)
+  }},
   {"remote", (const unsigned char[]){
 #embed "../../../docs/remote.md" suffix(, 0)
   }},
