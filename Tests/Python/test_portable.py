@@ -227,6 +227,7 @@ def test_forms_that_dolphindb_lacks(tmp_path):
         "select a from (select k from t) as x (a)",
         "select cast(v as DOUBLE) from t",
         'saveText(t, "t.csv", spreadsheet=true)',
+        'loadText("t.csv", nullPadding=true)',
     ]
     common = [
         "select * from t where v < all(select w from u)",

@@ -60,12 +60,16 @@ extension Lowerer {
 extension Function {
   /// The arguments of a call that go to parameters which Weir adds to a function of DolphinDB.
   func ownArguments(among arguments: [Argument]) -> [OwnForm] {
-    let added = ["loadText": "encoding", "saveText": "spreadsheet", "subscribeTable": "changes"]
-    guard self is BuiltinFunction, let own = added[name] else { return [] }
-    return arguments.enumerated().compactMap { index, argument in
-      guard let value = argument.value, argument.keyword.map({ $0.text == own }) ?? (index == parameters.index(of: own))
-      else { return nil }
-      return (value.span, "the argument `\(own)` of `\(name)`")
+    // The added parameters come last, and this is the first of them.
+    let added = [
+      "loadText": "encoding", "saveText": "spreadsheet", "subscribeTable": "changes", "loadTextEx": "sheet",
+      "textChunkDS": "sheet", "extractTextSchema": "sheet",
+    ]
+    guard self is BuiltinFunction, let first = added[name].flatMap({ parameters.index(of: $0) }) else { return [] }
+    return arguments.enumerated().compactMap { position, argument in
+      let index: Int? = if let keyword = argument.keyword { parameters.index(of: keyword.text) } else { position }
+      guard let value = argument.value, let index, (first..<parameters.list.count).contains(index) else { return nil }
+      return (value.span, "the argument `\(parameters.list[index].name)` of `\(name)`")
     }
   }
 }

@@ -18,7 +18,7 @@ extension FunctionSearch {
       "failover ha availability replication raft cluster",
       "createSimCluster haStreamTable getStreamingLeader getRaftStatus"
     ),
-    ("csv tsv json jsonl gzip file load save", "loadText saveText"),
+    ("csv tsv excel xlsx json jsonl gzip file load save", "loadText saveText"),
     ("permission privilege access", "grant deny revoke getUserAccess"),
     ("unit test assertion", "test assert @testing eqObj"),
   ]
