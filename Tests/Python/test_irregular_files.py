@@ -6,7 +6,9 @@ import random
 import subprocess
 from pathlib import Path
 
+import pyarrow as pa
 import pytest
+from pyarrow import feather
 
 from conftest import BINARY
 
@@ -88,6 +90,12 @@ def test_a_guess_names_its_remedy(tmp_path: Path, load: str, content: str, rows:
 @pytest.mark.parametrize("content", ["A,1,2.5\nB,2,3\n", "x,2019\ny,2020\n", "a,b\n1,2,\n", "d\n12/11/23\n12/31/23\n"])
 def test_an_ordinary_file_is_quiet(tmp_path: Path, content: str) -> None:
     assert weir(tmp_path, content, 'loadText("a.csv")').stderr == ""
+
+
+def test_arrow_reports_its_losses(tmp_path: Path) -> None:
+    feather.write_feather(pa.table({"v": [1.0, 2.5]}), tmp_path / "a.arrow")
+    run = weir(tmp_path, "", 'feather::load("a.arrow", schema=table([`v] as name, [`INT] as type))')
+    assert "1 value is rounded for the INT column `v` (2.5)" in run.stderr
 
 
 def test_a_file_that_is_cut_off_loads_only_on_request(tmp_path: Path) -> None:

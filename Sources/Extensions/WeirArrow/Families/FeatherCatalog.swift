@@ -22,6 +22,7 @@ package enum FeatherCatalog {
         guard !type.isArray, columns[index].storage != .array else {
           throw call.invalid(2, "cannot convert the column `\(row.name)` from or to an array vector")
         }
+        try Loss.check(.vector(columns[index]), as: type.type, scale: type.scale, in: "column `\(row.name)`")
         columns[index] = try KernelError.inColumn(row.name) {
           try columns[index].cast(to: type.type, scale: type.scale)
         }

@@ -152,6 +152,7 @@ struct ParquetColumn: Sendable {
           throw KernelError.range("the value \(source.text(at: row)) in row \(row) is no \(type.name)")
         }
       }
+      try Loss.check(.vector(source), as: type, scale: scale, in: "column `\(name)`")
     }
     return lists.map { ArrayVector(offsets: $0.offsets, values: result) } ?? result
   }
