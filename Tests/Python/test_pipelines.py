@@ -61,12 +61,15 @@ def test_a_topic_stays_out_of_csv(tmp_path: Path) -> None:
         ("args()[0]", "a.csv --home=data", True),
         ("args()[1]", "a.csv --home", False),
         ("args()", "--home data", False),
+        ("use reader; words()", "--home data", False),
         ("1", "--own -- --home", False),
     ],
 )
 def test_an_option_after_the_script(tmp_path: Path, script: str, words: str, warns: bool) -> None:
+    (tmp_path / "modules").mkdir()
+    (tmp_path / "modules/reader.dos").write_text("module reader\ndef words() { return args() }")
     run = weir(tmp_path, "-c", script, *words.split())
-    assert (run.returncode, "`--home` had no effect" in run.stderr) == (0, warns)
+    assert (run.returncode, "`--home` has no effect" in run.stderr) == (0, warns)
     assert weir(tmp_path, "--warnings-as-errors", "-c", script, *words.split()).returncode == warns
 
 

@@ -8,6 +8,8 @@ package struct EngineSettings: Sendable {
   package var host: Host
   /// The words behind the script on the command line.
   package var arguments: [String]
+  /// See `TrailingOptions`.
+  var unreadOption: String?
   /// Where modules are looked for, in this order.
   package var moduleDirectories: [String]
   package var site: SiteSettings

@@ -20,7 +20,6 @@ final class SessionEngine: Engine, @unchecked Sendable {
   var session: SessionContext { nodes.current }
   private let sink = UnitSink()
   private let editing = EditingSession()
-  private var trailingOptions: TrailingOptions
   private let moduleDirectories: [String]
   private let errorStyle: @Sendable () -> DiagnosticStyle
 
@@ -28,17 +27,14 @@ final class SessionEngine: Engine, @unchecked Sendable {
     client = SessionFactory(catalog: LanguageCatalog.functions, moduleDirectories: settings.moduleDirectories)
       .makeSession(at: Site(on: settings.host, settings: settings.site), output: sink)
     client.scriptArguments = settings.arguments
-    client.unreadOption = settings.arguments.map { String($0.prefix { $0 != "=" }) }
-      .first { $0.hasPrefix("-") && $0 != "-" && $0 != "--" && CommandOption.named($0) != nil }
-    trailingOptions = TrailingOptions(settings.arguments)
+    client.unreadOption = settings.unreadOption
     nodes = NodeSessions(of: client)
     errorStyle = settings.errorStyle
     moduleDirectories = settings.moduleDirectories
   }
 
   func run(_ unit: SourceUnit, into output: any UnitOutput) -> Outcome {
-    trailingOptions.note(script: unit.text)
-    return run(unit, into: output) { session in
+    run(unit, into: output) { session in
       if unit.origin == .script { return try session.run(unit.text, name: unit.name, linesBefore: unit.linesBefore) }
       try editing.run(unit, in: session, lastValue: sink.last)
     }
@@ -116,13 +112,7 @@ final class SessionEngine: Engine, @unchecked Sendable {
         return session.site.services.finish(isWanted: isWanted && !client.cancellation.isRequested)
       }
     }
-    var unread: [ScriptError] = []
-    do {
-      // A script that has failed may not have come to its call.
-      let hasCalledArgs: Bool = sessions.contains(where: \.hasReadArguments) || !isWanted && trailingOptions.mayReadAll
-      try trailingOptions.check(hasCalledArgs: hasCalledArgs, in: client)
-    } catch { unread = ScriptError.list(error) }
-    return (deadlocks + endings + unread).map(ending) + sessions.flatMap(takeJobFailures)
+    return (deadlocks + endings).map(ending) + sessions.flatMap(takeJobFailures)
   }
 
   /// Runs `body` in the time of a session; `interrupt` stops it.

@@ -9,8 +9,8 @@ extension CommandLineTool {
       let unit = source == .standardInput ? nil : try reader.read(source)
       let tool = unit.map(inTime) ?? self
       let run = JSONRun(
-        tool: tool, engine: tool.engine(of: source, arguments: arguments), output: JSONOutput(streams.output),
-        name: source.name)
+        tool: tool, engine: tool.engine(of: source, arguments: arguments, text: unit?.text),
+        output: JSONOutput(streams.output), name: source.name)
       if let failure = startCluster(on: run.engine) { return failure }
       let status: ExitCode
       if let unit { status = run.runWhole(unit.text) } else { status = try run.runInput() }

@@ -12,7 +12,7 @@ extension CommandLineTool {
       streams.report("weir: \(error)")
       return .inputOutput
     }
-    let engine = inTime(of: unit).engine(of: source, arguments: arguments)
+    let engine = inTime(of: unit).engine(of: source, arguments: arguments, text: unit.text)
     if let failure = startCluster(on: engine) { return failure }
     if source == .standardInput || settings.clusterPath != nil, DotCommand.stands(in: unit.text) {
       return runEntries(of: unit, on: engine)

@@ -135,16 +135,17 @@ package struct CommandLineTool: Sendable {
   var reader: ScriptReader { ScriptReader(disk: host.disk, input: streams.input) }
 
   /// - Parameter source: the script; modules may lie beside its file.
-  func engine(of source: ScriptSource? = nil, arguments: [String] = []) -> any Engine {
-    makeEngine(
-      EngineSettings(
-        host: host, arguments: arguments,
-        moduleDirectories: settings.moduleDirectories.isEmpty
-          ? usualModuleDirectories(source) : settings.moduleDirectories, site: site,
-        errorStyle: { [errors = streams.errors] in
-          DiagnosticStyle(
-            isColoured: errors.isTerminal && PromptEnvironment.wantsColours, width: errors.screen?.columns ?? .max)
-        }))
+  func engine(of source: ScriptSource? = nil, arguments: [String] = [], text: String? = nil) -> any Engine {
+    var engine = EngineSettings(
+      host: host, arguments: arguments,
+      moduleDirectories: settings.moduleDirectories.isEmpty
+        ? usualModuleDirectories(source) : settings.moduleDirectories, site: site,
+      errorStyle: { [errors = streams.errors] in
+        DiagnosticStyle(
+          isColoured: errors.isTerminal && PromptEnvironment.wantsColours, width: errors.screen?.columns ?? .max)
+      })
+    engine.unreadOption = text.flatMap { TrailingOptions.unread(in: arguments, by: $0) }
+    return makeEngine(engine)
   }
 
   func usualModuleDirectories(_ source: ScriptSource?) -> [String] {

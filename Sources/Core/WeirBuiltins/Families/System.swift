@@ -16,10 +16,7 @@ extension StandardCatalog {
       }
       return .missing
     },
-    Builtin("args()") { call in
-      call.session.hasReadArguments = true
-      return .vector(try StringVector(call.session.scriptArguments))
-    },
+    Builtin("args()") { call in .vector(try StringVector(call.session.scriptArguments)) },
     Builtin("sleep(milliseconds|X)") { call in
       // A loop that waits may never end its statement.
       call.session.warnOfLosses()

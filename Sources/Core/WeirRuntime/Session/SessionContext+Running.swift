@@ -123,9 +123,10 @@ try StopFlag.watching(cancellation.flag, body)
 
   func run(_ statements: [Statement]) throws {
     let actions = try lower(statements, Scope(enclosing: nil, isTopLevel: true))
-    if let option = unreadOption.take(), entry?.bytes.firstRange(of: "args(".utf8) == nil {
+    if let option = unreadOption.take() {
       try warn(
-        .unusedOption, at: .none, "`\(option)` has no effect: it follows the script, which does not call `args()`",
+        .unusedOption, at: .none,
+        "`\(option)` has no effect: it follows the script, which does not read it from `args()`",
         hint: "put the options of weir before the script")
     }
     try withFrame { try run(actions, $0) }

@@ -71,7 +71,6 @@ package final class SessionContext: TableReader {
   package let number: Int
   /// The command-line arguments of the script: `args`.
   package var scriptArguments: [String] = []
-  package var hasReadArguments = false
   /// How the last query accessed its rows; set only while `explainAccess` asks for it.
   package var access: AccessReport?
   /// The profile of the running queries; nil when none was requested.

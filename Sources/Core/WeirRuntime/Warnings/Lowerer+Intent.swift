@@ -26,6 +26,8 @@ extension Lowerer {
       for branch in cases.branches { expectUnused(branch.value) }
       expectUnused(cases.otherwise)
     case .call(let callee, let arguments):
+      // The command has looked for the calls in the script's own text.
+      if callee.plainName == "args", session.sources[callee.span] !== session.entry { session.unreadOption = nil }
       noteIntent(ofCall: callee.plainName, arguments.first?.value, arguments.dropFirst(), scope)
     case .methodCall(let target, let method, let arguments):
       noteIntent(ofCall: method.text, target, arguments[...], scope)
@@ -41,7 +43,7 @@ extension Lowerer {
     case "iif": for argument in rest { expectUnused(argument.value) }
     case "int", "long", "floor":
       if let first, case .binary(.divide, _, _) = first.kind { session.expect([.integerDivision], at: first.span) }
-    case "args", "run": session.unreadOption = nil
+    case "run": session.unreadOption = nil
     default: return
     }
   }
