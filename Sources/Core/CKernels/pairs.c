@@ -38,7 +38,8 @@
   PAIRS(place, not_equal_##type, element, int8_t, x != y)
 
 // Null and NaN are equal, and less than minus infinity. Beside a single number above null, as in most filters, `usual`
-// gives the same answers with one comparison.
+// gives the same answers with one comparison. It also does for two columns of finite numbers, which a finite sum of
+// their products proves. From the first block that fails this test, the rows take `expression`.
 #define FLOAT_COMPARISON(place, name, element, null, usual, expression) \
   place static void name( \
       const void *left_rows, bool left_is_one, const void *right_rows, bool right_is_one, void *result_rows, \
@@ -56,9 +57,25 @@
       const element one = *left; \
       ROWS(element, one, right[row], expression) \
     } else { \
+      for (; count >= checked_rows; count -= checked_rows) { \
+        element products = 0; \
+        _Pragma("clang loop unroll(disable) interleave_count(4)") \
+        for (size_t row = 0; row < checked_rows; row++) { \
+          _Pragma("clang fp reassociate(on) contract(fast)") \
+          element x = left[row], y = right[row]; \
+          results[row] = (usual); \
+          products += x * y; \
+        } \
+        if (!isfinite(products)) break; \
+        left += checked_rows; \
+        right += checked_rows; \
+        results += checked_rows; \
+      } \
       ROWS(element, left[row], right[row], expression) \
     } \
   }
+
+enum { checked_rows = 512 };
 
 #define LESS(x, y, null) (IS_PRESENT(y, null) & ((!IS_PRESENT(x, null)) | (x < y)))
 #define DIFFERENT(null) ((x != y) & (IS_PRESENT(x, null) | IS_PRESENT(y, null)))
