@@ -78,7 +78,15 @@ package enum ElementPositions {
       if types.allSatisfy({ $0.category == .integral }) || types[0] == types[1] && types[0].isTemporal {
         return try lowerBound(try sorted.longs(), try keys.longs(), Int64.self)
       }
-      if types.contains(.double), types.allSatisfy(\.isNumeric) {
+      if types[0] == types[1], sorted.scale == keys.scale, types[0].isNumber, sorted.storage != .wide {
+        return try lowerBound(OrderKey.column(of: sorted), OrderKey.column(of: keys), Int64.self)
+      }
+      if let (first, second) = try DecimalScale.alignedForSearch(sorted, keys) {
+        let scale: Int = first.scale
+        return try lowerBound(
+          first.cast(to: .decimal128, scale: scale), second.cast(to: .decimal128, scale: scale), Int128.self)
+      }
+      if types.contains(.double), types.allSatisfy({ $0.isNumeric || $0.isDecimal }) {
         return try lowerBound(OrderKey.column(of: sorted.doubles()), OrderKey.column(of: keys.doubles()), Int64.self)
       }
     }
