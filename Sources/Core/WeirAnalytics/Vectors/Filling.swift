@@ -93,10 +93,17 @@ package enum Filling {
       try with.append(replacement)
       return try with.gather((0..<values.count).mapRows { values.isNull(at: $0) ? values.count : $0 })
     }
-    let rows = try values.nullRows()
     let one = try values.emptyLike(capacity: 1)
     try one.append(replacement)
-    return try values.replacing(rows, with: try one.gather(Array(repeating: 0, count: rows.count)))
+    return try blended(values, one.cell(at: 0))
+  }
+
+  /// Replaces the nulls of a vector of fixed width by a scalar or a vector of its own type, without a branch.
+  private static func blended(_ values: Vector, _ replacement: borrowing Cell) throws -> Vector {
+    guard let result = try Conditional.select(.vector(values.nullFlags()), replacement, .vector(values)).vector else {
+      preconditionFailure("a choice by a vector gives a vector")
+    }
+    return result
   }
 
   private static func constantRows(_ values: Vector, _ replacement: borrowing Cell) throws -> Vector {
@@ -115,6 +122,9 @@ package enum Filling {
       throw KernelError.shape("\(replacements.count) replacements for \(values.count) elements")
     }
     guard values.hasNull else { return values.sharingHeader() }
+    if values is FixedVector, replacements.isLike(values, count: values.count) {
+      return try blended(values, .vector(replacements))
+    }
     let with = try values.emptyLike(capacity: values.count * 2)
     try with.append(contentsOf: values)
     try with.append(contentsOf: replacements)
