@@ -78,8 +78,6 @@ package struct JSONParser {
 
   /// Parses several consecutive documents, separated by commas, blanks or nothing.
   /// - Throws: as `document`.
-  package static func documents(_ text: String) throws -> [JSONValue] { try documents(Array(text.utf8), path: nil) }
-
   static func documents(_ bytes: [UInt8], path: String?) throws -> [JSONValue] {
     var tree = JSONTreeBuilder()
     try bytes.withUnsafeBufferPointer { try readDocuments($0, path: path, into: &tree) }

@@ -26,19 +26,6 @@ extension JSONValue {
     return members.last { $0.name == name }?.value
   }
 
-  /// The member or element at `position`, counted from 1, or backwards from -1; nil when there is none.
-  package func element(_ position: Int) -> JSONValue? {
-    let values: [JSONValue]
-    switch self {
-    case .array(let elements): values = elements
-    case .object(let members): values = members.map(\.value)
-    default: return nil
-    }
-    let (index, overflow) =
-      position < 0 ? position.addingReportingOverflow(values.count) : position.subtractingReportingOverflow(1)
-    return !overflow && values.indices.contains(index) ? values[index] : nil
-  }
-
   /// The digits of a number.
   package var number: String? {
     if case .number(let digits) = self { return digits }
