@@ -191,7 +191,7 @@ enum AggregateAccumulator: BitwiseCopyable {
     case .count(let count): return .integer(count)
     case .integers(let sum, let count):
       guard count > 0 else { return .null }
-      guard function == .sum else { return .real(Double(sum) / Double(count)) }
+      guard function == .sum else { return .real(DecimalScale.double(sum, scale: 0) / Double(count)) }
       return form == .unsigned ? Scalar(whole: sum) : .integer(Int64(truncatingIfNeeded: sum))
     case .reals(let sum, let count):
       guard count > 0, let value = sum.value else { return .null }
@@ -230,7 +230,7 @@ extension ValueForm {
   func number(_ word: Word, _ pool: TextPool) -> Double {
     switch self {
     case .boolean, .integer, .time: Double(word)
-    case .unsigned: word < 0 ? Double(whole(word, pool)) : Double(word)
+    case .unsigned: word < 0 ? DecimalScale.double(whole(word, pool), scale: 0) : Double(word)
     case .real: Double(bitPattern: UInt64(bitPattern: word))
     case .text: pool.text(word).withBytes(TextNumber.leading)
     case .decimal(let scale): DecimalScale.double(ValueForm.units(word, pool), scale: scale)
