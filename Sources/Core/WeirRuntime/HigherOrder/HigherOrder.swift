@@ -76,11 +76,11 @@ package enum HigherOrder {
     if let inlined = try inlined(function, takenFirst ? inputs : inputs.reversed(), count: places, session) {
       try results.addAll(inlined)
     } else {
-    for place in 0..<places {
-      slab[takenFirst ? 0 : 1] = try elements.cell(at: place)
-      try results.add(try session.call(function, slab.cells, count: 2))
+      for place in 0..<places {
+        slab[takenFirst ? 0 : 1] = try elements.cell(at: place)
+        try results.add(try session.call(function, slab.cells, count: 2))
+      }
     }
-}
     if let dictionary = elements.dictionary { return try like(dictionary, try results.finish()) }
     return try results.finish(labels: elements.labels, rowLabels: elements.rowLabels)
   }
