@@ -124,3 +124,13 @@ def test_explain_names_the_function_and_the_reason(item):
         command = [BINARY, "-c", f"{SETUP}defg own(x) {{ {body} }}\nexplain select {item}"]
         environment = {**os.environ, "WEIR_EXECUTION_MODE": "eager"}
         assert note in subprocess.run(command, env=environment, capture_output=True, text=True, check=True).stdout
+
+
+def test_a_warning_counts_each_lost_value_once():
+    script = 'def parsed(s) { return int(s) + 1 }\nsum(each(parsed, take(["12x", "7"], 2000)))'
+    plain, normal = (
+        subprocess.run([BINARY, *options, "-c", script], capture_output=True, text=True, check=True).stderr
+        for options in (["--plain"], [])
+    )
+    assert "1000 " in plain
+    assert normal == plain

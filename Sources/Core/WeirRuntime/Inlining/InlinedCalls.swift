@@ -31,10 +31,16 @@ package final class InlinedCalls {
   /// Whether the lists are so long that each call is a batch, and gets slices instead of copies.
   private let areCallsLong: Bool
 
+  /// Tools, privileges and strict checks need each call, and so does a warning that counts lost values.
+  private static func areAllowed(in session: SessionContext) -> Bool {
+    Shortcut.inlining.isOn && !session.state.pointee.watchesCalls && !session.failsOnWarnings && !session.isPortable
+      && !session.givenWarnings.hasLosses.load(ordering: .relaxed)
+  }
+
   /// Whether so many calls save more than the translation of the function costs.
   /// - Parameter rows: the elements of the lists of all calls; nil for calls with scalars.
   package static func pay(count: Int, rows: Int? = nil, _ session: SessionContext) -> Bool {
-    guard count > 1, !session.state.pointee.watchesCalls, !session.isPortable else { return false }
+    guard count > 1, areAllowed(in: session) else { return false }
     // The kernels have their own threads for a long vector.
     if let rows, rows / count > RowRanges.separateRowsMax { return false }
     return Shortcut.inlining.pays(rows.map { 8 * count + $0 / 64 } ?? count, from: 1024)
@@ -62,7 +68,7 @@ package final class InlinedCalls {
   /// The note for a profile on an expression whose calls do not `pay`. It prefers an obstacle in the code.
   package static func note(skipping node: Node, _ frame: Frame) throws -> String? {
     guard frame.session.profile != nil else { return nil }
-    let isOn = Shortcut.inlining.isOn && !frame.state.pointee.watchesCalls && !frame.session.isPortable
+    let isOn = areAllowed(in: frame.session)
     return try InlinedCalls([]).results(frame) { inliner in
       _ = try inliner.term(node)
       throw InliningObstacle(isOn ? "the groups are too few or too large" : "inlining is off")
@@ -104,6 +110,8 @@ package final class InlinedCalls {
   {
     let inliner = Inliner(frame)
     var reason = "a call fails"
+    let warnings = frame.session.givenWarnings
+    let hadLosses = warnings.hasLosses.load(ordering: .relaxed)
     let results =
       try frame.tolerating { () -> BatchResults? in
         do {
@@ -116,6 +124,7 @@ package final class InlinedCalls {
         }
         return nil
       } ?? nil
+    if !hadLosses, !warnings.takeLosses().isEmpty { return (nil, inliner.note(obstacle: "a conversion loses values")) }
     return (results, inliner.note(obstacle: results == nil ? reason : nil))
   }
 
