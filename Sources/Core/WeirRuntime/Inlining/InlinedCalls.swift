@@ -113,7 +113,7 @@ package final class InlinedCalls {
     let warnings = frame.session.givenWarnings
     let hadLosses = warnings.hasLosses.load(ordering: .relaxed)
     let results =
-      try frame.tolerating { () -> BatchResults? in
+      try frame.trying { () -> BatchResults? in
         do {
           let term = try translate(inliner)
           return inliner.names.isEmpty ? nil : try run(term, isConcurrent: inliner.isConcurrent, frame)
