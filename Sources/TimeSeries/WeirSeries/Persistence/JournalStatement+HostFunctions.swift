@@ -33,11 +33,11 @@ extension JournalStatement {
     if !lines.isEmpty { try keep(setting: Self.hostSetting, lines.joined(separator: "\n")) }
   }
 
-  /// Defines the functions by name. A statement of an earlier format gets those that are registered by now.
+  /// Defines the functions by name. A statement without the setting gets those that are registered by now.
   func defineHostFunctions(in session: SessionContext, besides scriptFunctions: Set<String>) {
     let registry = HostFunctions.of(session.site)
     var wanted = hostFunctions
-    if wanted.isEmpty, rules < JournalStatement.currentRules {
+    if wanted.isEmpty {
       wanted = named(
         among: registry.all.filter { !scriptFunctions.contains($0.key) && session.catalog.function($0.key) == nil })
     }
