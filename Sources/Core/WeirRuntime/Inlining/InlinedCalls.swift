@@ -110,8 +110,6 @@ package final class InlinedCalls {
   {
     let inliner = Inliner(frame)
     var reason = "a call fails"
-    let warnings = frame.session.givenWarnings
-    let hadLosses = warnings.hasLosses.load(ordering: .relaxed)
     let results =
       try frame.trying { () -> BatchResults? in
         do {
@@ -121,10 +119,11 @@ package final class InlinedCalls {
           reason = obstacle.reason
         } catch  where ScriptError(error, at: .none).kind == .memory {
           reason = "the memory holds the values of only one call"
+        } catch  where ErrorCause.of(error) == .warning {
+          reason = "a conversion loses values"
         }
         return nil
       } ?? nil
-    if !hadLosses, !warnings.takeLosses().isEmpty { return (nil, inliner.note(obstacle: "a conversion loses values")) }
     return (results, inliner.note(obstacle: results == nil ? reason : nil))
   }
 
