@@ -56,6 +56,32 @@ import WeirHost
     }
   }
 
+  @Test(arguments: places) func aDirectoryIsRenamedWithItsContents(place: Place) throws {
+    try place.withDirectory { disk, directory in
+      for name in ["/a/b", "/full/x", "/empty"] { try disk.makeDirectories(directory + name) }
+      for name in ["/a/b/f", "/file"] { try disk.write([1], to: directory + name) }
+      for name in ["/full", "/file", "/a/b/c"] {
+        #expect(throws: HostError.self) { try disk.rename(directory + "/a", to: directory + name) }
+      }
+      try disk.rename(directory + "/a", to: directory + "/empty")
+      #expect(try disk.contents(of: directory + "/empty/b/f") == [1])
+      #expect(try disk.list(directory) == ["empty", "file", "full"])
+    }
+  }
+
+  @Test func syncedNamesFollowADirectoryWhoseRenameIsLost() throws {
+    var outcomes: Set<[String]> = []
+    for seed in 1...20 as ClosedRange<UInt64> {
+      let disk = MemoryDisk()
+      try disk.makeDurableDirectories("/old")
+      try disk.rename("/old", to: "/new")
+      try disk.replace("/new/f", with: [1])
+      disk.losePower(seed: seed)
+      outcomes.insert(try disk.paths(matching: "/*/f"))
+    }
+    #expect(outcomes == [["/old/f"], ["/new/f"]])
+  }
+
   @Test(arguments: places) func refusalsSayWhy(place: Place) throws {
     try place.withDirectory { disk, directory in
       let missing = HostError("open", path: directory + "/none", code: ENOENT)
