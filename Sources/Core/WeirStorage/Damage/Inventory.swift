@@ -157,7 +157,7 @@ package struct Inventory: Sendable {
     try onDisk {
       try Simulation.keepingTurn {
         guard let entry = try entry(of: path), try !(exists ?? disk.exists(path)) else { return false }
-        try disk.write(try disk.contents(of: entry.location), to: entry.location + Self.lossSuffix)
+        try disk.rename(entry.location, to: entry.location + Self.lossSuffix)
         return true
       }
     }

@@ -51,6 +51,7 @@ extension SearchCluster {
       generation: Int(max(0, host.clock.wallNanoseconds()) / 1_000_000_000),
       skippedMessages: (dataPath == nil ? nil : old?.messageCounts) ?? Array(repeating: 0, count: shards),
       buildState: dataPath == nil ? .finished : .running)
+    try store.noteCreation(ofTable: name)
     do {
       if old == nil { _ = try store.makeTopic(name, keyName: keyName, partitions: shards) }
       try store.removeTable(name)
@@ -110,6 +111,7 @@ extension SearchCluster {
   func deleteTable(_ command: HapeCommand, _ report: inout HapeReport) throws {
     let name = command.options["table"] ?? ""
     guard try store.tableNames().contains(name) else { throw SearchFailure("unknown table \(name.cited)") }
+    try store.removeFromInventory(table: name)
     state.tables.removeValue(forKey: name)?.close()
     state.damagedTables[name] = nil
     updateRoles()

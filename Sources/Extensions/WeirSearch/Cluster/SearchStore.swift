@@ -142,7 +142,7 @@ package final class SearchStore {
   }
 
   private func remove(_ directory: String) throws {
-    try inventory.remove("\(directory)/\(SearchTopic.manifestName)")
+    if try isInUse(directory) { try inventory.remove("\(directory)/\(SearchTopic.manifestName)") }
     try files(in: directory).remove()
   }
 
@@ -152,10 +152,22 @@ package final class SearchStore {
     if try inventory.entry(of: manifest) != nil { throw FilePlace(manifest).missing }
   }
 
+  private func manifests(ofTable name: String) -> [String] {
+    [directory(ofTable: name), "\(topicsDirectory)/\(name)"].map { "\($0)/\(SearchTopic.manifestName)" }
+  }
+
+  /// Called before a table is made. See `Inventory.noteCreation`.
+  func noteCreation(ofTable name: String) throws {
+    for path in manifests(ofTable: name) { try inventory.noteCreation(of: path) }
+  }
+
+  /// Called before a table is deleted, whose topic may be lost.
+  func removeFromInventory(table name: String) throws { try manifests(ofTable: name).forEach(inventory.remove) }
+
   /// Adds a table and its topic to the inventory of the home.
   func addToInventory(table name: String) throws {
-    for folder in [directory(ofTable: name), "\(topicsDirectory)/\(name)"] {
-      try inventory.addUnlisted("\(folder)/\(SearchTopic.manifestName)", of: SearchCheck.owner(name), as: .manifest)
+    for path in manifests(ofTable: name) {
+      try inventory.addUnlisted(path, of: SearchCheck.owner(name), as: .manifest)
     }
   }
 }
