@@ -65,5 +65,6 @@ def test_a_view_keeps_the_rules_of_with(run, tmp_path, stored_format, halves):
         def halves() { return with x as (select * from p.t) exec v / 2 from x where v < 5 }
         addFunctionView(halves)""")
     view = tmp_path / "functionViews/halves.dos"
+    next(tmp_path.glob(".inventory/functionViews*")).unlink()
     view.write_text(f"{view.read_text().rpartition(' ')[0]} {stored_format}\n")
     assert run("halves()") == [halves]

@@ -34,7 +34,7 @@ def wait_for(probe: Callable[[], list[str]]) -> list[str]:
     return value
 
 
-def test_no_ready_line_on_a_home_that_cannot_be_used(server: Server) -> None:
+def test_a_home_in_use_stops_the_start_and_a_damaged_one_does_not(server: Server) -> None:
     def second() -> subprocess.CompletedProcess[str]:
         command = [BINARY, "serve", "--home", server.directory / "home", "--port", "0", "--rest-port", "0"]
         return subprocess.run(command, capture_output=True, text=True, timeout=30)
@@ -47,8 +47,9 @@ def test_no_ready_line_on_a_home_that_cannot_be_used(server: Server) -> None:
     with (server.directory / "home/series/journal0.log").open("r+b") as journal:
         journal.seek(45)
         journal.write(b"damage")
-    done = second()
-    assert (done.returncode, done.stdout) == (3, "") and "journal0.log' is damaged" in done.stderr
+    assert server.start().rows("1 + 1") == [[2]]
+    assert "journal0.log' is damaged" in server.log.read_text()
+    assert "weir recover" in server.sql("show d.tables")["desc"]
 
 
 def test_metrics(server: Server) -> None:

@@ -53,9 +53,9 @@ import WeirHost
     return try kind.rows(in: life)
   }
 
-  /// False for the manifests and marks that each write replaces.
+  /// False for the manifests, their spare copies and the marks, which writes replace.
   private static func holdsRows(_ path: String) -> Bool {
-    ![".manifest", ".end", "/length", ".tbl"].contains { path.hasSuffix($0) }
+    ![".manifest", ".end", "/length", ".tbl"].contains { path.hasSuffix($0) } && !path.contains("/.inventory/")
   }
 
   /// After an orderly end each log loses its last sectors, or one sector becomes zeros.

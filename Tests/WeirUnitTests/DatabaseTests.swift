@@ -150,13 +150,14 @@ import WeirTables
         try change(table)
         isDone = true
       } catch let error as KernelError { #expect(error.kind == .io, "\(error.text)") }
+      let isLast = memory.changeCount < step
       memory.inject(DiskFaults())
       let left = try DatabaseTests.contents(table)
       #expect(left == (isDone ? after : before), "step \(step) left \(left)")
       // What others read is the same.
       #expect(try DatabaseTests.contents(DatabaseTable(opening: 1, in: table.database)) == left)
       try table.append(table.rows(in: nil).columns)
-      guard !isDone else { break }
+      guard !isLast else { break }
     }
   }
 
@@ -222,7 +223,7 @@ import WeirTables
         }
       }
     }
-    try collect("/home/weir")
+    try collect("/home/weir/dfs")
     #expect(files.count >= 8)
     for path in files {
       let bytes = try memory.contents(of: path)

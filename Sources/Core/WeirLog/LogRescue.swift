@@ -32,6 +32,11 @@ package final class LogRescue {
 
   package var hasLeftOutRecords: Bool { !isKeeping && laterCount > 0 }
 
+  /// Reads an end mark. One with an unknown version counts as torn, because no checksum covers the version.
+  package func mark(_ path: String) throws -> LogEndMark? {
+    do { return try LogEndMark.read(path, on: disk) } catch is KernelError { return nil }
+  }
+
   /// Keeps no further record.
   package func stop() { isKeeping = false }
 

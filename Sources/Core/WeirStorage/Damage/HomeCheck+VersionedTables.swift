@@ -26,7 +26,7 @@ extension HomeCheck {
 
   private func verifyColumns(of place: TablePlace) throws -> TableManifest {
     let manifest = try TableManifest.read(place, on: disk)
-    try RecordLog.look(place.symbols, on: disk, identity: manifest.identity) { _, _ in }
+    try SymbolFile.verify(place.symbols, on: disk, identity: manifest.identity, count: manifest.symbolCount)
     for piece in manifest.columns.flatMap(\.pieces) {
       try ColumnFile.verify(place.column(piece.number), on: disk, identity: piece.identity)
     }
@@ -34,16 +34,19 @@ extension HomeCheck {
   }
 
   private func rescueLog(of place: TablePlace, _ rescue: HomeRescue) throws {
-    let manifest = try verifyColumns(of: place)
+    let manifest = try TableManifest.read(place, on: disk)
+    // The records of the log have their own strings.
+    if manifest.symbolCount == 1 { _ = try SymbolFile.create(place.symbols, on: disk, identity: manifest.identity) }
     let path = place.log(manifest.logNumber)
-    let length = try TableFiles.endMark(of: manifest, place, disk)?.byteCount ?? 0
     // Records name rows by their positions, so none can follow a gap.
     let log = LogRescue(skipsBadRecords: false, on: disk)
+    let length = try log.mark(place.endMark).flatMap { $0.fileNumber == manifest.logNumber ? $0.byteCount : nil } ?? 0
     try RecordLog.rewrite(path, on: disk, identity: manifest.logIdentity) { add in
       try log.read(path, length: length) { record, _ in if log.isKeeping { try add(record) } }
     }
     try disk.removeTree(place.endMark)
     let rowCount = try TableFiles.open(place, on: disk, StorageLimits()) { _ in nil }.table.rowCount
-    if !log.gaps.isEmpty { rescue.report("lost the changes after a state with \(rowCount) rows: \(log.summary)") }
+    guard !log.gaps.isEmpty else { return rescue.report("its files are written anew, with all rows") }
+    rescue.report("lost the changes after a state with \(rowCount) rows: \(log.summary)")
   }
 }

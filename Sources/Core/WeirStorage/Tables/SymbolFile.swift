@@ -49,6 +49,13 @@ final class SymbolFile {
     return SymbolFile(symbols, path, disk, identity, log, storedCount: symbols.count)
   }
 
+  /// - Throws: as `open`, but the file stays unchanged.
+  static func verify(_ path: String, on disk: any Disk, identity: UInt64, count: Int) throws {
+    let symbols = SymbolDictionary()
+    try RecordLog.look(path, on: disk, identity: identity) { try SymbolStrings.decode($0, at: $1, into: symbols) }
+    if symbols.count < count { throw FilePlace(path).damaged("\(count - symbols.count) symbols are missing") }
+  }
+
   /// Brings the strings that are new to the disk.
   func store() throws {
     let count = symbols.count

@@ -87,7 +87,7 @@ final class SearchTopic: @unchecked Sendable {
   /// Replaces the log of a partition of an unopened topic by its readable records.
   func rewrite(_ partition: Int, _ rescue: HomeRescue) throws {
     let log = rescue.makeLogRescue()
-    let length = try LogEndMark.read(markPath(partition), on: disk)?.byteCount ?? 0
+    let length = try log.mark(markPath(partition))?.byteCount ?? 0
     var records: [[UInt8]] = []
     sizes[partition] = SearchLogSize()
     snapshots[partition] = nil

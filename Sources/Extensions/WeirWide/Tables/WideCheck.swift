@@ -107,7 +107,7 @@ extension ShardFiles {
   /// Joins the records of some logs in the first one.
   private func rewriteLogs(_ times: [Int64], _ rescue: HomeRescue) throws {
     let log = rescue.makeLogRescue()
-    let mark = try LogEndMark.read(markPath, on: disk)
+    let mark = try log.mark(markPath)
     let marked = [mark?.fileNumber].compactMap { $0 }.filter { $0 > times[times.count - 1] }
     var last = times[0]
     var passedGaps = 0

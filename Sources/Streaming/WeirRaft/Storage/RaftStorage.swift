@@ -56,14 +56,16 @@ package final class RaftStorage {
     try SegmentedLog.requireFiles(in: folder, on: disk)
   }
 
-  /// Also checks the checksums of the snapshot and the log.
+  /// Also checks the checksums, and that the log begins where the snapshot ends.
   package static func verify(in directory: String, on disk: any Disk) throws {
     try requireFiles(in: directory, on: disk)
-    _ = try readSnapshot(directory, on: disk)
     let folder = LogLoss.logDirectory(directory, try LogLoss.read(directory, on: disk))
     for path in try disk.paths(in: folder, of: .file) where FilePath.name(of: path).hasPrefix("data") {
       try FramedFile.verify(path, as: .log, on: disk)
     }
+    var recovery = LogRecovery(snapshot: try readSnapshot(directory, on: disk), hardState: HardState())
+    _ = try SegmentedLog.salvage(folder, on: disk) { recovery.take(try RaftRecord($0.bytes, at: FilePlace(folder))) }
+    _ = try recovery.state(membership: RaftMembership(voters: []), at: FilePlace(folder))
   }
 
   /// Returns when everything is on the disk.

@@ -210,7 +210,7 @@ final class SeriesJournal {
       do { try FramedFile.verify(path(directory, number), as: .log, on: disk) } catch { reading.version = version }
       if reading.version != version { throw refusal }
     }
-    let mark = try readMark(directory, disk)
+    let mark = try rescue.mark(FilePath.join(directory, markName))
     let length = mark?.fileNumber == Int64(number) ? mark?.byteCount : nil
     try rescue.read(path(directory, number), length: length ?? 0) { record, place in
       try record.withUnsafeBytes { try reading.take($0, at: place, replay) }
