@@ -62,7 +62,7 @@ struct LogReader {
         throw FilePlace(path, offset).damaged("fragments of records are not in order")
       }
       if isFirst { kind = fragment.kind }
-      record.append(contentsOf: piece)
+      record.append(contentsOf: UnsafeRawBufferPointer(rebasing: piece).assumingMemoryBound(to: UInt8.self))
       chain.checksum = fragment.checksum
       let start = end
       offset += LogFragment.headerBytes + fragment.length
