@@ -89,10 +89,9 @@ struct ServerReport {
         try column(.string("__SharedTable__")) { .string($0.user) },
         try column(.null(.long)) { .long($0.id) },
         try column(.long(shared)) { .integer($0.bytes.map { Int64($0) } ?? .null, .long) },
-        try column(.null(.ipAddress)) {
-          .wide(WideParser.parse($0.peer?.address ?? "", as: .ipAddress) ?? .null, .ipAddress)
-        },
-        try column(.null(.int)) { .int($0.peer?.port ?? 0) },
+        // An address has no JSON form, so `/api/execute` could not return this table.
+        try column(.null(.ipAddress)) { _ in .null(.ipAddress) },
+        try column(.null(.int)) { _ in .int(0) },
         try column(.null(.timestamp)) { time($0.creationTime) },
         try column(.null(.timestamp)) { time($0.lastActiveTime) },
       ])

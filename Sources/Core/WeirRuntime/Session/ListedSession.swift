@@ -12,7 +12,6 @@ package final class ListedSession: @unchecked Sendable {
   package struct Usage: Sendable {
     package let id: Int
     package let user: String
-    package let peer: RemotePeer?
     /// Nil while the session runs a request.
     package let bytes: Int?
     /// Local times, in nanoseconds since 1970.
@@ -52,7 +51,7 @@ package final class ListedSession: @unchecked Sendable {
     let own: ListedSession? = entries[viewer.number]?.session
     var usages: [Usage] = [
       Usage(
-        id: own?.id ?? viewer.number, user: viewer.user, peer: viewer.peer, bytes: try variableBytes(of: viewer),
+        id: own?.id ?? viewer.number, user: viewer.user, bytes: try variableBytes(of: viewer),
         creationTime: own?.creationTime, lastActiveTime: viewer.host.clock.localNanoseconds())
     ]
     for number in entries.keys.sorted() where number != viewer.number {
@@ -66,7 +65,7 @@ package final class ListedSession: @unchecked Sendable {
     let isIdle: Bool = turn.tryTake()
     defer { if isIdle { turn.release() } }
     return Usage(
-      id: id, user: context.user, peer: context.peer, bytes: isIdle ? try Self.variableBytes(of: context) : nil,
+      id: id, user: context.user, bytes: isIdle ? try Self.variableBytes(of: context) : nil,
       creationTime: creationTime, lastActiveTime: lastActiveTime.load(ordering: .relaxed))
   }
 
