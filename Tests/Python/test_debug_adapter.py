@@ -293,3 +293,33 @@ def test_a_signal_after_the_run_is_a_normal_end(editor):
     editor.wait("terminated")
     editor.process.send_signal(signal.SIGINT)
     assert editor.process.wait(timeout=30) == 0
+
+
+def test_all_members_are_listed_as_unicode(editor):
+    editor.launch('v = 1..1500\nb = base64Decode("Yf9i")\nprint(1)\n', {"main.dos": [{"line": 3}]})
+    editor.stopped("breakpoint")
+    variables = editor.members(editor.scope("Session"))
+    assert len(editor.members(variables["v"])) == 1500
+    assert "a\ufffdb" in variables["b"]["value"]
+
+
+def test_cancel_ends_only_the_named_request(editor):
+    editor.launch("print(0)\n", {"main.dos": [{"line": 1}]})
+    editor.stopped("breakpoint")
+    responses = queue.Queue()
+
+    def send(expression):
+        request = editor.channel.send_request("evaluate", {"expression": expression})
+        request.on_response(responses.put)
+        return request.seq
+
+    running = send('print(1); do { sleep(5) } while (!exists("gate")); print(2); do { sleep(5) } while (true)')
+    editor.wait("output")
+    waiting = send("1")
+    editor.ask("cancel", requestId=1)
+    editor.ask("cancel", requestId=waiting)
+    (editor.directory / "gate").touch()
+    assert editor.wait("output")["output"] == "2\n"
+    editor.ask("cancel", requestId=running)
+    answers = [responses.get(timeout=30) for _ in range(2)]
+    assert [(one.request.seq, one.body.reason) for one in answers] == [(waiting, "cancelled"), (running, "cancelled")]

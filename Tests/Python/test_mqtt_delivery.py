@@ -222,3 +222,12 @@ def test_a_publisher_waits_for_a_broker_that_restarts(session, server, broker, t
     assert json.loads(weir(tmp_path, show + "\nmqtt::unsubscribe(s)").stderr) == [{"v": 1}, {"v": 2}, {"v": 3}]
     session.run('for (i in 1..2) mqtt::publish(unsure, "other", "a")')
     assert server.log.read_text().count("messages with QoS 0 may be missing") == 1
+
+
+def test_a_refused_message_is_repeated_with_growing_pauses(session, broker, tmp_path):
+    broker.start("allow_anonymous true\nmax_packet_size 200\nlog_type notice")
+    session.run(f"conn = mqtt::connect({broker.place}, 1, config={{publishTimeout: 1500}})")
+    with pytest.raises(RuntimeError, match="the broker"):
+        session.run('mqtt::publish(conn, "t", repeat("x", 1000))')
+    assert 2 <= (tmp_path / "mosquitto.log").read_text().count("New client connected") <= 8
+    session.run('mqtt::publish(conn, "t", "short")')

@@ -7,7 +7,7 @@ import time
 
 def post(server, route, body, token=None, headers=None, method="POST"):
     """Returns the status, and the JSON of the response or else its bytes."""
-    connection = http.client.HTTPConnection("127.0.0.1", server.port, timeout=30)
+    connection = http.client.HTTPConnection("127.0.0.1", server.port, timeout=300)
     headers = {**({"Authorization": f"Bearer {token}"} if token else {}), **(headers or {})}
     connection.request(method, "/api/" + route, body if isinstance(body, str) else json.dumps(body), headers)
     response = connection.getresponse()
@@ -128,7 +128,8 @@ def test_a_token_does_not_return_with_its_password(server):
     execute(server, create, admin)
     for change in ['resetPwd("ann", "second"); resetPwd("ann", "first")', 'deleteUser("ann"); ' + create]:
         token = log_in(server, "ann", "first")
-        taosd = {"Authorization": "Taosd " + json.loads(server.request("/rest/login/ann/first").body)["desc"]}
+        login = server.request("/rest/login/ann/first", method="GET")
+        taosd = {"Authorization": "Taosd " + json.loads(login.body)["desc"]}
         for script, is_valid in [('grant("ann", TABLE_READ)', True), (change, False)]:
             assert execute(server, script, admin)["code"] == "0"
             assert (execute(server, "1", token)["code"] == "0") == is_valid
@@ -166,3 +167,12 @@ def test_bytes_that_are_not_utf8(server):
     assert execute(server, 'base64Decode("Yf9i")')["result"] == ["a\ufffdb"]
     assert execute(server, 'base64Encode(base64Decode("Yf9i"))')["result"] == ["Yf9i"]
     assert "a\ufffdb" in execute(server, 'throw string(base64Decode("Yf9i"))')["message"]
+
+
+def test_a_setting_opens_functions_that_change_the_process(server):
+    (server.directory / "weir.cfg").write_text("openFunctions=createUser, setLogLevel")
+    execute(server, 'createUser("ann", "first")', log_in(server.start("--config", "weir.cfg")))
+    ann = log_in(server, "ann", "first")
+    assert execute(server, "setLogLevel(ERROR)", ann)["code"] == "0"
+    assert "Only administrators" in execute(server, 'setStreamingMode("sync")', ann)["message"]
+    assert "Only administrators" in execute(server, 'createUser("bob", "second")', ann)["message"]

@@ -549,3 +549,10 @@ def test_an_interrupt_ends_a_job_whose_endpoint_is_silent(tmp_path):
             process.send_signal(signal.SIGINT)
             process.wait(timeout=5)
         assert "interrupted" in outcome(process, 130)[1]
+
+
+def test_a_script_is_told_of_the_least_integer(server, client):
+    create(client)
+    client.put_row("t", ots.Row([("k", -(2**63))], [("i", 1)]))
+    assert "scripts read as null" in script(server, "select k from t")
+    assert "scripts read as null" not in script(server, "select columnValue from t")
