@@ -37,6 +37,7 @@ final class SheetCells: XMLHandler {
   private static let rowsMax: Int = 1 << 20
   private static let columnsMax: Int = 1 << 14
   private static let bytesMax: Int = 1 << 30
+  private static let commas: [UInt8] = Array(repeating: UInt8(ascii: ","), count: columnsMax)
 
   init(_ workbook: Workbook, skippedRows: Int) {
     self.workbook = workbook
@@ -128,7 +129,7 @@ final class SheetCells: XMLHandler {
       rows.append(Row(number: row, firstColumn: column, lastColumn: column, bytes: fields.count..<fields.count))
     }
     var last: Row = rows.removeLast()
-    for _ in last.lastColumn..<column { fields.append("," as StaticString) }
+    Self.commas.prefix(column - last.lastColumn).withUnsafeBufferPointer { fields.append($0) }
     bytes.withUnsafeBufferPointer { isString || $0.isEmpty ? fields.appendQuoted($0) : fields.append($0) }
     last.lastColumn = column
     last.bytes = last.bytes.lowerBound..<fields.count
