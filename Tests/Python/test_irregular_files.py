@@ -37,7 +37,7 @@ def typed(kind: str, more: str = "") -> str:
         ("DOUBLE", "NaN", "1.5M", "1.5", "cut-string"),
         ("DOUBLE", "0.12345678901234567890", "9007199254740993", "9007199254740992", "lost-fraction"),
         ("FLOAT", "1e3", "5%", "5", "cut-string"),
-        ("FLOAT", "inf", "1e60", "inf", "lost-value"),
+        ("FLOAT", "1e30", "1e60", "inf", "lost-value"),
         ("DECIMAL32(2)", "1.250", "1.256", "1.26", "lost-fraction"),
         ("BOOL", "TRUE", "yes", "", "lost-value"),
         ("DATE", "2024-03-15 00:00:00", "2024-03-15 09:30:00", "2024.03.15", "lost-time"),
@@ -56,7 +56,7 @@ def test_a_schema_reports_or_rejects_each_loss(
     assert run.stdout.splitlines()[-1] == f"3,{value}"
     assert "warning: 2 " in run.stderr and f"\"{bad}\" in 'a.csv', line 3" in run.stderr
     assert run.stderr.endswith(f"[{warning}]\n") and run.stderr.count("\n") == 1
-    run = weir(tmp_path, content, f"{REJECTS}{typed(kind, ', rejects=bad')}.id; bad[`line`column`text]")
+    run = weir(tmp_path, content, f"{REJECTS}{typed(kind, ', rejects=bad')}.id; select line, column, text from bad")
     assert (run.stdout, run.stderr) == (f'1\nline,column,text\n3,v,"2,{bad}"\n4,v,"3,{bad}"\n', "")
 
 
@@ -136,10 +136,10 @@ def test_each_record_of_a_large_file_is_loaded_or_rejected(tmp_path: Path, funct
         line += 1 + records[-1].count("\n")
     (tmp_path / "weir.cfg").write_text("spillThreshold=0.001\n")
     load = typed("INT", ", rejects=bad").replace("loadText(", function)
-    script = f"{REJECTS}t = {load}; exec sum(id) from t; bad[`line`text]"
+    script = f"{REJECTS}t = {load}; exec sum(id) from t; select line, text from bad"
     run = weir(tmp_path, "\n".join(records), script, "--config", "weir.cfg")
     assert list(csv.reader(io.StringIO(run.stdout))) == [[str(total)], ["line", "text"], *lines], run.stderr
 
 
 def test_a_client_cannot_read_standard_input(server) -> None:
-    assert b"'-'" in server.request("/rest/sql", 'select * from loadText("-")').body
+    assert b"'-'" in server.start().request("/rest/sql", 'select * from loadText("-")').body

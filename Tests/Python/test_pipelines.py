@@ -75,10 +75,10 @@ def test_an_option_after_the_script(tmp_path: Path, script: str, words: str, war
 
 @pytest.mark.parametrize("name", ["o.csv", "o.csv.gz"])
 def test_appending_columns_in_another_order(tmp_path: Path, name: str) -> None:
-    save = f'saveText(table(1 as a, 2 as b)[{{}}], "{name}", append=true);'.format
-    assert weir(tmp_path, "-c", save("`a`b") * 2).stderr == ""
+    save = f'saveText(table({{}}), "{name}", append=true);'.format
+    assert weir(tmp_path, "-c", save("1 as a, 2 as b") * 2).stderr == ""
     before = (tmp_path / name).read_bytes()
-    assert "`b` goes into `a`" in weir(tmp_path, "--warnings-as-errors", "-c", save("`b`a")).stderr
+    assert "`b` goes into `a`" in weir(tmp_path, "--warnings-as-errors", "-c", save("2 as b, 1 as a")).stderr
     assert (tmp_path / name).read_bytes() == before
 
 

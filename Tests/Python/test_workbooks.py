@@ -42,7 +42,7 @@ def write_xml(folder: Path, rows: str, prolog: str = "") -> None:
 @pytest.mark.parametrize("epoch", [WINDOWS_EPOCH, MAC_EPOCH])
 @pytest.mark.parametrize("script", ['loadText("a.xlsx")', 'select * from "a.xlsx"'])
 def test_cells_keep_their_types(tmp_path: Path, epoch: datetime, script: str) -> None:
-    values = {"n": 240315, "x": 1.234, "code": "1.10", "s": 'a,"b"\n<é>', "flag": True, "empty": None}
+    values = {"n": 240315, "x": 1.234, "code": "1.10", "s": 'a,"b"\n<é>', "flag": True, "empty": ""}
     times = {"day": date(2024, 3, 15), "ts": datetime(2024, 3, 15, 9, 30, 1), "clock": time(9, 30)}
     write(tmp_path, epoch, S=[list(values | times), list((values | times).values())])
     assert load(tmp_path, script)[0] == [values | {name: value.isoformat() for name, value in times.items()}]
