@@ -28,6 +28,10 @@ def _notify(context: int | None, start: int, length: int) -> None:
     print(text, file=sys.stderr if text.startswith("weir: ") else sys.stdout)
 
 
+# The last exceptions of functions, each with its number for `weir_fail_with`.
+Raised = deque[tuple[int, BaseException]]
+
+
 class _Stopped(BaseException):
     """Raised inside a function whose script is stopped."""
 
@@ -139,6 +143,14 @@ class SessionHandle(ctypes.c_void_p):
     """Owns a `weir_session`. Other threads may use it until it is unreachable, so only then is it freed."""
 
     _shutdown, _close = lib.weir_shutdown, lib.weir_close
+    is_closing = False
+    # Whether `close` has given up waiting for a Python function.
+    is_stuck = False
+
+    def shut_down(self, milliseconds: int) -> bool:
+        """Closes the session, and tells whether it has ended in time."""
+        self.is_closing = True
+        return bool(self._shutdown(self, milliseconds))
 
     def __del__(self) -> None:
         # A session that is stuck in a function is left to the end of the process.
@@ -149,7 +161,7 @@ class SessionHandle(ctypes.c_void_p):
 class Functions:
     """The Python functions that one session has handed to scripts. Each is kept while a script or value has it."""
 
-    def __init__(self, session: SessionHandle, raised: deque[tuple[str, BaseException]]) -> None:
+    def __init__(self, session: SessionHandle, raised: Raised) -> None:
         self.session = session
         self._raised = raised
         self.numbers: set[int] = set()

@@ -114,6 +114,7 @@ _PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "export_array": (c_int, _P, _P, _P),
     "import_stream": (c_int, _P, _P, _P),
     "import_array": (c_int, _P, _P, _P, _P),
+    "join": (c_int, _P, _P),
     "version": (c_char_p,),
     "main": (c_int, c_int, _P),
     "locate_duckdb": (None, Locator),

@@ -9,7 +9,6 @@ import sys
 import threading
 import time
 import weakref
-from collections import deque
 from collections.abc import Callable, Iterable, Mapping
 from ctypes import byref, c_char_p
 from typing import Any, cast
@@ -21,6 +20,7 @@ from ._native import Handle, Statement, Task, c_string, check, lib, pointers
 from ._query import Parameters, Query, caller_variables
 from ._subscription import Subscription
 from ._values import Table, to_python
+from ._workspaces import Workspace, open_session
 
 # Python handles Ctrl-C only between two calls of the library, so a caller waits in slices.
 _SLICE_MILLISECONDS = 50
@@ -30,20 +30,6 @@ _GRACE_SECONDS = 1.0
 _CLOSE_WAIT_SECONDS = 'nullFill(double(getConfig("closeWaitSeconds")), 10)'
 
 Path = str | os.PathLike[str]
-
-
-class _Workspace:
-    """The Python state that the sessions of a workspace share."""
-
-    def __init__(self, written_home: bytes | None, settings: object) -> None:
-        self.process = os.getpid()
-        self.written_home, self.settings = written_home, settings
-        # The last exceptions of functions; one of them may become the cause of an error.
-        self.raised: deque[tuple[str, BaseException]] = deque(maxlen=8)
-        self.functions: set[Functions] = set()
-        self.open_sessions: set[int] = set()
-        self.worker_home: str | None = None
-
 
 _open_sessions: weakref.WeakSet[Session] = weakref.WeakSet()
 
@@ -56,7 +42,7 @@ class Session:
 
     __module__ = "weir"
 
-    def __init__(self, handle: SessionHandle, workspace: _Workspace) -> None:
+    def __init__(self, handle: SessionHandle, workspace: Workspace) -> None:
         self._handle, self._workspace = handle, workspace
         self._functions = Functions(handle, workspace.raised)
         self._subscriptions: set[Subscription] = set()
@@ -65,7 +51,6 @@ class Session:
         self._is_shut_down = False
         self._has_ended = False
         workspace.functions.add(self._functions)
-        workspace.open_sessions.add(id(self))
         _open_sessions.add(self)
         _workers.at_end(_close_all)
 
@@ -177,9 +162,10 @@ class Session:
         self._perform(lib.weir_start_watch, c_string(topic, "a topic"), self._functions.make(observer))
 
     def session(self) -> Session:
-        """Another session of this workspace. They share databases, shared tables, subscriptions and jobs."""
-        handle = SessionHandle()
-        check(lib.weir_open_beside(self._handle, byref(handle)))
+        """Another session with this one's time zone. They share databases, shared tables, subscriptions and jobs."""
+        handle = self._workspace.enter(self._handle, inherits=True)
+        if handle is None:
+            raise _native.last_error()
         return Session(handle, self._workspace)
 
     def interrupt(self) -> None:
@@ -204,7 +190,7 @@ class Session:
                 subscription._finish("the wait was interrupted", 0)
                 subscription._stop()
             self._is_shut_down = True
-            lib.weir_shutdown(self._handle, 0)
+            self._handle.shut_down(0)
             lib.weir_interrupt(self._handle)
             raise
         finally:
@@ -240,8 +226,8 @@ class Session:
         workspace, deadline = self._workspace, time.monotonic() + _GRACE_SECONDS
         self._is_shut_down = True
         if _callbacks.is_in_function():
-            return bool(lib.weir_shutdown(self._handle, 0))
-        while not lib.weir_shutdown(self._handle, _SLICE_MILLISECONDS):
+            return self._handle.shut_down(0)
+        while not self._handle.shut_down(_SLICE_MILLISECONDS):
             # Until then, jobs and handlers need their functions.
             is_drained = lib.weir_is_drained(self._handle)
             owners = workspace.functions.copy() if is_drained else {self._functions}
@@ -251,22 +237,18 @@ class Session:
             if not blocking:
                 deadline = time.monotonic() + _GRACE_SECONDS
             elif time.monotonic() > deadline:
+                self._handle.is_stuck = True
                 return False
         return True
 
     def _leave_workspace(self) -> None:
-        workspace = self._workspace
-        workspace.open_sessions.discard(id(self))
         _open_sessions.discard(self)
-        # Jobs and engines of the workspace may still call the functions of a closed session.
-        if not workspace.open_sessions:
-            for functions in workspace.functions.copy():
-                functions.forget()
-            workspace.raised.clear()
-            if workspace.worker_home:
-                _homes.remove(workspace.worker_home)
-        elif self._functions.is_empty():
-            workspace.functions.discard(self._functions)
+        self._workspace.leave(self._handle)
+        # A program with a connection for each request would otherwise keep the functions of all of them.
+        _callbacks.drop_released()
+        for functions in self._workspace.functions.copy():
+            if functions.session.is_closing and functions.is_empty():
+                self._workspace.functions.discard(functions)
 
     def __enter__(self) -> Session:
         return self
@@ -384,25 +366,11 @@ def _open(
         print=_callbacks.PRINT,
         notify=_callbacks.NOTIFY,
     )
-    workspace = _Workspace(None if read_only else options.home, (directories, options.config))
-    if writer := _writer_of(workspace):
-        return writer.session()
+    settings = [os.path.realpath(directory) for directory in directories], options.config
+    workspace = Workspace(None if read_only else options.home, settings)
     if home is None and (worker_home := _homes.worker_home()):
         workspace.worker_home, options.home = worker_home, _path(worker_home)
-    handle = SessionHandle()
-    check(lib.weir_open(byref(options), byref(handle)))
-    return Session(handle, workspace)
-
-
-def _writer_of(wanted: _Workspace) -> Session | None:
-    """An open session that writes to the same home. Two workspaces would overwrite each other's rows."""
-    for session in list(_open_sessions) if wanted.written_home else []:
-        workspace = session._workspace
-        if (workspace.written_home, workspace.process) == (wanted.written_home, wanted.process):
-            if workspace.settings != wanted.settings:
-                raise refusal("io", "the home is open with other `module_dirs` or `config`; close its sessions first")
-            return session
-    return None
+    return Session(*open_session(workspace, options))
 
 
 def _path(path: Path) -> bytes:
