@@ -73,7 +73,7 @@ def _invoke(number: int, arguments: Any, count: int, result: Any) -> None:
         handle = function.owner.convert(value)
         result[0] = lib.weir_retain(handle)
     except BaseException as exception:
-        lib.weir_fail(function.owner.remember(exception).replace("\0", "").encode(errors="replace"))
+        function.owner.fail(exception)
 
 
 PRINT, NOTIFY, _INVOKE = _native.Output(_print), _native.Output(_notify), _native.Function(_invoke)
@@ -188,8 +188,8 @@ class Functions:
         while self.numbers:
             _functions.pop(self.numbers.pop(), None)
 
-    def remember(self, exception: BaseException) -> str:
-        """Keeps an exception as the cause of a later error, and gives the message for the script."""
+    def fail(self, exception: BaseException) -> None:
+        """Fails the running call, and keeps the exception as the cause of the script's error."""
         try:
             detail = exception.message if isinstance(exception, Error) else str(exception)
         except Exception:
@@ -197,13 +197,14 @@ class Functions:
         message = type(exception).__name__ + (f": {detail}" if detail else "")
         if isinstance(exception, (TypeError, ValueError, AttributeError)) and "Vector" in detail:
             message += "; a query passes whole columns, unless the function is registered with `per_row=True`"
+        number = next(_numbers) % (2**31 - 1) + 1
         if not isinstance(exception, _Stopped):
-            self._raised.append((message, exception))
-        return message
+            self._raised.append((number, exception))
+        lib.weir_fail_with(message.replace("\0", "").encode(errors="replace"), number)
 
     def cause(self, error: Error) -> BaseException | None:
         """The exception that a script has failed with."""
-        return next((raised for message, raised in reversed(self._raised.copy()) if message in error.message), None)
+        return dict(self._raised.copy()).get(error._exception_number)
 
     def is_running(self, everywhere: bool) -> bool:
         """Tells whether the running script, or with `everywhere` also a job or handler, is inside a function."""

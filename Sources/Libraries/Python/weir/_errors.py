@@ -7,9 +7,13 @@ class Error(RuntimeError):
     """An error of a script or of a value. Its text has the source line and a caret.
 
     `kind` is `syntax`, `name`, `type` and so on. `line` and `column` count from 1, and are None outside of a script.
+    `cause` names the reason for code that reacts to it, such as `missing-table`; it is None for most errors.
     """
 
     __module__ = "weir"
+    cause: str | None = None
+    # Identifies the exception of a Python function that the script has failed with.
+    _exception_number = 0
 
     def __init__(
         self,

@@ -35,7 +35,7 @@ class Options(Structure):
 
 
 class _Failure(Structure):
-    _fields_ = [("kind", c_char_p), ("message", c_char_p), ("text", c_char_p), ("line", c_int), ("column", c_int)]
+    _fields_ = [("kind", c_char_p), ("message", c_char_p), ("text", c_char_p), ("line", c_int), ("column", c_int), ("cause", c_char_p), ("number", ctypes.c_int32)]
 
 
 class Task(c_void_p):
@@ -85,7 +85,7 @@ _PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "finish": (c_int, _P, _P),
     "abandon": (None, _P),
     "new_owned_function": (c_int, _P, c_char_p, Function, _P, Release, _P),
-    "fail": (None, c_char_p),
+    "fail_with": (None, c_char_p, ctypes.c_int32),
     "in_task": (c_bool, _P),
     "retain": (_P, _P),
     "release": (None, _P),
@@ -143,7 +143,10 @@ def last_error() -> Error:
     failure = lib.weir_last_error(None).contents
     kind, message, text = (part.decode(errors="replace") for part in (failure.kind, failure.message, failure.text))
     exception = {"syntax": ParseError, "interrupted": Interrupted}.get(kind, Error)
-    return exception(text, kind, message, failure.line or None, failure.column or None)
+    error = exception(text, kind, message, failure.line or None, failure.column or None)
+    error.cause = failure.cause and failure.cause.decode()
+    error._exception_number = failure.number
+    return error
 
 
 def check(status: int) -> None:
