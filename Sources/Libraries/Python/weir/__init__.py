@@ -11,11 +11,13 @@ from typing import Any
 
 from . import _native
 from ._errors import Error, Interrupted, ParseError
+from ._errors import Warning as Warning
 from ._paths import get_include, get_library_dir
 from ._session import Session, connect, default_session, run, sql
 from ._subscription import Subscription
 from ._values import Chart, Matrix, Table, Value, Vector
 
+# `Warning` is left out, because `from weir import *` would hide the built-in of that name.
 __all__ = [
     "Chart",
     "Error",

@@ -6,13 +6,12 @@ import contextlib
 import ctypes
 import functools
 import itertools
-import sys
 import threading
 from collections import deque
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from . import _native
+from . import _native, _notices
 from ._convert import Converter
 from ._errors import Error
 from ._native import Handle, c_string, lib
@@ -25,7 +24,10 @@ def _print(context: int | None, start: int, length: int) -> None:
 
 def _notify(context: int | None, start: int, length: int) -> None:
     text = ctypes.string_at(start, length).decode(errors="replace")
-    print(text, file=sys.stderr if text.startswith("weir: ") else sys.stdout)
+    if text.startswith(_notices.PREFIX):
+        _notices.deliver(text.removeprefix(_notices.PREFIX))
+    else:
+        print(text)
 
 
 # The last exceptions of functions, each with its number for `weir_fail_with`.

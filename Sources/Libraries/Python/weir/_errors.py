@@ -42,6 +42,16 @@ class Interrupted(Error):
     __module__ = "weir"
 
 
+class Warning(UserWarning):
+    """A warning or notice of a statement. `name` is the name of a warning, such as `column-order`, or None."""
+
+    __module__ = "weir"
+
+    def __init__(self, text: str, name: str | None = None) -> None:
+        super().__init__(text)
+        self.name = name
+
+
 def refusal(kind: str, message: str) -> Error:
     """An error that has no location, in the form of the library's errors."""
     return Error(f"{kind} error: {message}", kind, message)

@@ -77,7 +77,7 @@ def _run_cell(line: str, cell: str, namespace: dict[str, Any]) -> Any:
     try:
         session = _session(options, namespace)
         session.upload({name: namespace[name] for name in options["-i"]})
-        value = session._run_with(script, {}, show=lambda value: display(_readable(value)), tick=progress.tick)
+        value = session._run_cell(script, show=lambda value: display(_readable(value)), tick=progress.tick)
     except Error as error:
         # IPython shows these lines in the place of a traceback through this package.
         if error.__cause__ is None:

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import datetime
+import functools
 import sys
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ._convert import _is_instance
+from . import _notices
+from ._convert import _is_instance, _nanoseconds
 from ._native import Handle, c_string, lib
 from ._values import to_python
 
@@ -15,6 +18,8 @@ Parameters = Sequence[object] | Mapping[str, object]
 
 def _bindable(value: object) -> object:
     """Integers that only a BIGINT UNSIGNED holds become decimals, which is how scripts have them."""
+    if not isinstance(value, list) and (type(value) is not int or value < 2**63):
+        return value
     items: list[Any] = value if isinstance(value, list) else [value]
     numbers = [item for item in items if item is not None]
     if not numbers or any(type(number) is not int for number in numbers) or not 2**63 <= max(numbers) < 2**64:
@@ -25,18 +30,87 @@ def _bindable(value: object) -> object:
     return decimals if isinstance(value, list) else decimals[0]
 
 
+def bound(parameters: Parameters) -> list[tuple[str, Any]]:
+    """The parameters under the names that `weir_execute` takes."""
+    if isinstance(parameters, (str, bytes)):
+        raise TypeError(f"the parameters must be a list or a dict, got {type(parameters).__name__}")
+    if isinstance(parameters, Mapping):
+        return [(f"${name}", _bindable(value)) for name, value in parameters.items()]
+    return [("?", _bindable(value)) for value in parameters]
+
+
+def tokens(text: str) -> tuple[str, ...]:
+    """The tokens of a script. Those of short ones are kept, because programs repeat them."""
+    encoded = c_string(text, "a script")
+    return _tokens(encoded) if len(encoded) < 4096 else _tokens.__wrapped__(encoded)
+
+
+@functools.lru_cache(256)
+def _tokens(text: bytes) -> tuple[str, ...]:
+    return tuple(to_python(Handle.of(lib.weir_tokens, text)).to_list())
+
+
+def duration_columns(frame: Any) -> set[str]:
+    """The lower-case names of a frame's columns of durations."""
+    if _is_instance(frame, "pandas", "DataFrame"):
+        return {str(name).lower() for name, dtype in frame.dtypes.items() if dtype.kind == "m"}
+    if _is_instance(frame, "polars", "DataFrame"):
+        return {name.lower() for name, dtype in frame.schema.items() if dtype == sys.modules["polars"].Duration}
+    if _is_instance(frame, "pyarrow", "Table"):
+        return {field.name.lower() for field in frame.schema if sys.modules["pyarrow"].types.is_duration(field.type)}
+    return set()
+
+
+_COMPARISONS = {"<", "<=", ">", ">=", "=", "==", "!=", "<>", "between"}
+
+
 class Query:
     """`values` has the parameters under the names that `weir_execute` takes."""
 
     def __init__(self, text: str, parameters: Parameters) -> None:
-        if isinstance(parameters, (str, bytes)):
-            raise TypeError(f"the parameters must be a list or a dict, got {type(parameters).__name__}")
         self.text = text
-        self._words: list[str] = to_python(Handle.of(lib.weir_tokens, c_string(text, "a script"))).to_list()
-        if isinstance(parameters, Mapping):
-            self.values = [(f"${name}", _bindable(value)) for name, value in parameters.items()]
-        else:
-            self.values = [("?", _bindable(value)) for value in parameters]
+        self.values = bound(parameters)
+        self._words = tokens(text)
+
+    def warn(self, frames: Mapping[str, object]) -> None:
+        """Warns of habits from other drivers that mean something else here."""
+        for index, word in enumerate(self._words if frames else ()):
+            if word in frames and (self._word(index - 2), self._word(index - 1)) == ("delete", "from"):
+                advice = f"upload it first, as with `s[{word!r}] = {word}`"
+                _notices.warn("frame-copy", f"`delete` changes only a temporary copy of the frame `{word}`; {advice}")
+        count = len(self.values)
+        if count > 1 and self._word(0) == "insert":
+            if all(
+                name == "?" and isinstance(value, (list, tuple)) and len(value) == count for name, value in self.values
+            ):
+                advice = "for rows use `executemany` of `weir.dbapi`, and for columns `$name` parameters"
+                _notices.warn("lists-as-columns", f"each of the {count} parameters is a column, not a row; {advice}")
+
+    def match_durations(self, tables: Mapping[str, set[str]]) -> None:
+        """Gives a `timedelta` the nanoseconds of the column of durations that it is compared with."""
+        columns = {column for name, own in tables.items() if name in self._words for column in own}
+        marks = (index for index, word in enumerate(self._words) if word == "?")
+        for position, (name, value) in enumerate(self.values if columns else ()):
+            if name == "?":
+                spans = [(mark := next(marks, -1), mark)]
+            else:
+                spans = [
+                    (at, at + 1) for at, word in enumerate(self._words) if word + self._word(at + 1) == name.lower()
+                ]
+            if (
+                isinstance(value, datetime.timedelta)
+                and spans
+                and all(self._compared(*span) in columns for span in spans)
+            ):
+                self.values[position] = name, _nanoseconds(value)
+
+    def _compared(self, first: int, last: int) -> str:
+        """The word that the operand at these tokens is compared with; empty for none."""
+        if self._word(first - 1) == "and":
+            first = next((first - back + 1 for back in (3, 4) if self._word(first - back) == "between"), first)
+        if self._word(first - 1) in _COMPARISONS:
+            return self._word(first - 2)
+        return self._word(last + 2) if self._word(last + 1) in _COMPARISONS else ""
 
     def _word(self, index: int) -> str:
         return self._words[index].lower() if 0 <= index < len(self._words) else ""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import atexit
 import codecs
+import contextlib
 import os
 import sys
 import threading
@@ -13,11 +14,11 @@ from collections.abc import Callable, Iterable, Mapping
 from ctypes import byref, c_char_p
 from typing import Any, cast
 
-from . import _callbacks, _homes, _native, _subscription, _workers
+from . import _callbacks, _homes, _native, _notices, _subscription, _workers
 from ._callbacks import Functions, SessionHandle
 from ._errors import Error, Interrupted, refusal
 from ._native import Handle, Statement, Task, c_string, check, lib, pointers
-from ._query import Parameters, Query, caller_variables
+from ._query import Parameters, Query, caller_variables, duration_columns
 from ._subscription import Subscription
 from ._values import Table, to_python
 from ._workspaces import Workspace, open_session
@@ -42,74 +43,89 @@ class Session:
 
     __module__ = "weir"
 
-    def __init__(self, handle: SessionHandle, workspace: Workspace) -> None:
+    def __init__(self, handle: SessionHandle, workspace: Workspace, warnings: bool = False) -> None:
+        self._uses_warnings = warnings
         self._handle, self._workspace = handle, workspace
         self._functions = Functions(handle, workspace.raised)
         self._subscriptions: set[Subscription] = set()
         # The threads that wait for a task, other than those of handlers.
         self._callers: set[int] = set()
+        # By variable, the uploaded columns whose durations have become nanoseconds.
+        self._durations: dict[str, set[str]] = {}
         self._is_shut_down = False
         self._has_ended = False
         workspace.functions.add(self._functions)
         _open_sessions.add(self)
         _workers.at_end(_close_all)
 
-    def run(self, script: str, *arguments: object, timeout: float | None = None) -> Any:
+    def run(self, script: str, *arguments: object, timeout: float | None = None, replace: bool = False) -> Any:
         """Runs a script, and gives the value of its last statement, or None.
 
         With `arguments`, `script` is a function to call with them, such as `tableInsert{t}`. After `timeout` seconds
-        the script is stopped with `Interrupted`.
+        the script is stopped with `Interrupted`. With `replace`, its engines and subscriptions replace those of the
+        same names from earlier such scripts, as in a cell of `%%weir`.
         """
         _check_timeout(timeout)
+        if replace:
+            if arguments:
+                raise TypeError("`replace` applies to a script, not to a call with arguments")
+            return self._run_cell(script, timeout)
         text = c_string(script, "a script")
-        if not arguments:
-            return to_python(self._perform(lib.weir_start, text, timeout=timeout))
-        handles = [self._functions.convert(argument) for argument in arguments]
-        return to_python(self._perform(lib.weir_start_call, text, pointers(handles), len(handles), timeout=timeout))
+        with self._noticing():
+            if not arguments:
+                return to_python(self._perform(lib.weir_start, text, timeout=timeout))
+            handles = [self._functions.convert(argument) for argument in arguments]
+            return to_python(self._perform(lib.weir_start_call, text, pointers(handles), len(handles), timeout=timeout))
 
-    def sql(self, query: str, parameters: Parameters = (), timeout: float | None = None) -> Any:
+    def sql(self, query: str, parameters: Parameters = (), timeout: float | None = None) -> Table | Any:
         """Runs a query with a list of values for each `?`, or a dict of values for each `$name`.
 
         It may name the caller's pandas, Polars and Arrow frames as tables. A variable or shared table of the session
         hides a frame of its name. Frames and values do not stay.
         """
-        return self._sql(Query(query, parameters), caller_variables(), timeout)
+        return to_python(self._sql(Query(query, parameters), caller_variables(), timeout))
 
-    def _sql(self, query: Query, scope: Mapping[str, object], timeout: float | None) -> Any:
-        frames = {name: query.narrowed(name, frame) for name, frame in query.frames(scope).items() if name not in self}
+    def _sql(self, query: Query, scope: Mapping[str, object], timeout: float | None, is_large: bool = False) -> Handle:
         _check_timeout(timeout)
-        arguments = [*query.values, *frames.items()]
-        names = (c_char_p * len(arguments))(*(c_string(name, "a name") for name, _ in arguments))
-        handles = [self._functions.convert(value) for _, value in arguments]
+        with self._noticing():
+            found = query.frames(scope).items()
+            frames = {name: query.narrowed(name, frame) for name, frame in found if name not in self}
+            query.warn(frames)
+            query.match_durations(self._durations | {name: duration_columns(frame) for name, frame in frames.items()})
+            return self._execute(self._prepare(query.text, is_large), [*query.values, *frames.items()], timeout)
 
-        def start(session: SessionHandle) -> Task:
-            statement = Statement()
-            check(lib.weir_prepare(session, c_string(query.text, "a script"), byref(statement)))
-            return cast(Task, lib.weir_start_execute(statement, names, pointers(handles), len(handles)))
+    def _prepare(self, text: str, is_large: bool = False) -> Statement:
+        statement, prepare = Statement(), lib.weir_prepare_large if is_large else lib.weir_prepare
+        check(prepare(self._handle, c_string(text, "a script"), byref(statement)))
+        return statement
 
-        return to_python(self._perform(start, timeout=timeout))
+    def _execute(self, statement: Statement, values: list[tuple[str, Any]], timeout: float | None = None) -> Handle:
+        """Runs a statement with values under the names that `weir_execute` takes."""
+        names = (c_char_p * len(values))(*(c_string(name, "a name") for name, _ in values))
+        handles = [self._functions.convert(value) for _, value in values]
+        arguments = statement, names, pointers(handles), len(handles)
+        return self._perform(lambda _: lib.weir_start_execute(*arguments), timeout=timeout)
 
-    def _run_with(
+    def _run_cell(
         self,
         script: str,
-        variables: Mapping[str, object],
         timeout: float | None = None,
         show: Callable[[Any], None] | None = None,
         tick: Callable[[], None] | None = None,
     ) -> Any:
-        """Runs a script with variables that do not stay. `show` gets the values of the statements before the last."""
-        _check_timeout(timeout)
-        names = (c_char_p * len(variables))(*map(_variable_name, variables))
-        handles = [self._functions.convert(value) for value in variables.values()]
-        with _callbacks.showing(show) as (callback, number):
-            arguments = c_string(script, "a script"), names, pointers(handles), len(handles), callback, number
-            return to_python(self._perform(lib.weir_start_with, *arguments, timeout=timeout, tick=tick))
+        """Runs a script that may run again. `show` gets the values of the statements before the last."""
+        with self._noticing(), _callbacks.showing(show) as (callback, number):
+            arguments = c_string(script, "a script"), callback, number
+            return to_python(self._perform(lib.weir_start_cell, *arguments, timeout=timeout, tick=tick))
 
     def upload(self, variables: Mapping[str, object]) -> None:
         """Copies values into variables. If one does not fit, no variable changes."""
-        handles = {_variable_name(name): self._functions.convert(value) for name, value in variables.items()}
-        for name, handle in handles.items():
-            self._perform(lib.weir_start_set, name, handle)
+        with self._noticing():
+            handles = {_variable_name(name): self._functions.convert(value) for name, value in variables.items()}
+            for name, handle in handles.items():
+                self._perform(lib.weir_start_set, name, handle)
+            known = self._durations | {name: duration_columns(value) for name, value in variables.items()}
+            self._durations = {name: columns for name, columns in known.items() if columns}
 
     def __setitem__(self, name: str, value: object) -> None:
         self.upload({name: value})
@@ -127,6 +143,10 @@ class Session:
         if name not in self:
             raise KeyError(name)
         self._perform(lib.weir_start_set, _variable_name(name), None)
+
+    def _noticing(self) -> contextlib.AbstractContextManager[None]:
+        """Surrounds a call that may cause notices."""
+        return _notices.as_warnings(self._handle) if self._uses_warnings else contextlib.nullcontext()
 
     def _get(self, name: str) -> Handle:
         return self._perform(lib.weir_start_get, c_string(name, "a name"))
@@ -166,7 +186,7 @@ class Session:
         handle = self._workspace.enter(self._handle, inherits=True)
         if handle is None:
             raise _native.last_error()
-        return Session(handle, self._workspace)
+        return Session(handle, self._workspace, self._uses_warnings)
 
     def interrupt(self) -> None:
         """Stops the running script, whose caller gets `Interrupted`."""
@@ -333,23 +353,31 @@ def connect(
     module_dirs: Iterable[Path] = (),
     config: Path | Mapping[str, object] | None = None,
     timezone: str | None = None,
+    *,
+    warnings: bool = False,
 ) -> Session:
     """Opens a session in a new workspace.
 
     `home` is the directory of databases; without it a temporary one is used, and removed at the end. `module_dirs` are
     searched by `use`. `config` is a configuration file, its lines `name=value`, or a dictionary of settings.
     While this process writes to `home` already, the session joins that workspace. `timezone` is the zone that all
-    times with a zone are converted to, as after `set timezone`.
+    times with a zone are converted to, as after `set timezone`. With `warnings`, the warnings and notices of a call go
+    through the module `warnings` instead of `sys.stderr`.
     """
     session = _open(home, read_only, module_dirs, config)
-    if timezone is not None:
-        try:
-            if set(str(timezone)) & set("'\\\n"):
-                raise refusal("value", f"there is no time zone {timezone!r}")
-            session.run(f"set timezone '{timezone}'")
-        except BaseException:
-            session.close()
-            raise
+    session._uses_warnings = warnings
+    try:
+        with session._noticing():
+            if home == ":memory:":
+                advice = "omit `home` for a temporary one, or write `./:memory:`"
+                _notices.warn("memory-directory", f"`:memory:` is the name of a data directory here; {advice}")
+            if timezone is not None:
+                if set(str(timezone)) & set("'\\\n"):
+                    raise refusal("value", f"there is no time zone {timezone!r}")
+                session.run(f"set timezone '{timezone}'")
+    except BaseException:
+        session.close()
+        raise
     return session
 
 
@@ -434,14 +462,14 @@ def default_session() -> Session:
         return _default
 
 
-def run(script: str, *arguments: object, timeout: float | None = None) -> Any:
+def run(script: str, *arguments: object, timeout: float | None = None, replace: bool = False) -> Any:
     """`Session.run` in the default session."""
-    return default_session().run(script, *arguments, timeout=timeout)
+    return default_session().run(script, *arguments, timeout=timeout, replace=replace)
 
 
-def sql(query: str, parameters: Parameters = (), timeout: float | None = None) -> Any:
+def sql(query: str, parameters: Parameters = (), timeout: float | None = None) -> Table | Any:
     """`Session.sql` in the default session."""
-    return default_session()._sql(Query(query, parameters), caller_variables(), timeout)
+    return to_python(default_session()._sql(Query(query, parameters), caller_variables(), timeout))
 
 
 @atexit.register

@@ -1,0 +1,72 @@
+"""Warnings and notices. They go to `sys.stderr`, or on request through the module `warnings`."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+import sys
+import threading
+import warnings
+from collections.abc import Iterator
+from ctypes import c_void_p
+from types import FrameType
+
+from ._errors import Warning
+from ._native import lib
+
+PREFIX = "weir: "
+_PACKAGE = os.path.dirname(__file__) + os.sep
+
+# For each thread, its running calls that want warnings, outermost first: their sessions and their notices so far.
+_collecting: dict[int, list[tuple[c_void_p, list[str]]]] = {}
+
+
+def deliver(text: str) -> None:
+    """Gives a notice to the call that has caused it, on any thread."""
+    threads = _collecting.copy()
+    served = (call for calls in threads.values() for call in calls.copy() if lib.weir_in_task(call[0]))
+    own = threads.get(threading.get_ident())
+    if call := own[-1] if own else next(served, None):
+        call[1].append(text)
+    else:
+        print(PREFIX + text, file=sys.stderr)
+
+
+def warn(name: str, text: str) -> None:
+    """A warning of the package, in the form of the library's."""
+    deliver(f"warning: {text} [{name}]")
+
+
+@contextlib.contextmanager
+def as_warnings(session: c_void_p) -> Iterator[None]:
+    """Issues the notices of a call at its end. Only on the caller's thread can a filter turn one into an exception."""
+    thread = threading.get_ident()
+    calls = _collecting.setdefault(thread, [])
+    if calls and calls[-1][0] is session:
+        yield
+        return
+    texts: list[str] = []
+    calls.append((session, texts))
+    has_failed = True
+    try:
+        yield
+        has_failed = False
+    finally:
+        calls.pop()
+        if not calls:
+            del _collecting[thread]
+        for text in texts:
+            # A warning must not take the place of the call's own exception.
+            with contextlib.suppress(Warning) if has_failed else contextlib.nullcontext():
+                name = re.search(r" \[([a-z-]+)\]$", text, re.MULTILINE)
+                warnings.warn(Warning(text, name[1] if name else None), stacklevel=_caller_level())
+
+
+def _caller_level() -> int:
+    """The `stacklevel` of the first frame outside of this package."""
+    frame: FrameType | None = sys._getframe(1)
+    level = 1
+    while frame and frame.f_code.co_filename.startswith((_PACKAGE, contextlib.__file__)):
+        frame, level = frame.f_back, level + 1
+    return level
