@@ -4,13 +4,11 @@ from __future__ import annotations
 
 import ctypes
 import datetime
-import itertools
-from collections.abc import Callable
 from ctypes import CFUNCTYPE, POINTER, Structure, byref, c_char_p, c_int64, c_void_p
 from typing import Any
 
 from ._errors import refusal
-from ._native import Handle, capsule_pointer, check, lib, new_capsule
+from ._native import Handle, capsule_pointer, check, lib, new_capsule, new_list
 
 _Release = CFUNCTYPE(None, c_void_p)
 
@@ -98,21 +96,6 @@ _NUMBERS = {
 _WIDTHS = {"b": 1, "h": 2, "i": 4, "q": 8, "f": 4, "d": 8}
 
 
-def _moment(microseconds: int) -> datetime.datetime:
-    return EPOCH + datetime.timedelta(0, 0, microseconds)
-
-
-_TIMES: dict[str, Callable[[int], object]] = {
-    "tdD": lambda days: (EPOCH + datetime.timedelta(days)).date(),
-    "tts": lambda seconds: _moment(seconds * 1_000_000).time(),
-    "ttm": lambda milliseconds: _moment(milliseconds * 1000).time(),
-    "ttn": lambda nanoseconds: _moment(nanoseconds // 1000).time(),
-    "tss:": lambda seconds: _moment(seconds * 1_000_000),
-    "tsm:": lambda milliseconds: _moment(milliseconds * 1000),
-    "tsn:": lambda nanoseconds: _moment(nanoseconds // 1000),
-}
-
-
 class ExportedArray:
     """Reads an array that the library has exported. Such an array has no offset."""
 
@@ -134,54 +117,13 @@ class ExportedArray:
         view: memoryview = memoryview(memory).cast("B").cast(code).toreadonly() if size else memoryview(b"").cast(code)
         return view
 
-    def _bits(self, index: int) -> list[bool]:
-        data = self._buffer(index, (self._length + 7) // 8)
-        digits = format(int.from_bytes(data, "little"), f"0{len(data) * 8}b")
-        return [digit == "1" for digit in digits[::-1][: self._length]]
-
     def to_list(self) -> list[Any]:
-        if self._array.null_count == self._length:
-            return [None] * self._length
-        items, convert = self._stored()
+        """Python's own values; for a table, a tuple for each row."""
         try:
-            if self._array.null_count == 0:
-                return items if convert is None else list(map(convert, items))
-            rows = zip(items, self._bits(0), strict=True)
-            return [(convert(item) if convert else item) if is_valid else None for item, is_valid in rows]
-        except OverflowError:
+            items: list[Any] = new_list(byref(self._schema), byref(self._array))
+        except ValueError:
             raise refusal("range", "a date is outside of Python's years 1 to 9999; read it with numpy") from None
-
-    def _stored(self) -> tuple[list[Any], Callable[[Any], object] | None]:
-        """An item for each row, and the function that converts an item that is not null."""
-        if self._format in _NUMBERS:
-            numbers = self._buffer(1, self._length, _NUMBERS[self._format][0]).tolist()
-            if not self._schema.dictionary:
-                return numbers, _TIMES.get(self._format)
-            strings = ExportedArray(self._schema.dictionary, self._array.dictionary, self._owner).to_list()
-            return numbers, strings.__getitem__
-        if self._format == "b":
-            return self._bits(1), None
-        if self._format in ("U", "Z", "+L"):
-            ends = self._buffer(1, self._length + 1, "q").tolist()
-            whole: list[Any] | bytes
-            if self._format == "+L":
-                whole = ExportedArray(self._schema.children[0], self._array.children[0], self._owner).to_list()
-            else:
-                whole = self._buffer(2, ends[-1]).tobytes()
-            parts = [whole[start:end] for start, end in itertools.pairwise(ends)]
-            return parts, _decode if self._format == "U" else None
-        data = self._buffer(1, self._length * 16).tobytes()
-        return [data[start : start + 16] for start in range(0, len(data), 16)], self._wide_conversion()
-
-    def _wide_conversion(self) -> Callable[[bytes], object]:
-        if self._format.startswith("d:"):
-            from decimal import Decimal
-
-            scale = self._format.split(",")[1]
-            return lambda data: Decimal(f"{int.from_bytes(data, 'little', signed=True)}E-{scale}")
-        from uuid import UUID
-
-        return lambda data: UUID(bytes=data)
+        return items
 
     def to_numpy(self) -> Any:
         """Numbers without nulls share their memory, read-only. A null is NaN, NaT, or None among objects."""
@@ -196,7 +138,7 @@ class ExportedArray:
         values = stored.astype(dtype, copy=False)
         if self._array.null_count == 0:
             return values
-        null = numpy.array("NaT", dtype) if self._format in _TIMES else numpy.nan
+        null = numpy.array("NaT", dtype) if self._format.startswith("t") else numpy.nan
         return numpy.where(self._numpy_bits(0), values, null)
 
     def _numpy_bits(self, index: int) -> Any:
@@ -204,7 +146,3 @@ class ExportedArray:
 
         data = numpy.frombuffer(self._buffer(index, (self._length + 7) // 8), "u1")
         return numpy.unpackbits(data, count=self._length, bitorder="little").view(bool)
-
-
-def _decode(data: bytes) -> str:
-    return data.decode(errors="replace")

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import ctypes
 import os
+import sys
 from ctypes import CFUNCTYPE, POINTER, Structure, byref, c_bool, c_char_p, c_double, c_int, c_int64, c_size_t, c_void_p
 from typing import Any
 
 from ._errors import Error, Interrupted, ParseError, refusal
 from ._paths import library_path
 
-SCALAR, VECTOR, TUPLE, PAIR, MATRIX, SET, DICTIONARY, TABLE, CHART, OTHER = range(10)
+SCALAR, VECTOR, TUPLE, PAIR, MATRIX, SET, DICTIONARY, TABLE, CHART, OTHER, SPILLED_TABLE = range(11)
 
 # ctypes wraps a RecursionError that occurs while it converts an argument.
 TOO_DEEP = (RecursionError, ctypes.ArgumentError)
@@ -117,6 +118,9 @@ _PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "import_stream": (c_int, _P, _P, _P),
     "import_array": (c_int, _P, _P, _P, _P),
     "join": (c_int, _P, _P),
+    "value_slice": (c_int, _P, c_size_t, c_size_t, _P),
+    "save": (c_int, _P, Output, _P),
+    "load": (c_int, c_char_p, c_size_t, _P),
     "version": (c_char_p,),
     "main": (c_int, c_int, _P),
     "locate_duckdb": (None, Locator),
@@ -134,9 +138,10 @@ def _load() -> ctypes.CDLL:
     return library
 
 
-# Calls through `lib` release the GIL; the two functions of capsules keep it.
+# Calls through `lib` release the GIL; the functions that use objects of Python keep it.
 lib = _load()
 new_capsule = ctypes.PYFUNCTYPE(ctypes.py_object, c_char_p)(("weir_new_capsule", lib))
+new_list = ctypes.PYFUNCTYPE(ctypes.py_object, c_void_p, c_void_p)(("weir_new_list", lib))
 capsule_pointer = ctypes.PYFUNCTYPE(c_void_p, ctypes.py_object, c_char_p)(("PyCapsule_GetPointer", ctypes.pythonapi))
 
 
@@ -208,6 +213,9 @@ class Handle(c_void_p):
 
     def element(self, index: int) -> Handle:
         return Handle.of(lib.weir_value_element, self, index)
+
+    def slice(self, start: int, count: int) -> Handle:
+        return Handle.of(lib.weir_value_slice, self, start, min(count, sys.maxsize))
 
     def column(self, index: int) -> Handle:
         return Handle.of(lib.weir_value_column, self, index)

@@ -2,14 +2,20 @@
 
 from __future__ import annotations
 
+import contextlib
+import ctypes
 import importlib
+import itertools
 import operator
 from collections.abc import Callable, Iterator
-from typing import Any, NoReturn
+from typing import Any, overload
 
 from . import _arrow, _native
 from ._errors import Error, refusal
-from ._native import TOO_DEEP, Handle, lib
+from ._native import TOO_DEEP, Handle, check, lib
+
+# Rows are converted in parts of at most this size, which bounds the memory of their Arrow form.
+PART_ROWS = 65_536
 
 
 def _optional_module(name: str, extra: str) -> Any:
@@ -36,8 +42,28 @@ class Value:
     def __deepcopy__(self, memo: object) -> Value:
         return self
 
-    def __reduce__(self) -> NoReturn:
-        raise TypeError(f"a weir.{type(self).__name__} cannot be pickled; convert it first, as with `arrow()`")
+    def __reduce__(self) -> tuple[Callable[[bytes], Any], tuple[bytes]]:
+        saved: list[bytes] = []
+        write = _native.Output(lambda _, start, length: saved.append(bytes((ctypes.c_char * length).from_address(start))))
+        try:
+            check(lib.weir_save(self._handle, write, None))
+        except Error as error:
+            raise TypeError(f"this weir.{type(self).__name__} cannot be pickled: {error.message}") from error
+        return _unpickle, (saved[0],)
+
+
+def _unpickle(data: bytes) -> Any:
+    """Pickles refer to this function, so it has to keep its name and its module."""
+    handle = Handle.of(lib.weir_load, data, len(data))
+    return Vector(handle) if lib.weir_value_form(handle) == _native.TUPLE else to_python(handle)
+
+
+def _growing_parts(value: Handle) -> Iterator[Handle]:
+    """Slices of growing size, so that a loop which ends early has converted few rows."""
+    start, size, count = 0, 1, value.count
+    while start < count:
+        yield value.slice(start, size)
+        start, size = start + size, min(size * 16, PART_ROWS)
 
 
 class Chart(Value):
@@ -114,9 +140,16 @@ class Vector(_Elements):
         """The elements as Python's own values, with None for null."""
         return _elements(self._handle)
 
+    def __iter__(self) -> Iterator[Any]:
+        return itertools.chain.from_iterable(map(_elements, _growing_parts(self._handle)))
+
     def __getitem__(self, index: int | slice) -> Any:
         if isinstance(index, slice):
-            return self.to_list()[index]
+            rows = range(len(self))[index]
+            # One call of the library takes about as long as the conversion of so many elements.
+            if not rows or abs(rows.step) > 500:
+                return [_elements(self._handle.slice(row, 1))[0] for row in rows]
+            return _elements(self._handle.slice(min(rows[0], rows[-1]), abs(rows[-1] - rows[0]) + 1))[:: rows.step]
         element = to_python(self._handle.element(range(len(self))[index]))
         return element.to_list() if isinstance(element, Vector) else element
 
@@ -178,18 +211,46 @@ class Table(Value):
     def __iter__(self) -> Iterator[tuple[Any, ...]]:
         # pandas takes the names of its columns from `_fields`. `namedtuple` would refuse names such as `Adj Close`.
         members = {"__slots__": (), "_fields": tuple(self.columns), "__reduce__": lambda row: (tuple, (tuple(row),))}
-        return map(type("Row", (tuple,), members), self.fetchall())
+        parts = (Table(part).fetchall() for part in _growing_parts(self._handle))
+        return map(type("Row", (tuple,), members), itertools.chain.from_iterable(parts))
 
-    def __getitem__(self, column: str) -> Vector:
-        """A column by its name: an exact match, else one that ignores case, as in scripts."""
+    @overload
+    def __getitem__(self, column: str) -> Vector: ...
+
+    @overload
+    def __getitem__(self, column: slice) -> Table: ...
+
+    def __getitem__(self, column: str | slice) -> Vector | Table:
+        """A column by its name: an exact match, else one that ignores case, as in scripts. A slice gives rows."""
+        if isinstance(column, slice):
+            rows = range(len(self))[column]
+            if rows.step != 1:
+                raise ValueError(f"a slice of a weir.Table must have the step 1, got {rows.step}")
+            return Table(self._handle.slice(rows.start, len(rows)))
         for key in (str, str.lower):
             names = [key(name) for name in self.columns]
             if isinstance(column, str) and key(column) in names:
                 return Vector(self._handle.column(names.index(key(column))))
         raise KeyError(column)
 
+    @property
+    def types(self) -> list[str]:
+        """The types of the columns in the language, such as `INT` or `DOUBLE[]`."""
+        return [self._handle.column(index).type for index in range(lib.weir_value_column_count(self._handle))]
+
+    def first(self) -> tuple[Any, ...] | None:
+        """The first row, or None without rows."""
+        return next(iter(self[:1].fetchall()), None)
+
     def fetchall(self) -> list[tuple[Any, ...]]:
         """A tuple for each row, with None for null."""
+        return rows_of(self._handle, 0, len(self))
+
+    def _rows(self) -> list[tuple[Any, ...]]:
+        # Arrow has no type for mixed values. A failure is repeated column by column, for the name in its message.
+        if "ANY" not in self.types:
+            with contextlib.suppress(Error):
+                return _arrow.ExportedArray.of(self._handle).to_list()
         columns = []
         for index, name in enumerate(self.columns):
             try:
@@ -209,10 +270,11 @@ class Table(Value):
         """A `polars.DataFrame`, which shares the memory of numeric columns."""
         return _optional_module("polars", "polars").DataFrame(self)
 
-    def df(self) -> Any:
+    def df(self, date_as_object: bool = True) -> Any:
         """A `pandas.DataFrame`. Integers and BOOL with nulls get pandas' nullable types; NANOTIME is `timedelta64`.
 
-        A column of mixed values, as in a wide table, has objects.
+        A column of mixed values, as in a wide table, has objects. So do DATE and MONTH, which are `datetime64`
+        with `date_as_object=False`.
         """
         pandas, pyarrow = _optional_module("pandas", "pandas"), _optional_module("pyarrow", "pandas")
         try:
@@ -221,9 +283,9 @@ class Table(Value):
             columns = {name: Vector(self._handle.column(index)) for index, name in enumerate(self.columns)}
             if all(column.type != "ANY" for column in columns.values()):
                 raise
-            series = {name: _mixed_series(column, pandas, pyarrow) for name, column in columns.items()}
+            series = {name: _mixed_series(column, pandas, pyarrow, date_as_object) for name, column in columns.items()}
         else:
-            series = {name: _series(table[index], pandas, pyarrow) for index, name in enumerate(table.column_names)}
+            series = {name: _series(table[index], pandas, pyarrow, date_as_object) for index, name in enumerate(table.column_names)}
         # The copy is writable, as users of pandas expect.
         return pandas.DataFrame(series, copy=True)
 
@@ -233,7 +295,15 @@ class Table(Value):
         return table_html(self.columns, self._handle)
 
 
-def _series(column: Any, pandas: Any, pyarrow: Any) -> Any:
+def rows_of(table: Handle, start: int, end: int) -> list[tuple[Any, ...]]:
+    """Some rows of a table, which may be spilled."""
+    rows: list[tuple[Any, ...]] = []
+    for first in range(start, end, PART_ROWS):
+        rows += Table(table.slice(first, min(PART_ROWS, end - first)))._rows()
+    return rows
+
+
+def _series(column: Any, pandas: Any, pyarrow: Any, date_as_object: bool) -> Any:
     kind = column.type
     if kind == pyarrow.time64("ns"):
         column = column.cast(pyarrow.int64()).cast(pyarrow.duration("ns"))
@@ -244,13 +314,13 @@ def _series(column: Any, pandas: Any, pyarrow: Any) -> Any:
         column = column.cast(pyarrow.large_list(pyarrow.int64())).cast(pyarrow.large_list(pyarrow.duration("ns")))
     elif isinstance(kind, pyarrow.BaseExtensionType) or _has_null_integers(column, pyarrow):
         return pandas.Series(column.to_pylist(), dtype=object)
-    return column.to_pandas()
+    return column.to_pandas(date_as_object=date_as_object)
 
 
-def _mixed_series(column: Vector, pandas: Any, pyarrow: Any) -> Any:
+def _mixed_series(column: Vector, pandas: Any, pyarrow: Any, date_as_object: bool) -> Any:
     if column.type == "ANY":
         return pandas.Series(column.to_list(), dtype=object)
-    return _series(pyarrow.chunked_array([pyarrow.array(column)]), pandas, pyarrow)
+    return _series(pyarrow.chunked_array([pyarrow.array(column)]), pandas, pyarrow, date_as_object)
 
 
 def _has_null_integers(lists: Any, pyarrow: Any) -> bool:
