@@ -10,6 +10,7 @@ from __future__ import annotations
 from typing import Any
 
 from . import _native
+from ._batches import Batches
 from ._errors import Error, Interrupted, ParseError
 from ._errors import Warning as Warning
 from ._paths import get_include, get_library_dir
@@ -19,6 +20,7 @@ from ._values import Chart, Matrix, Table, Value, Vector
 
 # `Warning` is left out, because `from weir import *` would hide the built-in of that name.
 __all__ = [
+    "Batches",
     "Chart",
     "Error",
     "Interrupted",

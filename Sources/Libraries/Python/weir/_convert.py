@@ -13,7 +13,7 @@ from ctypes import c_void_p
 from importlib.util import find_spec
 from typing import Any
 
-from . import _arrow, _native
+from . import _arrow, _native, _producers
 from ._errors import Error, refusal
 from ._native import Handle, encode, lib, pointers
 from ._values import Value
@@ -323,6 +323,15 @@ def _exportable(value: Any) -> Any:
 
 
 def _from_arrow(value: Any, session: c_void_p) -> Handle:
+    with _producers.watching(value) as producer:
+        capsules = exported(producer)
+        if len(capsules) == 1:
+            return _arrow.import_stream(capsules[0], session)
+        return _arrow.import_array(capsules[0], capsules[1], session)
+
+
+def exported(value: Any) -> list[object]:
+    """The capsule of a stream, or those of a schema and an array."""
     value = _exportable(value)
     for kind in _unnamed_index_types(value):
         advice = "to keep it, name it with `rename_axis`, or call `reset_index`"
@@ -335,9 +344,7 @@ def _from_arrow(value: Any, session: c_void_p) -> Handle:
         raise ImportError(f"{error} pip install 'weirdb[pandas]'") from error
     except Exception as error:
         raise refusal("type", _producer_failure(value, error)) from error
-    if len(capsules) == 1:
-        return _arrow.import_stream(capsules[0], session)
-    return _arrow.import_array(capsules[0], capsules[1], session)
+    return list(capsules)
 
 
 def _producer_failure(value: Any, error: Exception) -> str:

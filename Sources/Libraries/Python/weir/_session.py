@@ -11,16 +11,17 @@ import threading
 import time
 import weakref
 from collections.abc import Callable, Iterable, Mapping
-from ctypes import byref, c_char_p
+from ctypes import byref, c_char_p, c_void_p
 from typing import Any, cast
 
 from . import _callbacks, _homes, _native, _notices, _subscription, _workers
+from ._batches import Batches, feed
 from ._callbacks import Functions, SessionHandle
 from ._errors import Error, Interrupted, refusal
 from ._native import Handle, Statement, Task, c_string, check, lib, pointers
 from ._query import Parameters, Query, caller_variables, duration_columns
 from ._subscription import Subscription
-from ._values import Table, to_python
+from ._values import PART_ROWS, Table, Value, to_python
 from ._workspaces import Workspace, open_session
 
 # Python handles Ctrl-C only between two calls of the library, so a caller waits in slices.
@@ -84,6 +85,30 @@ class Session:
         hides a frame of its name. Frames and values do not stay.
         """
         return to_python(self._sql(Query(query, parameters), caller_variables(), timeout))
+
+    def stream(
+        self, query: str, parameters: Parameters = (), batch_size: int = PART_ROWS, timeout: float | None = None
+    ) -> Batches:
+        """`sql` for a result that is read in batches. Rows that do not fit into memory wait in a temporary file."""
+        if not isinstance(batch_size, int) or batch_size < 1:
+            raise ValueError(f"batch_size must be a positive integer, got {batch_size!r}")
+        return Batches(self._sql(Query(query, parameters), caller_variables(), timeout, is_large=True), batch_size)
+
+    def append(self, table: str | Value, rows: object) -> int:
+        """Appends a frame, an Arrow stream or an iterable of these in one commit, and returns the number of new rows.
+
+        `table` is the name of a variable, a shared table or a time-series table, or a result of `loadTable`. Columns are
+        matched by name, and the others get nulls. A failure changes nothing.
+        """
+        appender = c_void_p()
+        with self._noticing():
+            try:
+                check(lib.weir_open_appender(self._handle, self._functions.convert(table), byref(appender)))
+                with _subscription.handler_waits():
+                    feed(appender, rows)
+                return int(to_python(self._perform(lambda _: lib.weir_start_commit(appender))))
+            finally:
+                lib.weir_close_appender(appender)
 
     def _sql(self, query: Query, scope: Mapping[str, object], timeout: float | None, is_large: bool = False) -> Handle:
         _check_timeout(timeout)
