@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import ctypes
-import functools
 import itertools
 import threading
 from collections import deque
@@ -15,7 +14,7 @@ from . import _native, _notices
 from ._convert import Converter
 from ._errors import Error
 from ._native import Handle, c_string, lib
-from ._values import Vector, to_python
+from ._values import to_python
 
 
 def _print(context: int | None, start: int, length: int) -> None:
@@ -115,26 +114,6 @@ def drop_released() -> None:
             return
         if function := _functions.pop(number, None):
             function.owner.numbers.discard(number)
-
-
-def row_by_row(function: Callable[..., object]) -> Callable[..., object]:
-    """Calls `function` once for each element of the vectors among its arguments."""
-
-    @functools.wraps(function)
-    def call(*arguments: object, **named: object) -> object:
-        values = [*arguments, *named.values()]
-        counts = {len(value) for value in values if isinstance(value, Vector)}
-        if not counts:
-            return function(*arguments, **named)
-        if len(counts) > 1:
-            raise ValueError(f"the vectors have different lengths: {sorted(counts)}")
-        (count,) = counts
-        columns = [value.to_list() if isinstance(value, Vector) else [value] * count for value in values]
-        split = len(arguments)
-        rows = zip(*columns, strict=True)
-        return [function(*row[:split], **dict(zip(named, row[split:], strict=True))) for row in rows]
-
-    return call
 
 
 def is_in_function() -> bool:

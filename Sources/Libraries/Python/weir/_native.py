@@ -36,7 +36,15 @@ class Options(Structure):
 
 
 class _Failure(Structure):
-    _fields_ = [("kind", c_char_p), ("message", c_char_p), ("text", c_char_p), ("line", c_int), ("column", c_int), ("cause", c_char_p), ("number", ctypes.c_int32)]
+    _fields_ = [
+        ("kind", c_char_p),
+        ("message", c_char_p),
+        ("text", c_char_p),
+        ("line", c_int),
+        ("column", c_int),
+        ("cause", c_char_p),
+        ("number", ctypes.c_int32),
+    ]
 
 
 class Task(c_void_p):
@@ -126,6 +134,7 @@ _PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "append_batch": (c_int, _P, _P, _P),
     "start_commit": (Task, _P),
     "close_appender": (None, _P),
+    "declare": (c_int, _P, c_bool, _P, c_size_t, c_char_p, _P),
     "version": (c_char_p,),
     "main": (c_int, c_int, _P),
     "locate_duckdb": (None, Locator),

@@ -10,11 +10,11 @@ import sys
 import threading
 import time
 import weakref
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from ctypes import byref, c_char_p, c_void_p
 from typing import Any, cast
 
-from . import _callbacks, _homes, _native, _notices, _subscription, _workers
+from . import _callbacks, _homes, _native, _notices, _registered, _subscription, _workers
 from ._batches import Batches, feed
 from ._callbacks import Functions, SessionHandle
 from ._errors import Error, Interrupted, refusal
@@ -176,12 +176,32 @@ class Session:
     def _get(self, name: str) -> Handle:
         return self._perform(lib.weir_start_get, c_string(name, "a name"))
 
-    def register(self, name: str, function: Callable[..., object], per_row: bool = False) -> None:
-        """Lets scripts call `function`. A query passes whole columns, as `Vector`s; with `per_row`, single values."""
+    def register(
+        self,
+        name: str,
+        function: Callable[..., object],
+        per_row: bool | None = None,
+        *,
+        parameters: Sequence[_registered.DeclaredType] = (),
+        returns: _registered.DeclaredType = None,
+        arrow: bool = False,
+    ) -> None:
+        """Lets scripts call `function`. A query passes whole columns, as `Vector`s; with `per_row`, single values.
+
+        With `arrow`, the columns are `pyarrow.Array`s. The arguments are converted to the types in `parameters`, and the
+        result to `returns`. A type is a name such as "LONG", or a class such as `int`.
+        """
         if not callable(function):
             raise TypeError(f"a function is expected, got {type(function).__name__}")
+        if per_row and arrow:
+            raise ValueError("`per_row` passes single values, so it excludes `arrow`")
         encoded = _variable_name(name)
-        made = self._functions.make(_callbacks.row_by_row(function) if per_row else function, name)
+        if per_row:
+            function = _registered.row_by_row(function)
+        else:
+            function = _registered.over_arrow(function) if arrow else function
+            function = _registered.checked(function, name, may_be_scalar=per_row is None)
+        made = _registered.declared(self._functions.make(function, name), bool(per_row), parameters, returns)
         self._perform(lib.weir_start_set, encoded, made)
 
     def subscribe(

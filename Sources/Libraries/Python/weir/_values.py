@@ -44,7 +44,9 @@ class Value:
 
     def __reduce__(self) -> tuple[Callable[[bytes], Any], tuple[bytes]]:
         saved: list[bytes] = []
-        write = _native.Output(lambda _, start, length: saved.append(bytes((ctypes.c_char * length).from_address(start))))
+        write = _native.Output(
+            lambda _, start, length: saved.append(bytes((ctypes.c_char * length).from_address(start)))
+        )
         try:
             check(lib.weir_save(self._handle, write, None))
         except Error as error:
@@ -135,6 +137,14 @@ class Vector(_Elements):
     """A vector, or a column of a table."""
 
     __module__ = "weir"
+    # The uses of an argument, for the warnings about registered functions.
+    _is_indexed = False
+    _text: str | None = None
+    _has_become_floats = False
+
+    def __repr__(self) -> str:
+        self._text = super().__repr__()
+        return self._text
 
     def to_list(self) -> list[Any]:
         """The elements as Python's own values, with None for null."""
@@ -144,6 +154,7 @@ class Vector(_Elements):
         return itertools.chain.from_iterable(map(_elements, _growing_parts(self._handle)))
 
     def __getitem__(self, index: int | slice) -> Any:
+        self._is_indexed = True
         if isinstance(index, slice):
             rows = range(len(self))[index]
             # One call of the library takes about as long as the conversion of so many elements.
@@ -154,7 +165,9 @@ class Vector(_Elements):
         return element.to_list() if isinstance(element, Vector) else element
 
     def _to_numpy(self) -> Any:
-        return _arrow.ExportedArray.of(self._handle).to_numpy()
+        array = _arrow.ExportedArray.of(self._handle).to_numpy()
+        self._has_become_floats = array.dtype.kind == "f" and self.type in _INTEGERS
+        return array
 
     def __arrow_c_array__(self, requested_schema: object = None) -> tuple[object, object]:
         return _arrow.export_array(self._handle)
@@ -285,7 +298,10 @@ class Table(Value):
                 raise
             series = {name: _mixed_series(column, pandas, pyarrow, date_as_object) for name, column in columns.items()}
         else:
-            series = {name: _series(table[index], pandas, pyarrow, date_as_object) for index, name in enumerate(table.column_names)}
+            series = {
+                name: _series(table[index], pandas, pyarrow, date_as_object)
+                for index, name in enumerate(table.column_names)
+            }
         # The copy is writable, as users of pandas expect.
         return pandas.DataFrame(series, copy=True)
 
