@@ -53,6 +53,8 @@ class Session:
         self._callers: set[int] = set()
         # By variable, the uploaded columns whose durations have become nanoseconds.
         self._durations: dict[str, set[str]] = {}
+        # The tasks that were started, by which `rollback` also sees the calls that went past its cursors.
+        self._task_count = 0
         self._is_shut_down = False
         self._has_ended = False
         workspace.functions.add(self._functions)
@@ -97,8 +99,8 @@ class Session:
     def append(self, table: str | Value, rows: object) -> int:
         """Appends a frame, an Arrow stream or an iterable of these in one commit, and returns the number of new rows.
 
-        `table` is the name of a variable, a shared table or a time-series table, or a result of `loadTable`. Columns are
-        matched by name, and the others get nulls. A failure changes nothing.
+        `table` is the name of a variable, a shared table or a time-series table, or a result of `loadTable`. Columns
+        are matched by name, and the others get nulls. A failure changes nothing.
         """
         appender = c_void_p()
         with self._noticing():
@@ -188,8 +190,8 @@ class Session:
     ) -> None:
         """Lets scripts call `function`. A query passes whole columns, as `Vector`s; with `per_row`, single values.
 
-        With `arrow`, the columns are `pyarrow.Array`s. The arguments are converted to the types in `parameters`, and the
-        result to `returns`. A type is a name such as "LONG", or a class such as `int`.
+        With `arrow`, the columns are `pyarrow.Array`s. The arguments are converted to the types in `parameters`, and
+        the result to `returns`. A type is a name such as "LONG", or a class such as `int`.
         """
         if not callable(function):
             raise TypeError(f"a function is expected, got {type(function).__name__}")
@@ -337,6 +339,7 @@ class Session:
     ) -> Handle:
         """Starts a task, and waits for its value. An exception meanwhile, such as Ctrl-C, stops the task."""
         _callbacks.drop_released()
+        self._task_count += 1
         task, thread = Task(), threading.get_ident()
         try:
             if not _subscription.is_in_handler():

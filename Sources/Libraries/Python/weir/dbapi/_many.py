@@ -1,0 +1,101 @@
+"""`executemany`. A batch of rows becomes one insert where that stores the same values as an insert for each row."""
+
+from __future__ import annotations
+
+import datetime
+import decimal
+import itertools
+import re
+import uuid
+from collections.abc import Collection, Iterable, Iterator, Mapping, Set
+from typing import Any
+
+from .._convert import _is_instance
+from .._native import Statement, lib
+from .._query import Parameters, bound, tokens
+from .._session import Session
+from ._errors import ProgrammingError
+
+_BATCH_ROWS = 1 << 20
+# A time-series insert takes no vectors, so its text repeats the markers, up to so many.
+_MARKERS_MAX = 1 << 14
+_MARKER = r"\s*(?:\?|\$\w+)\s*"
+_PLAIN_INSERT = re.compile(rf"(\s*insert\s+into\s[^;?$]+?\bvalues)\s*\(({_MARKER}(?:,{_MARKER})*)\)[\s;]*", re.I)
+_SCALARS = (int, float, str, bytes, datetime.date, datetime.time, decimal.Decimal, uuid.UUID)
+
+_Run = tuple[str, Parameters]
+
+
+def checked(parameters: Parameters) -> Parameters:
+    if not isinstance(parameters, Collection) or isinstance(parameters, (str, bytes, Set)):
+        text = f"the parameters must be a sequence or a mapping, got {type(parameters).__name__}"
+        raise ProgrammingError(text, "arguments")
+    return parameters
+
+
+def execute_many(session: Session, text: str, rows: Iterable[Parameters]) -> int:
+    """Returns the number of changed rows, or -1 for a statement that has no such number."""
+    total, prepared, statement = 0, None, Statement()
+    for own_text, parameters in _runs(session, text, iter(rows)):
+        if own_text != prepared:
+            prepared, statement = own_text, session._prepare(own_text)
+        session._execute(statement, bound(parameters))
+        total += lib.weir_changed_rows(statement)
+    return max(total, -1)
+
+
+def _runs(session: Session, text: str, rows: Iterator[Parameters]) -> Iterator[_Run]:
+    words, match = [word.lower() for word in tokens(text)], _PLAIN_INSERT.fullmatch(text)
+    # The tokens rule out a second statement or table, and markers in a comment.
+    if (
+        not match
+        or words.count("insert") != 1
+        or words.count("values") != 1
+        or tokens(match[1])[-1].lower() != "values"
+    ):
+        yield from ((text, checked(row)) for row in rows)
+        return
+    markers = [marker.strip() for marker in match[2].split(",")]
+    head, group = match[1] + " ", f"({', '.join('?' * len(markers))})"
+    is_ordinary = words[2] == "loadtable" or tokens(text)[2] in session
+    size = _BATCH_ROWS if is_ordinary else max(_MARKERS_MAX // len(markers), 1)
+    numbered = (_values(row, number, markers) for number, row in enumerate(rows))
+    while batch := list(itertools.islice(numbered, size)):
+        if not is_ordinary:
+            yield head + ",\n".join([group] * len(batch)), list(itertools.chain.from_iterable(batch))
+        elif columns := _columns(batch):
+            yield head + group, columns
+        else:
+            yield from ((head + group, row) for row in batch)
+
+
+def _values(row: Any, number: int, markers: list[str]) -> tuple[object, ...]:
+    """A copy of the values in the order of the markers. A generator may reuse its row."""
+    if type(row) is not tuple and isinstance(checked(row), Mapping):
+        if {f"${name}" for name in row} == set(markers):
+            return tuple(row[marker[1:]] for marker in markers)
+        given = f"the names {list(row)}"
+    elif len(row) == len(markers) == markers.count("?"):
+        return tuple(row)
+    else:
+        given = f"{len(row)} value(s)"
+    raise ProgrammingError(f"row {number} has {given}, but the statement has ({', '.join(markers)})", "arguments")
+
+
+def _columns(rows: list[tuple[object, ...]]) -> list[object] | None:
+    """A list for each column, or a null for one without values; None if a vector would change a value."""
+    columns: list[object] = []
+    for index in range(len(rows[0])):
+        values: list[Any] = [row[index] for row in rows]
+        samples = {type(value): value for value in values if value is not None}
+        if samples.keys() == {int, float}:
+            if any(type(value) is int and abs(value) > 2**53 for value in values):
+                return None
+        elif len(samples) > 1 or not all(map(_is_scalar, samples.values())):
+            return None
+        columns.append(values if samples else None)
+    return columns if any(columns) else None
+
+
+def _is_scalar(value: object) -> bool:
+    return isinstance(value, _SCALARS) or _is_instance(value, "numpy", "generic")
