@@ -32,17 +32,21 @@ extension SeriesSite {
   /// Holds a restored stream if one of its functions is missing.
   func holdForFunctions(_ stream: SeriesStream) {
     var wait = FunctionWait(names: unregistered(stream.definition.hostFunctionNames))
-    guard stream.bindings.callsScripts, !wait.names.isEmpty else { return }
+    // The query of a trigger is bound only for an event, so the bindings do not show its calls.
+    guard stream.bindings.callsScripts || stream.core is EventStreamCore, !wait.names.isEmpty else { return }
     for step in stream.backlog { if case .input(let input) = step.work { wait.inputBytes += input.backlogBytes } }
     stream.functionWait = wait
     hasFunctionWaits = true
   }
 
-  /// Releases the streams whose functions are registered by now, and reports each of the others once. A database with
-  /// a stream that calls functions is never claimed.
+  /// Releases the streams whose functions are registered by now, and reports each of the others once.
   func checkFunctionWaits() {
     hasFunctionWaits = false
     for stream in network.streams {
+      guard lock.mayTouch(stream.sourceDatabase) else {
+        hasFunctionWaits = true
+        continue
+      }
       guard var wait = stream.functionWait else { continue }
       wait.names = unregistered(wait.names)
       if wait.names.isEmpty {
