@@ -4,11 +4,13 @@ import doctest
 import re
 from pathlib import Path
 
-PAGE = Path(__file__).parents[2] / "docs/python.md"
+import pytest
 
 
-def test_the_page(tmp_path, monkeypatch):
+@pytest.mark.parametrize("name", ["python.md", "dbapi.md"])
+def test_the_page(name, tmp_path, monkeypatch):
+    page = Path(__file__).parents[2] / "docs" / name
     monkeypatch.chdir(tmp_path)
-    text = re.sub(r"(?m)^```.*$", "", PAGE.read_text())
-    results = doctest.DocTestRunner().run(doctest.DocTestParser().get_doctest(text, {}, PAGE.name, str(PAGE), 0))
+    text = re.sub(r"(?m)^```.*$", "", page.read_text())
+    results = doctest.DocTestRunner().run(doctest.DocTestParser().get_doctest(text, {}, page.name, str(page), 0))
     assert results.attempted > 0 and results.failed == 0

@@ -114,6 +114,9 @@ static const WeirManualPage pages[] = {
   {"python", (const unsigned char[]){
 #embed "../../../docs/python.md" suffix(, 0)
   }},
+  {"dbapi", (const unsigned char[]){
+#embed "../../../docs/dbapi.md" suffix(, 0)
+  }},
   {"embedding", (const unsigned char[]){
 #embed "../../../docs/embedding.md" suffix(, 0)
   }},
