@@ -1,0 +1,190 @@
+"""`weir.dbapi`: the public compliance suite in both dialects, pandas and Polars, and batches of inserts."""
+
+import datetime as dt
+import itertools
+import re
+import sqlite3
+import unittest
+import uuid
+import warnings
+from decimal import Decimal
+
+import dbapi20
+import pandas as pd
+import polars as pl
+import pytest
+
+from weir import dbapi
+
+USE = "create database d keep 365000; use d;"
+pytestmark = pytest.mark.filterwarnings("ignore:pandas only supports")
+
+
+class TestCompliance(dbapi20.DatabaseAPI20Test):
+    driver = dbapi
+
+    @unittest.skip("a second `close` does nothing, as in sqlite3 and DuckDB")
+    def test_non_idempotent_close(self):
+        super().test_non_idempotent_close()
+
+    # The suite leaves these two tests to each driver.
+    def test_nextset(self):
+        assert not hasattr(dbapi.Cursor, "nextset")
+
+    def test_setoutputsize(self):
+        with self._connect() as connection:
+            cursor = connection.cursor()
+            cursor.setoutputsize(1)
+            assert cursor.execute("select ? as s", ["long"]).fetchall() == [("long",)]
+
+
+class KeyedCursor(dbapi.Cursor):
+    """Adds the timestamp that each time-series row needs to the statements of the suite."""
+
+    times = itertools.count(1)
+
+    def execute(self, operation, parameters=()):
+        operation = re.sub(r"(create table \w+ \()", r"\1ts timestamp, ", operation)
+        return super().execute(operation.replace("values (", f"values ({next(self.times)}, "), parameters)
+
+    def executemany(self, operation, rows):
+        return super().executemany(operation.replace("(?", "(?, ?"), [(next(self.times), *row) for row in rows])
+
+
+class TestTimeSeriesCompliance(TestCompliance):
+    def _connect(self):
+        connection = dbapi.connect()
+        connection.execute(USE)
+        connection.cursor = lambda: KeyedCursor(connection)
+        return connection
+
+
+@pytest.fixture
+def plain():
+    with dbapi.connect() as connection:
+        yield connection
+
+
+@pytest.fixture(params=["", USE])
+def db(request, plain):
+    plain.execute(request.param)
+    plain.execute("create table t (ts timestamp, v int, x double, s varchar(40))")
+    return plain
+
+
+def sample(count):
+    start = dt.datetime(2024, 1, 1)
+    return [(start + dt.timedelta(seconds=n), n, n / 2 if n % 3 else None, f"'); -- {n}") for n in range(count)]
+
+
+def test_pandas_and_polars_read_whole_and_in_chunks(db):
+    rows = sample(7)
+    assert db.executemany("insert into t values (?, ?, ?, ?)", iter(rows)).rowcount == 7
+    assert pd.read_sql("select v from t where v > ?", db, params=[4])["v"].tolist() == [5, 6]
+    assert [len(part) for part in pd.read_sql("select * from t", db, chunksize=3)] == [3, 3, 1]
+    assert list(pd.read_sql("select * from t where v > 9", db).columns) == ["ts", "v", "x", "s"]
+    assert pl.read_database("select * from t", db).rows() == rows
+    parts = pl.read_database("select * from t", db, iter_batches=True, batch_size=4)
+    assert [part.rows() for part in parts] == [rows[:4], rows[4:]]
+    assert pl.read_database("select v from t where v = ?", db, execute_options={"parameters": [2]}).rows() == [(2,)]
+
+
+def test_polars_reads_each_type(plain):
+    values = "true 1c 1h 1 5000000000 0.5f 0.5 `a"
+    values += " 2024.01.02 2024.01M 01:02m 01:02:03 01:02:03.004 now() now(true) decimal64(1,2)"
+    query = f"table({', '.join(f'[{value}] as c{n}' for n, value in enumerate(values.split()))})"
+    plain.execute(f"t = {query}")
+    assert pl.read_database("select * from t", plain).rows() == plain.execute("select * from t").fetchall()
+
+
+def test_fetches_of_any_size_agree_with_sqlite(plain):
+    cursors = [plain.cursor(), sqlite3.connect(":memory:").cursor()]
+    seen = []
+    for cursor in cursors:
+        cursor.execute("create table n (v int)")
+        counts = [cursor.executemany("insert into n values (?)", [(v,) for v in range(99)]).rowcount]
+        counts.append(cursor.executemany("update n set v = v + 100 where v < ?", [(3,), (5,)]).rowcount)
+        counts.append(cursor.execute("delete from n where v > 102").rowcount)
+        cursor.execute("select v from n order by v")
+        parts = [(cursor.fetchone(), cursor.fetchmany(size)) for size in (1, 2, 9, 1, 3, 20)]
+        seen.append((counts, parts, next(cursor), cursor.fetchall(), cursor.fetchone()))
+    assert seen[0] == seen[1]
+
+
+@pytest.mark.parametrize(
+    ("kind", "values"),
+    [
+        ("LONG", [2**62 + 1, None, 2.0]),
+        ("DOUBLE", [1, 2.5, float("nan")]),
+        ("STRING", [None, None]),
+        ("SYMBOL", ["a", "", None]),
+        ("BOOL", [True, None, False]),
+        ("BLOB", [b"\xff\0", None]),
+        ("DATE", [dt.date(2024, 2, 29), None]),
+        ("DATE", ["2024.01.02", "2024.01.03"]),
+        ("TIMESTAMP", [dt.datetime(2024, 1, 1), dt.datetime(9999, 1, 1)]),
+        ("DECIMAL64(2)", [Decimal("1.5"), Decimal("-0.25"), None]),
+        ("UUID", [uuid.UUID(int=7), None]),
+    ],
+)
+def test_a_batch_stores_what_single_inserts_store(plain, kind, values):
+    plain.execute(f"a = table(1:0, `n`v, [INT, {kind}]); b = table(1:0, `n`v, [INT, {kind}])")
+    plain.executemany("insert into a (v, n) values ($v, $n);", [{"n": n, "v": v} for n, v in enumerate(values)])
+    for row in enumerate(values):
+        plain.execute("insert into b values (?, ?)", row)
+    assert plain.execute("a").fetchall() == plain.execute("b").fetchall()
+
+
+def test_a_batch_with_a_bad_row_stores_nothing(db):
+    insert = "insert into t values (?, ?, ?, ?)"
+    with pytest.raises(dbapi.ProgrammingError, match="row 3 has 1 value"):
+        db.executemany(insert, [*sample(3), (1,)])
+    with pytest.raises(dbapi.DataError):
+        db.executemany(insert, [*sample(3), (dt.datetime(2025, 1, 1), 2**40, 0.0, "a")])
+    with pytest.raises(dbapi.ProgrammingError, match="executemany"):
+        db.execute(insert, sample(4))
+    assert db.execute("select * from t").fetchall() == []
+
+
+def test_rollback_fails_whenever_something_may_have_been_written(db):
+    db.execute("def f() { return 1 }")
+    db.commit()
+    db.execute("select count(*) from t")
+    db.rollback()
+    for write in (
+        lambda: db.execute("insert into t values (?, ?, ?, ?)", sample(1)[0]),
+        lambda: db.executemany("insert into t values (?, ?, ?, ?)", sample(2)),
+        lambda: db.execute("select f() from t"),
+        lambda: db.session.run("delete from t"),
+    ):
+        write()
+        db.execute("select * from t")
+        with pytest.raises(dbapi.NotSupportedError):
+            db.rollback()
+
+
+def test_errors_have_their_class_and_cause(plain):
+    plain.execute(USE)
+    with pytest.raises(dbapi.ProgrammingError) as caught:
+        plain.execute("select * from d.nothing")
+    assert (caught.value.cause, caught.value.line) == ("missing-table", 1)
+    plain.session.register("fail", lambda: 1 / 0)
+    with pytest.raises(dbapi.OperationalError) as caught:
+        plain.cursor().callproc("fail")
+    assert isinstance(caught.value.__cause__, ZeroDivisionError)
+    with pytest.raises(dbapi.ProgrammingError):
+        plain.cursor().callproc("x = 1; abs", [1])
+
+
+def test_a_warning_can_be_an_error(plain):
+    plain.execute("t = table(1 as a, 2 as b)")
+    with warnings.catch_warnings(), pytest.raises(dbapi.Warning) as caught:
+        warnings.simplefilter("error")
+        plain.execute("insert into t select b, a from t")
+    assert caught.value.name == "column-order"
+
+
+def test_commit_warns_of_a_table_that_is_not_stored(tmp_path):
+    with dbapi.connect(tmp_path) as connection, pytest.warns(dbapi.Warning, match="`t` is in memory"):
+        connection.execute("create table t (a int)")
+        connection.commit()
