@@ -136,7 +136,9 @@ package final class KernelOperatorNode: Node {
 
   package override func asOperation(_ frame: Frame) -> NodeOperation? {
     NodeOperation(kind: .binary(operation), operands: [left, right]) { [self] in
-      KernelOperatorNode(operation, left: $0[0], right: $0[1], span: span)
+      let node = KernelOperatorNode(operation, left: $0[0], right: $0[1], span: span)
+      node.isRatio = isRatio
+      return node
     }
   }
 }
