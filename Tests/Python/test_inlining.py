@@ -112,6 +112,8 @@ def test_many_batches_on_threads(tmp_path):
 
 NOTES = {
     "r = x[x > 0]; if (size(r) == 0) return 0; return sum(r)": "inlined: `own`",
+    "if (size(x) > 99) return rand(1); return sum(x)": "inlined: `own`",
+    "if (size(x) > 2) return rand(1); return sum(x)": "`own` is not inlined: `rand(1)` may have side effects",
     "s = 0; for (v in x) s += v; return s": "`own` is not inlined: it has a loop",
     "return sum(x) + rand(1)": "`own` is not inlined: `rand(1)` may have side effects",
     "return size(x) < 2 ? 0 : own(x[1:])": "`own` is not inlined: it is recursive",

@@ -61,7 +61,7 @@ final class BatchScope {
       return try value(result)
     case .call(let variables, let body):
       return try BatchScope(variables.map { try $0.map(value) }, count: count, frame, isBlock: isBlock).value(body)
-    case .exit: throw InliningObstacle("a call throws an error or returns nothing")
+    case .exit(let obstacle): throw obstacle
     }
   }
 

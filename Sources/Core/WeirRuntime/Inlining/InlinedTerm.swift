@@ -14,7 +14,7 @@ indirect enum InlinedTerm {
   /// A body with its own variables, and the first value of each of them.
   case call(variables: [InlinedTerm?], body: InlinedTerm)
   /// The interpreter has to run a call that gets here, as at `throw`.
-  case exit
+  case exit(InliningObstacle)
 }
 
 /// A statement that does not return.

@@ -136,16 +136,22 @@ final class Inliner {
       } else if !Self.mayLeave(action) {
         before += try statements(action)
       } else if let choice = Self.choice(action) {
+        var then: InlinedTerm
+        // An early return often handles a rare case. Its obstacle counts only when a call takes it.
+        do { then = try result(of: rest + [choice.then]) } catch let obstacle as InliningObstacle {
+          then = .exit(obstacle)
+        }
         let otherwise = try result(of: rest + [choice.otherwise].compactMap { $0 })
         return .sequence(
           before,
           result: .choice(
-            try term(choice.condition), then: try result(of: rest + [choice.then]), otherwise: otherwise, nil))
+            try term(choice.condition), then: then, otherwise: otherwise, nil))
       } else {
-        return .sequence(before, result: try (action as? ReturnAction).map { try term($0.node) } ?? .exit)
+        guard let end = action as? ReturnAction else { return .exit(InliningObstacle("a call throws an error")) }
+        return .sequence(before, result: try term(end.node))
       }
     }
-    return .exit
+    return .exit(InliningObstacle("a call returns nothing"))
   }
 
   @inline(never)
