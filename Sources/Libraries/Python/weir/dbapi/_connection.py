@@ -77,7 +77,7 @@ class Connection:
         self._check_open()
         clean, self._clean_count = self._clean_count, self.session._task_count
         if clean != self._clean_count:
-            advice = "to make several changes atomic, run them in one `transaction { … }` block"
+            advice = "for in-memory and MVCC tables, use one `transaction { … }` block"
             text = f"nothing was rolled back, because each statement is committed when it ends; {advice}"
             raise _errors.NotSupportedError(text, "unsupported")
 
