@@ -95,6 +95,18 @@ def test_a_late_failure_removes_the_written_segments(tmp_path):
         assert {path for path in tmp_path.rglob("*") if path.is_file()} == before
 
 
+def test_batches_may_differ_in_types_that_lose_nothing(s):
+    def having(start, value):
+        return batch(start).set_column(0, "v", pa.array([value] * 500))
+
+    s.append("t", having(0, None))
+    s.append("t", [having(500, None), having(1000, 2**60 + 1), having(1500, None)])
+    s.append("t", [having(2000, 1), having(2500, 2.0)])
+    with pytest.raises(weir.Error, match="no common type for the column `v`"):
+        s.append("t", [having(3000, 2**60 + 1), having(3500, 2.0)])
+    assert s.sql("select v from t order by ts")["v"][::500] == [None, None, 2**60 + 1, None, 1, 2]
+
+
 def test_targets_and_sources():
     with weir.connect() as s:
         s.run(TABLES["dfs"] + "; n = table(1:0, `k`v`s, [INT, DOUBLE, STRING])")

@@ -19,6 +19,7 @@ package final class BatchAppend {
   /// The name of a table, or the handle of one on disk.
   private let table: Value
   private var names: [String] = []
+  private var types: [BatchColumnType] = []
   private var rows: SpilledRows?
   /// A part of this size is held beside the memory of the append itself.
   private static let bytesMax = 64 << 20
@@ -55,12 +56,13 @@ package final class BatchAppend {
         // A wrong table or column is reported before the other batches are read.
         if case .table(let table) = try target(in: session) { _ = try table.columns(for: given, named: label) }
         names = given.names
+        types = names.map { _ in BatchColumnType() }
         rows = SpilledRows(PartBudget(session.context, bytesMax: Self.bytesMax))
       }
       guard given.names == names else {
         throw KernelError.shape("a batch has the columns \(given.names), but the first one has \(names)")
       }
-      try rows?.append(given.columns)
+      try rows?.append(try names.indices.map { try types[$0].admitting(given.columns[$0], named: names[$0]) })
     }
   }
 
@@ -92,5 +94,37 @@ package final class BatchAppend {
         return context.matchedRowCount
       }
     }
+  }
+}
+
+/// The types of one column in the batches so far. `SpilledRows` joins them, which must change no value.
+private struct BatchColumnType {
+  private var first: Vector?
+  private var hasDoubles = false
+  private var hasLongIntegers = false
+
+  /// - Returns: the column to collect. One of nulls alone loses its type, which the producer could only guess.
+  /// - Throws: `.type` when the batches have no common type.
+  mutating func admitting(_ column: Vector, named name: String) throws -> Vector {
+    if !column.storage.isNested, (0..<column.count).allSatisfy(column.isNull) {
+      return try first?.nulls(column.count) ?? .nulls(.void, count: column.count)
+    }
+    let model: Vector = try first ?? column.emptyLike(capacity: 0)
+    first = model
+    if column.rowType == .double { hasDoubles = true }
+    if column.rowType == .long, !hasLongIntegers {
+      let numbers = UnsafeBufferPointer(start: column.pointer(Int64.self), count: column.count)
+      hasLongIntegers = numbers.contains { $0 != .min && $0.magnitude > 1 << 53 }
+    }
+    let pair: [ElementType] = [model.rowType, column.rowType]
+    let isSame: Bool = pair[0] == pair[1] && model.type == column.type && model.scale == column.scale
+    let widens: Bool = pair.allSatisfy { $0.category == .integral || $0 == .double } || pair.allSatisfy(\.isLiteral)
+    guard isSame || widens, !(hasDoubles && hasLongIntegers) else {
+      throw KernelError(
+        .type,
+        "the batches have no common type for the column `\(name)`, which is \(TypeDesignator.name(of: model)) in the first",
+        hint: "convert it to one type in all batches")
+    }
+    return column
   }
 }
