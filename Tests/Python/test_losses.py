@@ -1,0 +1,156 @@
+"""A write either keeps a value, rejects it, or warns: for every pair of types, and every way into a container."""
+
+import re
+from fractions import Fraction
+from pathlib import Path
+
+import pytest
+
+from test_notices import weir
+
+NUMBER_TYPES = "BOOL CHAR SHORT INT LONG FLOAT DOUBLE DECIMAL32(1) DECIMAL64(2) DECIMAL128(4)".split()
+TIME_TYPES = "MONTH DATE DATEHOUR DATETIME TIMESTAMP NANOTIMESTAMP MINUTE SECOND TIME NANOTIME".split()
+TYPES = NUMBER_TYPES + TIME_TYPES
+# Each literal with its exact value. The fractions are exact in binary.
+NUMBERS = {
+    "true": "1", "7c": "7", "300h": "300", "1": "1", "16777217": "16777217", "5l": "5", "3000000001l": "3000000001",
+    "2.5f": "2.5", "1.0": "1", "0.125": "0.125", "-4294967296.0": "-4294967296", "decimal32(1, 2)": "1",
+    "decimal64(0.25, 2)": "0.25", "decimal128(70000.0625, 6)": "70000.0625",
+}  # fmt: skip
+TIMES = [
+    "2024.03M", "2024.03.15", "2500.01.01", "2024.03.01T00:00:00", "2024.03.15T09:00:00.000", "2024.03.15T09:30:01.500",
+    "2024.03.15T09:30:01.000000007", "09:30m", "09:30:01", "09:30:00.000", "09:30:01.000000007",
+    '"2024.03.15T09:30:01.500"', 'datehour("2024.03.15T09")',
+]  # fmt: skip
+# `v` is a vector and `t` a table with eight nulls of the type `T`. `x` is the value, and `xs` has it eight times.
+WAYS = {
+    "element": ("v[0] = x", "v[0]"),
+    "slice": ("v[0:8] = xs", "v[7]"),
+    "append": ("v.append!(x)", "v[8]"),
+    "matrix": ("m = v$2:4; m[0, 0] = x", "m[0, 0]"),
+    "dictionary": ("d = dict(0..7, v); d[0] = x", "d[0]"),
+    "column": ("t[`c] = xs", "t.c[0]"),
+    "cell": ("t[0, `c] = x", "t.c[0]"),
+    "insert": ("insert into t values (8, x)", "t.c[8]"),
+    "rows": ("t.append!(table(0..7 as k, xs as c))", "t.c[8]"),
+    "update": ("update t set c = x", "t.c[0]"),
+    "upsert": ("t = keyedTable(`k, t); t.upsert!(table(0..7 as k, xs as c))", "t.c[0]"),
+    "partitions": (
+        'p = database("", HASH, [INT, 2]).createPartitionedTable(t, `p, `k); p.append!(table(0..7 as k, xs as c))',
+        "(exec c from p)[0]",
+    ),
+}
+SHOW = """def show(y, asNumber) {
+  if (isNull(y)) return "null"
+  if (type(y) in [FLOAT, DOUBLE]) return string(decimal128(double(y), 6))
+  return string(asNumber and not (typestr(y) like "DEC%") ? long(y) : y)
+}
+"""
+
+
+def fields(time: str) -> tuple[int, ...]:
+    """The fields of a time down to the nanosecond. A time of day has fewer of them than a date."""
+    parts = re.findall(r"\d+", time)
+    parts += (["", "1", "1", "0", "0", "0", "0"] if len(parts[0]) == 4 else ["0"] * 4)[len(parts) :]
+    return (*map(int, parts[:-1]), int(parts[-1].ljust(9, "0")))
+
+
+@pytest.mark.parametrize("way", WAYS)
+def test_a_write_warns_exactly_when_the_value_changes(tmp_path: Path, way: str) -> None:
+    write, read = WAYS[way]
+    cases = [(value, target) for value in [*NUMBERS, *TIMES] for target in TYPES]
+    lines = []
+    for value, target in cases:
+        as_number = str(value in NUMBERS or target in NUMBER_TYPES).lower()
+        lines.append(
+            f"x = {value}; xs = take(x, 8); v = array({target}, 8, 8, NULL); t = table(0..7 as k, v as c); "
+            f"try {{ {write}; print(show({read}, {as_number}) + ' ' + show(x, {as_number})) }} catch (e) print(`no)\n"
+        )
+    (tmp_path / "a.dos").write_text("".join(lines))
+    run = weir(tmp_path, SHOW + 'run("a.dos")')
+    assert run.returncode == 0, run.stderr[-1000:]
+    warned = {int(line) for line in re.findall(r"a\.dos:(\d+):\d+: warning: .*\[lost-", run.stderr)}
+    outcomes, wrong = [], []
+    for line, ((value, target), answer) in enumerate(zip(cases, run.stdout.splitlines(), strict=True), 1):
+        if answer == "no":
+            continue
+        stored, given = answer.split()
+        if stored == "null":
+            is_lost = True
+        elif value in NUMBERS or target in NUMBER_TYPES:
+            is_lost = Fraction(stored) != Fraction(NUMBERS.get(value, given))
+        else:
+            is_lost = fields(stored) != fields(value)
+        outcomes.append(is_lost)
+        if is_lost != (line in warned):
+            wrong.append((value, target, stored))
+    assert wrong == []
+    assert min(outcomes.count(True), outcomes.count(False)) > 50
+
+
+TABLE = "t = table(1 2 3 as k, 10 25 35 as n); u = table(1 2 9 as k, 1 2 3 as n); "
+RANGES = 'p = database("{}", RANGE, 0 2 5).createPartitionedTable(t, `p, `k).append!(t); '
+STORED = RANGES.format("dfs://r")
+SERIES = "create database d; use d; create table m (ts timestamp, n int); insert into m values (1700000000000, 25); "
+ROUNDED = "2 values are rounded for the INT column `n` (first: 2.5)"
+DISCARDED = "1 row is discarded by the partitioning on `k` (9)"
+# The preparation, the statement, the table that it changes, and the message.
+WRITES = [
+    ("", "update t set n = n * 0.1", "t", ROUNDED),
+    ("", "t[`n] = t.n * 0.1", "t", ROUNDED),
+    ("", "insert into t values (4, 2.5), (5, 1), (6, 3.5)", "t", ROUNDED),
+    ("", "tableInsert(t, 0.5, 3000000000l)", "t", "1 value is rounded for the INT column `k` (0.5)"),
+    ("t[`s] = `1`2`3; ", "update t set s = double(s) + 1", "t", "3 values are converted to strings"),
+    ('p = mvccTable(1:0, `k`n, [INT, INT], "mv", `p); ', "insert into p select k, n * 0.1 from t", "p", ROUNDED),
+    (RANGES.format(""), "p.append!(u)", "p", DISCARDED),
+    (STORED, "p.append!(u)", "p", DISCARDED),
+    (STORED, "upsert!(p, u, keyColNames=`k)", "p", DISCARDED),
+    (STORED + 'saveText(u, "u.csv"); ', 'loadTextEx(database("dfs://r"), `p, `k, "u.csv")', "p", DISCARDED),
+    (STORED, "update p set n = n * 0.1", "p", ROUNDED),
+    (SERIES, "insert into m values (now, 1) (now + 1s, 2.5);", "m", "1 value is rounded for the INT column `n` (2.5)"),
+    (SERIES, "update m set n = n * 0.1;", "m", "1 value is rounded for the INT column `n` (2.5)"),
+]
+
+
+@pytest.mark.parametrize(("setup", "statement", "table", "text"), WRITES)
+def test_a_statement_gives_one_warning(tmp_path: Path, setup: str, statement: str, table: str, text: str) -> None:
+    run = weir(tmp_path, f"{TABLE}{setup}\n{statement}\nselect * from {table}")
+    assert re.fullmatch(rf"weir: -c:2:1: warning: {re.escape(text)}.*\n", run.stderr)
+
+
+@pytest.mark.parametrize(("setup", "statement", "table", "text"), WRITES)
+def test_an_error_comes_before_the_change(tmp_path: Path, setup: str, statement: str, table: str, text: str) -> None:
+    script = f"""{TABLE}{setup}
+    before = select * from {table};
+    try {{ {statement} }} catch (e) print(e[1])
+    after = select * from {table};
+    eqObj(before.values(), after.values())"""
+    run = weir(tmp_path, script, "--warnings-as-errors")
+    assert text in run.stdout and run.stdout.endswith("\ntrue\n"), run.stderr
+
+
+@pytest.mark.parametrize("options", [[], ["--plain"]])
+@pytest.mark.parametrize("kind", ["string", "symbol"])
+def test_a_cast_in_blocks_counts_each_row_once(tmp_path: Path, kind: str, options: list[str]) -> None:
+    script = f"""s = take(["1", "2.5"], 40000); s[3 30000 39999] = ["3 kg", "1,5", "1,5"]; t = table({kind}(s) as s)
+    x = select double(s) as v from t where s in ["1", "2.5"]
+    x = select double(s) + 1 as v from t"""
+    expected = r'weir: -c:3:16: warning: 3 strings are read only in part for DOUBLE \(first: "3 kg"\).*\n'
+    assert re.fullmatch(expected, weir(tmp_path, script, *options).stderr)
+
+
+@pytest.mark.parametrize("target", [*(name for name in TYPES if name != "CHAR"), "UUID", "IPADDR", "INT128"])
+def test_a_cast_reports_strings_that_it_cannot_read(tmp_path: Path, target: str) -> None:
+    run = weir(tmp_path, f'cast(["", "what", "NaN", "", "ever"], {target})')
+    assert f'2 values do not fit {target} (first: "what")' in run.stderr
+
+
+def test_a_warning_quotes_no_value_that_its_user_may_not_read(tmp_path: Path) -> None:
+    script = f"""login(`admin, "123456"); {TABLE}{STORED}
+    def tenth() {{ v = [0]; v[0] = (exec max(n) from loadTable("dfs://r", `p)) * 0.1; return 1 }}
+    addFunctionView(tenth); createUser(`clerk, "secret12"); grant(`clerk, VIEW_EXEC, `tenth)
+    grant(`clerk, TABLE_WRITE, "dfs://r/p"); undef(`tenth, DEF); login(`clerk, "secret12")
+    go
+    tenth(); update p set n = n * 0.1; t[0, `n] = 0.75"""
+    run = weir(tmp_path, script)
+    assert run.stderr.count("[lost-fraction]") == 3 and re.findall(r"\d\.\d+", run.stderr) == ["0.75"], run.stderr
