@@ -49,6 +49,11 @@ enum LossRule {
       if result.isNull { return Self.nullMarks.contains(text.lowercased()) ? nil : .lostValue }
       return Self.isReadWhole(text, as: type) ? nil : .cutString
     case .finerText:
+      if type.isTimeOfDay, !result.isNull, value.text.utf8.prefix(4).allSatisfy({ $0 &- 48 <= 9 }),
+        try !value.castScalar(to: .date).isNull
+      {
+        return .lostTime
+      }
       let finest: Cell = try value.castScalar(to: type.isTimeOfDay ? .nanotime : .nanotimestamp)
       return result.isNull ? nil : try LossRule.roundTrip(.lostTime).loss(of: finest, as: type, scale: 0)
     case .roundTrip(let kind):
