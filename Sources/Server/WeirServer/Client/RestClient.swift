@@ -57,7 +57,7 @@ package final class RestClient {
     do { answer = try JSONParser.document(String(decoding: body, as: UTF8.self)) } catch { throw foreign }
     guard let code = answer.member("code")?.number.flatMap({ Int($0) }) else { throw foreign }
     guard code == 0 else { throw RestFailure(code: code, answer.member("desc")?.text ?? "error \(code)") }
-    guard let names = answer.member("column_meta")?.elements?.map({ $0.elements?.dropFirst().first?.text ?? "" }),
+    guard let names = answer.member("column_meta")?.elements?.map({ $0.elements?.first?.text ?? "" }),
       !names.isEmpty,
       let rows = answer.member("data")?.elements?.map({ $0.elements ?? [] }),
       rows.allSatisfy({ $0.count == names.count })
