@@ -135,7 +135,9 @@ final class RestSession: Sendable {
       " (line \($0.line), column \($0.column))"
     }
     let explanation = errors[0].description + (position ?? "")
-    if let failure = errors[0].cause.flatMap({ RestFailure($0, explanation) }) { return failure }
+    let isCalled = source?.bytes.dropFirst(Int(errors[0].span.end)).first == UInt8(ascii: "(")
+    let cause = errors[0].cause == .unknownName && isCalled && !isUnknown ? .missing(.function) : errors[0].cause
+    if let failure = cause.flatMap({ RestFailure($0, explanation) }) { return failure }
     guard errors[0].kind == .syntax || isUnknown else { return RestFailure(explanation) }
     return RestFailure(code: RestFailure.syntax, "syntax error: " + explanation)
   }
