@@ -88,6 +88,10 @@ extension Lexer {
   private mutating func applySeriesRules(_ scope: SeriesScope) -> Bool {
     var depth: Int = 0
     var isInsert: Bool = false
+    // In `from t cross left join u on cross.ts = u.ts`, only the dot shows that the word is an alias.
+    let aliases: [Keyword] = [.natural, .cross].filter { word in
+      tokens.indices.contains { tokens[$0].keyword == word && token($0 + 1).kind == .dot }
+    }
     for index in tokens.indices.dropLast() {
       let token: Token = tokens[index]
       if token.hasNewlineBefore, index > 0, depth > 0 || !startsStatement(at: index, scope) {
@@ -104,9 +108,12 @@ extension Lexer {
       case .rightParenthesis: depth -= 1
       case .singleQuoted, .doubleQuoted: if isInsert, depth == 0 { trial?.differsFromScript = true }
       case .identifier where token.keyword == .insert || token.keyword == .import: isInsert = true
-      case .identifier where token.keyword != .none && Self.scriptWords.contains(token.keyword):
+      case .identifier where token.keyword != .none:
+        guard Self.scriptWords.contains(token.keyword) || aliases.contains(token.keyword) else { break }
         tokens[index].keyword = .none
         trial?.differsFromScript = true
+      // In scripts, `print` takes all that follows it.
+      case .identifier: if token.end - token.start == 5, word(token) == "print" { trial?.differsFromScript = true }
       case .word, .macro, .macroList, .leftBracket, .leftBrace, .rightBrace, .colon, .doubleColon, .question, .hash,
         .ratio, .cast, .at:
         return false

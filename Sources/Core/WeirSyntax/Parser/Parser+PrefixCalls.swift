@@ -33,7 +33,7 @@ extension Parser {
   /// `print` gives nothing that an operator could take: it prints the whole expression behind it.
   private func isPrint(_ base: Expression) -> Bool {
     guard case .name(let name) = base.kind else { return false }
-    return name.text == "print" && isKnownFunction(name)
+    return name.text == "print" && !current.flags.contains(.seriesSQL) && isKnownFunction(name)
   }
 
   private func isTemplateValue(_ base: Expression) -> Bool {
