@@ -54,6 +54,12 @@ def test_days_around_the_leap_day_that_1900_lacks(tmp_path: Path) -> None:
     assert load(tmp_path) == ([{"d": day.isoformat()} for day in days], "")
 
 
+def test_dates_as_text_get_a_notice(tmp_path: Path) -> None:
+    write(tmp_path, S=[["d"], ["2024/03/15"]])
+    rows, notices = load(tmp_path)
+    assert rows == [{"d": "2024/03/15"}] and "give its type in a `schema`" in notices
+
+
 def test_sheets_and_titles(tmp_path: Path) -> None:
     write(tmp_path, First=[["a"], [1]], Second=[["Report"], [], [None, "land", 2023, 2024], [None, "NL", 5, 6]])
     rows, notices = load(tmp_path)

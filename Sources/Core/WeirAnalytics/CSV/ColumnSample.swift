@@ -37,6 +37,7 @@ struct ColumnSample {
     var own = CellKind(bytes)
     // A workbook knows its types: a string stays one, and a number is no date.
     let isString: Bool = rules.isSheet && !rules.hasGivenTypes && field.isQuoted
+    let isValue: Bool = own != .text
     if isString { own = .text } else if rules.isSheet, own == .digitDate { own = .integer }
     dates.add(isString ? UnsafeBufferPointer(start: nil, count: 0) : bytes)
     if LooseDate.beginsWithShortYear(bytes) {
@@ -48,7 +49,7 @@ struct ColumnSample {
       evidence.padded = .init(field)
     }
     if own == .text, !isString, rules.hasGivenTypes || kind != .text, addWrittenNumber(field) { return }
-    if own == .text { evidence.stringCount += 1 } else { evidence.valueCount += 1 }
+    if isValue { evidence.valueCount += 1 } else { evidence.stringCount += 1 }
     if own == .text, texts != nil { countText(bytes) }
     if own == .floating, bytes.contains(UInt8(ascii: ".")) {
       if !ColumnSample.mayHoldThousands(bytes) || rules.isSheet && !field.isQuoted {
