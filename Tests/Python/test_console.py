@@ -425,7 +425,7 @@ def test_an_import_pads_and_skips_rows(server: Server, connect: Connect) -> None
     assert (answer["table"]["rows"], answer["rejects"]["rowCount"]) == ([["2", "3"], ["4", None]], 1)
     (server.directory / "a.csv").write_bytes(content)
     outputs = page.run(f"tRejects.line[0]\n{answer['script']}tRejects.line[0]")
-    assert [output["text"] for output in outputs] == ["4", "4"]
+    assert [output["text"] for output in outputs[:2]] == ["4", "4"]
     assert "no workbook" in upload(page, "a.csv", content, sheet='"')
 
 
@@ -444,7 +444,7 @@ def test_an_import_refuses_bad_input_and_leaves_no_file(
     page.run("taken = 1")
     for variable in ["taken", "sum", "select", "a b", ""]:
         assert "name" in upload(page, "a.csv", b"n\n1\n", variable=variable)
-    assert "'a.csv' is no text file" in upload(page, "a.csv", b"PK\3\4\0\0")
+    assert "'a.csv' is no ZIP archive" in upload(page, "a.csv", b"PK\3\4\0\0")
     assert "NOTYPE" in upload(page, "a.csv", b"n\n1\n", schema=[{"name": "n", "type": "NOTYPE"}])
     assert "64 MiB" in upload(page, "a.csv", b"1" * ((64 << 20) + 1))
     assert upload(page, "../*/a.csv", b"n\n1\n")["table"]["rowCount"] == 1

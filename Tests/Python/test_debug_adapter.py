@@ -288,7 +288,8 @@ def test_a_breakpoint_in_a_state_function_has_a_remark(editor):
     assert "does not stop here" in inside["message"] and "message" not in outside
 
 
-def test_a_signal_after_the_run_is_a_normal_end(editor):
+def test_a_signal_after_the_run_is_a_normal_end(tmp_path):
+    editor = Editor(tmp_path)
     editor.launch("1")
     editor.wait("terminated")
     editor.process.send_signal(signal.SIGINT)

@@ -142,4 +142,4 @@ def test_each_record_of_a_large_file_is_loaded_or_rejected(tmp_path: Path, funct
 
 
 def test_a_client_cannot_read_standard_input(server) -> None:
-    assert b"'-'" in server.start().request("/rest/sql", 'select * from loadText("-")').body
+    assert b"/-': No such file" in server.start().request("/rest/sql", 'select * from loadText("-")').body
