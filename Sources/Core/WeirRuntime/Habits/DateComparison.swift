@@ -53,6 +53,7 @@ enum DateComparison {
   /// Whether a scalar, or one of the first elements of a list, passes a test.
   private static func hasSample(_ value: borrowing Cell, where test: (borrowing Cell) -> Bool) -> Bool {
     guard let elements = value.vector ?? value.pair?.elements else { return test(value) }
+    if let lists = elements as? ArrayVector { return hasSample(.vector(lists.values), where: test) }
     return (0..<min(elements.count, sampleCountMax)).contains { test(elements.cell(at: $0)) }
   }
 
