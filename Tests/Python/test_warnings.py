@@ -36,7 +36,7 @@ MISTAKES = [
     (TDENGINE + "insert into @m select ts, qty, price from m;", ORDER),
     (TDENGINE + "select price, qty from m union all @select qty, price from m;", ORDER),
     (ON_DISK + "v = table([1.0] as qty, [2] as price); @p.append!(v)", ORDER),
-    ("share(streamTable(u), `s); @subscribeTable(, `s, `a, 0, append!{t}, true); flushStreaming()", ORDER),
+    ("share(streamTable(round(u)), `s); @subscribeTable(, `s, `a, 0, append!{t}, true); flushStreaming()", ORDER),
     (SERIES.format("<[@avg(price), sum(qty)]>", "`volume`avgPrice"), METRIC),
     (SERIES.format("<[@min(price), max(price)]>", "`high`low"), METRIC),
     (SERIES.format("<[@sum(qty), avg(price)]>", "`price`qty"), METRIC),
@@ -87,7 +87,7 @@ def test_a_mistake_gives_one_warning_with_its_location(tmp_path: Path, statement
 def test_scripts_that_mean_what_they_say_get_no_warning(tmp_path: Path) -> None:
     bars = SERIES.format("<[first(price), max(price), avg(qty), wavg(price, qty)]>", "`open`high`size`avgPrice")
     script = f"""
-    t.append!(table([1.0] as PRICE, [2] as n)); insert into t select qty as price, price as qty from u
+    t.append!(table([1.0] as PRICE, [2] as n)); insert into t select qty as price, int(price) as qty from u
     unionAll(t, u, true); table(1:0, `col1`col2, [INT, INT]).append!(table([1] as col0, [2] as col1))
     e = {bars}; e.append!(select * from late order by time)
     dropped(1); x = effect(1); each(stored, 1 2); def find1(v) {{ for (a in v) if (a > 1) return a }}; find1(1 2) + 1

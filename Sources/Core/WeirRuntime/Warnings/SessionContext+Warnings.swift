@@ -9,11 +9,11 @@ extension SessionContext {
   private static let shownLossesMax: Int = 8
 
   /// Silences warnings about an expression, because the code around it shows that its result is meant.
-  func expect(_ warnings: [Warning], at span: SourceSpan) {
+  package func expect(_ warnings: [Warning], at span: SourceSpan) {
     givenWarnings.expect(warnings, at: span, in: sources)
   }
 
-  var failsOnWarnings: Bool { state.pointee.failsOnWarnings }
+  package var failsOnWarnings: Bool { state.pointee.failsOnWarnings }
 
   /// Whether a warning may quote data. Code that runs with the rights of another user may have read data that the
   /// recipient must not see.
@@ -96,7 +96,7 @@ extension SessionContext {
   }
 
   /// Whether a setting or a comment silences a warning.
-  func silences(_ warning: Warning, at span: SourceSpan) -> Bool {
+  package func silences(_ warning: Warning, at span: SourceSpan) -> Bool {
     if site.settings.configuration.disabledWarnings.contains(warning) { return true }
     return sources[span].map { givenWarnings.comments(of: $0).silences(warning, at: span) } ?? false
   }
