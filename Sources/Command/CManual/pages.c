@@ -87,6 +87,9 @@ static const WeirManualPage pages[] = {
   {"isolation", (const unsigned char[]){
 #embed "../../../docs/isolation.md" suffix(, 0)
   }},
+  {"recovery", (const unsigned char[]){
+#embed "../../../docs/recovery.md" suffix(, 0)
+  }},
   {"backups", (const unsigned char[]){
 #embed "../../../docs/backups.md" suffix(, 0)
   }},
