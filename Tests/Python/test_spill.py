@@ -167,7 +167,7 @@ def test_load_text_ex_gives_the_same_table_in_batches(tmp_path, options):
 
 def test_a_bad_last_record_loads_nothing(tmp_path):
     write_records(tmp_path, last="2024.01.09,1")
-    assert "line 40002" in run(tmp_path, LOAD.replace("OPTIONS", ""), TINY).stderr
+    assert "line 40002" in run(tmp_path, LOAD.replace("OPTIONS", ", nullPadding=false"), TINY).stderr
     state = 'print(existsTable("dfs://NAME", `t), size(schema(database("dfs://NAME")).partitionSchema))'
     assert output(tmp_path, state) == "false\n2\n"
 
