@@ -30,6 +30,10 @@ package struct LossCount {
       return
     }
     if let values = value.matrix?.values ?? value.pair?.elements ?? value.set?.elements { return try add(values) }
+    if isCast, let rows = value.table?.snapshot {
+      // A cast leaves the key columns as they are.
+      for (name, column) in zip(rows.names, rows.columns) where rows.key?.contains(name) != true { try add(column) }
+    }
     if let values = try value.dictionary?.values { try add(values) }
   }
 
