@@ -40,7 +40,7 @@ MISTAKES = {
     "index-range": ["x[-1]", "s = 0; for (i in 0..size(t)) s += t.qty[i]"],
     "unused-result": ["def clean(u) { u.nullFill(0); return u }", "for (i in x) { i == 2; print(i) }"],
     "lost-fraction": ["for (i in 0:3) x[i] = 0.4", "nullFill(1 NULL, 0.5)"],
-    "lost-value": ["int(3000000000l)", 'date("soon")', "short(70000 1)"],
+    "lost-value": ["int(3000000000l)", 'date("soon")', "short(70000 1)", "int(select sym from t)"],
     "cut-string": ['double("1,234.5")', 'int("1e3")'],
     "sql-habit": ["select count(1) from t"],
     "missing-return": ["def f(a) { a * 2 }; f(1) + 1"],
@@ -53,6 +53,7 @@ int(2.6); int("10.9"); double(" 1e3 "); date(now()); decimal32(0.125, 1); x[0] =
 nullFill(int("none at all"), 0); y = double("?"); if (isNull(y)) y = 0; iif(isDigit(`1`a), int(`1`a), 0)
 for (i in 0:3) print(x[i - 1], x[i + 1]); (t.qty * 1103515245) % 7; x ** x; timer { sort(x); 1 }
 select * from t where (qty > 200) & (qty < 400); qty = 1; select * from t where qty > avg(qty)
+hours = datehour(t.ts); tmsum(hours, x, 4h); hours + 1h
 s = ""; for (i in 0:9) { s = s + "a"; s += "b" }
 """
 

@@ -12,7 +12,7 @@ extension Lowerer {
   func checkHours(in expression: Expression, _ scope: Scope, _ columns: QueryColumns?) {
     switch expression.kind {
     case .binary(let operation, let left, let right) where operation.level == .additive:
-      if isHours(right, scope), !isNumeric(left, scope, columns) { warnOfHours(right) }
+      if isHours(right, scope), !isNumeric(left, scope, columns), !countsHours(left, scope) { warnOfHours(right) }
     case .binary(let operation, let left, let right) where operation.level == .comparison:
       guard isHours(right, scope), !isNumeric(left, scope, columns) else { return }
       if case .binary(.subtract, _, _) = left.kind { warnOfHours(right) }
@@ -25,7 +25,9 @@ extension Lowerer {
 
   private func checkHours(in arguments: [Argument], from start: Int, of name: String?, _ scope: Scope) {
     for (index, argument) in arguments.enumerated() {
-      guard let value = argument.value, isHours(value, scope), let name else { continue }
+      guard let value = argument.value, isHours(value, scope), let name, !countsHours(arguments[0].value, scope) else {
+        continue
+      }
       let declared: String? = function(named: name)?.parameters.list.dropFirst(start + index).first?.name
       let parameter: String = (argument.keyword?.text ?? declared ?? "").lowercased()
       if Self.lengthWords.contains(where: { parameter.contains($0) })
@@ -34,6 +36,13 @@ extension Lowerer {
         warnOfHours(value)
       }
     }
+  }
+
+  /// Whether the text shows a DATEHOUR, for which a plain number is a number of hours.
+  private func countsHours(_ time: Expression?, _ scope: Scope) -> Bool {
+    guard let time else { return false }
+    return session.text(of: time.plainName.flatMap { scope.assignedValues[$0]?.span } ?? time.span).contains(
+      "datehour(")
   }
 
   private func warnOfHours(_ length: Expression) {
