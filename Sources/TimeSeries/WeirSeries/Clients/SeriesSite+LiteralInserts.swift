@@ -1,5 +1,6 @@
 import WeirRuntime
 import WeirSyntax
+import WeirTables
 
 extension SeriesSite {
   /// Runs the statement of a client if it is an `insert` of literals that are all valid. That costs a fraction of
@@ -23,16 +24,25 @@ extension SeriesSite {
     try session.site.services.settle()
     let site = SeriesSite.of(session)
     let run = InsertRun(StatementRun(site, session, [:]), values)
+    // Only a warning or an error needs the text as a source.
+    var known: SourceSpan?
+    func location() -> SourceSpan {
+      if let known { return known }
+      let source = session.addSource(text, name: name)
+      let start = source.bytes.firstIndex { $0 > UInt8(ascii: " ") } ?? 0
+      let span = SourceSpan(start..<source.bytes.count, file: source.file)
+      known = span
+      return span
+    }
+    let receiver = LossReceiver(isDue: { true }, receive: { try session.report($0, at: location()) })
     do {
       try site.withLock(on: .databases(databases), reads: false) {
         try site.requireNoCall()
-        try run.run()
+        try LossReceiver.ofTask.withValue(receiver) { try run.run() }
       }
     } catch {
       guard run.isChecked else { return false }
-      let source = session.addSource(text, name: name)
-      let start = source.bytes.firstIndex { $0 > UInt8(ascii: " ") } ?? 0
-      throw ScriptError(error, at: SourceSpan(start..<source.bytes.count, file: source.file))
+      throw ScriptError(error, at: location())
     }
     return true
   }
