@@ -101,7 +101,7 @@ def test_batches_may_differ_in_types_that_lose_nothing(s):
 
     s.append("t", having(0, None))
     s.append("t", [having(500, None), having(1000, 2**60 + 1), having(1500, None)])
-    s.append("t", [having(2000, 1), having(2500, 2.0)])
+    s.append("t", [having(2000, pa.scalar(1, "int8")), having(2500, 2)])
     with pytest.raises(weir.Error, match="no common type for the column `v`"):
         s.append("t", [having(3000, 2**60 + 1), having(3500, 2.0)])
     assert s.sql("select v from t order by ts")["v"][::500] == [None, None, 2**60 + 1, None, 1, 2]
