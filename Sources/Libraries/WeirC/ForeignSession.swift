@@ -45,6 +45,8 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
   private let processID = SystemProcess.id
   private let cancellation: Cancellation
   private let notices: NoticeChannel
+  /// Only `init` writes it.
+  private weak var site: Site?
   private let monitor = Monitor()
   private var session: Session?
   private var workspace: ForeignWorkspace?
@@ -65,6 +67,7 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
     notices = session.context.notices
     rowOrigin = session.context.rowOrigin
     drain = workspace.drain
+    site = shared.site
     let inherited: TimeZone? = parent?.zone.withLock { $0 }
     session.context.timeSeriesZone = inherited
     zone.withLock { $0 = inherited }
@@ -91,10 +94,11 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
     return workspace
   }
 
-  /// The rules for Arrow data that goes to this session.
+  /// The rules for Arrow data that goes to this session. They outlast it, because its functions may still be called.
   /// - Parameter hasExactForm: whether the value keeps what it loses, so that a parameter has it.
   func arrowTimes(hasExactForm: Bool = false) throws -> ArrowTimes {
-    let site = try openWorkspace().workspace?.site
+    try checkProcess()
+    let site: Site? = self.site
     let times = ArrowTimes(zone: zone.withLock { $0?.name }) { [notices] notice in
       notices.actingByDefault { site?.notifyOnce([notice]) }
     }
