@@ -214,6 +214,7 @@ package final class QueryNode: Node {
       let own = result.snapshot
       try QueryNode.requireWidth(of: other, own, operation.kind.rawValue, at: query.span)
       try frame.session.checkColumnOrder(other.names, of: operation, into: own.names)
+      frame.willStore(at: operation.query.span)
       let columns: [Vector]
       if operation.kind == .union {
         try result.append(other.columns)
