@@ -19,12 +19,22 @@ extension DatabaseCopy {
         for child in page where !canName(child.name) { omit(child.name, because: "the target cannot take its name") }
         let children = page.filter { canName($0.name) }
         try create(children, of: table)
-        for (name, _) in children where !omittedTables.contains(name) {
+        let filled: Set<String> = try namesWithRows(among: children.map(\.name), of: table)
+        for (name, _) in children where filled.contains(name) && !omittedTables.contains(name) {
           try copyRows(of: name, table, after: resumed?.child == name ? resumed?.key : nil, into: batch)
         }
       }
     }
     try batch.flush()
+  }
+
+  /// The children that have rows in the time range. One query saves a request for each of the others.
+  private func namesWithRows(among names: [String], of table: CopiedTable) throws -> Set<String> {
+    guard !names.isEmpty else { return [] }
+    let isListed: String = "tbname in (\(names.map(SQLValues.quoted).joined(separator: ",")))"
+    let rows: String = source.path(table.name) + CopiedDatabase.filter([isListed] + conditions(for: table))
+    let counts: [[JSONValue]] = try source.run("select tbname, count(*) from \(rows) group by tbname", width: 2)
+    return Set(counts.compactMap { $0[1].number == "0" ? nil : $0[0].text })
   }
 
   private func copyRows(
