@@ -313,6 +313,8 @@ class Table(Value):
 
 def rows_of(table: Handle, start: int, end: int) -> list[tuple[Any, ...]]:
     """Some rows of a table, which may be spilled."""
+    if end - start == table.count <= PART_ROWS and lib.weir_value_form(table) == _native.TABLE:
+        return Table(table)._rows()
     rows: list[tuple[Any, ...]] = []
     for first in range(start, end, PART_ROWS):
         rows += Table(table.slice(first, min(PART_ROWS, end - first)))._rows()
