@@ -6,7 +6,9 @@ import math
 import operator
 import os
 import random
+import signal
 import subprocess
+import time
 from fractions import Fraction
 
 import numpy as np
@@ -188,3 +190,29 @@ def test_long_columns_of_floats_compare_as_their_elements_do():
     calls = [f"agrees{{{name}, {own}}}" for name in ("lt", "le", "eq", "ne", "gt", "ge") for own in ("float", "double")]
     expected = {f"all(flatten(cross({call}, special, special)))": True for call in calls}
     assert answers(setup, expected) == expected
+
+
+def test_threads_unpack_one_tuple_of_parts():
+    setup = """def lastPart(parts, i) { return int(row(parts, i)[1]) }
+    def total(round) { return sum(peach(lastPart{split("a," + string(til(2000)), ",")}, 1999 - til(8))) }"""
+    assert answers(setup, ["loop(total, 1..10)"]) == {"loop(total, 1..10)": [sum(range(1992, 2000))] * 10}
+
+
+@pytest.mark.skipif(not ctypes.util.find_library("openblas"), reason="needs OpenBLAS")
+def test_an_interrupt_abandons_a_call_of_openblas():
+    # The first call loads the library, so the next new thread is that of `svd`.
+    script = "det(eye(128)); m = rand(1.0, 1000000)$1000:1000; print(`ready); do { svd(m) } while (true)"
+    environment = os.environ | {"WEIR_EXECUTION_MODE": "normal"}
+    with subprocess.Popen([BINARY, "-c", script], env=environment, stdout=subprocess.PIPE, text=True) as process:
+        try:
+            assert "ready\n" in process.stdout
+            tasks = f"/proc/{process.pid}/task"
+            before = set(os.listdir(tasks))
+            deadline = time.monotonic() + 60
+            while set(os.listdir(tasks)) <= before:
+                assert time.monotonic() < deadline, "the call got no thread"
+                time.sleep(0.01)
+            process.send_signal(signal.SIGINT)
+            assert process.wait(timeout=60) in (130, -signal.SIGINT)
+        finally:
+            process.kill()
