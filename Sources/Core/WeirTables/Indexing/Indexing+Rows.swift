@@ -103,6 +103,9 @@ extension Indexing {
     let rows = try ResolvedIndex(row, extent: vector.count)
     try rows.check(extent: vector.count)
     try Loss.check(value, for: vector)
+    if let lists = vector as? ArrayVector, rows.count > 0, value.vector?.storage.isNested != true {
+      return try writeValues(lists, rows, column, value)
+    }
     // All rows are converted before the first is stored: on an error the vector stays unchanged.
     var written: [Vector] = []
     for index in 0..<rows.count {
@@ -121,6 +124,41 @@ extension Indexing {
       return vector.become(try vector.replacing(written.indices.map { rows[$0] }, with: lists))
     }
     for (index, values) in written.enumerated() { try vector.set(rows[index], .vector(values)) }
+  }
+
+  /// Stores a scalar or a vector of scalars into the flat values, without a vector for each row.
+  private static func writeValues(
+    _ lists: ArrayVector, _ rows: ResolvedIndex, _ column: borrowing Cell, _ value: borrowing Cell
+  ) throws {
+    let offsets: [Int] = lists.offsets
+    let source: Vector? = value.vector
+    var targets: [Int] = []
+    var sources: [Int] = []
+    var columns = ResolvedIndex.list([])
+    var lastWidth: Int = -1
+    for index in 0..<rows.count {
+      try Interruption.check(atRow: index)
+      let start: Int = offsets[rows[index]]
+      let width: Int = offsets[rows[index] + 1] - start
+      if width != lastWidth {
+        columns = try ResolvedIndex(column, extent: width)
+        // Fails unless there is a value for each column or for each row.
+        _ = try rowPart(value, index, rows: rows.count, columns: columns.count)
+        try columns.check(extent: width)
+        lastWidth = width
+      }
+      for place in 0..<columns.count {
+        targets.append(start + columns[place])
+        if let source { sources.append(source.count == columns.count ? place : index) }
+      }
+    }
+    let values: Vector = lists.values.sharingHeader()
+    if let source {
+      try values.replace(.list(targets), with: .vector(try source.gather(sources)))
+    } else {
+      try values.replace(.list(targets), with: value)
+    }
+    lists.become(ArrayVector(offsets: offsets, values: values))
   }
 
   private static func rowPart(_ value: borrowing Cell, _ index: Int, rows: Int, columns: Int) throws -> Cell {
