@@ -27,6 +27,21 @@ extension DecimalScale {
     }
   }
 
+  /// Aligns two sides that go into one result. If a number does not fit the larger scale, both are rounded to the
+  /// largest scale that all numbers fit.
+  static func alignedForMerge(_ left: Vector, _ right: Vector) throws -> (Vector, Vector)? {
+    do {
+      return try aligned(left, right)
+    } catch let error as KernelError where error.kind == .overflow && left is FixedVector && right is FixedVector {
+      let coarse: Vector = left.scale < right.scale ? left : right
+      var largest: Int128 = 0
+      for row in 0..<coarse.count { largest = Swift.max(largest, abs(DecimalElements.unscaled(coarse, row) ?? 0)) }
+      var scale: Int = Swift.max(left.scale, right.scale)
+      while scale > coarse.scale, largest >= power(38 - scale + coarse.scale) { scale -= 1 }
+      return (try rescaled(left, to: .decimal128, scale: scale), try rescaled(right, to: .decimal128, scale: scale))
+    }
+  }
+
   /// Whether a decimal scalar has digits other than zero beyond `scale`.
   static func exceeds(_ value: borrowing Cell, scale: Int) -> Bool {
     guard value.isScalar, value.elementType.isDecimal, value.scale > scale, !value.isNull else { return false }

@@ -1,7 +1,13 @@
 /// `& | - ^` and subset tests of sets.
 enum SetOperators {
   static func apply(_ operation: BinaryOperation, _ left: borrowing Cell, _ right: borrowing Cell) throws -> Cell {
-    let (left, right) = try aligned(try set(left, operation), try set(right, operation))
+    var (left, right) = (try set(left, operation), try set(right, operation))
+    do {
+      (left, right) = try aligned(left, right)
+    } catch let error as KernelError where error.kind == .overflow {
+      guard let result = try applyToDistantScales(operation, left.elements, right.elements) else { throw error }
+      return result
+    }
     switch operation {
     case .bitAnd: return try filtered(left) { right.contains($0) }
     case .subtract: return try filtered(left) { !right.contains($0) }
@@ -15,6 +21,27 @@ enum SetOperators {
     case .greater: return .bool(left.count > right.count && isSubset(right, left))
     default: throw KernelError.operation("`\(operation.spelling)` is not defined for sets")
     }
+  }
+
+  /// Handles decimals that no single scale holds; nil for other types. Membership is exact, and only a result with
+  /// elements of both sides may be rounded.
+  @inline(never)
+  private static func applyToDistantScales(
+    _ operation: BinaryOperation, _ left: Vector, _ right: Vector
+  ) throws -> Cell? {
+    guard let (leftKeys, rightKeys) = try DecimalScale.alignedForSearch(left, right) else { return nil }
+    let (leftSet, rightSet) = (try SetObject(leftKeys), try SetObject(rightKeys))
+    guard operation == .subtract || operation == .bitOr || operation == .bitXor else {
+      return try apply(operation, .set(leftSet), .set(rightSet))
+    }
+    func rows(of keys: Vector, outside other: SetObject) throws -> [Int] {
+      try (0..<keys.count).filterRows { !other.contains(keys.cell(at: $0)) }
+    }
+    let kept: Vector = operation == .bitOr ? left : try left.gather(try rows(of: leftKeys, outside: rightSet))
+    if operation == .subtract { return .set(try SetObject(kept)) }
+    let added: Vector = try right.gather(try rows(of: rightKeys, outside: leftSet))
+    guard let (first, second) = try DecimalScale.alignedForMerge(kept, added) else { return nil }
+    return try union(try SetObject(first), try SetObject(second))
   }
 
   /// A scalar or a vector beside a set counts as the set of its elements.

@@ -56,7 +56,7 @@ enum DictionaryOperators {
   private static func applyToTwo(
     _ operation: BinaryOperation, _ left: DictionaryObject, _ right: DictionaryObject
   ) throws -> Cell {
-    if left.keyScale != right.keyScale, let (first, second) = try DecimalScale.aligned(left.keys, right.keys) {
+    if left.keyScale != right.keyScale, let (first, second) = try DecimalScale.alignedForMerge(left.keys, right.keys) {
       return try applyToTwo(
         operation, DictionaryObject(keys: first, values: left.values, isOrdered: left.isOrdered),
         DictionaryObject(keys: second, values: right.values, isOrdered: right.isOrdered))
