@@ -1,0 +1,257 @@
+"""`weir recover`, and the drops, restores and backups of damaged objects."""
+
+import json
+import os
+import shutil
+import tarfile
+from pathlib import Path
+
+import pytest
+
+from conftest import Server
+from damaged_home import ENABLE, SEARCH, contents, flip, succeed, truncate, weir
+
+SAMPLES = Path(__file__).parents[1] / "StoredFormats"
+SERIES = "create database d; create table d.t (ts timestamp, v int);"
+DFS = """db = database("dfs://m", VALUE, 1 2); rows = table(1 2 as day, 10 20 as v)
+for (name in `t`u) db.createPartitionedTable(rows, name, `day).append!(rows)
+"""
+T, U = "exec v from loadTable('dfs://m', `t)", "exec v from loadTable('dfs://m', `u)"
+MARK = 0x1B2C3D4E
+
+
+@pytest.fixture(autouse=True)
+def in_empty_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+
+
+def run(script: str, home: str = "home") -> str:
+    return succeed("--home", home, "-c", script)
+
+
+def values(query: str, home: str = "home", opening: str = "") -> list[int]:
+    return sorted(json.loads(run(f"{opening}\nx = {query}; print(toStdJson(x))", home)))
+
+
+def error(script: str) -> str:
+    done = weir("--home", "home", "-c", script)
+    assert done.returncode == 1, done
+    return done.stderr
+
+
+def file(pattern: str) -> Path:
+    return sorted(Path("home").glob(pattern))[0]
+
+
+def flip_at(pattern: str, needle: bytes) -> None:
+    flip(file(pattern), file(pattern).read_bytes().index(needle))
+
+
+LOGS = {
+    "series/*.log": (SERIES, "", "insert into d.t values (i, i)", "exec v from d.t"),
+    "wide/**/*.log": ("t = createWideTable(`i, `w, `v, LONG)", "t = loadWideTable(`i, `w)", "putRow(t, i, {a: 1})", ""),
+    "persistence/*/data0.log": ("", ENABLE.replace("false", "false, false") + "t = objByName(`ticks)", "", ""),
+    "search/**/*.log": (
+        SEARCH + "t = createSearchTable(`n, table(1:0, [`v], [LONG]), `v)",
+        SEARCH + "t = loadSearchTable(`n)",
+        "",
+        "",
+    ),
+}
+
+
+@pytest.mark.parametrize("pattern", LOGS)
+def test_a_log_ends_at_a_bad_record_unless_it_is_skipped(pattern: str) -> None:
+    creation, opening, write, query = LOGS[pattern]
+    run(f"{creation or opening}\nfor (i in [1, 2, {MARK}, 4, 5]) {{ {write or 't.append!(table([i] as v))'} }}")
+    flip_at(pattern, str(MARK).encode() if pattern.startswith("search") else MARK.to_bytes(4, "little"))
+    report = succeed("recover", "home", "stopped")
+    assert "2 readable records after it are left out" in report and str(file(pattern)) in report
+    assert values(query or "exec v from t", "stopped", opening) == [1, 2]
+    assert "may have been a delete" in succeed("recover", "home", "skipped", "--skip-bad-records")
+    assert values(query or "exec v from t", "skipped", opening) == [1, 2, 4, 5]
+
+
+def test_rows_after_a_skipped_record_reach_no_other_child() -> None:
+    run("""create database d; create stable d.s (ts timestamp, v int) tags (g int)
+        create table d.early using d.s tags (1); create table d.unlucky using d.s tags (2)
+        insert into d.late using d.s tags (3) values (1, 3)
+        insert into d.unlucky values (2, 2) d.early values (2, 1)""")
+    flip_at("series/*.log", b"unlucky")
+    assert "d.s: lost 1 inserted row" in succeed("recover", "home", "new", "--skip-bad-records")
+    assert values("exec g * 10 + v from d.s", "new") == [11, 33]
+
+
+def test_a_bad_block_costs_only_its_rows() -> None:
+    run(f"""{SERIES} create stream s into d.o as select _wstart, count(*) n from d.t interval(1s)
+        seriesTable("d.t").append!(table(timestamp(0..9999) as ts, rand(1000000, 10000) as v)); flush database d
+        delete from d.t where ts < 10""")
+    flip(max(Path("home").glob("series/*.segment"), key=lambda path: path.stat().st_size))
+    assert "the table d.t, from 1970.01.01T00:00:00.000 to" in weir("verify", "home").stderr
+    report = succeed("recover", "home", "new")
+    lost = sorted(set(range(10, 10000)) - set(values("exec cast(ts as bigint) from d.t", "new")))
+    assert len(lost) == 1024 and f"d.t: lost 1024 flushed rows from 1970.01.01T00:00:{lost[0] / 1000:06.3f}" in report
+    run("resume stream s; insert into d.t values (20000, 1) (30000, 1)", "new")
+    assert values("exec n from d.o where _wstart = 20000", "new") == [1]
+
+
+@pytest.mark.parametrize("drop", ["drop table d.t", "drop database d"])
+def test_a_refused_table_holds_back_flushes_until_it_is_dropped(drop: str) -> None:
+    run(f"""{SERIES} insert into d.t values (1, 1); flush database d; insert into d.t values (1, 2)
+        create database e; create table d.u (ts timestamp, v int)""")
+    file("series/*.segment").unlink()
+    assert values("exec v from d.u", opening="insert into d.u values (1, 7)") == [7]
+    for script in ["select count(*) from d.t", "insert into d.t values (9, 9)", "flush database e"]:
+        assert "weir recover" in error(script)
+    run(f"{drop}; flush database e")
+    succeed("verify", "home")
+
+
+@pytest.mark.parametrize("harm", [flip, Path.unlink])
+@pytest.mark.parametrize("pattern", ["dfs/m/1.manifest", "dfs/m/1/1.table/*"])
+@pytest.mark.parametrize(
+    "cure",
+    [
+        "restoreDB('copies', 'dfs://m')",
+        "restore('copies', 'dfs://m', `t, '%')",
+        "dropTable(database('dfs://m'), `t); restoreTable('copies', 'dfs://m', `t)",
+        "dropDatabase('dfs://m'); restoreDB('copies', 'dfs://m')",
+    ],
+)
+def test_a_damaged_table_is_restored(harm, pattern: str, cure: str) -> None:
+    run(DFS + "backupDB('copies', 'dfs://m')")
+    harm(file(pattern))
+    run(cure)
+    assert len(list(Path("home").glob("dfs/**/c*"))) == 4
+    assert values(f"({T}).join({U})") == [10, 10, 20, 20]
+    succeed("verify", "home")
+
+
+def test_a_part_of_a_backup_does_not_replace_a_damaged_table() -> None:
+    run(DFS + "backupDB('copies', 'dfs://m')")
+    flip(file("dfs/m/1.manifest"))
+    assert "replaces only a part" in error("restore('copies', 'dfs://m', `t, '/1')")
+    assert "one wrong bit" in succeed("recover", "home", "new")
+    assert values(T, "new") == [10, 20]
+
+
+@pytest.mark.parametrize("harm", [truncate, Path.unlink, lambda path: shutil.rmtree(path.parent)])
+@pytest.mark.parametrize(
+    ("creation", "name", "drop"),
+    [
+        (DFS, "dfs/m/database.manifest", "dropDatabase('dfs://m')"),
+        ("putRow(createWideTable(`i, `w, `v, LONG), 1, {a: 1})", "wide/i/w/table", "dropWideTable(`i, `w)"),
+        ("def f() { return 1 }; addFunctionView(f)", "functionViews/f.dos", "dropFunctionView(`f)"),
+    ],
+    ids=["database", "wide", "view"],
+)
+def test_a_drop_ends_the_damage(harm, creation: str, name: str, drop: str) -> None:
+    run(creation)
+    harm(file(name))
+    run(f"{drop}\ngo\n{creation}")
+    succeed("verify", "home")
+
+
+def test_an_empty_successor_of_a_lost_table_replaces_no_copy() -> None:
+    run(ENABLE + "objByName(`ticks).append!(table([1] as v))")
+    succeed("backup", "copy", "--home", "home")
+    shutil.rmtree("home/persistence")
+    run(ENABLE)
+    mark = file(".inventory/*.lost")
+    assert str(mark) in weir("backup", "copy", "--home", "home").stderr
+    mark.unlink()
+    succeed("backup", "copy", "--home", "home")
+
+
+@pytest.mark.parametrize("name", ["database.manifest", "1.manifest"])
+def test_the_remains_of_a_drop_that_raced_in_an_earlier_release(name: str) -> None:
+    """A writer's manifest has outlived its database, or a renamed table has lost its manifest."""
+    run(DFS + DFS.replace("://m", "://other"))
+    shutil.rmtree("home/.inventory")
+    file(f"dfs/m/{name}").unlink()
+    assert "dfs://m: lost" in succeed("recover", "home", "new")
+    assert values(U if name == "1.manifest" else U.replace("://m", "://other"), "new") == [10, 20]
+    for home in ("home", "new"):
+        run(f"drop database if exists 'dfs://m'\n{DFS}", home)
+
+
+def test_a_wide_table_with_a_bad_snapshot() -> None:
+    run("""t = createWideTable(`i, `w, `v, LONG)
+        for (i in 1..200) putRow(t, i, {a: repeat("x", 100000)})""")
+    flip(file("wide/**/*.rows"), 5_000_000)
+    assert "the wide table i.w, partition shard_00000001: lost cells" in succeed("recover", "home", "new")
+    rows = values("exec v from loadWideTable(`i, `w)", "new")
+    assert 1 < len(rows) < 200 and rows[-1] == 200
+
+
+def test_an_edited_calendar_is_no_damage() -> None:
+    run("addMarketHoliday('MINE', [2027.01.01])")
+    with file("marketHoliday/*").open("a") as calendar:
+        calendar.write("2027.01.04\n")
+    succeed("verify", "home")
+
+
+@pytest.mark.parametrize("pattern", ["series/*.log", "persistence/*/data0.log"])
+def test_a_log_that_is_cut_under_a_server_replaces_no_copy(server: Server, pattern: str) -> None:
+    server.start().rows(SERIES + ENABLE)
+    server.rows("for (i in 1..30) { insert into d.t values (i, i); insert into ticks values (i) }")
+    succeed("backup", "copy", "--home", "home")
+    os.truncate(file(pattern), 1024)
+    assert str(file(pattern)) in weir("backup", "copy", "--home", "home").stderr
+
+
+@pytest.mark.parametrize("name", ["1", "2", "3", "6", "bulk", "cluster", "topics", "accounts", "pending", "inventory"])
+def test_an_intact_home_is_copied_whole(name: str) -> None:
+    with tarfile.open(SAMPLES / name / "home.tar.gz") as archive:
+        archive.extractall("home")
+    assert succeed("recover", "home", "new") == "'new' has all data of 'home'\n"
+    new = contents(Path("new"))
+    assert all(new[name] == data for name, data in contents(Path("home")).items() if not name.endswith("lock"))
+
+
+@pytest.mark.parametrize("harm", [flip, truncate, Path.unlink])
+@pytest.mark.parametrize(
+    ("name", "pattern", "owner", "status"),
+    [
+        ("accounts", "accounts", "the accounts", 0),
+        ("topics", "topics/*/groups", "the topic", 0),
+        ("topics", "topics/*/data0.log", "the topic", 0),
+        ("cluster", "cluster/members.manifest", "the cluster", 0),
+        ("cluster", "cluster/NODE1/persistence/*/*/*/schema", "rebuildDataNode", 1),
+        ("2", "functionViews/doubled.dos", "the function view doubled", 0),
+        ("inventory", "marketHoliday/*", "the calendar MINE", 0),
+    ],
+)
+def test_homes_of_servers_and_earlier_releases(harm, name: str, pattern: str, owner: str, status: int) -> None:
+    with tarfile.open(SAMPLES / name / "home.tar.gz") as archive:
+        archive.extractall("home")
+    succeed("backup", "copy", "--home", "home")
+    harm(file(pattern))
+    assert owner in weir("backup", "copy", "--home", "home").stderr
+    done = weir("recover", "home", "new")
+    assert done.returncode == status and owner in done.stdout + done.stderr
+
+
+def test_a_backup_checks_the_segments_and_raft_files_of_nodes() -> None:
+    with tarfile.open(SAMPLES / "cluster/home.tar.gz") as archive:
+        archive.extractall("home")
+    run(f"{SERIES} insert into d.t values (1, 1); flush database d", "home/cluster/NODE1")
+    file("cluster/NODE1/series/*.segment").unlink()
+    flip(file("cluster/NODE2/raft/11/snapshot"))
+    errors = weir("backup", "copy", "--home", "home").stderr
+    assert "the table d.t" in errors and "the Raft group 11 on the node NODE2" in errors
+
+
+def test_folders_that_are_refused(server: Server) -> None:
+    run(DFS)
+    shutil.copytree("home", "full")
+    server.start()
+    for source, target, cause in [
+        ("home", "full", "is not empty"),
+        ("home", "home/new", "must not lie within each other"),
+        ("none", "new", "there is no data directory"),
+        ("home", "new", "stop it first"),
+    ]:
+        done = weir("recover", source, target)
+        assert done.returncode == 3 and cause in done.stderr
+    assert weir("recover", "home").returncode == 2
