@@ -30,8 +30,9 @@ package enum CellLoss: Int, CaseIterable {
     decimalComma: Bool = false
   ) throws {
     if isNull {
-      // Zeros, as in `0000-00-00`, stand for a missing time.
-      let isZero: Bool = type.isTemporal && bytes.first == 48 && !bytes.contains { $0 &- 49 <= 8 }
+      // Zeros, as in `0000-00-00` and `0.0.0.0`, stand for a missing time, address or identifier.
+      let isZero: Bool =
+        !type.isNumber && bytes.first == 48 && !bytes.contains { $0 &- 49 <= 8 || $0 > 58 && !type.isTemporal }
       if isZero || Self.isMissing(bytes, as: type) { return nil }
       self = .nulled
     } else if type.isTemporal {
@@ -52,19 +53,23 @@ package enum CellLoss: Int, CaseIterable {
   @inline(never)
   private init?(number bytes: UnsafeBufferPointer<UInt8>, as type: ElementType, scale: Int, decimalComma: Bool) {
     // Most cells that the fast path leaves are long fractions, or have quotes or a decimal comma.
-    let marks: Int = bytes.count { $0 &- 48 > 9 }
-    if marks == 0, bytes.count <= 15 { return nil }
+    var (marks, lastMark): (Int, Int) = (0, 0)
+    for index in (bytes.first == 45 ? 1 : 0)..<bytes.count where bytes[index] &- 48 > 9 {
+      (marks, lastMark) = (marks + 1, index)
+    }
+    if marks == 0, bytes.count <= 15 || !type.isFloating { return nil }
+    if marks == 1, bytes[lastMark] == (decimalComma ? 44 : 46),
+      type.isFloating ? lastMark <= 38 : bytes.count - lastMark - 1 <= scale
+    {
+      return nil
+    }
     if type.isFloating, bytes.count > 38 || bytes.contains(where: { $0 | 32 == UInt8(ascii: "e") }),
       let value = NumberScan.slowDouble(bytes), type == .float ? Float(value).isInfinite : value.isInfinite
     {
       self = .nulled
       return
     }
-    if type.isFloating, marks > 0, bytes.allSatisfy({ $0 &- 48 <= 9 || $0 &- 44 <= 2 }),
-      marks > 1 || bytes[0] != 45
-    {
-      return nil
-    }
+    if type.isFloating, marks > 0, bytes.allSatisfy({ $0 &- 48 <= 9 || $0 &- 44 <= 2 }) { return nil }
     let isPlain: Bool = CellKind(bytes).isNumber
     // With a decimal comma, a point may stand before thousands.
     if isPlain, !decimalComma {
@@ -116,7 +121,9 @@ package enum CellLoss: Int, CaseIterable {
         return nil
       }
     } else {
-      guard let clock = TemporalParser.parse(bytes, as: .nanotime), clock % type.nanosecondsPerUnit != 0 else {
+      guard !type.hasDate || bytes.count >= 10, let clock = TemporalParser.parse(bytes, as: .nanotime),
+        clock % type.nanosecondsPerUnit != 0
+      else {
         return nil
       }
     }

@@ -172,7 +172,15 @@ extension ColumnSink {
       let value = double(bytes)
       storeDouble(value ?? .null, row)
       fits = value != nil
-    case .temporal: fits = storeTemporal(try temporal(bytes, format.zone) ?? .null, row)
+    case .temporal:
+      // An exact value needs no second parse that looks for a loss.
+      if !isSampled, isPlainTemporal, !hasDate || bytes.count >= 10,
+        let value = TemporalParser.parse(bytes, as: column.type, isExact: true, zone: format.zone),
+        storeTemporal(value, row)
+      {
+        return nil
+      }
+      fits = storeTemporal(try temporal(bytes, format.zone) ?? .null, row)
     case .symbol:
       storeCode(symbolCode(field), row)
       return nil
