@@ -44,6 +44,9 @@ def typed(kind: str, more: str = "") -> str:
         ("DATE", "2024-03-15", "2024-02-30", "", "lost-value"),
         ("DATETIME", "2024-03-15", "9999-12-31 00:00:00", "", "lost-value"),
         ("SECOND", "9:30", "9:30:00.5", "09:30:00", "lost-time"),
+        ("TIME", '"09:30:00.500"', "9:30:00.5001", "09:30:00.500", "lost-time"),
+        ("DECIMAL64(2)", "-1.25", "-1.251", "-1.25", "lost-fraction"),
+        ("IPADDR", "0.0.0.0", "0x", "", "lost-value"),
         ("UUID", "", "x", "", "lost-value"),
         ("INT[]", "1", "2.5", '"2"', "lost-fraction"),
     ],
@@ -102,6 +105,15 @@ def test_a_file_that_is_cut_off_loads_only_on_request(tmp_path: Path) -> None:
     assert "line 3: the file ends within a row" in weir(tmp_path, "a,b\n1,2\n3", 'loadText("a.csv")').stderr
     run = weir(tmp_path, "a,b\n1,2\n3", 'loadText("a.csv", nullPadding=true)')
     assert (run.stdout, run.stderr) == ("a,b\n1,2\n3,\n", "")
+
+
+@pytest.mark.parametrize(("value", "wanted"), [("count(*)", "1002"), ("count(b)", "1001")])
+def test_a_query_pads_a_row_beyond_the_sample(tmp_path: Path, value: str, wanted: str) -> None:
+    content, query = "a,b\n" + f"{'x' * 300},1\n" * 1000 + "y", f'exec {value} from "a.csv"'
+    run = weir(tmp_path, content + "\nz,2\n", query)
+    assert run.stdout.strip() == wanted and run.stderr.count("line 1002") == 1
+    assert weir(tmp_path, content + "\nz,2\n", query, "--warnings-as-errors").returncode == 1
+    assert "the file ends within a row" in weir(tmp_path, content, query).stderr
 
 
 def test_a_schema_for_some_columns(tmp_path: Path) -> None:

@@ -21,7 +21,8 @@ package final class TextFaults {
   package private(set) var rejects: [Reject] = []
   package private(set) var losses: [Loss] = []
   private var shortCount: Int = 0
-  private var firstShort: String?
+  /// The location of the first record that was padded without a request.
+  private(set) var firstShort: String?
 
   /// The warning about records that were padded without a request.
   package var padding: TextWarning? {
@@ -51,7 +52,7 @@ package final class TextFaults {
       if !loader.pieces[piece].isFollowed, ByteScan.nextLine(record, end) == end, loader.input.text.bytes.last != 10 {
         throw KernelError(
           .value, "\(location): the file ends within a row, so it may be incomplete",
-          hint: "pass `nullPadding=true` to load the row, or `rejects` to skip it")
+          hint: "`loadText` loads the row with `nullPadding=true`, or skips it with `rejects`")
       }
       firstShort = location
     }

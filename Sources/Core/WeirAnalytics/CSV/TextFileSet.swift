@@ -6,7 +6,7 @@ import WeirTables
 ///
 /// ```swift
 /// let files = try TextFileSet(["a.csv", "b.csv"], TextFormat(), on: host)
-/// let prices = try files.read([1], of: files.parts[0]).columns[0]
+/// let prices = try files.read([1], of: files.parts[0], warn: show).columns[0]
 /// ```
 package struct TextFileSet: Sendable {
   package struct Part: Sendable {
@@ -20,8 +20,6 @@ package struct TextFileSet: Sendable {
   package private(set) var parts: [Part] = []
   package private(set) var notices: [String] = []
   package private(set) var warnings: [TextWarning] = []
-  /// The files whose samples have short records, and have given a warning. In other files such a record is an error.
-  private var padded: Set<String> = []
   private let format: TextFormat
   private let host: Host
   /// The name, size and time of each file.
@@ -44,14 +42,9 @@ package struct TextFileSet: Sendable {
     for path in paths {
       try Interruption.check()
       do {
-        let loader = try loader(of: path, isSampled: true)
+        let loader = try loader(of: path, isReadInParts: true)
         let indices = try first.map(loader.indices(ofColumnsIn:))
         let own = loader.sample(from: loader.body)
-        if let location = own.firstShort.flatMap({ loader.location(of: $0.address) }) {
-          let text: String = "\(location): rows such as this one have too few cells, and the missing ones are null"
-          if padded.isEmpty { warnings = [TextWarning(text: text, hint: "`loadText` has `nullPadding` and `rejects`")] }
-          padded.insert(path)
-        }
         if let indices { sample?.add(own, indices: indices) } else { (first, sample) = (loader, own) }
         let status = try host.disk.status(of: path)
         versions[path] = "\(status?.size ?? 0) \(status?.modified ?? 0) \(try host.disk.canonical(path))"
@@ -74,21 +67,23 @@ package struct TextFileSet: Sendable {
       }
     }
     notices = TextLoader.notices([first], columns)
-    warnings += TextLoader.warnings([first], columns)
+    warnings = TextLoader.warnings([first], columns)
   }
 
-  private func loader(of path: String, isSampled: Bool = false) throws -> TextLoader {
+  private func loader(of path: String, isReadInParts: Bool = false) throws -> TextLoader {
     var format = format
-    format.isReadInParts = isSampled
-    format.nullPadding = isSampled || padded.contains(path)
+    format.isReadInParts = isReadInParts
+    format.nullPadding = nil
     return try TextLoader(TextInput(host.disk.map(path), path: path), format, threads: host.threads)
   }
 
   /// Some columns of a part. Without any, the rows are only counted.
+  /// - Parameter warn: is called if the part has short records, which are padded.
   /// - Throws: an error with the cause `changedInput` for a cell that needs a wider type, which a new set then has.
-  package func read(_ indices: [Int], of part: Part) throws -> (rowCount: Int, columns: [Vector]) {
-    var records = try part.records.get()
-    records?.format.nullPadding = padded.contains(part.path)
+  package func read(
+    _ indices: [Int], of part: Part, warn: (TextWarning) throws -> Void
+  ) throws -> (rowCount: Int, columns: [Vector]) {
+    let records = try part.records.get()
     let loader = try records.map { try TextLoader($0, on: host.disk, threads: host.threads) } ?? loader(of: part.path)
     guard Set(loader.names) == Set(columns.map(\.name)) else { throw KernelError(.io, "'\(part.path)' has changed") }
     let columns = try loader.locating(columns, of: part.path)
@@ -106,6 +101,12 @@ package struct TextFileSet: Sendable {
     if let failure { throw failure }
     let vectors = try assembly.vectors(host.threads)
     try loader.requireAllBytes()
+    let faults = TextFaults()
+    try faults.add(assembly, [], of: loader)
+    if let location = faults.firstShort {
+      let text: String = "\(location): rows such as this one have too few cells, and the missing ones are null"
+      try warn(TextWarning(text: text, hint: "`loadText` has `nullPadding` and `rejects`"))
+    }
     return (assembly.rowCount, vectors)
   }
 

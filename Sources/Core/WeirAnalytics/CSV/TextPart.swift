@@ -13,7 +13,7 @@ package struct TextPart: Sendable {
   let header: Range<Int>?
   /// See `TextLoader`.
   let textNames: Set<Int>
-  var format: TextFormat
+  let format: TextFormat
   /// The text of a file that had to be converted, so that this happens once for all parts; nil to map it anew.
   var converted: TextInput?
 }

@@ -15,8 +15,6 @@ struct TextSample {
   private(set) var columns: [ColumnSample]
   private let header: HeaderRecord?
   private let format: TextFormat
-  /// The first cell of the first record that is padded.
-  private(set) var firstShort: SampleEvidence.Example?
   private var sawQuotedLineBreak = false
   private(set) var marks = NumberMarks()
 
@@ -99,7 +97,6 @@ struct TextSample {
         ? format.padsShortRecords && !isSpot && (fields.count > 1 || !fields[0].trimmed.isEmpty)
         : !format.rejectsRecords || fields[columns.count...].allSatisfy { $0.count == 0 }
       if isLoaded, header?.end(ofCopyAt: position, limit: scanner.limit) == nil {
-        if isShort, firstShort == nil { firstShort = .init(fields[0]) }
         for index in 0..<min(fields.count, columns.count) { columns[index].add(fields[index]) }
       }
       if fields.contains(where: { $0.start > position && $0.start[-1] == FieldScanner.quote && $0.bytes.contains(10) })

@@ -15,8 +15,9 @@ package final class WarningOrigin: Sendable {
   private let channel: NoticeChannel
   private let runCount = Atomic(0)
 
-  package init(_ call: borrowing Call) {
-    let (session, span) = (call.session, call.span)
+  package convenience init(_ call: borrowing Call) { self.init(call.session, at: call.span) }
+
+  package init(_ session: SessionContext, at span: SourceSpan) {
     prefix = session.sources.prefix(for: span)
     silenced = Warning.allCases.filter { session.silences($0, at: span) }
     isFatal = session.failsOnWarnings

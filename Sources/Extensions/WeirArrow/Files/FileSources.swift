@@ -1,3 +1,4 @@
+import Synchronization
 import WeirAnalytics
 import WeirHost
 import WeirRuntime
@@ -136,10 +137,13 @@ package enum FileSources {
 private final class TextParts: FileParts {
   let shape: TableSnapshot
   private let files: TextFileSet
+  private let origin: WarningOrigin
+  private let hasWarned: Atomic<Bool> = Atomic(false)
 
   init(_ paths: [String], in session: SessionContext) throws {
     var format = try TextFormat()
     format.zone = session.timeSeriesZone
+    origin = WarningOrigin(session, at: .none)
     files = try TextFileSet(paths, format, on: session.host)
     shape = try TableSnapshot(names: files.columns.map(\.name), columns: files.columns.map { try .empty($0.type) })
     session.site.notifyOnce(files.notices)
@@ -149,10 +153,16 @@ private final class TextParts: FileParts {
   }
 
   var paths: [String] { files.parts.map(\.path) }
-  func rowCount(of part: Int) throws -> Int { try files.read([], of: files.parts[part]).rowCount }
+  func rowCount(of part: Int) throws -> Int { try files.read([], of: files.parts[part], warn: warn).rowCount }
   func read(_ columns: [Int], of part: Int) throws -> [Vector] {
-    try files.read(columns, of: files.parts[part]).columns
+    try files.read(columns, of: files.parts[part], warn: warn).columns
   }
   func valueRanges(of column: Int) -> (low: Vector, high: Vector)? { nil }
   func giveNotices(of column: Int) {}
+
+  /// One warning stands for all parts.
+  private func warn(_ warning: TextWarning) throws {
+    guard origin.isFatal || !hasWarned.exchange(true, ordering: .relaxed) else { return }
+    try origin.warn(warning.kind, warning.text, hint: warning.hint)
+  }
 }
