@@ -60,6 +60,18 @@ def test_dates_as_text_get_a_notice(tmp_path: Path) -> None:
     assert rows == [{"d": "2024/03/15"}] and "give its type in a `schema`" in notices
 
 
+@pytest.mark.parametrize(
+    "rows",
+    [
+        [[None, "b"], ["r1", "x"], ["r2", "y"]],
+        [["a", "b"], ["x", 1], ["y", 2], [], ["z", 3, "a note", "more"], ["u", 4]],
+    ],
+)
+def test_a_narrow_header_is_no_title(tmp_path: Path, rows: list[list]) -> None:
+    write(tmp_path, S=rows)
+    assert load(tmp_path, 'loadText("a.xlsx").b')[0] == [row[1] for row in rows[1:] if row]
+
+
 def test_sheets_and_titles(tmp_path: Path) -> None:
     write(tmp_path, First=[["a"], [1]], Second=[["Report"], [], [None, "land", 2023, 2024], [None, "NL", 5, 6]])
     rows, notices = load(tmp_path)

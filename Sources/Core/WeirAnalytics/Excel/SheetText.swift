@@ -65,14 +65,18 @@ final class SheetText: Sendable {
   }
 
   /// Titles fill at most half of the table's width. The header below them has only strings, or has some and follows an
-  /// empty row or a single cell.
+  /// empty row or a single cell. Below rows that look like data, it needs both.
   private static func titleCount(_ rows: [SheetCells.Row]) -> Int {
     let width: Int = rows.prefix(sampleRows).reduce(0) { max($0, $1.valueCount) }
     guard let index = rows.dropLast().prefix(titlesMax + 1).firstIndex(where: { $0.valueCount * 2 > width }), index > 0
     else { return 0 }
     let header: SheetCells.Row = rows[index]
     let isApart: Bool = header.number > rows[index - 1].number + 1 || width > 2 && rows[index - 1].valueCount == 1
-    return header.stringCount == header.valueCount || isApart && header.stringCount > 0 ? index : 0
+    // The header of an index and one column has only its second cell.
+    if width == 2, !isApart, rows[index - 1].firstColumn == header.lastColumn { return index - 1 }
+    let hasOnlyStrings: Bool = header.stringCount == header.valueCount
+    let followsData: Bool = rows[..<index].count { $0.stringCount < $0.valueCount } > 1
+    return (followsData ? hasOnlyStrings && isApart : hasOnlyStrings || isApart && header.stringCount > 0) ? index : 0
   }
 
   /// The number of the row that a line of the text belongs to.
