@@ -319,6 +319,7 @@ def test_statements_that_change_nothing_are_known(connect: Connect) -> None:
         c = Counter()
         create database p; create table p.m (ts timestamp, v int);""")
     reading = [
+        "loadText(name, schema=w)",
         "w",
         "select sum(close) from w where id > 0",
         'plot(exec close from w, , "title")',
@@ -332,6 +333,9 @@ def test_statements_that_change_nothing_are_known(connect: Connect) -> None:
         "w.append!(w)",
         "tableInsert(w, 1, 2)",
         "select * from w.append!(w)",
+        "select * from loadText(name, rejects=w)",
+        "name.loadText(,,,,,,,,,w)",
+        "each(path -> loadText(path, rejects=w), [name])",
         "bump(w)",
         "select bump(w) from w",
         "grow(w)",

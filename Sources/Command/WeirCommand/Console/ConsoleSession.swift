@@ -246,10 +246,10 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
       let parsed = parseUnit(source, options: session.parserOptions())
       guard parsed.diagnostics.isEmpty else { return .null }
       return .array(
-        parsed.unit.statements.map { statement in
+        try parsed.unit.statements.map { statement in
           let span = statement.span
           let (start, end) = (source.position(of: span.start), source.position(of: max(span.start + 1, span.end) - 1))
-          let onlyReads = ReadingStatements.standard.contains(statement, in: session)
+          let onlyReads = try ReadingStatements.standard.contains(statement, in: session)
           return .array([start.line, start.column, end.line].map(JSONValue.whole) + [.bool(onlyReads)])
         })
     }

@@ -13,21 +13,21 @@ package struct ReadingStatements: Sendable {
     self.callers = callers
   }
 
-  package func contains(_ statement: Statement, in session: SessionContext) -> Bool {
+  package func contains(_ statement: Statement, in session: SessionContext) throws -> Bool {
     switch statement.kind {
     case .show, .describe: true
-    case .expression(let expression): contains(expression, in: session)
+    case .expression(let expression): try contains(expression, in: session)
     default: false
     }
   }
 
-  private func contains(_ expression: Expression, in session: SessionContext) -> Bool {
+  private func contains(_ expression: Expression, in session: SessionContext) throws -> Bool {
     var collector = NameCollector()
     collector.visit(expression)
     guard !collector.hasFunctionBody, !collector.hasQualifiedName else { return false }
     // In a query, a name such as `close` is a column unless something may call it.
     let hasColumns = collector.hasSubquery && collector.calledNames.isDisjoint(with: callers)
-    return collector.names.allSatisfy { name in
+    return try collector.names.allSatisfy { name in
       let isCalled = collector.calledNames.contains(name)
       if isCalled, session.methodNames.contains(name) { return false }
       if session.globals.value(name)?.function != nil { return false }
@@ -36,7 +36,26 @@ package struct ReadingStatements: Sendable {
         return !isCalled || readers.contains(name.lowercased())
       }
       guard let builtin = function as? BuiltinFunction else { return false }
-      return readers.contains(builtin.declaration.name) || hasColumns && !isCalled
+      guard readers.contains(builtin.declaration.name) else { return hasColumns && !isCalled }
+      return try !Self.mayPassMutable(to: builtin, in: expression)
     }
+  }
+
+  /// Whether some call may give the function an argument that it changes, such as `rejects` of `loadText`.
+  private static func mayPassMutable(to function: Function, in expression: Expression) throws -> Bool {
+    guard let index = function.parameters.list.firstIndex(where: \.isMutable) else { return false }
+    let keyword: String = function.parameters.list[index].name
+    var isFound: Bool = false
+    let finder = TreeRewriter(replace: { part in
+      switch part.kind {
+      case .call(_, let given), .partial(_, let given), .methodCall(_, _, let given), .methodPartial(_, _, let given):
+        // The target of a method is one more argument.
+        if given.count >= index || given.contains(where: { $0.keyword?.text == keyword }) { isFound = true }
+      default: break
+      }
+      return nil
+    })
+    _ = try finder.rewrite(expression)
+    return isFound
   }
 }
