@@ -1,3 +1,4 @@
+import CKernels
 import WeirRuntime
 import WeirTables
 
@@ -97,23 +98,29 @@ private enum Places {
       throw KernelError.type(
         "at: `X` must be BOOL or integers, got \(vector.storage == .array ? "an array vector" : vector.type.name)")
     }
-    var total = 0
-    for index in 0..<vector.count { total = try added(total, vector, index) }
-    let result = try FixedVector(.int, count: total)
-    let target = result.pointer(Int32.self)
-    var next = 0
-    for index in 0..<vector.count where !vector.isNull(at: index) {
-      let times = max(0, Int(vector.cell(at: index).rawInteger))
-      (target + next).update(repeating: Int32(truncatingIfNeeded: index), count: times)
-      next += times
+    if vector.type == .bool {
+      // Room that no place takes is never touched.
+      let room: FixedVector = try FixedVector(.int, count: vector.count)
+      let count: Int = weir_true_rows(vector.pointer(Int8.self), vector.count, 0, room.pointer(Int32.self))
+      let result: FixedVector = try FixedVector(.int, count: count)
+      withExtendedLifetime(room) { result.pointer(Int32.self).update(from: room.pointer(Int32.self), count: count) }
+      return result
+    }
+    let longs: Vector = try vector.cast(to: .long)
+    defer { withExtendedLifetime(longs) {} }
+    // A null is negative.
+    let counts: UnsafeMutablePointer<Int64> = longs.pointer(Int64.self)
+    var total: Int64 = 0
+    for index in 0..<longs.count {
+      guard counts[index] < Int64(Int32.max) - total else { throw KernelError.memory("at: out of memory") }
+      total += max(0, counts[index])
+    }
+    let result = try FixedVector(.int, count: Int(total))
+    var target = result.pointer(Int32.self)
+    for index in 0..<longs.count where counts[index] > 0 {
+      target.update(repeating: Int32(truncatingIfNeeded: index), count: Int(counts[index]))
+      target += Int(counts[index])
     }
     return result
-  }
-
-  private static func added(_ total: Int, _ vector: Vector, _ index: Int) throws -> Int {
-    guard !vector.isNull(at: index) else { return total }
-    let (sum, overflow) = total.addingReportingOverflow(max(0, Int(vector.cell(at: index).rawInteger)))
-    guard !overflow, sum < Int(Int32.max) else { throw KernelError.memory("at: out of memory") }
-    return sum
   }
 }
