@@ -60,9 +60,10 @@ final class BatchOperation {
 
   var isConcurrent: Bool {
     guard case .call(let function) = kind, case let declaration = function.declaration else { return true }
+    // `rowSum(lists)` runs the same code as `rowSum(x, y)`.
+    let count: Int = declaration.takesRows ? max(2, operands.count) : operands.count
     return !declaration.takesWholeColumns
-      && (declaration.isConcurrentOnColumns || declaration.scalar != nil
-        || declaration.rowArguments(of: operands.count) != nil)
+      && (declaration.isConcurrentOnColumns || declaration.scalar != nil || declaration.rowArguments(of: count) != nil)
   }
 
   @inline(never)
