@@ -57,7 +57,17 @@ final class BatchSplit {
   }
 
   /// Puts the elements of the two sides into the order of the calls.
+  /// - Precondition: the vectors have the same type and scale, and one element for each call of their side.
   func interleave(_ first: Vector, _ second: Vector) throws -> Vector {
-    try Vector.concatenated([first, second]).gather(positions)
+    guard first is FixedVector, first.storage.width == 8 else {
+      return try Vector.concatenated([first, second]).gather(positions)
+    }
+    let result: FixedVector = try FixedVector(first.type, count: taken.count + rest.count, scale: first.scale)
+    for (side, calls) in [(first, taken), (second, rest)] {
+      precondition(side.count == calls.count && side.scalarTag == result.scalarTag, "the sides do not fit")
+      let (source, target) = (side.pointer(Int64.self), result.pointer(Int64.self))
+      for index in calls.indices { target[calls[index]] = source[index] }
+    }
+    return result
   }
 }
