@@ -69,7 +69,8 @@ extension Cell {
   /// Whether `target` holds a STRING that has no other holder.
   @inline(__always)
   private static func holdsOwnText(_ target: UnsafeMutablePointer<Cell>) -> Bool {
-    guard target.pointee.kindByte == HeapKind.string.byte, target.pointee.elementType == .string else { return false }
+    let stringTag: UInt64 = UInt64(HeapKind.string.byte) | UInt64(ElementType.string.rawValue) << 8
+    guard target.pointee.tag == stringTag else { return false }
     var reference = target.pointee.bits
     return withUnsafeMutablePointer(to: &reference) { pointer in
       // The bits are the one reference that `target` holds: rebinding them takes none. A plain `AnyObject` would be
