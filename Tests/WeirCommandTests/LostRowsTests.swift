@@ -61,7 +61,7 @@ import Testing
   @Test func anInterruptedRemovalLeavesNoTable() throws {
     let sandbox = try Sandbox()
     try sandbox.weir(Self.enabling + "insert into orders values(1..5)")
-    try sandbox.run("cd home/persistence/orders; mv schema schema.dropped")
+    try sandbox.run("rm home/.inventory/*; cd home/persistence/orders; mv schema schema.dropped")
     #expect(try sandbox.weir(Self.enabling + "size(orders)") == "0\n")
   }
 }
