@@ -154,6 +154,7 @@ let package = Package(
       dependencies: ["Weir", "WeirSeries", "WeirRaft", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"]),
     // The sources of the package in examples/embedding, built here too so that the library is compiled once for both.
     .executableTarget(name: "EmbeddingExample", dependencies: ["Weir"], path: "examples/embedding/Sources/embedding"),
+    .target(name: "TestSamples", path: "Tests/TestSamples"),
     .testTarget(name: "WeirHostTests", dependencies: ["WeirHost"]),
     .testTarget(name: "WeirRaftTests", dependencies: ["WeirRaft", "WeirLog", "WeirHost"], exclude: ["Transcripts"]),
     .target(name: "CPseudoTerminal", path: "Tests/CPseudoTerminal", linkerSettings: [.linkedLibrary("util")]),
@@ -185,7 +186,7 @@ let package = Package(
     .testTarget(name: "WeirSearchTests", dependencies: ["Weir", "WeirSearch", "WeirRuntime", "WeirHost"]),
     .testTarget(name: "WeirServerTests", dependencies: ["WeirServer", "WeirWire", "WeirRuntime", "WeirHost"]),
     .testTarget(name: "WeirTests", dependencies: ["Weir", "WeirFoundation", "WeirHost"]),
-    .testTarget(name: "WeirTidyTests", dependencies: ["WeirHost"]),
+    .testTarget(name: "WeirTidyTests", dependencies: ["WeirHost"], swiftSettings: [.unsafeFlags(["-O"])]),
   ]
 )
 
@@ -207,6 +208,8 @@ for (modules, flag) in [(hotModules, "-enforce-exclusivity=unchecked"), (coldMod
     target.swiftSettings = (target.swiftSettings ?? []) + [.unsafeFlags([flag], .when(configuration: .release))]
   }
 }
+
+for target in package.targets where target.isTest { target.dependencies.append("TestSamples") }
 
 // A filtered test run builds only the targets that WEIR_TARGETS names, and their dependencies: see `.ci/test`.
 if let names = Context.environment["WEIR_TARGETS"] {

@@ -1,3 +1,4 @@
+import TestSamples
 import Testing
 import WeirHost
 
@@ -100,7 +101,7 @@ import WeirHost
     var random = SeededRandom(seed: 32)
     var count = 0
     try box.disk.write(Array(writing.utf8), to: box.path + "/writing.dos")
-    for round in 0..<60 where round < 10 || count < 1200 {
+    for round in 0..<60 where round < Sample.count(10, small: 3) || count < Sample.count(1200, small: 60) {
       // The time of the kill counts from the first write, however slowly the process starts.
       try box.run(
         """
@@ -134,7 +135,7 @@ import WeirHost
     let box = try Self.sandbox(job: Self.job(writer))
     try box.weir(
       "t = loadWideTable(`inst, `t)\nfor (i in 2..10000) putRow(t, i, {c: i})", options: "--simulate-at 1447250000000")
-    for milliseconds in [5, 10, 15, 20, 30, 50, 80, 130, 210, 340] {
+    for milliseconds in [5, 10, 15, 20, 30, 50, 80, 130, 210, 340].reversed().sampled(every: 5) {
       try box.run("timeout --foreground -s KILL \(Double(milliseconds) / 1000) \(Self.command) job.json")
       let counts = try box.run(
         "\(Self.command) job.json >/dev/null 2>&1; cat out/* | sort -u | wc -l; ls -A out | wc -l")

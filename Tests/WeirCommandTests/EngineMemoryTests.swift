@@ -1,4 +1,5 @@
 import Glibc
+import TestSamples
 import Testing
 
 /// The memory of engines and windows. The sanitizers reserve terabytes of address space, and keep freed memory.
@@ -29,7 +30,7 @@ import Testing
     let script = """
       def residentPages() { f = file("/proc/self/statm"); line = f.readLine(); f.close(); return long(split(line, " ")[1]) }
       t = table(1..10000 as k, rand(1.0, 10000) as v)
-      for (i in 1..50) {
+      for (i in 1..\(Sample.count(50, small: 20))) {
         if (i == 10) before = residentPages()
         \(work)
       }
@@ -37,6 +38,6 @@ import Testing
       """
     let output = try sandbox.weir(script)
     let pages = try #require(Int(output.dropLast()), "\(output)")
-    #expect(pages * Int(getpagesize()) < 12 << 20)
+    #expect(pages * Int(getpagesize()) < Sample.count(12, small: 6) << 20)
   }
 }

@@ -1,3 +1,4 @@
+import TestSamples
 import Testing
 import Weir
 import WeirCommand
@@ -21,11 +22,12 @@ import WeirHost
     #expect(text.contains("use FOLDER::MODULE") && text.contains("use DATABASE"))
   }
 
-  @Test(arguments: [
-    ("ohlc", "bar"), ("candlestick", "plot"), ("minute bars", "bar"), ("tumbling", "createTimeSeriesEngine"),
-    ("fail-over", "haStreamTable"), ("stream window", "createTimeSeriesEngine"), ("join", "wj"), ("K线", "plot"),
-    ("drop duplicates", "isDuplicated"), ("hourly average", "bar"), ("how do I rename a column", "rename!"),
-  ])
+  @Test(
+    arguments: [
+      ("ohlc", "bar"), ("candlestick", "plot"), ("minute bars", "bar"), ("tumbling", "createTimeSeriesEngine"),
+      ("fail-over", "haStreamTable"), ("stream window", "createTimeSeriesEngine"), ("join", "wj"), ("K线", "plot"),
+      ("drop duplicates", "isDuplicated"), ("hourly average", "bar"), ("how do I rename a column", "rename!"),
+    ].sampled(every: 8))
   func aSubjectFindsItsFunctions(query: String, function: String) throws {
     // An indented line continues a summary.
     let lines = try output(".search \(query)").split(separator: "\n").filter { !$0.hasPrefix(" ") }
@@ -33,15 +35,18 @@ import WeirHost
     #expect(names.contains(function[...]))
   }
 
-  @Test(arguments: ["permission", "write-ahead log", "backpressure", "predicate pushdown", "Hive partitioning"])
+  @Test(
+    arguments: ["permission", "write-ahead log", "backpressure", "predicate pushdown", "Hive partitioning"].sampled(
+      every: 3))
   func aStandardTermFindsASectionOfTheManual(term: String) throws {
     #expect(try output(".search \(term)").contains("\n.manual "))
   }
 
-  @Test(arguments: [
-    ("remove duplicates", "cleaning#remove"), ("how to skip bad lines", "cleaning#skip"), ("cron", "pipelines"),
-    ("hourly average", "pandas-and-sql#hourly"),
-  ])
+  @Test(
+    arguments: [
+      ("remove duplicates", "cleaning#remove"), ("how to skip bad lines", "cleaning#skip"), ("cron", "pipelines"),
+      ("hourly average", "pandas-and-sql#hourly"),
+    ].sampled(every: 4))
   func anEverydayPhraseFindsItsGuideFirst(query: String, address: String) throws {
     let first: Substring? = try output(".search \(query)").split(separator: "\n").first { $0.hasPrefix(".manual ") }
     #expect(first?.hasPrefix(".manual " + address) == true)

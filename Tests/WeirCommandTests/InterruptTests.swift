@@ -1,4 +1,5 @@
 import Glibc
+import TestSamples
 import Testing
 import WeirHost
 
@@ -131,7 +132,7 @@ import WeirHost
       try terminal.expect("\u{1B}[?2004l")
       try terminal.expect("weir> ", withinSeconds: 60)
     }
-    for turn in 0..<8 {
+    for turn in (0..<8).reversed().sampled(every: 5) {
       terminal.type(change + "\n")
       try terminal.expect("\u{1B}[?2004l")
       SystemClock().sleep(nanoseconds: Int64(1 + turn * turn * 3) * 1_000_000)

@@ -1,4 +1,5 @@
 import Glibc
+import TestSamples
 import Testing
 import WeirHost
 
@@ -58,8 +59,9 @@ import WeirHost
 
     var random = SeededRandom(seed: 20)
     var steps = 0
-    for _ in 0..<20 {
-      try Self.runUntilKilled(head + Self.writing, into: output, milliseconds: 100 + Int64(random.next(below: 300)))
+    for round in 0..<100 where round < Sample.count(20, small: 8) || steps <= 20 {
+      try Self.runUntilKilled(
+        head + Self.writing, into: output, milliseconds: 100 + Int64(10 * round) + Int64(random.next(below: 300)))
       // A step that was there the last time is done, whether it came to be noted or not.
       let done = max(steps, try Self.notedSteps(directory, disk))
       let found = try Executable.output(of: head + Self.looking, into: output).split(whereSeparator: \.isWhitespace).map
@@ -109,9 +111,10 @@ import WeirHost
     let (output, head, home) = (directory + "/output", "path = \"\(directory)\"\n", ["--home", directory + "/home"])
     var random = SeededRandom(seed: 22)
     var steps = 0
-    for _ in 0..<20 {
+    for round in 0..<100 where round < Sample.count(20, small: 8) || steps <= 20 {
       try Self.runUntilKilled(
-        head + Self.streaming, into: output, milliseconds: 100 + Int64(random.next(below: 200)), options: home)
+        head + Self.streaming, into: output, milliseconds: 100 + Int64(10 * round) + Int64(random.next(below: 200)),
+        options: home)
       let done = max(steps, try Self.notedSteps(directory, disk))
       let printed = try Executable.output(of: head + Self.lookingAtStream, into: output, options: home)
       let found = (printed.split(separator: "\n").last ?? "").split(separator: " ").map { Int($0) ?? 0 }
@@ -162,9 +165,10 @@ import WeirHost
     }
     var random = SeededRandom(seed: 21)
     var steps = 0
-    for _ in 0..<20 {
+    for round in 0..<100 where round < Sample.count(20, small: 8) || steps <= 20 {
       try Self.runUntilKilled(
-        head + Self.writingTogether, into: output, milliseconds: 100 + Int64(random.next(below: 200)))
+        head + Self.writingTogether, into: output,
+        milliseconds: 100 + Int64(10 * round) + Int64(random.next(below: 200)))
       let done = max(steps, try Self.notedSteps(directory, disk))
       let found = try Executable.output(of: head + Self.lookingTogether, into: output).split(separator: "\n").map {
         $0.split(separator: " ").map { Int($0) ?? -1 }
@@ -228,9 +232,10 @@ import WeirHost
           """, into: output, options: home) == "")
     var random = SeededRandom(seed: 23)
     var steps = 0
-    for _ in 0..<12 {
+    for round in 0..<100 where round < Sample.count(12, small: 8) || steps <= 12 {
       try Self.runUntilKilled(
-        head + Self.writingSeries, into: output, milliseconds: 100 + Int64(random.next(below: 300)), options: home)
+        head + Self.writingSeries, into: output, milliseconds: 100 + Int64(10 * round) + Int64(random.next(below: 300)),
+        options: home)
       let done = max(steps, try Self.notedSteps(directory, disk))
       let printed = try Executable.output(of: head + Self.lookingAtSeries, into: output, options: home)
       let found = (printed.split(separator: "\n").last ?? "").split(separator: " ").map { Int($0) ?? -1 }

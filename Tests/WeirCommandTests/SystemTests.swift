@@ -1,4 +1,5 @@
 import Glibc
+import TestSamples
 import Testing
 
 /// The built executable among links, signals, limits and settings of the operating system.
@@ -101,7 +102,7 @@ import Testing
 
   @Test(
     .enabled(if: allowsLimits),
-    arguments: ["d = dict(LONG, STRING)", "d = dict(LONG, ANY)"], ["-v", "-d"])
+    arguments: ["d = dict(LONG, STRING)", "d = dict(LONG, ANY)"], ["-v", "-d"].sampled(every: 2))
   func aFullAddressSpaceIsAMemoryError(making: String, limit: String) throws {
     let script = making + "\ns = repeat(\"x\", 10000)\nfor (i in 0:2000000000) d[i] = s + string(i)"
     let output = try sandbox.weir(script, after: "ulimit \(limit) 500000;")

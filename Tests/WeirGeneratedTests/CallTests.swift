@@ -1,4 +1,5 @@
 import Glibc
+import TestSamples
 import Testing
 import Weir
 import WeirHost
@@ -18,7 +19,7 @@ import WeirRuntime
     defer { try? LocalDisk().removeTree(directory) }
     let runner = SnippetRunner(process: ScriptProcess(directory: directory))
     for _ in 0..<Scale.factor {
-      let snippets = (0..<8).flatMap { _ in Self.examples.map { Self.snippet($0, &random) } }
+      let snippets = (0..<Sample.count(8, small: 1)).flatMap { _ in Self.examples.map { Self.snippet($0, &random) } }
       let first = try runner.run(snippets, fill: 0x55)
       let second = try runner.run(snippets, fill: 0xA3)
       for (place, snippet) in snippets.enumerated() {

@@ -1,3 +1,4 @@
+import TestSamples
 import Testing
 import WeirHost
 import WeirTables
@@ -39,6 +40,7 @@ import WeirTables
       for step in [nil] + history.steps() {
         let trial = Trial(kind: kind, fault: fault, files: try disk.files(), before: rows, step, additions, seed: seed)
         for call in stride(from: 1, to: .max, by: Scale.faultStride) {
+          if Sample.isSmall, call > 2 * Scale.faultStride { break }
           guard try trial.run(failing: call) else { break }
           count += 1
         }

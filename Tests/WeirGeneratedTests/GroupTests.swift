@@ -1,4 +1,5 @@
 import Glibc
+import TestSamples
 import Testing
 import Weir
 import WeirHost
@@ -52,7 +53,9 @@ import WeirRuntime
     let runner = SnippetRunner(process: ScriptProcess(directory: directory))
     var comparedCount = 0
     for _ in 0..<Scale.factor {
-      let snippets = (0..<3).flatMap { _ in Self.examples.compactMap { Self.snippet($0, &random) } }
+      let snippets = (0..<Sample.count(3, small: 1)).flatMap { _ in
+        Self.examples.compactMap { Self.snippet($0, &random) }
+      }
       for (snippet, answer) in zip(snippets, try runner.run(snippets, fill: 0x55)) {
         guard case .lines(let lines) = answer else {
           Issue.record("seed \(seed): \(answer)\n\(snippet)")
@@ -64,7 +67,7 @@ import WeirRuntime
         comparedCount += lines.count { $0.hasPrefix("{\"print\":\"compared\"") }
       }
     }
-    #expect(comparedCount > 300 * Scale.factor, "most calls were refused")
+    #expect(comparedCount > Sample.count(300, small: 90) * Scale.factor, "most calls were refused")
   }
 
   /// - Returns: nil where no argument became a column.

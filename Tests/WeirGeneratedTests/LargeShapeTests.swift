@@ -1,4 +1,5 @@
 import Glibc
+import TestSamples
 import Testing
 import Weir
 import WeirHost
@@ -91,7 +92,8 @@ import WeirRuntime
   }
 
   @Test func resultsOfRowsTimesColumnsAreAMemoryError() throws {
-    for (snippet, answer) in zip(Self.tooLarge, try run(Self.tooLarge, secondsMax: 60, in: "wide")) {
+    let snippets = Self.tooLarge.sampled(every: 6)
+    for (snippet, answer) in zip(snippets, try run(snippets, secondsMax: 60, in: "wide")) {
       #expect("\(answer)".contains("out of memory"), "\(snippet)")
     }
   }
@@ -100,8 +102,8 @@ import WeirRuntime
   @Test func noLargeArgumentEndsTheProcess() throws {
     var random = SeededRandom(seed: Scale.seed)
     let examples = LanguageCatalog.declarations.filter { $0.name != "setMaxMemSize" }.compactMap { ExampleCall($0) }
-    let snippets = examples.flatMap(Self.enlarged).filter { _ in random.below(8) < Scale.factor }
-    #expect(snippets.count > 100)
+    let snippets = examples.flatMap(Self.enlarged).filter { _ in random.below(8) < Scale.factor }.sampled(every: 12)
+    #expect(snippets.count > Sample.count(100, small: 8))
     for (snippet, answer) in zip(snippets, try run(snippets, secondsMax: 1, in: "shapes")) {
       guard case .ended(let ending) = answer, ending != .silent else { continue }
       Issue.record("seed \(Scale.seed): \(ending)\n\(snippet)")

@@ -1,3 +1,4 @@
+import TestSamples
 import Testing
 import WeirBuiltins
 import WeirHost
@@ -9,7 +10,7 @@ import WeirTables
 @Suite struct PlannerTests {
   @Test(arguments: [true, false]) func randomQueriesGiveTheSameWithAndWithoutRules(isNullLowest: Bool) throws {
     var (answeredCount, filledCount) = (0, 0)
-    let (roundCount, queryCount) = (Scale.rounds(20), 40)
+    let (roundCount, queryCount) = (Scale.rounds(20), Sample.count(40, small: 20))
     for round in 0..<UInt64(roundCount) {
       var generator = RandomQueries(seed: Scale.seed &* 1_000_003 &+ round)
       let tables = generator.tables()
@@ -35,7 +36,7 @@ import WeirTables
       let tables = generator.tables()
       let whole = try QueryRunner(tables, plansQueries: true)
       let parted = try QueryRunner(tables, plansQueries: true, settings: "spillThreshold=\(threshold)")
-      for _ in 0..<40 {
+      for _ in 0..<Sample.count(40, small: 15) {
         let query = generator.query()
         guard let expected = whole.answer(query) else { continue }
         #expect(parted.answer(query) == expected, "WEIR_TEST_SEED=\(Scale.seed), round \(round):\n\(tables)\n\(query)")
@@ -68,7 +69,7 @@ import WeirTables
     let tables = columns.enumerated().map { "t\($0) = table(\($1) as k)" }.joined(separator: "\n")
     let planned = try QueryRunner(tables, plansQueries: true)
     let written = try QueryRunner(tables, plansQueries: false)
-    for (left, first) in columns.enumerated() {
+    for (left, first) in columns.enumerated().sampled(every: 4) {
       for (right, second) in columns.enumerated() {
         for query in [
           "select * from t\(left) a, t\(right) b where a.k = b.k",

@@ -1,4 +1,5 @@
 import Glibc
+import TestSamples
 import Testing
 import Weir
 import WeirHost
@@ -82,7 +83,7 @@ import WeirRuntime
     "httpClient::httpPost", "httpClient::httpPut", "httpClient::httpDelete",
   ]
 
-  @Test(arguments: targets)
+  @Test(arguments: targets.sampled(every: targets.count))
   func aDeniedUserChangesAndSeesNothing(_ target: Target) throws {
     let builtins = LanguageCatalog.declarations.filter { !Self.skipped.contains($0.name) }
     let calls = builtins.flatMap { builtin in Self.calls(of: builtin, target).map { (builtin.name, $0) } }

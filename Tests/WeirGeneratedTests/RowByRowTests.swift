@@ -1,3 +1,4 @@
+import TestSamples
 import Testing
 import WeirBuiltins
 import WeirHost
@@ -34,7 +35,7 @@ import WeirTables
   /// Long columns are shared among threads, and narrow ranges of values are tabulated.
   @Test func longColumnsGiveWhatShortOnesGive() throws {
     var compared = 0
-    for example in Self.examples {
+    for example in Self.examples.sampled(every: 10) {
       guard let columns = example.declaredColumns else { continue }
       var trial = try RowTrial(example, columns: columns, seed: Scale.seed)
       switch try trial.outcome(ofCopies: 900) {
@@ -43,7 +44,7 @@ import WeirTables
       case .refused: break
       }
     }
-    #expect(compared > 200)
+    #expect(compared > Sample.count(200, small: 12))
   }
 
   @Test func everyFunctionThatGoesRowByRowIsDeclared() throws {

@@ -1,3 +1,4 @@
+import TestSamples
 import Testing
 import WeirBuiltins
 import WeirHost
@@ -26,7 +27,7 @@ import WeirTables
   }
 
   /// Sums are centred anew every 65,536 rows.
-  @Test(arguments: ["msum", "mvar", "mcorr", "mmax", "cumsum", "cumvar", "tmsum", "ema"])
+  @Test(arguments: ["msum", "mvar", "mcorr", "mmax", "cumsum", "cumvar", "tmsum", "ema"].sampled(every: 4))
   func longColumnsGiveTheSame(name: String) throws {
     let function = try #require(ComputingCatalog.functions.function(name))
     let example = try #require(ExampleCall(function.declaration))

@@ -1,3 +1,4 @@
+import TestSamples
 import Testing
 
 /// Queries give the same rows in the same order when a tiny threshold makes each step spill.
@@ -51,7 +52,7 @@ import Testing
   @Test(arguments: [tiny, "spillThreshold=1e-5"]) func answersAreTheSame(settings: String) throws {
     let whole = try QueryRunner(Self.tables, plansQueries: true)
     let parted = try QueryRunner(Self.tables, plansQueries: true, settings: settings)
-    for query in Self.spilling + Self.streaming {
+    for query in (Self.spilling + Self.streaming).sampled(every: 3) {
       let expected = whole.answer(query)
       #expect(expected != nil, "\(query): \(whole.failure)")
       let isSame = parted.answer(query) == expected

@@ -1,4 +1,5 @@
 import Glibc
+import TestSamples
 import Testing
 import WeirHost
 
@@ -45,7 +46,7 @@ import WeirHost
     for _ in 0..<Scale.rounds(12) {
       let isChanging = random.below(4) > 0
       var walk = TableWalk(random: SeededRandom(seed: random.next()), isChanging: isChanging)
-      let statements = (0..<Self.statementsEach).map { _ in walk.statement() }
+      let statements = (0..<Self.statementsEach / Sample.count(1, small: 2)).map { _ in walk.statement() }
       let kinds = Kind.allCases.filter { !isChanging || $0.allowsChanges }
       let answers = try runner.run(kinds.map { Self.script($0, statements) }, fill: 0x55)
       for (kind, answer) in zip(kinds, answers) where Self.difference(answers[0], answer, statements) != nil {

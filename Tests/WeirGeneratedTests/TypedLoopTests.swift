@@ -1,3 +1,4 @@
+import TestSamples
 import Testing
 import WeirBuiltins
 import WeirHost
@@ -11,7 +12,7 @@ import WeirTables
     var endings: Set<ScriptError.Kind?> = []
     var typedStatementCount = 0
     // Fewer rounds would not reach each kind of ending.
-    let roundCount = 150 * Scale.factor
+    let roundCount = Sample.count(150, small: 25) * Scale.factor
     for round in 0..<UInt64(roundCount) {
       var generator = RandomLoops(seed: Scale.seed &* 1_000_003 &+ round, isInterrupted: isInterrupted)
       let script = generator.script()
@@ -25,7 +26,7 @@ import WeirTables
       }
     }
     #expect(typedStatementCount > 10 * roundCount)
-    #expect(endings.isSuperset(of: isInterrupted ? [.interrupted] : [nil, .user, .range]))
+    #expect(endings.isSuperset(of: isInterrupted ? [.interrupted] : Sample.count([nil, .user, .range], small: [nil])))
     #expect(!endings.contains(.syntax))
   }
 

@@ -1,3 +1,4 @@
+import TestSamples
 import Testing
 import WeirSyntax
 
@@ -132,7 +133,7 @@ struct ParseTests {
 
   /// What it prints parses to what it prints.
   @Test func printedTextParsesToItself() {
-    for file in RepositoryFiles.texts(in: "Tests/Scripts", suffix: ".dos")
+    for file in RepositoryFiles.texts(in: "Tests/Scripts", suffix: ".dos").sampled(every: 5)
       + RepositoryFiles.texts(in: "examples", suffix: ".dos")
     {
       let once = Self.parsed(file.text, showsShape: false)

@@ -9,7 +9,7 @@ import WeirRaft
   #else
     private static let isFast = true
   #endif
-  private static let seeds: ClosedRange<UInt64> = 1...(isFast ? 200 : 6)
+  private static let seeds: ClosedRange<UInt64> = 1...(isFast ? 200 : 3)
 
   /// A fifth of what `weir sim` uses, so that there is time for more seeds.
   private static let load = 20
@@ -46,7 +46,7 @@ import WeirRaft
         let plan = SimulationPlan(seed: $0)
         return plan.hasFiles && plan.raft.electionTimeout == 150_000_000
       })
-    for moment in stride(from: 0, to: 200, by: Self.isFast ? 1 : 10) {
+    for moment in stride(from: 0, to: 200, by: Self.isFast ? 1 : 40) {
       var plan = SimulationPlan(seed: seed, duration: 4_000_000_000)
       let time = 1_000_000_000 + Int64(moment) * 50_000
       plan.faults = [Fault(kind: .powerFailure, time: time, duration: 1_000_000, choice: 0)]

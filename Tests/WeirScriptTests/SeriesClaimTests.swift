@@ -1,3 +1,4 @@
+import TestSamples
 import Testing
 import WeirHost
 import WeirRuntime
@@ -82,7 +83,8 @@ import WeirRuntime
   }
 
   /// Each statement adds a multiple of 10,000 rows, so a reader that sees another count has seen a part of one.
-  @Test(arguments: [nil, 1, 2] as [UInt64?]) func writersAndReadersLoseNothing(seed: UInt64?) throws {
+  @Test(arguments: ([nil, 1, 2] as [UInt64?]).sampled(every: 3)) func writersAndReadersLoseNothing(seed: UInt64?) throws
+  {
     let disk = MemoryDisk()
     func life() throws -> Life {
       var host = seed.map { Host.simulated(seed: $0) } ?? Host.system
@@ -139,7 +141,7 @@ import WeirRuntime
     """
 
   @Test func aBulkLoadIsWholeOrAbsentAfterAPowerLoss() throws {
-    for last in 1... {
+    for last in stride(from: 1, to: .max, by: Sample.count(1, small: 7)) {
       let disk = MemoryDisk()
       let isDone = try {
         let life = try Life(disk, journalBytes: 1 << 20)

@@ -1,3 +1,4 @@
+import TestSamples
 import Testing
 import WeirHost
 import WeirRuntime
@@ -72,13 +73,13 @@ import WeirRuntime
     try life.shown("rows = select *, tbname from o\(index) order by tbname, 1; toStdJson(rows)")
   }
 
-  @Test(arguments: 0..<3 as Range<UInt64>) func flushesChangeNoOutput(seed: UInt64) throws {
+  @Test(arguments: (0..<3 as Range<UInt64>).sampled(every: 3)) func flushesChangeNoOutput(seed: UInt64) throws {
     var random = SeededRandom(seed: seed)
     let (disk, whole) = (MemoryDisk(), try Life(nil))
     var flushed: Life? = try Life(disk)
     for life in [whole, flushed] { try life?.run(Self.definitions) }
     var latest = 1
-    for step in 0..<40 {
+    for step in 0..<Sample.count(40, small: 20) {
       let statement = Self.statement(&random, &latest)
       for life in [whole, flushed] { try life?.run(statement) }
       if random.below(3) == 0 { try flushed?.run("flush database d") }

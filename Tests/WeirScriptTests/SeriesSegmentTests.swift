@@ -1,3 +1,4 @@
+import TestSamples
 import Testing
 import WeirHost
 import WeirRuntime
@@ -70,7 +71,9 @@ import WeirRuntime
     }
   }
 
-  @Test(arguments: 1...6, [1500, 1 << 30]) func segmentsAnswerAsMemoryDoes(seed: Int, journalBytes: Int) throws {
+  @Test(arguments: 1...Sample.count(6, small: 1), [1500, 1 << 30]) func segmentsAnswerAsMemoryDoes(
+    seed: Int, journalBytes: Int
+  ) throws {
     let (disk, reference) = (MemoryDisk(), try Life(nil))
     var life: Life? = try Life(disk, journalBytes: journalBytes)
     var statements = Statements(random: SeededRandom(seed: UInt64(seed)))

@@ -1,4 +1,5 @@
 import Synchronization
+import TestSamples
 import Testing
 import Weir
 import WeirHost
@@ -31,7 +32,7 @@ struct TableChangeTests {
   ]
 
   @Test(arguments: kinds.indices) func aCopyFollowsTheChanges(kind: Int) throws {
-    for seed in 1...8 as ClosedRange<UInt64> {
+    for seed in 1...Sample.count(8, small: 1) as ClosedRange<UInt64> {
       let table = try WatchedTable(TableChangeTests.kinds[kind].script, seed: seed)
       let follower = Follower()
       for part in table.parts { try part.observe(with: follower) { _ in } }
@@ -50,7 +51,7 @@ struct TableChangeTests {
   @Test(arguments: kinds.indices) func aRefusedChangeLeavesTheTable(kind: Int) throws {
     // The table on disk has a sink.
     guard TableChangeTests.kinds[kind].name != "on disk" else { return }
-    for seed in 1...4 as ClosedRange<UInt64> {
+    for seed in 1...Sample.count(4, small: 1) as ClosedRange<UInt64> {
       let table = try WatchedTable(TableChangeTests.kinds[kind].script, seed: seed)
       let (sink, follower) = (Judge(), Follower())
       for part in table.parts {

@@ -1,3 +1,4 @@
+import TestSamples
 import Testing
 import Weir
 import WeirHost
@@ -10,15 +11,15 @@ struct TableModelTests {
   /// Rows written or asked for, per kind and seed, come to about 100,000.
   private static let rounds = 900
 
-  @Test(arguments: TableModel.Kind.allCases, [UInt64(1), 2])
+  @Test(arguments: TableModel.Kind.allCases, [UInt64(1), 2].sampled(every: 2))
   func tableDoesWhatItsModelDoes(kind: TableModel.Kind, seed: UInt64) throws {
     var walk = try TableWalk(kind, seed: seed)
-    for round in 0..<Self.rounds {
+    for round in 0..<Self.rounds / Sample.count(1, small: 10) {
       let difference = try walk.step()
       #expect(difference == nil, "\(kind), seed \(seed), round \(round): \(difference ?? "")")
       if difference != nil { return }
     }
-    #expect(walk.rowsTouched > 60_000)
+    #expect(walk.rowsTouched > Sample.count(60_000, small: 1_000))
   }
 }
 

@@ -1,3 +1,4 @@
+import TestSamples
 import Testing
 import WeirHost
 import WeirRuntime
@@ -23,7 +24,7 @@ import WeirRuntime
     create stream pairs into pairs as select ts, a + b v from v1;
     """
 
-  @Test(arguments: 1...4 as ClosedRange<UInt64>, [1 << 30, 300])
+  @Test(arguments: 1...Sample.count(4, small: 1) as ClosedRange<UInt64>, [1 << 30, 300])
   func queriesAndStreamsFollowTheSources(seed: UInt64, journalBytes: Int) throws {
     var random = SeededRandom(seed: seed)
     func number(_ count: Int) -> Int { Int.random(in: 0..<count, using: &random) }

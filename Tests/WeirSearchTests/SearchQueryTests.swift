@@ -1,3 +1,4 @@
+import TestSamples
 import Testing
 import WeirHost
 import WeirSearch
@@ -47,7 +48,7 @@ import WeirSearch
     try rig.hape("create table -t t -s \(SearchRig.schema)")
     var (random, model) = (SeededRandom(seed: 1), [Int: [String]]())
     func word() -> String { "w\(random.next(below: 6))" }
-    for step in 0..<6000 {
+    for step in 0..<Sample.count(6000, small: 600) {
       let key = Int(random.next(below: 200))
       model[key] = step % 9 == 0 ? nil : (0...random.next(below: 5)).map { _ in word() }
       let change = model[key].map { "insert into t (id, title) values (\(key), '\($0.joined(separator: " "))')" }

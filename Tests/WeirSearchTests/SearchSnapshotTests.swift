@@ -1,3 +1,4 @@
+import TestSamples
 import Testing
 import WeirHost
 import WeirSearch
@@ -36,7 +37,9 @@ import WeirSearch
     try rig.close()
   }
 
-  @Test(arguments: 1...20) func aPowerFailureAtAnyStepLeavesTheOldLogOrTheNew(lastChange: Int) throws {
+  @Test(arguments: (1...20).sampled(every: 8)) func aPowerFailureAtAnyStepLeavesTheOldLogOrTheNew(
+    lastChange: Int
+  ) throws {
     let rig = try Self.rigBeforeSnapshot()
     rig.disk.inject(DiskFaults(lastChange: lastChange))
     Self.rewrite(rig, hits: 4)
@@ -49,7 +52,7 @@ import WeirSearch
     try next.close()
   }
 
-  @Test(arguments: 2...16) func aFailedSnapshotLosesNoAnsweredWrite(failingChange: Int) throws {
+  @Test(arguments: (2...16).sampled(every: 8)) func aFailedSnapshotLosesNoAnsweredWrite(failingChange: Int) throws {
     let rig = try Self.rigBeforeSnapshot()
     rig.disk.inject(DiskFaults(failingChange: failingChange))
     let last = [4, 5].filter { Self.rewrite(rig, hits: $0) == "[[1]]" }.last ?? 3

@@ -1,3 +1,4 @@
+import TestSamples
 import Testing
 import Weir
 import WeirHost
@@ -81,7 +82,7 @@ import WeirWire
       "complex(x, x + 1)", "point(x, x - 1)", "arrayVector(1 + til(n), decimal32(x, 1))",
     ]
 
-  @Test(arguments: [0, 1, 65_535, 65_536, 100_000], [false, true])
+  @Test(arguments: [0, 1, 65_535, 65_536, 100_000].sampled(every: 3), [false, true])
   func tablesOfAllTypesSurvive(rows: Int, isBigEndian: Bool) throws {
     let items = Self.columns.enumerated().map { "\($1) as c\($0)" }.joined(separator: ", ")
     let script = """

@@ -1,4 +1,5 @@
 import Synchronization
+import TestSamples
 import Testing
 import WeirHost
 import WeirRuntime
@@ -102,7 +103,7 @@ import WeirTables
     #expect(unknownCount > 0)
   }
 
-  @Test(arguments: changes.indices, [[String](), ["v"]])
+  @Test(arguments: changes.indices.sampled(every: 4), [[String](), ["v"]])
   func crashesLeaveTheOldRowsOrTheNew(change: Int, sortColumns: [String]) throws {
     let change = DatabaseTests.changes[change]
     let example = try DatabaseTests.make(on: MemoryDisk(), sortColumns: sortColumns)
@@ -133,7 +134,7 @@ import WeirTables
   }
 
   /// A call that fails and leaves the process running: the table goes on with what is on disk.
-  @Test(arguments: changes.indices)
+  @Test(arguments: changes.indices.sampled(every: 3))
   func refusedCallsLeaveTheTableWhole(change: Int) throws {
     let change = DatabaseTests.changes[change]
     let example = try DatabaseTests.make(on: MemoryDisk())
@@ -189,7 +190,7 @@ import WeirTables
     func catchUp() { catchUps.add(1, ordering: .relaxed) }
   }
 
-  @Test(arguments: changes.indices, [[String](), ["v"]])
+  @Test(arguments: changes.indices.sampled(every: 4), [[String](), ["v"]])
   func observersHearOfEachChange(change: Int, sortColumns: [String]) throws {
     let table = try Self.make(on: MemoryDisk(), sortColumns: sortColumns)
     let follower = Follower()
