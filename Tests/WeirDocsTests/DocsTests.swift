@@ -42,15 +42,19 @@ import WeirRuntime
 
   @Test(arguments: try Page.all() + [Page(name: "CHANGELOG.md"), Page(name: "examples/README.md")])
   func linksLeadSomewhere(page: Page) throws {
+    var known: [String: [Substring]] = [:]
     for link in try PagePart.parse(page.lines()).flatMap(\.links) where !link.hasPrefix("http") {
       let words = link.split(separator: "#", omittingEmptySubsequences: false).map(String.init)
       let path = words[0].isEmpty ? page.path : FilePath.join(FilePath.parent(of: page.path), words[0])
       try #require(try Repository.disk.exists(path), "\(page.name): there is no \(link)")
       guard words.count > 1 else { continue }
-      let anchors = try Repository.text(of: path).lines.filter { $0.hasPrefix("#") }.map { heading in
-        heading.lowercased().filter { $0.isLetter || $0.isNumber || $0 == " " || $0 == "-" }.dropFirst()
-          .replacing(" ", with: "-")
-      }
+      let anchors =
+        try known[path]
+        ?? Repository.text(of: path).lines.filter { $0.hasPrefix("#") }.map { heading in
+          heading.lowercased().filter { $0.isLetter || $0.isNumber || $0 == " " || $0 == "-" }.dropFirst()
+            .replacing(" ", with: "-")
+        }
+      known[path] = anchors
       #expect(anchors.contains(words[1][...]), "\(page.name): there is no heading for \(link)")
     }
   }

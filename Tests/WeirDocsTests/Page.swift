@@ -44,9 +44,9 @@ enum Repository {
 extension String {
   /// The lines without their line ends and trailing blanks.
   var lines: [String] {
-    var lines = split(separator: "\n", omittingEmptySubsequences: false)
+    var lines = utf8.split(separator: 10, omittingEmptySubsequences: false).map(Substring.init)
     if lines.last == "" { lines.removeLast() }
-    return lines.map { String($0.reversed().drop { $0 == " " }.reversed()) }
+    return lines.map { $0.last == " " ? String($0.reversed().drop { $0 == " " }.reversed()) : String($0) }
   }
 
   /// The text between each `start` and the next `end`.

@@ -48,7 +48,7 @@ enum PagePart: Equatable {
 
   /// The targets of the links and pictures in a line of prose.
   var links: [String] {
-    guard case .prose(let line) = self else { return [] }
+    guard case .prose(let line) = self, line.utf8.contains(UInt8(ascii: "]")) else { return [] }
     let outsideCode = line.split(separator: "`", omittingEmptySubsequences: false).enumerated()
       .filter { $0.offset % 2 == 0 }.map(\.element).joined()
     return outsideCode.parts(between: "](", and: ")")
