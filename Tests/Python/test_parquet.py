@@ -160,10 +160,10 @@ def test_the_wanted_type_decides_what_fits(s, stored, value, name, wanted):
     assert s.run(f'parquet::loadParquet("a.parquet"{schema})').fetchall() == [(wanted,)]
 
 
-def test_a_schema_reports_its_losses(s):
+def test_a_schema_reports_its_losses(s, capfd):
     pq.write_table(pa.table({"v": [1.0, 2.5, 3.5]}), "a.parquet", row_group_size=1)
-    with pytest.warns(weir.Warning, match=r"2 values are rounded for the INT column `v` \(first: 2.5\)"):
-        s.run('parquet::loadParquet("a.parquet", table([`v] as name, [`INT] as type))')
+    s.run('parquet::loadParquet("a.parquet", table([`v] as name, [`INT] as type))')
+    assert "2 values are rounded for the INT column `v` (first: 2.5)" in capfd.readouterr().err
 
 
 def test_nanoseconds_of_a_day_are_saved_or_refused(s):
