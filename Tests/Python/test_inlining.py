@@ -142,7 +142,8 @@ def test_row_functions_of_long_groups_are_inlined():
     script = """x = 1..400
     t = table(x % 10 as g, fixedLengthArrayVector(x, x % 7) as levels)
     def own(levels) { return mavg(rowSum(levels) - rowMax(levels), 3) }
-    print(eqObj(exec own(levels) from t context by g, exec mavg(min(levels[0], levels[1]), 3) from t context by g, 9))
+    expected = exec mavg(min(levels[0], levels[1]), 3) from t context by g
+    print(eqObj((exec own(levels) from t context by g), expected, 9))
     explain select own(levels) from t context by g"""
     environment = {**os.environ, "WEIR_EXECUTION_MODE": "eager"}
     output = subprocess.run([BINARY, "-c", script], env=environment, capture_output=True, text=True, check=True).stdout
