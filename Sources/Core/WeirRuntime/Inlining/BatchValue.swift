@@ -64,7 +64,7 @@ enum BatchValue {
     case .same(let value): return value.cell.copiedForAssignment()
     case .scalars(let column): return column.cell(at: call)
     case .lists(let values, let segments): return .vector(values.slice(segments[call].lowerBound, segments[call].count))
-    case .cells(let tuple): return tuple.cell(at: call)
+    case .cells(let tuple): return tuple.withCell(call) { $0.copiedForAssignment() }
     case .branches(let split, let taken, let rest):
       let position = split.positions[call]
       return position < split.taken.count ? taken.cell(at: position) : rest.cell(at: position - split.taken.count)
@@ -92,6 +92,16 @@ enum BatchValue {
       return try own.join { isTaken, calls in
         try (isTaken ? taken : rest).selecting(calls.map { positions[$0] - (isTaken ? 0 : border) })
       }
+    }
+  }
+
+  /// Whether a value is a tuple that refers to a vector or matrix, which other calls may share.
+  var holdsReferences: Bool {
+    switch self {
+    case .scalars, .lists: false
+    case .same(let value): value.cell.holdsReferences
+    case .cells(let all): (0..<all.count).contains { all.withCell($0) { $0.holdsReferences } }
+    case .branches(_, let taken, let rest): taken.holdsReferences || rest.holdsReferences
     }
   }
 
@@ -123,6 +133,10 @@ extension Cell {
   var columnTag: UInt64? {
     guard !isMissing, isScalar, !isVoid, elementType.category != .other, elementType != .symbol else { return nil }
     return UInt64(elementType.rawValue) | UInt64(scale) << 8
+  }
+
+  fileprivate var holdsReferences: Bool {
+    tuple.map { all in (0..<all.count).contains { all.withCell($0) { !$0.isScalar } } } ?? false
   }
 
   /// Whether the value holds no code, and nothing that reading may change.

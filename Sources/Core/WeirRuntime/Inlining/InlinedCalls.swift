@@ -30,6 +30,8 @@ package final class InlinedCalls {
   private let ranges: [Range<Int>]
   /// Whether the lists are so long that each call is a batch, and gets slices instead of copies.
   private let areCallsLong: Bool
+  /// Whether the script gets the results themselves, and not columns that are made of them.
+  private var exposesResults: Bool = false
 
   /// Tools, privileges and strict checks need each call, and so does a warning that counts lost values.
   private static func areAllowed(in session: SessionContext) -> Bool {
@@ -90,6 +92,7 @@ package final class InlinedCalls {
 
   /// The results of a function with the inputs as its arguments; nil when the interpreter has to make the calls.
   func results(of function: Function, _ session: SessionContext) throws -> BatchResults? {
+    exposesResults = true
     let arguments = inputs.indices.map { index -> Node in
       guard case .same(let value)? = inputs[index] else { return ColumnNode(index: index, name: "", span: .none) }
       return ConstantNode(value.cell.copy(), span: .none)
@@ -136,6 +139,7 @@ package final class InlinedCalls {
     func compute(_ index: Int, _ frame: Frame) throws {
       let scope = BatchScope(try variables(batches[index]), count: batches[index].count, frame)
       let part = BatchResults.Part(calls: batches[index], values: try scope.value(term))
+      if exposesResults, part.values.holdsReferences { throw InliningObstacle("it returns a tuple of vectors") }
       values.withLock { $0[index] = part }
     }
     func computeRest(_ frame: Frame) throws {
