@@ -1,3 +1,4 @@
+import WeirHost
 import WeirSyntax
 import WeirTables
 
@@ -8,16 +9,22 @@ extension Call {
   /// Reports the values of the first argument that a cast has not kept.
   package func checkCast(to type: ElementType, scale: Int, result: borrowing Cell) throws {
     guard type.storage.isFixedWidth else { return }
-    if let values = self[0].vector ?? self[0].matrix?.values, values.type.storage.isFixedWidth,
-      values.count > Self.checkedNumbersMax, !state.pointee.failsOnWarnings
-    {
-      return
-    }
     var count: LossCount = LossCount(to: type, scale: scale, isCast: true)
-    if self[0].isScalar, !result.isNull, count.keepsPlainly(self[0]) { return }
-    try count.add(self[0], result: result.vector)
-    try report(count, in: nil)
+    if self[0].isScalar {
+      guard try !count.keeps(self[0], result: result), isLossDue() else { return }
+      try count.add(self[0])
+      return try report(count, in: nil)
+    }
+    if !state.pointee.failsOnWarnings { count.numbersMax = Self.checkedNumbersMax }
+    if let values = self[0].vector {
+      try count.add(values, result: result.vector, on: session.host.threads)
+    } else {
+      try count.add(self[0])
+    }
+    if !count.isEmpty, isLossDue() { try report(count, in: nil) }
   }
+
+  private func isLossDue() -> Bool { state.pointee.isTrial || state.isLossDue() }
 
   /// Reports a scalar in the second argument that changes when it replaces the nulls of the first.
   package func checkFill() throws {
@@ -26,12 +33,11 @@ extension Call {
     else { return }
     var count: LossCount = LossCount(to: values.type, scale: 0, isCast: false)
     try count.add(self[1])
-    if !count.isEmpty, values.hasNull { try report(count, in: "vector") }
+    if !count.isEmpty, values.hasNull, isLossDue() { try report(count, in: "vector") }
   }
 
   private func report(_ count: LossCount, in place: String?) throws {
     let isTrial: Bool = state.pointee.isTrial
-    guard !count.isEmpty, isTrial || state.isLossDue() else { return }
     for loss in count.losses(in: place) {
       guard isTrial else {
         try report(loss)

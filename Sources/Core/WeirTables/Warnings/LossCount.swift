@@ -9,6 +9,8 @@ package struct LossCount {
   private let type: ElementType
   private let scale: Int
   private let isCast: Bool
+  /// Longer vectors of numbers or times are not checked.
+  package var numbersMax: Int = .max
   private var found: [(kind: Warning, count: Int, values: Vector, row: Int)] = []
 
   /// The converted copies of a block stay in the cache.
@@ -22,9 +24,8 @@ package struct LossCount {
 
   package var isEmpty: Bool { found.isEmpty }
 
-  /// - Parameter result: the converted values, if the caller has them.
-  package mutating func add(_ value: borrowing Cell, result: Vector? = nil) throws {
-    if let values = value.vector { return try add(values, result: result) }
+  package mutating func add(_ value: borrowing Cell) throws {
+    if let values = value.vector { return try add(values) }
     if value.isScalar {
       if let kind = try loss(ofScalar: value) { note(kind, try Vector.repeating(value, count: 1), 0) }
       return
@@ -37,10 +38,11 @@ package struct LossCount {
     if let values = try value.dictionary?.values { try add(values) }
   }
 
-  /// Whether a scalar, whose cast is not null, is a string that needs no second parse to show that it was read whole.
-  package func keepsPlainly(_ value: borrowing Cell) -> Bool {
-    guard var text = value.stringValue else { return false }
-    return !type.isNumeric || text.withUTF8(LossRule.isPlainNumber)
+  /// Whether the cast of a scalar has kept it.
+  package func keeps(_ value: borrowing Cell, result: borrowing Cell) throws -> Bool {
+    guard var text = value.stringValue else { return try loss(ofScalar: value) == nil }
+    let isNull: Bool = result.isNull
+    return text.withUTF8 { LossRule.loss(ofText: $0, as: type, givesNull: isNull) } == nil
   }
 
   func loss(ofScalar value: borrowing Cell) throws -> Warning? {
@@ -49,8 +51,10 @@ package struct LossCount {
       .loss(of: value, as: type, scale: scale)
   }
 
+  /// - Parameter result: the converted values, if the caller has them.
   @inline(never)
-  package mutating func add(_ values: Vector, result: Vector? = nil) throws {
+  package mutating func add(_ values: Vector, result: Vector? = nil, on threads: (any Threads)? = nil) throws {
+    if values.storage.isFixedWidth, values.count > numbersMax { return }
     if values.storage == .array, let lists = values as? ArrayVector { return try add(lists.values) }
     if values.storage == .any {
       for row in 0..<values.count {
@@ -62,6 +66,7 @@ package struct LossCount {
     guard let rule = LossRule(from: values.type, scale: values.scale, to: type, scale: scale, isCast: isCast) else {
       return
     }
+    if case .parsing = rule { return try add(texts: values, result: result, threads ?? SerialThreads()) }
     guard values.count > 4 else { return try check(values, rule) { _ in true } }
     for start in stride(from: 0, to: values.count, by: Self.blockRows) {
       try Interruption.check()
@@ -70,27 +75,73 @@ package struct LossCount {
     }
   }
 
+  /// Like the cast, it reads each distinct string of a dictionary once, and other strings on all threads.
+  private mutating func add(texts: Vector, result: Vector?, _ threads: any Threads) throws {
+    if !type.isNumeric, result?.hasNull == false { return }
+    let (type, scale) = (type, scale)
+    let mark: (Vector, Vector?) throws -> Vector = {
+      try Self.marks(of: $0, result: try $1 ?? $0.cast(to: type, scale: scale))
+    }
+    let marks: Vector
+    if let symbols = texts as? SymbolVector {
+      marks = try symbols.mappingValues { try mark($0, nil) }
+    } else if texts.count < Shortcut.blocks.threshold(20_000) {
+      marks = try mark(texts, result)
+    } else {
+      marks =
+        try texts.mappingDictionary(threads) { try mark($0, nil) }
+        ?? RowBlocks(rowCount: texts.count, blockRows: Self.blockRows, threads).column {
+          try mark(texts.slice($0.lowerBound, $0.count), result?.slice($0.lowerBound, $0.count))
+        }
+    }
+    defer { withExtendedLifetime(marks) {} }
+    let codes: UnsafeMutablePointer<Int8> = marks.pointer(Int8.self)
+    for row in 0..<marks.count where codes[row] > 0 { note(codes[row] == 1 ? .lostValue : .cutString, texts, row) }
+  }
+
+  /// For each string: 0 if it is kept, 1 if it is lost, and 2 if it is cut.
+  private static func marks(of texts: Vector, result: Vector) throws -> Vector {
+    guard let strings = try texts as? StringVector ?? texts.cast(to: .string) as? StringVector else {
+      preconditionFailure("only strings are parsed")
+    }
+    let marks: FixedVector = try FixedVector(.char, count: strings.count)
+    let (codes, hasNull, type) = (marks.pointer(Int8.self), result.hasNull, result.type)
+    for row in 0..<strings.count {
+      try Interruption.check(atRow: row)
+      let givesNull: Bool = hasNull && result.isNull(at: row)
+      switch LossRule.loss(ofText: strings.bytes(at: row), as: type, givesNull: givesNull) {
+      case .none: codes[row] = 0
+      case .some: codes[row] = givesNull ? 1 : 2
+      }
+    }
+    return marks
+  }
+
   /// Clears most rows in a tight loop, and asks the rule about the others.
   private mutating func add(block: Vector, result known: Vector?, _ rule: LossRule) throws {
     switch rule {
-    case .always: try check(block, rule) { _ in true }
+    case .always, .parsing: try check(block, rule) { _ in true }
     case .finerText:
       let (strings, length) = (block as? StringVector, Cell.integer(0, type).text.utf8.count)
       try check(block, rule) { strings?.bytes(at: $0).count ?? .max > length }
-    case .parsing:
-      let result: Vector = try known ?? block.cast(to: type, scale: scale)
-      let (hasNull, mayBeCut) = (result.hasNull, type.isNumeric)
-      guard hasNull || mayBeCut, let strings = try block.asStrings() else { return }
-      try check(strings, rule) {
-        hasNull && result.isNull(at: $0) || mayBeCut && !LossRule.isPlainNumber(strings.bytes(at: $0))
-      }
     case .range where type == .float:
       let numbers: UnsafeMutablePointer<Double> = block.pointer(Double.self)
       try check(block, rule) { abs(numbers[$0]) > Double(Float.greatestFiniteMagnitude) }
     case .range:
       let result: Vector = try known ?? block.cast(to: type, scale: scale)
       if result.hasNull { try check(block, rule) { result.isNull(at: $0) } }
-    case .roundTrip where block.type.isDecimal: try check(block, rule) { _ in true }
+    case .roundTrip where block.type.isDecimal && type == .bool: try check(block, rule) { _ in true }
+    case .roundTrip(let kind) where block.type.isDecimal:
+      let result: Vector = try known ?? block.cast(to: type, scale: scale)
+      let (unit, hasNull): (Int128, Bool) = (DecimalScale.power(block.scale - scale), result.hasNull)
+      for row in 0..<block.count {
+        guard let units = DecimalElements.unscaled(block, row) else { continue }
+        if hasNull, result.isNull(at: row) {
+          note(.lostValue, block, row)
+        } else if units % unit != 0 {
+          note(kind, block, row)
+        }
+      }
     case .roundTrip(let kind): try compare(block, try known ?? block.cast(to: type, scale: scale), kind)
     }
   }
@@ -145,11 +196,5 @@ package struct LossCount {
     case .lostTime: "use a finer type, or convert the values with `\(type.name.lowercased())`"
     default: isForString ? "the result is null, so clean the strings, or use `nullFill`" : "use a wider type"
     }
-  }
-}
-
-extension Vector {
-  fileprivate func asStrings() throws -> StringVector? {
-    try (storage == .symbol ? cast(to: .string) : self) as? StringVector
   }
 }

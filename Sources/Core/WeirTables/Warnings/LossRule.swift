@@ -45,9 +45,9 @@ enum LossRule {
     let result: Cell = try value.castScalar(to: type, scale: scale)
     switch self {
     case .parsing:
-      let text: String = Self.trimmed(value.text)
-      if result.isNull { return Self.nullMarks.contains(text.lowercased()) ? nil : .lostValue }
-      return Self.isReadWhole(text, as: type) ? nil : .cutString
+      var text: String = value.text
+      let isNull: Bool = result.isNull
+      return text.withUTF8 { Self.loss(ofText: $0, as: type, givesNull: isNull) }
     case .finerText:
       if type.isTimeOfDay, !result.isNull, value.text.utf8.prefix(4).allSatisfy({ $0 &- 48 <= 9 }),
         try !value.castScalar(to: .date).isNull
@@ -76,23 +76,29 @@ enum LossRule {
     abs(value - kept) > min(abs(value) * (type == .float ? 2e-7 : 1e-14), 0.01)
   }
 
-  private static let nullMarks: Set<String> = ["", "null", "nan", "na", "n/a", "none", "nat"]
-
-  private static func trimmed(_ text: String) -> String {
-    var rest: Substring = text.drop(while: \.isWhitespace)
-    while rest.last?.isWhitespace == true { rest.removeLast() }
-    return String(rest)
+  /// `parsing` for a string whose result is known.
+  static func loss(ofText text: UnsafeBufferPointer<UInt8>, as type: ElementType, givesNull: Bool) -> Warning? {
+    if !givesNull, !type.isNumeric || type == .char || Loss.isPlainNumber(text) { return nil }
+    var rest: Slice<UnsafeBufferPointer<UInt8>> = text.drop { $0 <= 32 }
+    while let last = rest.last, last <= 32 { rest.removeLast() }
+    let bytes: UnsafeBufferPointer<UInt8> = UnsafeBufferPointer(rebasing: rest)
+    func spells(_ word: StaticString) -> Bool {
+      bytes.count == word.utf8CodeUnitCount && bytes.indices.allSatisfy { bytes[$0] | 32 == word.utf8Start[$0] }
+    }
+    if givesNull {
+      return bytes.isEmpty || spells("na") || spells("n/a") || spells("null") || spells("nan") || spells("none")
+        || spells("nat") ? nil : .lostValue
+    }
+    guard type.isFloating else {
+      return spells("true") || spells("false") || Loss.isPlainNumber(bytes) ? nil : .cutString
+    }
+    return Double(String(decoding: bytes, as: UTF8.self)) == nil ? .cutString : nil
   }
+}
 
-  private static func isReadWhole(_ text: String, as type: ElementType) -> Bool {
-    guard type.isNumeric, type != .char else { return true }
-    if type.isFloating { return Double(text) != nil }
-    var lowered: String = text.lowercased()
-    return lowered == "true" || lowered == "false" || lowered.withUTF8(isPlainNumber)
-  }
-
+extension Loss {
   /// Whether a string has nothing but a sign, digits and one point.
-  static func isPlainNumber(_ bytes: UnsafeBufferPointer<UInt8>) -> Bool {
+  package static func isPlainNumber(_ bytes: UnsafeBufferPointer<UInt8>) -> Bool {
     var hasPoint: Bool = false
     for index in bytes.indices where bytes[index] &- 48 > 9 {
       if index == 0, bytes[0] == UInt8(ascii: "-") || bytes[0] == UInt8(ascii: "+") { continue }
