@@ -15,6 +15,10 @@ extension SessionContext {
 
   package var failsOnWarnings: Bool { state.pointee.failsOnWarnings }
 
+  /// Exempts a new session from `warningsAsErrors`. It works on rows that are already stored, so an error would only
+  /// lose their results.
+  package func tolerateWarnings() { state.pointee.failsOnWarnings = false }
+
   /// Whether a warning may quote data. Code that runs with the rights of another user may have read data that the
   /// recipient must not see.
   package var showsValuesInWarnings: Bool {

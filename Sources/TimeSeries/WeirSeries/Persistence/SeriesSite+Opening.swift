@@ -225,6 +225,7 @@ extension SeriesSite {
       throw KernelError(.io, "`\(Secrets.masked(recorded.text))` was stored by a newer Weir")
     }
     let session = SessionFactory(catalog: catalog).makeSession(at: site)
+    session.tolerateWarnings()
     let legacy = LegacyRules(format: recorded.rules)
     session.legacy = legacy.ofSession
     session.ignoresPortability = true

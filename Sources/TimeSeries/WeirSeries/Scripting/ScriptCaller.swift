@@ -162,6 +162,7 @@ private final class StreamSession {
       session.timeSeriesZone = zone
       session.legacy = legacy
       session.ignoresPortability = true
+      session.tolerateWarnings()
       return session
     }
   }
