@@ -36,7 +36,8 @@ extension StandardCatalog {
     },
     Builtin("replaceColumn!(mutable table, colName, newCol)") { call in
       if let stored = call[0].databaseTable {
-        try stored.changeType(of: try call.string(1), like: try call.vector(2))
+        let (name, model) = (try call.string(1), try call.vector(2))
+        try call.session.changingRows { try stored.changeType(of: name, like: model) }
         if try !call.vector(2).isEmpty {
           call.warn(["a table on disk takes only the type of `newCol`, and keeps its values; use `update` for values"])
         }
