@@ -23,8 +23,8 @@ extension Lowerer {
       // Hash functions and generators of random numbers wrap around.
       left.forEachPart { if case .binary = $0.kind { session.expect([.overflow], at: $0.span) } }
     case .caseWhen(let cases):
-      for branch in cases.branches { expectUnused(branch.value) }
-      expectUnused(cases.otherwise)
+      for branch in cases.branches { session.expectLosses(inBranch: branch.value) }
+      session.expectLosses(inBranch: cases.otherwise)
     case .call(let callee, let arguments):
       // The command has looked for the calls in the script's own text.
       if callee.plainName == "args", session.sources[callee.span] !== session.entry { session.unreadOption = nil }
@@ -40,7 +40,7 @@ extension Lowerer {
     case "isNull", "isValid", "hasNull", "nullFill", "nullFill!", "ifNull", "coalesce", "dropna", "ffill", "bfill":
       expectNull(first, scope)
       for argument in rest { expectNull(argument.value, scope) }
-    case "iif": for argument in rest { expectUnused(argument.value) }
+    case "iif": for argument in rest { session.expectLosses(inBranch: argument.value) }
     case "int", "long", "floor":
       if let first, case .binary(.divide, _, _) = first.kind { session.expect([.integerDivision], at: first.span) }
     case "run": session.unreadOption = nil
@@ -54,17 +54,6 @@ extension Lowerer {
     if let span = scope.assignedValues[name]?.span { session.expect(Self.ofNulls, at: span) }
   }
 
-  /// A branch is computed also for the rows that do not take it.
-  private func expectUnused(_ branch: Expression?) {
-    branch?.forEachPart { part in
-      switch part.kind {
-      case .call, .methodCall, .cast, .index, .binary(.cast, _, _):
-        session.expect([.lostValue, .cutString, .indexRange], at: part.span)
-      default: return
-      }
-    }
-  }
-
   func note(_ assignment: Assignment, _ scope: Scope) {
     if let operation = assignment.operation, let target = assignment.targets.first {
       return checkHours(in: Expression(.binary(operation, target, assignment.value)), scope, nil)
@@ -73,5 +62,18 @@ extension Lowerer {
     let value: Expression = assignment.value
     scope.assignedValues[name] = AssignedValue(
       span: value.span, isHours: isHours(value, scope), isNumeric: isNumeric(value, scope, nil))
+  }
+}
+
+extension SessionContext {
+  /// A branch is computed also for the rows that do not take it.
+  package func expectLosses(inBranch branch: Expression?) {
+    branch?.forEachPart { part in
+      switch part.kind {
+      case .call, .methodCall, .cast, .index, .binary(.cast, _, _):
+        expect([.lostValue, .cutString, .indexRange], at: part.span)
+      default: return
+      }
+    }
   }
 }

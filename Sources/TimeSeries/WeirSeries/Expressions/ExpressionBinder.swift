@@ -85,6 +85,7 @@ struct ExpressionBinder {
     if case .binary(let operation, _, _) = expression.kind, operation.level <= .comparison {
       binder.storesString = false
     }
+    expectLosses(inChoice: expression)
     do {
       let start = scope.bareColumns?.mark
       let bound = try binder.bound(expression)
@@ -122,7 +123,8 @@ struct ExpressionBinder {
     case .cast(let operand, let type):
       let (value, type) = (try bind(operand), try DataType(type))
       try requireNoTicks(between: [value.type, type])
-      return exact(SeriesFunctions.cast(value, to: type, clock), of: [value])
+      let checked = countingLosses(value, as: type, at: expression.span)
+      return exact(SeriesFunctions.cast(checked, to: type, clock), of: [value])
     case .lambda(let function):
       guard let (table, column, member) = function.jsonMember else { break }
       return .jsonMember(member, of: try bindName(column, of: table))

@@ -49,7 +49,7 @@ final class BareColumns {
 }
 
 extension Expression {
-  fileprivate var isChoice: Bool { if case .caseWhen = kind { true } else { ["if", "iif"].contains(call?.name) } }
+  var isChoice: Bool { if case .caseWhen = kind { true } else { ["if", "iif"].contains(call?.name) } }
 }
 
 extension WindowValue {
