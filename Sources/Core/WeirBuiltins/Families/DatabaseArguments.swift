@@ -65,9 +65,10 @@ extension Call {
   }
 
   /// Shows a warning for each of the parameters that has an argument.
-  package func warnOfIgnored(_ parameters: [String], _ reason: String) {
+  package func warnOfIgnored(_ parameters: [String], _ reason: String) throws {
     for parameter in parameters where isGiven(index(of: parameter)) {
-      warn(["`\(parameter)` has no effect: \(reason)"])
+      try warn(
+        .unusedOption, "\(name): `\(parameter)` has no effect: \(reason)", hint: "leave it out", subject: parameter)
     }
   }
 }

@@ -67,8 +67,8 @@ extension StandardCatalog {
       }
       return call.warn([notice])
     }
+    try call.warnOfIgnored(["hoursToColdVolume"], "there are no cold volumes")
     try store()
-    call.warnOfIgnored(["hoursToColdVolume"], "there are no cold volumes")
     try call.session.databases.dropExpiredPartitions(of: database, by: site.host.clock)
   }
 

@@ -30,7 +30,7 @@ enum DatabaseCreation {
       granularity: granularity)
     if kind == nil { try checkLocations(call, database.levels.map(\.scheme)) }
     if let granularity, granularity.uppercased() != database.granularity {
-      call.warnOfIgnored(["chunkGranularity"], "\(database.directory) exists, with \(database.granularity)")
+      try call.warnOfIgnored(["chunkGranularity"], "\(database.directory) exists, with \(database.granularity)")
     }
     return Cell(object: DatabaseHandle(database), kind: .resource)
   }
@@ -60,7 +60,7 @@ enum DatabaseCreation {
     guard let kind, call.has(2) else {
       throw KernelError.arguments("database: a database in memory needs `partitionType` and `partitionScheme`")
     }
-    call.warnOfIgnored(["engine", "atomic", "chunkGranularity"], "only the call that names a directory sets it")
+    try call.warnOfIgnored(["engine", "atomic", "chunkGranularity"], "only the call that names a directory sets it")
     switch kind {
     case .composite: throw KernelError.unsupported("Composite partitioning is not supported for in-memory tables.")
     case .sequence: throw KernelError.unsupported("SEQ is for databases on disk at a path of their own.")
@@ -133,7 +133,7 @@ enum DatabaseCreation {
         throw KernelError.arguments(
           "createPartitionedTable: a table in memory is partitioned by one column, got \(columns.count)")
       }
-      call.warnOfIgnored(["sortColumns", "keepDuplicates", "primaryKey", "encryptMode"], "the table is in memory")
+      try call.warnOfIgnored(["sortColumns", "keepDuplicates", "primaryKey", "encryptMode"], "the table is in memory")
       return Cell(object: try partitioned(call, scheme, by: columns[0]), kind: .resource)
     }
     return try naming(call.name) { try storedPartitionedTable(call, columns) }

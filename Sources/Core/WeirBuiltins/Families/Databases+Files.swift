@@ -58,7 +58,7 @@ private enum DatabaseLoading {
       guard columns.count == 1 else {
         throw KernelError.arguments("a table in memory is partitioned by one column, got \(columns.count)")
       }
-      call.warnOfIgnored(["sortColumns"], "the table is in memory")
+      try call.warnOfIgnored(["sortColumns"], "the table is in memory")
       let table = try PartitionedTable(scheme, like: rows, column: columns[0])
       try table.append(rows.snapshot.columns)
       return Cell(object: table, kind: .resource)
@@ -93,7 +93,7 @@ private enum DatabaseLoading {
       let index = call.index(of: parameter)
       let given = call.isGiven(index) ? try call.strings(index).filter { !$0.isEmpty } : []
       guard !given.isEmpty, given.map({ $0.lowercased() }) != own.map({ $0.lowercased() }) else { continue }
-      call.warnOfIgnored([parameter], "the table \(name) exists, with (\(own.joined(separator: ", ")))")
+      try call.warnOfIgnored([parameter], "the table \(name) exists, with (\(own.joined(separator: ", ")))")
     }
   }
 

@@ -31,9 +31,9 @@ enum BackupCall {
     guard query.keepsRows, let table = try query.databaseTable() else {
       throw KernelError.value("a query of rows of one table on disk is expected, got \(code.displayText)")
     }
-    call.warnOfIgnored(["tableName", "partition"], "the query chooses the rows")
+    try call.warnOfIgnored(["tableName", "partition"], "the query chooses the rows")
     if call.isGiven(4), try call.bool(4, default: false) {
-      call.warnOfIgnored(["snapshot"], "the backup of a query removes no earlier copy")
+      try call.warnOfIgnored(["snapshot"], "the backup of a query removes no earlier copy")
     }
     guard let rows = try call.session.evaluate(code).table?.snapshot else {
       throw KernelError.value("the query must return a table, got \(code.displayText)")

@@ -12,7 +12,7 @@ enum RestoreCall {
     _ call: borrowing Call, _ backup: DatabaseBackup, _ tables: [DatabaseBackup.Restoration], into target: String
   ) throws -> [String] {
     if try !call.string(call.index(of: "keyPath"), default: "").isEmpty {
-      call.warnOfIgnored(["keyPath"], "copies are not encrypted")
+      try call.warnOfIgnored(["keyPath"], "copies are not encrypted")
     }
     let report = try backup.restore(tables, into: target, call.session.databases)
     call.warn(report.notices)
@@ -32,7 +32,7 @@ enum RestoreCall {
     if isOfQueries, isSnapshot { throw call.invalid(7, "must be false for copies of a query's rows") }
     let chosen = try BackupCall.partitions(of: name, backup, matching: pattern)
     if pattern != "%" {
-      if isSnapshot { call.warnOfIgnored(["snapshot"], "`partition` is not \"%\"") }
+      if isSnapshot { try call.warnOfIgnored(["snapshot"], "`partition` is not \"%\"") }
       if chosen.isEmpty { call.warn(["the backup has no partition like '\(pattern)'"]) }
     }
     try output?.check(.insert)
