@@ -42,13 +42,19 @@ extension SeriesSite {
     if let database, rowCount >= Self.claimedRowsMin || network.runsQueries(database.name) {
       try journalForWriting()
       do { try claiming(database, write) } catch {
-        if hasLoaded, journal?.isRenewing != true { segments.removeUnused(besides: segmentNumbers) }
+        if hasLoaded { removeUncommittedSegments() }
         throw error
       }
     } else {
       try write()
     }
     try flushIfDue()
+  }
+
+  /// Removes the files of a failed load. While a flush or another load may be writing files that no store names yet,
+  /// that is left to the next flush.
+  private func removeUncommittedSegments() {
+    if journal?.isRenewing != true, !lock.hasClaims { segments.removeUnused(besides: segmentNumbers) }
   }
 
   /// Whether rows would be flushed at once, and no stream needs them in the head.
@@ -72,9 +78,10 @@ extension SeriesSite {
     try requireNoCall()
     try journalForWriting()
     let store = target.store
+    try store.requireReadable()
     guard journal != nil, !store.isVirtual, !network.hasReaders(store), !network.isTarget(store) else { return nil }
     var count: Int?
-    defer { if count == nil, journal?.isRenewing != true { segments.removeUnused(besides: segmentNumbers) } }
+    defer { if count == nil { removeUncommittedSegments() } }
     count = try claiming(target.database, isLong: true) { () -> Int? in
       let load = SegmentLoad(into: segments, firstTime: target.database.firstTime(now: now))
       for index in 0..<partCount {
