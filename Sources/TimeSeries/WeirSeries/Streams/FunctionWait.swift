@@ -22,6 +22,16 @@ extension SeriesStream {
     }
     suspend(because: "more than \(Self.backlogBytesMax >> 20) MB of rows came before its functions", now: now)
   }
+
+  /// A stream that was stored without the signatures of its functions cannot wait for them. The first failed call
+  /// suspends it, so that `resume stream` can write the missing output.
+  /// - Returns: whether the failure was such a call.
+  func suspendIfFunctionIsMissing(_ failure: String?, now: Int64) -> Bool {
+    guard let failure, let name = unboundNames.first(where: { ScriptError.unknownName($0, at: .none).text == failure })
+    else { return false }
+    suspend(because: "`\(name)` was unknown at the start; restart, and register it before any statement", now: now)
+    return true
+  }
 }
 
 extension SeriesSite {
@@ -31,6 +41,7 @@ extension SeriesSite {
 
   /// Holds a restored stream if one of its functions is missing.
   func holdForFunctions(_ stream: SeriesStream) {
+    stream.unboundNames = unregistered(stream.definition.possibleHostFunctionNames)
     var wait = FunctionWait(names: unregistered(stream.definition.hostFunctionNames))
     // The query of a trigger is bound only for an event, so the bindings do not show its calls.
     guard stream.bindings.callsScripts || stream.core is EventStreamCore, !wait.names.isEmpty else { return }
