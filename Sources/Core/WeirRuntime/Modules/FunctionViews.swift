@@ -103,7 +103,10 @@ package final class FunctionViews: Sendable {
     try requireWritable()
     _ = try views(on: disk)
     try known.withLock { known in
-      guard try known?[name] != nil || !name.contains("/") && inventory(disk).entry(of: path(of: name)) != nil && !disk.exists(path(of: name)) else {
+      guard
+        try known?[name] != nil
+          || !name.contains("/") && inventory(disk).entry(of: path(of: name)) != nil && !disk.exists(path(of: name))
+      else {
         throw KernelError(.name, "there is no function view `\(name)`")
       }
       try inventory(disk).remove(path(of: name))

@@ -7,7 +7,9 @@ package enum TextAsTable {
     guard let text = value.stringValue, !text.isEmpty, !text.hasPrefix(databasePrefix), let open = session.catalog.files
     else { return nil }
     // A remote session may be refused to look.
-    guard text == "-" || text.contains(where: "./*?".contains) || (try? session.host.disk.exists(text)) == true else { return nil }
+    guard text == "-" || text.contains(where: "./*?".contains) || (try? session.host.disk.exists(text)) == true else {
+      return nil
+    }
     return try open(text, session)
   }
 
