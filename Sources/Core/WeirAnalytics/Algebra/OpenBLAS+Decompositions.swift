@@ -35,7 +35,7 @@ extension OpenBLAS {
     _ routine: Routine, on matrix: DenseMatrix, _ arguments: @escaping @Sendable () -> [Argument]
   ) -> Int? {
     guard !StopFlag.isRaised, matrix.values.allSatisfy({ $0.isFinite }) else { return nil }
-    return ForeignCall.run { [self] in
+    return AbandonableCall.run { [self] in
       let status = Workspace(count: 1)
       status.values[0] = 0
       call(routine, routine == .dtrsm ? arguments() : arguments() + [status.address])

@@ -29,7 +29,7 @@ final class OpenBLAS: Sendable {
   static func library(forSide side: Int, elements: Int) -> OpenBLAS? {
     // Sizes and workspaces are counted in 32 bits. Under a limit of the address space, the library may retry an
     // allocation for ever.
-    guard side >= sideMin, elements < 1 << 28, Shortcut.largeKernels.isOn, !ForeignCall.isSimulated,
+    guard side >= sideMin, elements < 1 << 28, Shortcut.largeKernels.isOn, !AbandonableCall.isSimulated,
       AddressSpace.freeBytes == .max
     else { return nil }
     return shared
@@ -43,7 +43,7 @@ final class OpenBLAS: Sendable {
     let name: String = SystemProcess.environment("WEIR_OPENBLAS") ?? "libopenblas.so.0"
     guard !name.isEmpty, DynamicLibrary.isSupported else { return nil }
     // The library is optional. Its threads inherit the blocked signals of the thread that loads it.
-    let loaded = StopFlag.watching(nil) { ForeignCall.run { Result { try DynamicLibrary(name) } } }
+    let loaded = StopFlag.watching(nil) { AbandonableCall.run { Result { try DynamicLibrary(name) } } }
     guard case .success(let library)? = loaded, let threading = library.symbol("openblas_get_parallel"),
       let setThreads = library.symbol("openblas_set_num_threads"),
       // Only the build for POSIX threads is both thread-safe and limited to one thread for all callers.

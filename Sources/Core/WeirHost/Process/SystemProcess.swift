@@ -26,7 +26,7 @@ package enum SystemProcess {
 
   /// Ends the process normally: buffers of the C library are written.
   package static func end(_ status: Int32) -> Never {
-    guard ForeignCall.isRunning else { exit(status) }
+    guard AbandonableCall.isRunning else { exit(status) }
     // `exit` would wait for the abandoned call.
     fflush(nil)
     _exit(status)

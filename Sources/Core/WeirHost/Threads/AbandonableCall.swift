@@ -4,8 +4,8 @@ import Synchronization
 /// Runs a long call into a library that cannot be interrupted. The call gets its own thread, so that the caller can
 /// stop waiting for it. An abandoned call runs to its end, and so must own all memory that it uses.
 ///
-///     guard let values = ForeignCall.run({ decomposed(matrix) }) else { return }  // interrupted
-package enum ForeignCall {
+///     guard let values = AbandonableCall.run({ decomposed(matrix) }) else { return }  // interrupted
+package enum AbandonableCall {
   private static let runningCount = Atomic(0)
 
   /// Whether the calling task belongs to a simulation, whose results must not depend on installed libraries.
@@ -14,7 +14,7 @@ package enum ForeignCall {
   static var isRunning: Bool { runningCount.load(ordering: .acquiring) > 0 }
 
   /// A library frees its memory when the process exits, so that has to wait for the calls.
-  private static let exitHandler: Int32 = atexit { while ForeignCall.isRunning { usleep(1000) } }
+  private static let exitHandler: Int32 = atexit { while AbandonableCall.isRunning { usleep(1000) } }
 
   /// Returns the value of `body`; nil if the stop flag was raised first.
   package static func run<Value: Sendable>(_ body: @escaping @Sendable () -> Value) -> Value? {
