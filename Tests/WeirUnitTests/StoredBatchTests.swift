@@ -1,6 +1,7 @@
-import WeirStorage
+import TestSamples
 import Testing
 import WeirHost
+import WeirStorage
 
 import WeirTables
 
@@ -215,10 +216,11 @@ import WeirTables
   }
 
   /// Power fails in the middle of every change of the disk, and again while the tables are opened.
-  @Test(arguments: 1...4 as ClosedRange<UInt64>) func powerFailsAtEveryStep(seed: UInt64) throws {
+  @Test(arguments: 1...Sample.count(4, small: 1) as ClosedRange<UInt64>) func powerFailsAtEveryStep(seed: UInt64) throws
+  {
     let (states, changes) = try Self.undisturbed()
     // Each step meets one seed or two.
-    for last in stride(from: 1 + Int(seed % 3), through: changes, by: 3) {
+    for last in stride(from: 1 + Int(seed % 3), through: changes, by: 3).sampled(every: 9) {
       let disk = MemoryDisk()
       let table = try Self.made(disk)
       disk.inject(DiskFaults(lastChange: last))
@@ -254,7 +256,7 @@ import WeirTables
   /// reads the disk, and succeeds when the disk does.
   @Test(arguments: [1, 2, 3, 8]) func refusalsAtEveryStepChangeNothing(count: Int) throws {
     let (states, changes) = try Self.undisturbed()
-    for failing in stride(from: count, through: changes, by: count > 1 ? 11 : 3) {
+    for failing in stride(from: count, through: changes, by: count > 1 ? 11 : 3).sampled(every: 9) {
       let disk = MemoryDisk()
       let there = try Self.made(disk)
       disk.inject(DiskFaults(failingChange: failing, failingCount: count))
@@ -318,7 +320,7 @@ import WeirTables
 
   @Test func aFullDiskChangesNothing() throws {
     let (states, _) = try Self.undisturbed()
-    for capacity in stride(from: 6000, to: 60_000, by: 751) {
+    for capacity in stride(from: 6000, to: 60_000, by: 751).sampled(every: 9) {
       let disk = MemoryDisk()
       let table = try Self.made(disk)
       disk.inject(DiskFaults(capacityBytes: capacity))
@@ -525,7 +527,7 @@ import WeirTables
     }
     for path in paths {
       let bytes = try disk.contents(of: path)
-      for place in bytes.indices {
+      for place in bytes.indices.sampled(every: 23) {
         let copy = try Self.copy(disk)
         try copy.open(path, .existing).write([bytes[place] ^ UInt8(1 << (place % 8))], at: place)
         for (part, table) in [(2, Self.places[2]), (0, Self.places[0])] {
@@ -541,6 +543,6 @@ import WeirTables
         }
       }
     }
-    #expect(refused > 1000)
+    #expect(refused > 1000 / Sample.count(1, small: 30))
   }
 }

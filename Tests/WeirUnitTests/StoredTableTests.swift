@@ -1,7 +1,8 @@
-import WeirStorage
 import Synchronization
+import TestSamples
 import Testing
 import WeirHost
+import WeirStorage
 
 import WeirTables
 
@@ -163,9 +164,10 @@ import WeirTables
 
   /// Power fails in the middle of every change of the disk. What was acknowledged is there, and of the statement that
   /// was running all or nothing.
-  @Test(arguments: 1...4 as ClosedRange<UInt64>) func powerFailsAtEveryStep(seed: UInt64) throws {
+  @Test(arguments: 1...Sample.count(4, small: 1) as ClosedRange<UInt64>) func powerFailsAtEveryStep(seed: UInt64) throws
+  {
     let (states, changes) = try Self.undisturbed()
-    for last in 1...changes {
+    for last in (1...changes).sampled(every: 9) {
       let disk = MemoryDisk()
       disk.inject(DiskFaults(lastChange: last))
       var acknowledged = -1
@@ -203,7 +205,7 @@ import WeirTables
   /// again.
   @Test func aRefusalAtEveryStepChangesNothing() throws {
     let (states, changes) = try Self.undisturbed()
-    for failing in 1...changes {
+    for failing in (1...changes).sampled(every: 9) {
       let disk = MemoryDisk()
       disk.inject(DiskFaults(failingChange: failing))
       var table: Table
@@ -224,7 +226,7 @@ import WeirTables
 
   @Test func aFullDiskChangesNothing() throws {
     let (states, _) = try Self.undisturbed()
-    for capacity in stride(from: 0, to: 120_000, by: 1511) {
+    for capacity in stride(from: 0, to: 120_000, by: 1511).sampled(every: 9) {
       let disk = MemoryDisk()
       disk.inject(DiskFaults(capacityBytes: capacity))
       var table: Table?
@@ -279,7 +281,7 @@ import WeirTables
     var refused = 0
     for path in folder + ["/data/tables/t.tbl", "/data/tables/t.sym"] {
       let bytes = try disk.contents(of: path)
-      for place in bytes.indices {
+      for place in bytes.indices.sampled(every: 23) {
         try disk.open(path, .existing).write([bytes[place] ^ UInt8(1 << (place % 8))], at: place)
         do {
           let found = Self.state(try Self.load(disk))
@@ -291,7 +293,7 @@ import WeirTables
         try disk.write(bytes, to: path)
       }
     }
-    #expect(refused > 1000)
+    #expect(refused > 1000 / Sample.count(1, small: 30))
   }
 
   /// Rows of several threads go to the disk together; those that do not fit are refused alone.

@@ -1,3 +1,4 @@
+import TestSamples
 import Testing
 import WeirHost
 
@@ -75,7 +76,9 @@ import WeirHost
     }
     """
 
-  @Test(arguments: 1...12 as ClosedRange<UInt64>) func theLinesRebuildTheTable(seed: UInt64) throws {
+  @Test(arguments: 1...Sample.count(12, small: 2) as ClosedRange<UInt64>) func theLinesRebuildTheTable(
+    seed: UInt64
+  ) throws {
     var random = SeededRandom(seed: seed)
     var model = Model(versionsMax: Int(random.next(below: 3)) + 1)
     let (disk, fileBytes) = (MemoryDisk(), [300, 2000, 1 << 20][Int(seed % 3)])

@@ -1,3 +1,4 @@
+import TestSamples
 import Testing
 import WeirHost
 
@@ -25,8 +26,10 @@ import WeirHost
     return keys
   }
 
-  @Test(arguments: [nil, 1, 2, 3] as [UInt64?]) func powerFailsAtEveryStepOfTheWrites(survival: UInt64?) throws {
-    for step in 1... {
+  @Test(arguments: ([nil, 1, 2, 3] as [UInt64?]).sampled(every: 2)) func powerFailsAtEveryStepOfTheWrites(
+    survival: UInt64?
+  ) throws {
+    for step in stride(from: 1, to: .max, by: Sample.count(1, small: 7)) {
       let disk = try Self.disk(withWrites: 0)
       disk.inject(DiskFaults(lastChange: step))
       var (returned, synced) = (0, 0)
@@ -53,7 +56,7 @@ import WeirHost
   }
 
   @Test func aFullDiskRefusesWritesUntilItHasRoom() throws {
-    for room in stride(from: 0, to: 4000, by: 97) {
+    for room in stride(from: 0, to: 4000, by: 97).sampled(every: 6) {
       let disk = try Self.disk(withWrites: 3)
       var accepted = [0, 1, 2]
       do {
@@ -84,7 +87,7 @@ import WeirHost
       }
       return try life.run("for (k in exec k from loadTable(\"dfs://p/t\", `t)) print(k)").count
     }
-    for step in 1... {
+    for step in stride(from: 1, to: .max, by: Sample.count(1, small: 7)) {
       let disk = try Self.disk(withWrites: 10)
       disk.inject(DiskFaults(lastChange: step))
       let failure = WideLife(disk).failure(of: job)
