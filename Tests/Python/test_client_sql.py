@@ -289,3 +289,9 @@ def test_an_avro_file_points_to_the_copy_command(tmp_path, words):
     (tmp_path / "rows.avro").write_bytes(b"Obj\x01\x04\x14avro.codec\x0csnappy\x00")
     done = subprocess.run([BINARY, *words], cwd=tmp_path, capture_output=True, text=True, timeout=60)
     assert done.returncode != 0 and "weir copy" in done.stderr
+
+
+def test_go_and_timer_stay_statements_in_a_file(tmp_path):
+    text = "create database d\ngo\nuse d\ngo\ncreate table t (ts timestamp, v int)\ngo\ninsert into t values (1, 5);\n"
+    text += "select v from t\ngo\nselect v + 1 w from t\ntimer\nselect 2;"
+    assert run_file(tmp_path, text)[:6] == ["v", "5", "w", "6", "Time", "elapsed:"]

@@ -110,6 +110,8 @@ extension Lexer {
       case .identifier where token.keyword == .insert || token.keyword == .import: isInsert = true
       case .identifier where token.keyword != .none:
         guard Self.scriptWords.contains(token.keyword) || aliases.contains(token.keyword) else { break }
+        // A line that stays a statement, such as `go`, needs its keyword.
+        if index > 0, tokens[index].hasNewlineBefore, !SQLTracker.needsOperand(tokens[index - 1]) { break }
         tokens[index].keyword = .none
         trial?.differsFromScript = true
       // In scripts, `print` takes all that follows it.

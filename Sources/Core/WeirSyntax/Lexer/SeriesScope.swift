@@ -22,7 +22,7 @@ final class SeriesScope {
   /// Whether a word is a statement of the shell: the name of a table shows its rows.
   func isShellStatement(_ word: String) -> Bool {
     let name: String = word.lowercased()
-    return ["q", "quit", "exit", "go"].contains(name) || tables.contains(name) || session.isTable(name)
+    return ["q", "quit", "exit", "go", "timer"].contains(name) || tables.contains(name) || session.isTable(name)
   }
 
   /// Takes in the newest token of a lexer that reads by the rules of scripts.
