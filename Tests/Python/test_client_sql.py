@@ -295,3 +295,9 @@ def test_go_and_timer_stay_statements_in_a_file(tmp_path):
     text = "create database d\ngo\nuse d\ngo\ncreate table t (ts timestamp, v int)\ngo\ninsert into t values (1, 5);\n"
     text += "select v from t\ngo\nselect v + 1 w from t\ntimer\nselect 2;"
     assert run_file(tmp_path, text)[:6] == ["v", "5", "w", "6", "Time", "elapsed:"]
+
+
+def test_a_path_in_single_quotes_keeps_its_backslashes(tmp_path):
+    (tmp_path / "rows.csv").write_text("1,'C:\\temp\\new'\n2,'C:\\raw\\data'\n3,'a\\nb\\x'\n")
+    text = "create database d; create table d.t (ts timestamp, s varchar(20)); insert into d.t file 'rows.csv';"
+    assert run_file(tmp_path, text + "select s from d.t") == ["s", r"C:\temp\new", r"C:\raw\data", '"a', r'b\x"']

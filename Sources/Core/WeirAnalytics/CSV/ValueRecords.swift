@@ -116,12 +116,24 @@ package struct ValueRecords {
     return text.isEmpty || text.utf8.count == 4 && text.lowercased() == "null" ? nil : text
   }
 
+  /// Whether a cell in single quotes has a backslash that escapes nothing, as in `'C:\data\new'`.
+  private static func hasPlainBackslash(from start: UnsafePointer<UInt8>) -> Bool {
+    var position: UnsafePointer<UInt8> = start
+    while position.pointee != 10, position.pointee != singleQuote || position[1] == singleQuote {
+      let isBackslash: Bool = position.pointee == UInt8(ascii: "\\")
+      if isBackslash, !"'\"\\nrx".utf8.contains(position[1]) { return true }
+      position += isBackslash || position.pointee == singleQuote ? 2 : 1
+    }
+    return false
+  }
+
   /// - Returns: nil, with `start` unchanged, unless a closing quote ends the cell.
   private static func singleQuoted(at start: inout UnsafePointer<UInt8>, _ scanner: FieldScanner) -> String? {
     var text: [UInt8] = []
     var position = start + 1
+    let escapes: String = hasPlainBackslash(from: position) ? "'\"\\" : "'\"\\nr"
     while position.pointee != 10, position.pointee != singleQuote || position[1] == singleQuote {
-      let isEscape = position.pointee == UInt8(ascii: "\\") && "'\"\\nr".utf8.contains(position[1])
+      let isEscape = position.pointee == UInt8(ascii: "\\") && escapes.utf8.contains(position[1])
       if isEscape || position.pointee == singleQuote { position += 1 }
       let byte = position.pointee
       text.append(isEscape && byte == UInt8(ascii: "n") ? 10 : isEscape && byte == UInt8(ascii: "r") ? 13 : byte)
