@@ -154,3 +154,32 @@ def test_a_warning_quotes_no_value_that_its_user_may_not_read(tmp_path: Path) ->
     tenth(); update p set n = n * 0.1; t[0, `n] = 0.75"""
     run = weir(tmp_path, script)
     assert run.stderr.count("[lost-fraction]") == 3 and re.findall(r"\d\.\d+", run.stderr) == ["0.75"], run.stderr
+
+
+def test_a_change_of_type_quotes_no_stored_value(tmp_path: Path) -> None:
+    script = f"""login(`admin, "123456"); t = table([1] as k, [3000000123l] as n); {STORED}
+    createUser(`clerk, "secret12")
+    for (right in [DBOBJ_CREATE, DBOBJ_DELETE]) grant(`clerk, right, "dfs://r")
+    login(`clerk, "secret12"); replaceColumn!(p, `n, array(INT))"""
+    run = weir(tmp_path, script)
+    assert "1 value does not fit the INT column `n`;" in run.stderr, run.stderr
+
+
+TEXTS = "create database d; use d; create table m (ts timestamp, s varchar(9));\n"
+
+
+def test_a_series_cast_counts_the_strings_that_are_no_numbers(tmp_path: Path) -> None:
+    script = f"""{TEXTS}insert into m values (now, '4') (now + 1s, '3 kg') (now + 2s, null) (now + 3s, 'x');
+    select case when s = '4' then cast(s as int) end, if(s = '4', cast(s as double), 0) from m;
+    select cast(s as int) from m where s = '4';
+    select sum(cast(s as double)) from m;"""
+    expected = r'weir: -c:5:16: warning: 2 strings are read only in part for DOUBLE \(first: "3 kg"\).*\n'
+    assert re.fullmatch(expected, weir(tmp_path, script).stderr)
+    assert weir(tmp_path, "select cast(s as int) from d.m;", "--warnings-as-errors").returncode == 1
+
+
+def test_a_stream_keeps_its_results_when_warnings_are_errors(tmp_path: Path) -> None:
+    stream = "create stream w trigger at_once into o as select _wstart, sum(f(s)) as v from m interval(1s);"
+    assert weir(tmp_path, f"{TEXTS}def f(x) {{ return int(x) }}\n{stream}").returncode == 0
+    run = weir(tmp_path, "insert into d.m values (now, '5 kg'); select v from d.o;", "--warnings-as-errors")
+    assert run.stdout.split() == ["v", "-", "5"], run.stderr

@@ -42,6 +42,7 @@ MISTAKES = {
     "lost-fraction": ["for (i in 0:3) x[i] = 0.4", "nullFill(1 NULL, 0.5)"],
     "lost-value": ["int(3000000000l)", 'date("soon")', "short(70000 1)", "int(select sym from t)"],
     "cut-string": ['double("1,234.5")', 'int("1e3")'],
+    "unused-option": ['db = database(, VALUE, 1 2, engine="TSDB")'],
     "sql-habit": ["select count(1) from t"],
     "missing-return": ["def f(a) { a * 2 }; f(1) + 1"],
     "column-order": ["t.append!(select sym, cents, qty, ts from t)"],
