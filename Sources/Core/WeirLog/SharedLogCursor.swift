@@ -35,6 +35,7 @@ package final class SharedLogCursor {
     set {
       reader = LogReader(contents.bytes, path, from: newValue)
       reader.isShared = true
+      residentStart = min(residentStart, reader.end)
     }
   }
 
