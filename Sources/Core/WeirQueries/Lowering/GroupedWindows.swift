@@ -38,10 +38,13 @@ struct GroupedWindows {
       return windowed
     }
     let results = Set(outer.items.flatMap(\.aliases).map(\.text))
-    outer.order = query.order.map { item in
+    let written: [ExpressionKey] = query.items.map { ExpressionKey(written: $0.expression) }
+    outer.order = query.order.map { [shown = outer.items] item in
       if case .name(let name) = item.expression.kind, results.contains(name.text) { return item }
       var windowed = item
-      windowed.expression = overGroups(item.expression)
+      // `distinct` sorts only by its items, so a key that repeats one has to read the same columns.
+      let index: Int? = written.firstIndex(of: ExpressionKey(written: item.expression))
+      windowed.expression = index.map { shown[$0].expression } ?? overGroups(item.expression)
       return windowed
     }
     var inner = SelectStatement(span: query.span)
