@@ -13,7 +13,7 @@ final class NativePort: Sendable {
   let jobs: ConsoleJobs
   /// The tokens and sessions of the REST API.
   let tokens: LoginTokens
-  let sessions: ScriptSessions
+  let sessions: ScriptSessions<ScriptSession>
   /// The salts of SCRAM are derived from it.
   let secret: [UInt8]
   private let key = Mutex<LoginKey?>(nil)

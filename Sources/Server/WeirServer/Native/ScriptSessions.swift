@@ -3,8 +3,15 @@ import WeirHost
 import WeirRuntime
 import WeirTables
 
+/// What `ScriptSessions` knows of a session, which ends with its last reference.
+package protocol KeptSession: AnyObject, Sendable {
+  var id: String { get }
+  var owner: String? { get }
+  var hasVariables: Bool { get }
+}
+
 /// A session of `/api/execute`. One request at a time has it.
-final class ScriptSession: @unchecked Sendable {
+final class ScriptSession: KeptSession, @unchecked Sendable {
   // `@unchecked`: only the request that has taken the session uses `output`.
   /// Random, because a session without a user has no other protection.
   let id: String
@@ -22,12 +29,14 @@ final class ScriptSession: @unchecked Sendable {
     id = String(number)
     listing = ListedSession(remote.context, id: owner == nil ? remote.context.number : number)
   }
+
+  var hasVariables: Bool { !remote.context.globals.definedNames.isEmpty }
 }
 
 /// The sessions that wait for a request with the header `sessionID`, on any connection.
-final class ScriptSessions: ReclaimableMemory {
+package final class ScriptSessions<Session: KeptSession>: ReclaimableMemory {
   private struct Entry {
-    let session: ScriptSession
+    let session: Session
     let isContinued: Bool
     let hasVariables: Bool
     let expiryNanoseconds: Int64
@@ -39,18 +48,18 @@ final class ScriptSessions: ReclaimableMemory {
   /// The number of calls of `release` whose memory is not free yet.
   private let releasingCount = Atomic<Int>(0)
 
-  private static let countMax = 128
-  private static let idleNanoseconds: Int64 = 600_000_000_000
+  private static var countMax: Int { 128 }
+  private static var idleNanoseconds: Int64 { 600_000_000_000 }
   /// An allocation waits so long for the end of a session, which may need a lock that the allocating task holds.
-  private static let releaseMillisecondsMax = 5_000
+  private static var releaseMillisecondsMax: Int { 5_000 }
 
-  init(clock: any Clock) {
+  package init(clock: any Clock) {
     self.clock = clock
     MemoryPressure.register(self)
   }
 
   /// Removes a session until `keep` returns it.
-  func take(_ id: String, of owner: String?) throws(ServerRefusal) -> ScriptSession {
+  package func take(_ id: String, of owner: String?) throws(ServerRefusal) -> Session {
     let now = clock.monotonicNanoseconds()
     let found = entries.withLock { entries in
       entries.firstIndex { $0.session.id == id && $0.session.owner == owner }.map { entries.remove(at: $0) }
@@ -63,9 +72,9 @@ final class ScriptSessions: ReclaimableMemory {
   }
 
   /// - Parameter isContinued: whether a request has named the session. Most clients never do, so others go first.
-  func keep(_ session: ScriptSession, isContinued: Bool) {
+  package func keep(_ session: Session, isContinued: Bool) {
     let entry = Entry(
-      session: session, isContinued: isContinued, hasVariables: !session.remote.context.globals.definedNames.isEmpty,
+      session: session, isContinued: isContinued, hasVariables: session.hasVariables,
       expiryNanoseconds: clock.monotonicNanoseconds() + Self.idleNanoseconds)
     let ended: Entry? = entries.withLock { entries in
       defer { entries.append(entry) }
@@ -77,13 +86,13 @@ final class ScriptSessions: ReclaimableMemory {
 
   // MARK: Freeing memory
 
-  func releaseExpired() {
+  package func releaseExpired() {
     let now: Int64 = clock.monotonicNanoseconds()
     _ = release(atMost: Self.countMax) { $0.expiryNanoseconds <= now }
   }
 
   /// Ends the oldest session that no request has named, or waits for one that is ending.
-  func giveWay() -> Bool {
+  package func giveWay() -> Bool {
     guard isReleasing || release(atMost: 1, where: { !$0.isContinued && $0.hasVariables }) || isReleasing else {
       return false
     }
@@ -103,7 +112,8 @@ final class ScriptSessions: ReclaimableMemory {
     guard entries.withLock({ $0.contains(where: isChosen) }) else { return false }
     releasingCount.add(1, ordering: .releasing)
     do {
-      _ = try Host.system.threads.start(name: "weir release", stackBytes: 1 << 20) { [self] in
+      // The trees of a session's functions are freed recursively.
+      _ = try Host.system.threads.start(name: "weir release", stackBytes: sessionStackBytes) { [self] in
         for _ in 0..<count { endFirst(where: isChosen) }
         releasingCount.subtract(1, ordering: .releasing)
       }
