@@ -49,6 +49,17 @@ import WeirRaft
     #expect(try disk.list("/raft/log").filter { $0.hasPrefix("data") }.count <= 2, "old files are dropped")
   }
 
+  @Test(arguments: [[], ["a"]] as [[String]]) func reportsTheLossOfANeededSnapshot(texts: [String]) throws {
+    let disk = MemoryDisk()
+    var installed = Self.write(4, from: 101, texts)
+    installed.snapshot = Snapshot(lastIndex: 100, lastTerm: 3, membership: Self.members, state: [1])
+    (installed.resetsLog, installed.baseIndex) = (true, 100)
+    try Self.open(disk).storage.write(installed)
+    try RaftStorage.verify(in: "/raft", on: disk)
+    try disk.remove("/raft/snapshot")
+    #expect(throws: KernelError.self) { try RaftStorage.verify(in: "/raft", on: disk) }
+  }
+
   /// The power fails in the middle of each change of the disk in turn, with several outcomes for what was not synced.
   @Test func keepsWhatWasAcknowledged() throws {
     let disk = MemoryDisk()

@@ -27,6 +27,9 @@ struct LogRecovery {
     }
   }
 
+  /// Whether the log continues a snapshot that is not there. A log that still has its first entry needs none.
+  var lacksSnapshot: Bool { snapshot == nil && firstIndex > 1 }
+
   private mutating func begin(at index: LogIndex) { (firstIndex, entries) = (index, []) }
 
   private func term(at index: LogIndex) -> Term? {

@@ -65,6 +65,7 @@ package final class RaftStorage {
     }
     var recovery = LogRecovery(snapshot: try readSnapshot(directory, on: disk), hardState: HardState())
     _ = try SegmentedLog.salvage(folder, on: disk) { recovery.take(try RaftRecord($0.bytes, at: FilePlace(folder))) }
+    guard !recovery.lacksSnapshot else { throw FilePlace(snapshotPath(directory)).missing }
     _ = try recovery.state(membership: RaftMembership(voters: []), at: FilePlace(folder))
   }
 
