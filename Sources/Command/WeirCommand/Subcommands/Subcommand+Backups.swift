@@ -66,7 +66,10 @@ extension CommandLineTool {
     carryOut {
       let home = DatabaseHome(FilePath.normalized(directory ?? site.directory), on: host.disk, isReadOnly: true)
       var options = HomeBackup.Options(rereads: rereads, verify: { try StoreChecks.run($0) })
-      options.prepareFreeHome = { try StoreChecks.completeInventory(of: home) }
+      // The owner of the home could not remove entries that root has written, so its drops would fail.
+      if !FileOwnership.isForeign(home.directory) {
+        options.prepareFreeHome = { try StoreChecks.completeInventory(of: home) }
+      }
       let report = try BackupRequest.backUp(home, to: folder, options, identity: .random(in: 0...UInt64.max))
       streams.output.writeLine(
         "copied \(report.copiedFiles) of \(report.files) files, \(report.copiedBytes) of \(report.bytes) bytes")
