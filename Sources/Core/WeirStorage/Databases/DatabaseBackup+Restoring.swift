@@ -88,10 +88,14 @@ extension DatabaseBackup {
         }
       }
     }
-    let existing: Database?
+    var existing: Database?
     do { existing = try databases.existing(target) } catch let error as KernelError where error.cause == .corruption {
-      // Nothing tells whether the database has tables that the backup lacks.
-      throw error.hinting("call `dropDatabase` before the restore, or rescue the tables with `weir recover`")
+      let replaced = zip(tables, lists).filter { $0.replacesAllRows(by: $1) }.map(\.0.newName)
+      guard try databases.repairManifest(of: target, beforeReplacing: replaced) else {
+        // Nothing tells whether the database has tables that the backup lacks.
+        throw error.hinting("call `dropDatabase` before the restore, or rescue the tables with `weir recover`")
+      }
+      existing = try databases.existing(target)
     }
     if let database = existing {
       try fill(database)

@@ -311,6 +311,23 @@ package final class DatabaseCatalog: Sendable {
     }
   }
 
+  /// Repairs the corrupt or missing manifest of a database for a restore.
+  /// - Returns: false if that could cost rows which the restore does not replace.
+  func repairManifest(of directory: String, beforeReplacing tables: [String]) throws -> Bool {
+    try lock.withLock {
+      guard !home.isReadOnly else { return false }
+      let place = try locate(directory)
+      try AccessGate.require(.drop, to: SecuredObject(.partitioned, database: place.directory))
+      if let open = state.withLock({ $0.databases[place.path] }) {
+        try open.change { _ in }
+        return true
+      }
+      return try withExtendedLifetime(try take(place)) {
+        try onDisk { try home.repairManifest(in: place.path, beforeReplacing: tables) }
+      }
+    }
+  }
+
   /// Drops a database whose manifest is corrupt or missing.
   /// - Returns: false if the usual drop has to follow.
   private func dropIfDamaged(_ directory: String) throws -> Bool {
