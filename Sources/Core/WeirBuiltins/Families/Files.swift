@@ -40,7 +40,9 @@ extension StandardCatalog {
       try naming(call.name) {
         // Fails for a path that leads to no directory.
         let names = try disk.list(path)
-        for entry in keepsRoot ? names.map({ FilePath.join(path, $0) }) : [path] { try disk.removeTree(entry) }
+        try call.session.site.dropping(path) {
+          for entry in keepsRoot ? names.map({ FilePath.join(path, $0) }) : [path] { try disk.removeTree(entry) }
+        }
       }
       return .missing
     },

@@ -62,5 +62,5 @@ struct CalendarInventory: HolidayFileObserver {
   }
 
   func willChange(_ path: String) throws { try inventory.remove(path) }
-  func didWrite(_ path: String) { inventory.add(path, of: Self.owner(ofFile: path), as: .editableText) }
+  func didWrite(_ path: String) { inventory.add(path, of: Self.owner(ofFile: path), as: .text) }
 }

@@ -22,6 +22,11 @@ extension Site {
     return try HomeBackup.run(databases.home, to: target, options)
   }
 
+  /// Runs a script's removal of a path, so that backups do not take it for a loss.
+  package func dropping(_ path: String, by removal: () throws -> Void) throws {
+    try databases.home.inventory.dropping(path, by: removal)
+  }
+
   /// Lets a copy serve as the home. A failure is reported again by the first write.
   static func prepareHome(_ settings: SiteSettings, on disk: any Disk) {
     let folder = BackupFolder(settings.directory, on: disk)

@@ -18,10 +18,8 @@ package struct Inventory: Sendable {
     case presence = 1
     /// The file has a checksum. The copy only serves a rescue, and may be older after a crash.
     case manifest
-    /// The file has to equal the copy, so the entry is removed before the file changes.
+    /// The file is compared with the copy, so the entry is removed before the file changes.
     case text
-    /// As `text`, but users may edit the file.
-    case editableText
   }
 
   package struct Entry: Equatable {
@@ -36,11 +34,11 @@ package struct Inventory: Sendable {
     /// Whether the object was lost, and a new one has taken its place.
     var isOfLoss: Bool { location.hasSuffix(Inventory.lossSuffix) }
 
-    /// Whether a text differs from the copy. In an editable one, only the usual results of a fault count.
+    /// Whether a text differs from the copy. Users may edit it, so only the usual results of a fault count.
     func contradicts(_ bytes: [UInt8]) -> Bool {
       guard bytes != spare else { return false }
       let isFault = bytes.count == spare.count || spare.starts(with: bytes) || bytes.contains(0)
-      return kind == .text || kind == .editableText && isFault
+      return kind == .text && isFault
     }
 
     var mismatch: KernelError {
@@ -165,7 +163,31 @@ package struct Inventory: Sendable {
 
   /// Ends the reports of `noteCreation`, because the object has been restored.
   func noteRestore(of path: String) throws {
-    if let location = location(of: path) { try onDisk { try disk.removeTree(location + Self.lossSuffix) } }
+    try onDisk {
+      guard let location = location(of: path), try disk.exists(location + Self.lossSuffix) else { return }
+      try disk.removeTree(location + Self.lossSuffix)
+      try disk.syncDirectory(folder)
+    }
+  }
+
+  /// Runs a script's removal of a file or directory, which counts as the drop of the objects in it.
+  package func dropping(_ path: String, by removal: () throws -> Void) throws {
+    var inner: String?
+    do {
+      if try disk.exists(folder) {
+        inner = Inventory(of: try disk.canonical(root), on: disk).relative(try disk.canonical(path))
+      }
+    } catch {
+      // The removal reports a wrong path, and needs no access to the home.
+    }
+    // It goes first, because the session may lack the right to it.
+    try removal()
+    guard let inner else { return }
+    for entry in try entries() where (entry.path + "/").hasPrefix(FilePath.join(root, inner) + "/") {
+      if try !disk.exists(entry.path) || disk.entryKind(of: entry.path) == .directory && disk.list(entry.path).isEmpty {
+        try remove(entry.path)
+      }
+    }
   }
 
   /// Adds the entry of an existing file that has none, as after an upgrade or a crash.
