@@ -301,3 +301,9 @@ def test_a_path_in_single_quotes_keeps_its_backslashes(tmp_path):
     (tmp_path / "rows.csv").write_text("1,'C:\\temp\\new'\n2,'C:\\raw\\data'\n3,'a\\nb\\x'\n")
     text = "create database d; create table d.t (ts timestamp, s varchar(20)); insert into d.t file 'rows.csv';"
     assert run_file(tmp_path, text + "select s from d.t") == ["s", r"C:\temp\new", r"C:\raw\data", '"a', r'b\x"']
+
+
+@pytest.mark.parametrize("line", ["desc t", "set max_binary_display_width 9", "start stream s"])
+def test_nothing_runs_after_quit(tmp_path, line):
+    text = "create database d; use d; create table t (ts timestamp, v int); insert into t values (1, 5);"
+    assert run_file(tmp_path, f"{text} select v from t\nquit\n{line}\nselect 1 never;") == ["v", "5"]

@@ -144,7 +144,11 @@ extension Lexer {
       return true
     default: break
     }
-    guard next.kind == .endOfText || next.kind == .semicolon || next.hasNewlineBefore && isNameNext,
+    // `desc`, `set` and `start` can both continue a statement and begin one.
+    let isStatementNext: Bool =
+      isNameNext || token(index + 2).keyword == .stream
+      || (next.keyword == .desc || next.keyword == .set) && startsStatement(at: index + 1, scope)
+    guard next.kind == .endOfText || next.kind == .semicolon || next.hasNewlineBefore && isStatementNext,
       ![.table, .stable, .database, .describe, .use].contains(previous), index > 1, source.reading != .storedSQL
     else { return false }
     let name: String = word(tokens[index])
