@@ -148,7 +148,7 @@ import WeirHost
     let lastLog = try #require(paths.last { $0.hasSuffix(".log") })
     for path in paths {
       let bytes = try original.contents(of: path)
-      for offset in stride(from: 1, to: bytes.count, by: 23) {
+      for offset in stride(from: 1, to: bytes.count, by: Sample.count(23, small: 211)) {
         var flipped = bytes
         flipped[offset] ^= 0x10
         for damaged in [flipped, Array(bytes[..<offset])] {
