@@ -127,6 +127,58 @@ def test_a_damaged_table_is_restored(harm, pattern: str, cure: str) -> None:
     succeed("verify", "home")
 
 
+@pytest.mark.parametrize("harm", [flip, truncate, Path.unlink])
+def test_a_restore_repairs_the_manifest_of_its_database(harm) -> None:
+    run(DFS + "backupDB('copies', 'dfs://m'); delete from loadTable('dfs://m', `t)")
+    harm(file("dfs/m/database.manifest"))
+    assert values(f"({T}).join({U})", opening="r = restoreDB('copies', 'dfs://m')") == [10, 10, 20, 20]
+    succeed("verify", "home")
+
+
+@pytest.mark.parametrize("harm", [flip, Path.unlink])
+def test_an_old_spare_manifest_costs_no_table(harm) -> None:
+    run(DFS + "backupDB('copies', 'dfs://m')")
+    spare = file(".inventory/dfs*").read_bytes()
+    run("rows = table([7] as v); database('dfs://m').createTable(rows, `late).append!(rows)")
+    file(".inventory/dfs*").write_bytes(spare)
+    harm(file("dfs/m/database.manifest"))
+    if harm is flip:
+        assert values("exec v from loadTable('dfs://m', `late)", opening="r = restoreDB('copies', 'dfs://m')") == [7]
+    else:
+        before = contents(Path("home/dfs"))
+        assert "dropDatabase" in error("restoreDB('copies', 'dfs://m')")
+        assert contents(Path("home/dfs")) == before
+
+
+def test_rmdir_counts_as_a_drop() -> None:
+    run(SERIES + ENABLE + DFS + DFS.replace("://m", "://m2"))
+    removals = (
+        "rmdir('home/dfs/m/', true); rmdir(getHomeDir() + '/persistence', true); rmdir('home/series', true, true)"
+    )
+    shutil.move("home/dfs/m2", "away")
+    run(f"{removals}\n{DFS}")
+    assert "dfs://m2" in weir("verify", "home").stderr
+    shutil.move("away", "home/dfs/m2")
+    run("backupHome('copy')")
+
+
+def test_an_edited_view_is_no_damage() -> None:
+    run("def f() { return [1] }; addFunctionView(f)")
+    view = file("functionViews/f.dos")
+    view.write_text(view.read_text().replace("[1]", "[1, 2]"))
+    assert values("f()") == [1, 2]
+    succeed("verify", "home")
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs a home of another user")
+def test_a_backup_by_root_adds_no_inventory() -> None:
+    run(DFS)
+    shutil.rmtree("home/.inventory")
+    os.chown("home", 65534, 65534)
+    succeed("backup", "copy", "--home", "home")
+    assert not Path("home/.inventory").exists()
+
+
 def test_a_part_of_a_backup_does_not_replace_a_damaged_table() -> None:
     run(DFS + "backupDB('copies', 'dfs://m')")
     flip(file("dfs/m/1.manifest"))
