@@ -148,6 +148,25 @@ def test_a_copy_resumes_after_each_lost_answer(server, target, tmp_path):
         assert target.rows(query, "/d") == server.rows(query, "/d")
 
 
+def test_a_resumed_copy_overwrites_nothing_unasked(server, target, tmp_path):
+    """Other tags stop the copy at the supertable `t`, when it has sent a part of `a`."""
+    for side, tag in [(server.start(), 1), (target, 2)]:
+        side.rows(f"""create database d; use d; create stable s (ts timestamp, x varchar(60000)) tags (g int);
+            create stable t (ts timestamp, x varchar(9)) tags (g int); create table n (ts timestamp, x varchar(9));
+            create table a using s tags (1) b using s tags (1) c using t tags ({tag})""")
+    server.rows("insert into d.a values " + "".join(f"({i}, '{'x' * 60000}')" for i in range(20)))
+    server.rows("insert into " + " ".join(f"d.{name} values (19, 'source')" for name in "bcn"))
+    both = url(server), url(target)
+    assert "`g` = 2" in copy(tmp_path, *both, status=1)
+    target.rows("alter table d.c set tag g = 1")
+    for name in "abcn":
+        target.rows(f"insert into d.{name} values (19, 'own')")
+        assert "already has 1 rows" in copy(tmp_path, *both, status=1)
+        assert target.rows(f"select x from d.{name} where ts = 19") == [["own"]]
+        target.rows(f"delete from d.{name} where ts = 19")
+    assert "resuming the copy at `a`" in copy(tmp_path, *both)
+
+
 def test_mistakes_get_clear_errors(server, tmp_path):
     server.start(password="secret-1").rows("create database d")
     local, login = ("d", "--home", "local"), ("--source-password-file", "password")

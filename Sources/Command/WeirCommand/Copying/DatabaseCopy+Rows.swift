@@ -7,6 +7,7 @@ extension DatabaseCopy {
   /// Copies the tables and rows after a position. One statement inserts into as many tables as fit.
   func copyTables(from start: CopyPosition) throws {
     let batch = StatementBatch("insert into", to: target, reject: omitRow)
+    batch.willFlush = announce
     batch.didFlush = confirm
     try forEachTable { table in
       guard try create(table), !start.isPast(table) else { return }
@@ -26,6 +27,18 @@ extension DatabaseCopy {
       }
     }
     try batch.flush()
+  }
+
+  /// The number of the target's rows in the time range that come after a position.
+  func targetRowCount(of table: CopiedTable, after last: CopyPosition) throws -> Int {
+    func count(_ bound: [String]) throws -> Int {
+      try target.rowCount(of: table.name, where: conditions(for: table) + bound)
+    }
+    guard last.table == table.name else { return try last.isPast(table) ? 0 : count([]) }
+    let later: [String] = try Self.conditions(after: last.key, of: table.keys)
+    guard !table.tags.isEmpty else { return try count(later) }
+    let child: String = SQLValues.quoted(last.child)
+    return try count(["tbname = \(child)"] + later) + count(["tbname > \(child)"])
   }
 
   /// The children that have rows in the time range. One query saves a request for each of the others.

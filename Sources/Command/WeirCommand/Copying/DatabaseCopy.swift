@@ -23,6 +23,7 @@ final class DatabaseCopy {
   /// The number of rows with U+FFFD, which JSON has in the place of bytes that are not UTF-8.
   var doubtfulRowCount: Int = 0
   private let streams: Streams
+  private var progress = CopyProgress()
   private var isComplete: Bool = true
   private var omittedRowCount: Int = 0
   private var totalRowCount: Int = 0
@@ -43,7 +44,7 @@ final class DatabaseCopy {
   func run() throws -> Bool {
     let disk: any Disk = session.host.disk
     let saved = try targetOptions.flatMap {
-      try CopyPosition.load(from: request.statePath, on: disk, created: $0.created)
+      try CopyProgress.load(from: request.statePath, on: disk, created: $0.created)
     }
     if let precision = targetOptions?.precision, precision != options.precision {
       throw CopyConflict(
@@ -51,13 +52,14 @@ final class DatabaseCopy {
           + "'\(options.precision.rawValue)'; choose another target")
     }
     try listOtherObjects()
-    try forEachTable { try check($0, isResumed: saved != nil) }
+    progress = saved ?? progress
+    position = progress.confirmed
+    try forEachTable(check)
     if targetOptions == nil {
       try target.run(databaseDeclaration)
       targetOptions = try target.options()
     }
-    if let saved { streams.report("resuming the copy" + (saved.child.isEmpty ? "" : " at `\(saved.child)`")) }
-    position = saved ?? position
+    if saved != nil { streams.report("resuming the copy" + (position.child.isEmpty ? "" : " at `\(position.child)`")) }
     try savePosition()
     do {
       try copyTables(from: position)
@@ -88,7 +90,7 @@ final class DatabaseCopy {
     CopiedTable.canQuote(table) && (request.target.address == nil || !table.contains("."))
   }
 
-  private func check(_ table: CopiedTable, isResumed: Bool) throws {
+  private func check(_ table: CopiedTable) throws {
     totalRowCount += try source.rowCount(of: table.name, where: conditions(for: table))
     guard targetOptions != nil, let present = try target.table(table.name) else { return }
     if let column = table.firstMisfit(in: present) {
@@ -96,8 +98,8 @@ final class DatabaseCopy {
         description: "`\(table.name)` has another schema in \(request.target), at \(column.declaration); "
           + "alter or drop that table, or choose another target")
     }
-    guard !request.overwrites, !isResumed else { return }
-    let count: Int = try target.rowCount(of: table.name, where: conditions(for: table))
+    guard !request.overwrites else { return }
+    let count: Int = try targetRowCount(of: table, after: progress.sent)
     guard count > 0 else { return }
     throw CopyConflict(
       description: "`\(table.name)` already has \(count) rows in \(request.target); "
@@ -119,11 +121,18 @@ final class DatabaseCopy {
   }
 
   private func savePosition() throws {
-    try position.save(to: request.statePath, on: session.host.disk, created: targetOptions?.created ?? "")
+    try progress.save(to: request.statePath, on: session.host.disk, created: targetOptions?.created ?? "")
+  }
+
+  /// Records that the rows up to `position` are about to be sent.
+  func announce() throws {
+    progress.sent = position
+    try savePosition()
   }
 
   /// Records that the target has the rows up to `position`, and shows the progress every two seconds.
   func confirm() throws {
+    progress.confirmed = position
     try savePosition()
     let now: Int64 = session.host.clock.monotonicNanoseconds()
     guard now >= nextProgressNanoseconds else { return }

@@ -14,6 +14,8 @@ final class StatementBatch {
     let text: String
   }
 
+  /// Called before the parts so far are sent.
+  var willFlush: () throws -> Void = {}
   /// Called when all parts so far are stored or rejected.
   var didFlush: () throws -> Void = {}
 
@@ -51,6 +53,7 @@ final class StatementBatch {
   /// Sends the parts. If the target refuses a value, it gets each half on its own.
   func flush() throws {
     guard !parts.isEmpty else { return }
+    try willFlush()
     do { _ = try target.client.run(text) } catch let failure as RestFailure {
       guard Self.valueCodes.contains(failure.code) else { throw target.explained(failure, of: text) }
       if parts.count == 1 { try reject(parts[0], failure.message) }
