@@ -2,6 +2,7 @@
 
 import ctypes
 import signal
+from concurrent.futures import ThreadPoolExecutor
 
 import pandas as pd
 import polars as pl
@@ -93,6 +94,20 @@ def test_a_late_failure_removes_the_written_segments(tmp_path):
             s.append("t", [batch(0), batch(500), batch(1000).set_column(2, "ts", pa.nulls(500, "timestamp[ms]"))])
         assert len(s.run("show tables")) == 0
         assert {path for path in tmp_path.rglob("*") if path.is_file()} == before
+
+
+def test_a_failed_append_leaves_the_segments_of_another_database(tmp_path):
+    invalid = batch(0).set_column(2, "ts", pa.nulls(500, "timestamp[ms]"))
+    with weir.connect(tmp_path, config=CONFIG) as s, s.session() as other, ThreadPoolExecutor() as pool:
+        s.run(TABLES["series"])
+        other.run(TABLES["series"].replace(" d ", " e ").replace(" d;", " e;"))
+        load = pool.submit(s.append, "t", [batch(start) for start in range(0, 20_000, 500)])
+        while not load.done():
+            with pytest.raises(weir.Error, match="timestamp"):
+                other.append("t", [invalid] * 2)
+        assert load.result() == 20_000
+    with weir.connect(tmp_path) as s:
+        assert s.sql("select sum(v) from d.t").first() == (sum(range(20_000)),)
 
 
 def test_batches_may_differ_in_types_that_lose_nothing(s):

@@ -3,6 +3,8 @@
 import random
 import shutil
 import sqlite3
+import subprocess
+import sys
 import tarfile
 from pathlib import Path
 
@@ -160,3 +162,45 @@ def test_code_without_signatures_finds_a_function_that_is_registered_first(tmp_p
         s.register("twice", lambda v: v * 2)
         s.run("insert into d.t values (2000, 2)")
         check_outputs(s, [1, 2])
+
+
+@pytest.mark.parametrize("last", ["flush database d", "show d.tables"])
+def test_code_without_signatures_is_held_without_its_function(tmp_path, last):
+    with weir.connect(unpack("unmarked.tar.gz", tmp_path)) as s:
+        s.run("insert into d.t values (2000, 2)")
+        states = s.sql("select status, message from information_schema.ins_streams")
+        assert [(status, "`twice`" in message) for status, message in states] == [("held", True)] * 2
+        with pytest.raises(weir.Error, match="held again"):
+            s.run("use d; resume stream newer;")
+        s.run("insert into d.t values (3000, 3)")
+        s.run(last)
+    with weir.connect(tmp_path) as s:
+        s.register("twice", lambda v: v * 2)
+        s.run("use d; resume stream newer; resume stream older;")
+        check_outputs(s, [1, 2, 3])
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_stream_with_too_much_waiting_input_reads_its_table(tmp_path, restarts):
+    """The memory limit belongs to a process. With this one, 8 MB of input may wait."""
+    script = f"""if True:
+        import weir
+        def start(): return weir.connect({str(tmp_path)!r}, config={{"maxMemSize": 0.25}})
+        with start() as s:
+            s.register("twice", lambda v: v * 2)
+            s.run("create database d keep 365000; use d; create table t (ts timestamp, v int, x varchar(9));")
+            s.run("create stream a trigger at_once into o as "
+                  "select _wstart w, twice(sum(v)) s, count(x) n from t interval(10s)")
+        s = start()
+        for first in range(0, 160_000, 40_000):
+            s.run(f"n = {{first}} + 1..40000; r = table(timestamp(n) as ts, n as v, take(`a, 40000) as x)")
+            s.run("insert into d.t select * from r; select * from d.o;")
+        if {restarts}:
+            s.close()
+            s = start()
+        s.register("twice", lambda v: v * 2)
+        assert "more than 8 MB" in s.sql("select message from information_schema.ins_streams").first()[0]
+        s.run("use d; resume stream a;")
+        assert s.sql("select sum(s), sum(n) from o").first() == (160_000 * 160_001, 160_000)
+    """
+    subprocess.run([sys.executable, "-c", script], check=True, timeout=120)
