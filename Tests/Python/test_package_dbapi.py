@@ -188,3 +188,20 @@ def test_commit_warns_of_a_table_that_is_not_stored(tmp_path):
     with dbapi.connect(tmp_path) as connection, pytest.warns(dbapi.Warning, match="`t` is in memory"):
         connection.execute("create table t (a int)")
         connection.commit()
+
+
+@pytest.mark.parametrize("is_series", [False, True])
+def test_a_repeated_query_sees_the_changes_of_another_session(is_series):
+    with dbapi.connect() as connection, connection.session.session() as other:
+        other.run(USE if is_series else "1")
+        query = f"select * from {'d.t' if is_series else 't'} where k = ?"
+        for name in ("a", "b"):
+            if is_series:
+                other.run(f"drop table if exists t; create table t (ts timestamp, k int, {name} varchar(1));")
+            else:
+                other.run(f"share table(1:0, `ts`k`{name}, [TIMESTAMP, INT, STRING]) as t")
+            for key in (1, 2):
+                other.sql("insert into t values (?, ?, ?)", [key, key, name])
+                cursor = connection.execute(query, [key])
+                assert (cursor.description[2][0], cursor.fetchone()[1:]) == (name, (key, name))
+        connection.rollback()

@@ -6,7 +6,8 @@ import itertools
 from collections.abc import Iterable, Mapping
 
 from .. import _notices, _session
-from .._query import Parameters, tokens
+from .._native import Handle, Statement
+from .._query import Parameters, Query, tokens
 from .._session import Path, Session
 from . import _errors
 from ._cursor import Cursor
@@ -47,6 +48,8 @@ class Connection:
         self._clean_count = session._task_count
         # The names after `create table` since the last commit.
         self._created: set[str] = set()
+        # The last statement if it only reads, and the `_task_count` after it. Any other task may change its parsing.
+        self._last_query: tuple[str, int, Statement] | None = None
 
     def cursor(self) -> Cursor:
         self._check_open()
@@ -82,6 +85,7 @@ class Connection:
             raise _errors.NotSupportedError(text, "unsupported")
 
     def close(self) -> None:
+        self._last_query = None
         with _errors.translated():
             self.session.close()
 
@@ -95,12 +99,27 @@ class Connection:
         if self.session._is_shut_down:
             raise _errors.InterfaceError("the connection is closed")
 
-    def _did_run(self, text: str, earlier_count: int) -> None:
-        """Records a statement that has run or failed. `earlier_count` is the session's `_task_count` before it."""
-        written = tokens(text)
-        words = [word.lower() for word in written]
-        if earlier_count == self._clean_count and not _may_write(words):
-            self._clean_count = min(earlier_count + 1, self.session._task_count)
+    def _run(self, query: Query) -> tuple[Statement, Handle]:
+        """Runs a statement, and notes whether it may have written. A repeated query is not parsed again."""
+        session, last = self.session, self._last_query
+        earlier_count = session._task_count
+        if last and last[:2] == (query.text, earlier_count):
+            statement, only_reads = last[2], True
+        else:
+            statement = session._prepare(query.text, is_large=True)
+            only_reads = not _may_write([word.lower() for word in tokens(query.text)])
+        try:
+            value = session._execute(statement, query.values)
+        finally:
+            if not only_reads:
+                self._note_creation(tokens(query.text))
+            elif earlier_count == self._clean_count:
+                self._clean_count = min(earlier_count + 1, session._task_count)
+        self._last_query = (query.text, earlier_count + 1, statement) if only_reads else None
+        return statement, value
+
+    def _note_creation(self, written: tuple[str, ...]) -> None:
+        words = [word.lower() for word in written[:3]]
         if words[:2] == ["create", "table"] and self.session._workspace.written_home:
             self._created.update(written[5:6] if words[2:3] == ["if"] else written[2:3])
 

@@ -89,11 +89,7 @@ class Cursor:
             ):
                 raise ProgrammingError("the parameters are a list of rows; use `executemany`", "arguments")
             query.warn({})
-            statement, earlier_count = session._prepare(operation, is_large=True), session._task_count
-            try:
-                value = session._execute(statement, query.values)
-            finally:
-                self.connection._did_run(operation, earlier_count)
+            statement, value = self.connection._run(query)
             self._result = _Result(value) if value else None
             self.rowcount = self._result.count if self._result else lib.weir_changed_rows(statement)
         return self

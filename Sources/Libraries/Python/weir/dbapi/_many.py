@@ -27,6 +27,8 @@ _Run = tuple[str, Parameters]
 
 
 def checked(parameters: Parameters) -> Parameters:
+    if type(parameters) in (tuple, list):
+        return parameters
     if not isinstance(parameters, Collection) or isinstance(parameters, (str, bytes, Set)):
         text = f"the parameters must be a sequence or a mapping, got {type(parameters).__name__}"
         raise ProgrammingError(text, "arguments")
