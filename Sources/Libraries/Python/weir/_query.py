@@ -61,6 +61,19 @@ def duration_columns(frame: Any) -> set[str]:
     return set()
 
 
+def midnight_columns(frame: Any) -> set[str]:
+    """The lower-case names of a pandas frame's timestamp columns that seem to hold dates, judged by the first rows."""
+    if not _is_instance(frame, "pandas", "DataFrame"):
+        return set()
+    found = set()
+    for index, dtype in enumerate(frame.dtypes):
+        if str(dtype).startswith("datetime64"):
+            times = frame.iloc[:16, index].dropna().dt.tz_localize(None).to_numpy()
+            if len(times) and (times == times.astype("M8[D]")).all():
+                found.add(str(frame.columns[index]).lower())
+    return found
+
+
 _COMPARISONS = {"<", "<=", ">", ">=", "=", "==", "!=", "<>", "between"}
 
 
@@ -85,6 +98,16 @@ class Query:
             ):
                 advice = "for rows use `executemany` of `weir.dbapi`, and for columns `$name` parameters"
                 _notices.warn("lists-as-columns", f"each of the {count} parameters is a column, not a row; {advice}")
+
+    def warn_of_days(self, tables: Mapping[str, set[str]]) -> None:
+        """Warns of `d - 30` and `max(d) - 30` for the `midnight_columns` of the tables."""
+        columns = {column for name, own in tables.items() if name in self._words for column in own}
+        for index, sign in enumerate(self._words if columns else ()):
+            call, opening, argument, last, _, count, after = map(self._word, range(index - 4, index + 3))
+            name = argument if call in ("max", "min", "first", "last") and opening + last == "()" else last
+            if sign in ("+", "-") and name in columns and count.isdigit() and len(count) < 4 and after != "*":
+                text = f"`{name}` is a timestamp, so `{sign} {count}` does not count days"
+                _notices.warn("dates-as-timestamps", f"{text}; write `{sign} {count}d`, or use `date({name})`")
 
     def match_durations(self, tables: Mapping[str, set[str]]) -> None:
         """Gives a `timedelta` the nanoseconds of the column of durations that it is compared with."""

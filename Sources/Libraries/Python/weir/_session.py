@@ -19,7 +19,7 @@ from ._batches import Batches, feed
 from ._callbacks import Functions, SessionHandle
 from ._errors import Error, Interrupted, refusal
 from ._native import Handle, Statement, Task, c_string, check, lib, pointers
-from ._query import Parameters, Query, caller_variables, duration_columns
+from ._query import Parameters, Query, caller_variables, duration_columns, midnight_columns
 from ._subscription import Subscription
 from ._values import PART_ROWS, Table, Value, to_python
 from ._workspaces import Workspace, open_session
@@ -53,6 +53,8 @@ class Session:
         self._callers: set[int] = set()
         # By variable, the uploaded columns whose durations have become nanoseconds.
         self._durations: dict[str, set[str]] = {}
+        # Likewise, the columns whose dates have become timestamps.
+        self._midnights: dict[str, set[str]] = {}
         # The tasks that were started, by which `rollback` also sees the calls that went past its cursors.
         self._task_count = 0
         self._is_shut_down = False
@@ -118,6 +120,7 @@ class Session:
             found = query.frames(scope).items()
             frames = {name: query.narrowed(name, frame) for name, frame in found if name not in self}
             query.warn(frames)
+            query.warn_of_days(self._midnights | {name: midnight_columns(frame) for name, frame in frames.items()})
             query.match_durations(self._durations | {name: duration_columns(frame) for name, frame in frames.items()})
             return self._execute(self._prepare(query.text, is_large), [*query.values, *frames.items()], timeout)
 
@@ -153,6 +156,8 @@ class Session:
                 self._perform(lib.weir_start_set, name, handle)
             known = self._durations | {name: duration_columns(value) for name, value in variables.items()}
             self._durations = {name: columns for name, columns in known.items() if columns}
+            known = self._midnights | {name: midnight_columns(value) for name, value in variables.items()}
+            self._midnights = {name: columns for name, columns in known.items() if columns}
 
     def __setitem__(self, name: str, value: object) -> None:
         self.upload({name: value})
