@@ -249,8 +249,16 @@ final class GroupExecution {
     guard groupCount <= 1 || bound.columns.isEmpty || ExpressionProperties(ofKeys, binder).isRowwise else {
       // `k[0]` must not see the keys of other groups.
       let values = AnyVector(capacity: groupCount)
-      for group in 0..<groupCount { values.push(try Self.single(try value(over: keys.map { try $0.gather([group]) }))) }
-      return try ResultAssembly.collapsed(values)
+      var symbols: Vector?
+      for group in 0..<groupCount {
+        let own = try value(over: keys.map { try $0.gather([group]) })
+        if group == 0, own.vector?.type == .symbol { symbols = try Vector.empty(.symbol) }
+        values.push(try Self.single(own))
+      }
+      let column = try ResultAssembly.collapsed(values)
+      guard let symbols, column.type == .string else { return column }
+      try symbols.append(contentsOf: column)
+      return symbols
     }
     let all = try value(over: keys)
     guard let vector = all.vector, vector.count == groupCount else {
