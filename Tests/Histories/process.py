@@ -21,6 +21,7 @@ from pathlib import Path
 
 BINARY = Path(os.environ.get("WEIR_BINARY", Path(__file__).parents[2] / ".build/release/weir")).absolute()
 ANSWER_SECONDS = 60
+RESTARTS_PER_RECOVERY = 3
 # A cell runs when the line that opens the next one arrives. So one cell is always open, and an empty cell with a name
 # of its own marks the end of the answers.
 NEXT_CELL = "\n//%% cell s\n"
@@ -64,6 +65,7 @@ class Process:
         self._errors, self._errors_end = os.pipe()
         os.set_blocking(self._errors, False)
         self._notices = bytearray()
+        self._restart_count = 0
         self._start()
 
     def __enter__(self):
@@ -98,6 +100,9 @@ class Process:
         """Ends the input, or sends SIGKILL, and opens the same home again, with new settings if they are given."""
         if self._child.returncode is None:
             self.stop(kill)
+        self._restart_count += 1
+        if self._restart_count % RESTARTS_PER_RECOVERY == 0 and (self.directory / "home").exists():
+            self._recover()
         self.settings = self.settings if settings is None else settings
         self.environment = self.environment if environment is None else environment
         self._start()
@@ -138,6 +143,16 @@ class Process:
         """Returns all that the processes have written to standard error."""
         self._read_errors()
         return self._notices.decode(errors="replace")
+
+    def _recover(self) -> None:
+        """Replaces the home by the result of `weir recover`, which must find no damage, even after a kill."""
+        self.script.append("// the result of `weir recover` replaces the home")
+        command = [BINARY, "recover", "home", "rescued"]
+        ended = subprocess.run(command, cwd=self.directory, capture_output=True, text=True, timeout=ANSWER_SECONDS)
+        if (ended.returncode, ended.stdout) != (0, "'rescued' has all data of 'home'\n"):
+            raise ProcessFailure(f"weir recover finds damage: {ended.stdout}{ended.stderr}")
+        shutil.rmtree(self.directory / "home")
+        (self.directory / "rescued").rename(self.directory / "home")
 
     def _read_errors(self) -> None:
         with suppress(BlockingIOError):
