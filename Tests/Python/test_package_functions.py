@@ -169,7 +169,7 @@ def test_code_without_signatures_is_held_without_its_function(tmp_path, last):
     with weir.connect(unpack("unmarked.tar.gz", tmp_path)) as s:
         s.run("insert into d.t values (2000, 2)")
         states = s.sql("select status, message from information_schema.ins_streams")
-        assert [(status, "`twice`" in message) for status, message in states] == [("held", True)] * 2
+        assert [(status, "twice; restart" in message) for status, message in states] == [("held", True)] * 2
         with pytest.raises(weir.Error, match="held again"):
             s.run("use d; resume stream newer;")
         s.run("insert into d.t values (3000, 3)")

@@ -15,14 +15,6 @@ extension JournalStatement {
 
   var hostFunctionNames: [String] { hostFunctions.map { String($0.signature.prefix { $0 != "(" }) } }
 
-  /// For a statement without the setting, the words before a parenthesis. Any of them may be a function of the host.
-  var possibleHostFunctionNames: [String] {
-    guard hostFunctions.isEmpty else { return [] }
-    return ([text] + functionTexts).joined(separator: " ").split(separator: "(").compactMap { part in
-      part.split { !$0.isLetter && !$0.isNumber && $0 != "_" }.last.map { String($0) }
-    }
-  }
-
   /// The functions whose names occur, in any case, in the statement or in its script functions.
   private func named(among functions: [String: BuiltinFunction]) -> [(signature: String, traits: HostTraits)] {
     guard !functions.isEmpty else { return [] }

@@ -40,7 +40,7 @@ final class EventStreamCore: StreamCore {
   private var waiting = StreamOutput()
   private(set) var messages = StreamMessages()
   /// Why the query could not run the last time; nil when it ran.
-  private(set) var failure: String?
+  private(set) var failure: ScriptError?
   /// The last event of the clock and the next one, in nanoseconds since 1970.
   var times: (last: Int64, next: Int64) = (0, .max)
   private var isHistory = false
@@ -413,7 +413,7 @@ final class EventStreamCore: StreamCore {
         let cause = ScriptError(error, at: .none)
         if cause.kind == .memory || cause.kind == .interrupted { throw error }
         // The tables that it reads may be gone. Others go on, and `ins_streams` tells.
-        failure = cause.text
+        failure = cause
         return
       }
     }

@@ -1,3 +1,4 @@
+import WeirHost
 import WeirRuntime
 
 /// The state of a stored stream whose functions the host program has not registered since the start. Such a stream is
@@ -26,10 +27,9 @@ extension SeriesStream {
   /// A stream that was stored without the signatures of its functions cannot wait for them. The first failed call
   /// suspends it, so that `resume stream` can write the missing output.
   /// - Returns: whether the failure was such a call.
-  func suspendIfFunctionIsMissing(_ failure: String?, now: Int64) -> Bool {
-    guard let failure, let name = unboundNames.first(where: { ScriptError.unknownName($0, at: .none).text == failure })
-    else { return false }
-    suspend(because: "`\(name)` was unknown at the start; restart, and register it before any statement", now: now)
+  func suspendIfFunctionIsMissing(_ failure: ScriptError?, now: Int64) -> Bool {
+    guard lacksSignatures, let failure, failure.cause == .unknownName else { return false }
+    suspend(because: "\(failure.text); restart, and register the function before any statement", now: now)
     return true
   }
 }
@@ -41,7 +41,7 @@ extension SeriesSite {
 
   /// Holds a restored stream if one of its functions is missing.
   func holdForFunctions(_ stream: SeriesStream) {
-    stream.unboundNames = unregistered(stream.definition.possibleHostFunctionNames)
+    stream.lacksSignatures = stream.definition.hostFunctionNames.isEmpty
     var wait = FunctionWait(names: unregistered(stream.definition.hostFunctionNames))
     // The query of a trigger is bound only for an event, so the bindings do not show its calls.
     guard stream.bindings.callsScripts || stream.core is EventStreamCore, !wait.names.isEmpty else { return }

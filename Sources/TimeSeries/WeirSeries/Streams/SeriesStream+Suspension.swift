@@ -53,7 +53,7 @@ extension SeriesStream {
   /// Suspends the stream after an error that leaves its state incomplete. Other errors only set its message.
   func handle(_ error: any Error, now: Int64) {
     let cause = ScriptError((error as? IncompleteState)?.cause ?? error, at: .none)
-    if suspendIfFunctionIsMissing(cause.text, now: now) { return }
+    if suspendIfFunctionIsMissing(cause, now: now) { return }
     guard error is IncompleteState || cause.kind == .memory || cause.kind == .interrupted else { return fail(error) }
     let stopped = "its work went on after the statement had exceeded its time limit or was interrupted"
     suspend(because: cause.kind == .interrupted ? stopped : cause.text, now: now)

@@ -27,8 +27,8 @@ final class SeriesStream {
   var awaitsResume = false
   /// Nil unless it waits for functions of the host program.
   var functionWait: FunctionWait?
-  /// The names that may be functions which the stream was restored without. See `suspendIfFunctionIsMissing`.
-  var unboundNames: [String] = []
+  /// Whether it was restored without signatures of host functions. See `suspendIfFunctionIsMissing`.
+  var lacksSignatures: Bool = false
   /// Whether it keeps its steps in the backlog, and writes nothing.
   var isHeld: Bool { awaitsResume || functionWait != nil }
   /// Why the stream has dropped its state; nil while it has one. See `SeriesStream+Suspension`.
@@ -93,7 +93,7 @@ final class SeriesStream {
   /// What `ins_streams` tells of the stream; nil where all is well.
   var message: String? {
     if let holdReason { return holdReason }
-    return lostSourceReason ?? (core as? EventStreamCore)?.failure ?? failure ?? target.loss
+    return lostSourceReason ?? (core as? EventStreamCore)?.failure?.text ?? failure ?? target.loss
       ?? (core.unfilledGap == nil ? nil : StreamGap.reason)
   }
 
@@ -322,7 +322,7 @@ final class SeriesStream {
     needsCheckpoint = true
     do {
       let outputs = try lock.released { try watch.run(for: target) { try core.output(now: now) } }
-      if !unboundNames.isEmpty, suspendIfFunctionIsMissing((core as? EventStreamCore)?.failure, now: now) { return [] }
+      if lacksSignatures, suspendIfFunctionIsMissing((core as? EventStreamCore)?.failure, now: now) { return [] }
       if !isPaused {
         try write(outputs)
       } else if outputs.contains(where: { !$0.parts.isEmpty }) {
