@@ -35,6 +35,7 @@ final class ForeignError: @unchecked Sendable {
     (.spillFailure, "spill-failure"), (.changedInput, "changed-input"), (.forbiddenPath, "forbidden-path"),
     (.missingLibrary, "missing-library"), (.noPrivilege, "no-privilege"), (.wrongLogin, "wrong-login"),
     (.notBuilt, "not-implemented"), (.unknownDateFormat, "unknown-date-format"),
+    (.missing(.superTable), "missing-table"), (.missing(.tag), "missing-column"),
   ]
 
   deinit { pointer.deallocate() }
