@@ -65,4 +65,4 @@ jobs:
         run: |
           gh release view "$GITHUB_REF_NAME" ||
             gh release create "$GITHUB_REF_NAME" --verify-tag --notes "CHANGELOG.md lists the changes."
-          gh release upload "$GITHUB_REF_NAME" dist/*
+          gh release upload --clobber "$GITHUB_REF_NAME" dist/*
