@@ -38,6 +38,6 @@ import Testing
       """
     let output = try sandbox.weir(script)
     let pages = try #require(Int(output.dropLast()), "\(output)")
-    #expect(pages * Int(getpagesize()) < Sample.count(12, small: 6) << 20)
+    #expect(pages * Int(getpagesize()) < Sample.count(12, small: 3) << 20)
   }
 }
