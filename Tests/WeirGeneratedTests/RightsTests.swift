@@ -1,5 +1,4 @@
 import Glibc
-import TestSamples
 import Testing
 import Weir
 import WeirHost
@@ -83,7 +82,7 @@ import WeirRuntime
     "httpClient::httpPost", "httpClient::httpPut", "httpClient::httpDelete",
   ]
 
-  @Test(arguments: targets.sampled(every: targets.count))
+  @Test(arguments: targets)
   func aDeniedUserChangesAndSeesNothing(_ target: Target) throws {
     let builtins = LanguageCatalog.declarations.filter { !Self.skipped.contains($0.name) }
     let calls = builtins.flatMap { builtin in Self.calls(of: builtin, target).map { (builtin.name, $0) } }
