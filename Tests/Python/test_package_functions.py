@@ -203,4 +203,4 @@ def test_a_stream_with_too_much_waiting_input_reads_its_table(tmp_path, restarts
         s.run("use d; resume stream a;")
         assert s.sql("select sum(s), sum(n) from o").first() == (160_000 * 160_001, 160_000)
     """
-    subprocess.run([sys.executable, "-c", script], check=True, timeout=120)
+    subprocess.run([sys.executable, "-c", f"import sys; sys.path = {sys.path!r}\n{script}"], check=True, timeout=120)
