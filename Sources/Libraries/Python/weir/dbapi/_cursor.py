@@ -4,21 +4,31 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 from .. import _native
 from .._batches import is_table
-from .._native import Handle, lib
+from .._native import Handle, Statement, lib
 from .._query import Parameters, Query
+from .._session import Session
 from .._values import PART_ROWS, Table, Vector, rows_of, to_python
 from ._errors import InterfaceError, ProgrammingError, translated
 from ._many import checked, execute_many
 from ._types import Column, described
 
-if TYPE_CHECKING:
-    from ._connection import Connection
-
 Row = tuple[Any, ...]
+
+
+class _Connection(Protocol):
+    """What a cursor knows of its connection."""
+
+    session: Session
+
+    def commit(self) -> None: ...
+    def rollback(self) -> None: ...
+    def close(self) -> None: ...
+    def _check_open(self) -> None: ...
+    def _run(self, query: Query) -> tuple[Statement, Handle]: ...
 
 
 class _Result:
@@ -65,7 +75,7 @@ class Cursor:
 
     lastrowid = None
 
-    def __init__(self, connection: Connection) -> None:
+    def __init__(self, connection: _Connection) -> None:
         self.connection = connection
         self.arraysize = 1
         self.rowcount = -1
