@@ -209,6 +209,15 @@ for (modules, flag) in [(hotModules, "-enforce-exclusivity=unchecked"), (coldMod
   }
 }
 
+// Many Intel processors run a loop up to a third slower if one of its jumps crosses a border of 32 bytes. Without this
+// padding, the speed of a kernel would change with the size of the code before it.
+#if arch(x86_64)
+  for target in package.targets where ["WeirTables", "WeirAnalytics", "WeirRuntime"].contains(target.name) {
+    let padding: [String] = ["-Xllvm", "-x86-branches-within-32B-boundaries"]
+    target.swiftSettings?.append(.unsafeFlags(padding, .when(configuration: .release)))
+  }
+#endif
+
 for target in package.targets where target.isTest { target.dependencies.append("TestSamples") }
 
 // A filtered test run builds only the targets that WEIR_TARGETS names, and their dependencies: see `.ci/test`.
