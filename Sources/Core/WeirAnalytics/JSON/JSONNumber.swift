@@ -58,6 +58,10 @@ enum JSONNumber {
   /// `mantissa / 10^places`, rounded once; nil for too many places.
   /// - Precondition: `mantissa` is not 0.
   private static func quotient(_ mantissa: UInt64, places: Int) -> Double? {
+    // A division of two exact doubles rounds once too, and is much quicker than one of 128 bits.
+    if mantissa <= 1 << 53, places < NumberScan.powersOfTen.count {
+      return Double(Int64(truncatingIfNeeded: mantissa)) / NumberScan.powersOfTen[places]
+    }
     guard places < powersOfFive.count else { return nil }
     let divisor = powersOfFive[places]
     let (up, down) = (mantissa.leadingZeroBitCount, divisor.leadingZeroBitCount)

@@ -10,8 +10,13 @@ extension JSONTape {
 
   /// Returns the member with a name for each object.
   package func members(named name: String, of objects: [Int], isExact: Bool) -> [Int] {
-    let bytes = Array(name.utf8)
-    return objects.map { member(bytes, of: $0, isExact: isExact) }
+    Array(name.utf8).withUnsafeBufferPointer { name in
+      let isASCII: Bool = name.isASCII
+      return [Int](unsafeUninitializedCapacity: objects.count) { found, count in
+        for row in objects.indices { found[row] = member(name, isASCII: isASCII, of: objects[row], isExact: isExact) }
+        count = objects.count
+      }
+    }
   }
 
   /// Converts values that are null or have the usual notation of `type`.

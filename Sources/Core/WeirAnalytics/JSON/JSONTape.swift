@@ -51,6 +51,8 @@ package final class JSONTape: JSONBuilder {
   /// - Throws: `.value` for invalid JSON.
   package func parseObjects(_ rows: Range<Int>) throws -> [Int]? {
     var objects: [Int] = []
+    objects.reserveCapacity(rows.count)
+    tokens.reserveCapacity(8 * rows.count)
     var builder: JSONTape = self
     for row in rows {
       var next: Int = tokens.count
@@ -106,17 +108,19 @@ package final class JSONTape: JSONBuilder {
   func isTrue(_ index: Int) -> Bool { tokens[index].bytes[0] == UInt8(ascii: "t") }
 
   /// Returns the last member with a name; -1 if there is none.
-  func member(_ name: [UInt8], of object: Int, isExact: Bool = true) -> Int {
+  func member(_ name: [UInt8], of object: Int) -> Int {
+    name.withUnsafeBufferPointer { member($0, isASCII: $0.isASCII, of: object, isExact: true) }
+  }
+
+  @inline(__always)
+  func member(_ name: TextBytes, isASCII: Bool, of object: Int, isExact: Bool) -> Int {
     guard object >= 0, tokens[object].kind == .object else { return -1 }
-    return name.withUnsafeBufferPointer { name in
-      var found: Int = -1
-      let isASCII: Bool = name.isASCII
-      forEachChild(of: object) { child in
-        let own: TextBytes = tokens[child].name
-        if isASCII ? Self.equalASCII(own, name, isExact) : Self.equalUnicode(own, name, isExact) { found = child }
-      }
-      return found
+    var found: Int = -1
+    forEachChild(of: object) { child in
+      let own: TextBytes = tokens[child].name
+      if isASCII ? Self.equalASCII(own, name, isExact) : Self.equalUnicode(own, name, isExact) { found = child }
     }
+    return found
   }
 
   @inline(__always)
