@@ -307,3 +307,12 @@ def test_a_path_in_single_quotes_keeps_its_backslashes(tmp_path):
 def test_nothing_runs_after_quit(tmp_path, line):
     text = "create database d; use d; create table t (ts timestamp, v int); insert into t values (1, 5);"
     assert run_file(tmp_path, f"{text} select v from t\nquit\n{line}\nselect 1 never;") == ["v", "5"]
+
+
+@pytest.mark.parametrize("gap", [" ", "\n"])
+def test_a_late_row_decides_how_an_insert_is_read(tmp_path, gap):
+    text = "create database d keep 36500; use d; create table t (ts timestamp, v int, s varchar(9));"
+    text += f"insert into t{gap}values (1, -1, 'a;)'),{gap}(2, null, \"b\") (3, 3, 'cc') (4, 4 -- four\n, 'it''s');"
+    text += f"insert into t{gap}values (5, 5, 'ee') (6, 6, 'ff'); x = 7 8;"
+    text += "insert into t values (7, 7, 'gg') (8, 8, 'hh') (9, x[1], `ii); select v, s from t;"
+    assert run_file(tmp_path, text) == "v,s -1,a;) ,b 3,cc 4,it's 5,ee 6,ff 7,gg 8,hh 8,ii".split()

@@ -10,6 +10,9 @@ extension Lexer {
     var differsFromScript: Bool = false
     /// Whether a backslash that joins two lines stands between two operands.
     var mayDivide: Bool = false
+    /// Whether the lexer calls `skipConstantRows`, and whether tokens are missing for that reason.
+    var skipsRows: Bool = false
+    var hasSkippedRows: Bool = false
   }
 
   /// The keywords of scripts and of their queries that would keep a word from being a name.
@@ -39,11 +42,15 @@ extension Lexer {
       !Self.statementWords.contains(KeywordTable.shared.find(UnsafeBufferPointer(rebasing: first)).keyword)
       && !first.lazy.map(lowered).elementsEqual("kill".utf8)
     guard !scope.isInScript else { return false }
-    var series: Lexer = branch(Trial(), options)
+    var series: Lexer = branch(Trial(skipsRows: true), options)
     scope.noteDefinitions(of: series)
     guard series.errors.isEmpty, series.applySeriesRules(scope),
       source.reading == .storedSQL || prefers(series, scope, options)
     else { return false }
+    if series.trial?.hasSkippedRows == true {
+      series = branch(Trial(), options)
+      guard series.errors.isEmpty, series.applySeriesRules(scope) else { return false }
+    }
     for token in series.tokens.dropLast() {
       tokens.append(token)
       sql?.note(tokens, bytes, nextByte: Int(token.end) < bytes.count ? bytes[Int(token.end)] : 0)

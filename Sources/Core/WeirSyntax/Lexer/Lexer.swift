@@ -61,6 +61,7 @@ struct Lexer {
       seriesScope?.noteScriptToken(of: self)
       if sql?.isTimeSeries == true { tokens[tokens.count - 1].flags.insert(.timeSeries) }
       flags = []
+      if trial?.skipsRows == true, tokens.last?.keyword == .values, tokens[0].keyword == .insert { skipConstantRows() }
       if tokens.count & 0xFFFF == 0, options.isStopped?() == true {
         report("interrupted", from: position)
         break
