@@ -66,6 +66,13 @@ extension ScalarComparison {
   }
 }
 
+/// The first test only makes the compiler branch. Conditional moves would double the latency of a chain of operations.
+@inline(__always)
+private func unlessNull(_ left: Double, _ right: Double, _ result: () -> Double) -> RawCell {
+  let null: Double = -.greatestFiniteMagnitude
+  return .double(_fastPath(left > null && right > null) ? result() : left == null || right == null ? null : result())
+}
+
 enum AddOperation: ScalarOperation {
   @inline(__always) static func ints(_ left: Int32, _ right: Int32) -> RawCell {
     isNull(left, right) ? .int(.min) : .int(left &+ right)
@@ -74,7 +81,7 @@ enum AddOperation: ScalarOperation {
     isNull(left, right) ? .long(.min) : .long(left &+ right)
   }
   @inline(__always) static func doubles(_ left: Double, _ right: Double) -> RawCell {
-    isNull(left, right) ? .double(nullDouble) : .double(left + right)
+    unlessNull(left, right) { left + right }
   }
 }
 
@@ -86,7 +93,7 @@ enum SubtractOperation: ScalarOperation {
     isNull(left, right) ? .long(.min) : .long(left &- right)
   }
   @inline(__always) static func doubles(_ left: Double, _ right: Double) -> RawCell {
-    isNull(left, right) ? .double(nullDouble) : .double(left - right)
+    unlessNull(left, right) { left - right }
   }
 }
 
@@ -98,7 +105,7 @@ enum MultiplyOperation: ScalarOperation {
     isNull(left, right) ? .long(.min) : .long(left &* right)
   }
   @inline(__always) static func doubles(_ left: Double, _ right: Double) -> RawCell {
-    isNull(left, right) ? .double(nullDouble) : .double(left * right)
+    unlessNull(left, right) { left * right }
   }
 }
 
