@@ -216,3 +216,16 @@ def test_an_interrupt_abandons_a_call_of_openblas():
             assert process.wait(timeout=60) in (130, -signal.SIGINT)
         finally:
             process.kill()
+
+
+@pytest.mark.parametrize("call", ["rowRank({}, false, 3)", "rowRank({}, true, 2, false, `average, true)"])
+def test_rows_are_ranked_in_groups_as_with_a_precision(call):
+    setup = "i = 1..40; a = arrayVector(1 3 10 22 40, iif(i % 7 == 0, int(), i * i % 11))"
+    queries = [f"string(flatten({text.format('a')}))" for text in (call, call[:-1] + ", precision=9)")]
+    counted, ordered = answers(setup, queries, "normal").values()
+    assert counted == ordered and len(set(counted)) > 1
+
+
+def test_running_products_of_decimals_begin_anew_in_each_row():
+    expected = {"double(flatten(rowCumprod(a)))": [1.5, 3, 4, 4, 2]}
+    assert answers("a = arrayVector(2 5, decimal64(1.5 2 4 NULL 0.5, 2))", expected, "normal") == expected

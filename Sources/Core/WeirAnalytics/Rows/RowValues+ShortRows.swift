@@ -17,11 +17,12 @@ extension RowValues {
 
   /// Returns the ranks that `RankKernel` gives for each row, in the layout of `shortRows`. It counts smaller values.
   /// - Parameter isDense: whether equal values count once. The ties method must then be `min`.
-  /// - Returns: nil for long rows, for values other than numbers and times, and for `groupCount` or `precision`.
+  /// - Returns: nil for long rows, for values other than numbers and times, and for `precision` or a bad `groupCount`.
   package func countedRanks(_ options: RankOptions, isDense: Bool) throws -> (values: Vector, ends: [Int])? {
-    guard options.groupCount == nil, options.precision == nil, hasOrderKeys, let (all, ends) = try shortRows()
+    guard options.groupCount ?? 1 > 0, options.precision == nil, hasOrderKeys, let (all, ends) = try shortRows()
     else { return nil }
-    let isDouble = options.asPercent || options.ties == .average
+    let isDouble = options.groupCount == nil && (options.asPercent || options.ties == .average)
+    let ties: TiesMethod = options.groupCount == nil ? options.ties : .min
     let keys = try OrderKey.column(of: all)
     let result = try FixedVector(isDouble ? .double : .int, count: all.count)
     let source = keys.pointer(Int64.self)
@@ -40,7 +41,8 @@ extension RowValues {
         // Twice the rank, so that an average is an integer too.
         var doubled = -1
         if !(options.ignoreNull && source[position].isNull) {
-          doubled = Self.doubledRank(of: source[position] ^ inversion, at: place, among: ranked, options.ties)
+          doubled = Self.doubledRank(of: source[position] ^ inversion, at: place, among: ranked, ties)
+          if let groups = options.groupCount { doubled = 2 * RankKernel.group(of: doubled / 2, ranked.count, groups) }
           place += 1
         }
         if isDouble {

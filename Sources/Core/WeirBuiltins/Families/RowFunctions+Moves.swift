@@ -52,12 +52,18 @@ extension StandardCatalog {
   @inline(never)
   private static func rowRunning(_ name: String, _ operation: BinaryOperation) -> Builtin {
     Builtin("\(name)(X)") { call in
+      let isArrayVector: Bool = call[0].vector is ArrayVector
       func allRows(_ rows: RowValues) throws -> (values: Vector, ends: [Int])? {
-        guard rows.rowCount > 0, RunningRows.takes(rows.values, operation) else { return nil }
+        guard rows.rowCount > 0 else { return nil }
+        let hasKernel: Bool = RunningRows.takes(rows.values, operation)
+        guard hasKernel || isArrayVector else { return nil }
         let lists: ArrayVector = try rows.lists()
-        return (try RunningRows.values(of: lists, operation), Array(lists.offsets.dropFirst()))
+        let values: Vector =
+          hasKernel
+          ? try RunningRows.values(of: lists, operation) : try running(lists.values, offsets: lists.offsets, operation)
+        return (values, Array(lists.offsets.dropFirst()))
       }
-      return try RowArguments.map(call, allRows: allRows) { try running($0, operation) }
+      return try RowArguments.map(call, allRows: allRows) { try running($0, offsets: [0, $0.count], operation) }
     }
   }
 

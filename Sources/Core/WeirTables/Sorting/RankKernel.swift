@@ -56,7 +56,7 @@ package enum RankKernel {
   }
 
   /// The group of a place when the first `count % groups` groups take one more.
-  private static func group(of place: Int, _ count: Int, _ groups: Int) -> Int {
+  package static func group(of place: Int, _ count: Int, _ groups: Int) -> Int {
     let size = count / groups
     let larger = count % groups
     let boundary = larger * (size + 1)
