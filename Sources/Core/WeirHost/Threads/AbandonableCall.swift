@@ -17,9 +17,12 @@ package enum AbandonableCall {
   private static let exitHandler: Int32 = atexit { while AbandonableCall.isRunning { usleep(1000) } }
 
   /// Returns the value of `body`; nil if the stop flag was raised first.
-  package static func run<Value: Sendable>(_ body: @escaping @Sendable () -> Value) -> Value? {
+  package static func run<Value: Sendable>(_ body: @escaping @Sendable () -> Value) -> Value? { start(body).wait() }
+
+  /// Starts the call, so that the caller can do other work before it waits.
+  package static func start<Value: Sendable>(_ body: @escaping @Sendable () -> Value) -> Outcome<Value> {
     _ = exitHandler
-    let outcome = ForeignResult<Value>()
+    let outcome = Outcome<Value>()
     runningCount.add(1, ordering: .relaxed)
     let work: @Sendable () -> Void = {
       let value: Value = body()
@@ -35,17 +38,22 @@ package enum AbandonableCall {
       // Without a thread, the call only cannot be interrupted.
       work()
     }
-    return outcome.lock.withLock {
-      while outcome.value == nil, !StopFlag.isRaised { outcome.lock.wait(milliseconds: Monitor.stepMilliseconds) }
-      return outcome.value
+    return outcome
+  }
+
+  package final class Outcome<Value: Sendable>: @unchecked Sendable {
+    // Unchecked: `value` is read and written under the lock.
+    fileprivate let lock = SystemLock()
+    fileprivate var value: Value?
+
+    deinit { lock.deallocate() }
+
+    /// Returns the value of the call; nil if the stop flag was raised first.
+    package func wait() -> Value? {
+      lock.withLock {
+        while value == nil, !StopFlag.isRaised { lock.wait(milliseconds: Monitor.stepMilliseconds) }
+        return value
+      }
     }
   }
-}
-
-private final class ForeignResult<Value>: @unchecked Sendable {
-  // Unchecked: `value` is read and written under the lock.
-  let lock = SystemLock()
-  var value: Value?
-
-  deinit { lock.deallocate() }
 }
