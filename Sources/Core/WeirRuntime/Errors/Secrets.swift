@@ -12,7 +12,8 @@ package enum Secrets {
 
   /// Whether a function, named with its module, takes passwords.
   static func areTaken(by name: String) -> Bool {
-    ["mqtt::", "httpClient::"].contains { name.hasPrefix($0) && functions.contains(String(name.dropFirst($0.count))) }
+    ["mqtt::", "httpClient::", "odbc::", "mysql::"]
+      .contains { name.hasPrefix($0) && functions.contains(String(name.dropFirst($0.count))) }
   }
 
   /// Whether the name of a parameter says that it takes a secret, as `password`, `newPwd` and `apiKey` do.
@@ -27,8 +28,8 @@ package enum Secrets {
     "accesstoken", "authtoken", "authorization",
   ]
 
-  /// Hides the secrets of the URLs in a text.
-  static func maskedURLs(_ text: String) -> String { masked(text, hideURLs) }
+  /// Hides the secrets of the URLs and connection strings in a text.
+  static func maskedURLs(_ text: String) -> String { masked(masked(text, hideURLs), hideAttributes) }
 
   /// Whether a name or a query suggests a secret, as `userPassword` does.
   static func areSuggested(by text: some Collection<UInt8>) -> Bool {
@@ -41,6 +42,7 @@ package enum Secrets {
   package static func masked(_ script: String) -> String {
     masked(script) { bytes, isHidden in
       hideURLs(bytes, &isHidden)
+      hideAttributes(bytes, &isHidden)
       if hideStrings(bytes, &isHidden, afterWords: false) { _ = hideStrings(bytes, &isHidden, afterWords: true) }
     }
   }
@@ -74,6 +76,24 @@ package enum Secrets {
       }
       index = url.endIndex
     }
+  }
+
+  /// Hides the values of `PWD=` and `Password=` in the ODBC connection strings of a text.
+  private static func hideAttributes(_ bytes: [UInt8], _ isHidden: inout [Bool]) {
+    var hasSource: Bool = false
+    var values: [Range<Int>] = []
+    for sign in bytes.indices where bytes[sign] == UInt8(ascii: "=") && sign >= values.last?.upperBound ?? 0 {
+      let word: [UInt8] = bytes[..<sign].reversed().drop { $0 == UInt8(ascii: " ") }.prefix(while: isWordByte)
+        .reversed()
+      let key: String = String(decoding: word, as: UTF8.self).lowercased()
+      if key == "dsn" || key == "driver" { hasSource = true }
+      guard key == "pwd" || key == "password" else { continue }
+      let rest: ArraySlice<UInt8> = bytes[(sign + 1)...]
+      // A value in braces may have semicolons and braces, so the rest of its string is hidden.
+      let ends: String = rest.first == UInt8(ascii: "{") ? "\"\n" : ";\"\n"
+      values.append(rest.prefix { !ends.utf8.contains($0) }.indices)
+    }
+    if hasSource { for hidden in values.joined() { isHidden[hidden] = true } }
   }
 
   /// - Returns: whether the script calls one of the functions.
