@@ -95,7 +95,7 @@ let package = Package(
       dependencies: ["WeirWire", "WeirStreams", "WeirQueries", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"]),
     .target(name: "WeirBacktest", dependencies: ["WeirStreams", "WeirRuntime", "WeirTables", "WeirHost", "CKernels"]),
     .target(
-      name: "WeirConnect", dependencies: ["WeirStreams", "WeirRuntime", "WeirAnalytics", "WeirTables", "WeirHost"]),
+      name: "WeirConnect", dependencies: ["WeirStreams", "WeirBuiltins", "WeirStorage", "WeirRuntime", "WeirAnalytics", "WeirTables", "WeirHost"]),
     .target(name: "CWeir", exclude: ["README.md", "Topics"]),
     .target(
       name: "WeirArrow",

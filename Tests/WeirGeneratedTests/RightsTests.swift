@@ -80,6 +80,7 @@ import WeirRuntime
   private static let skipped: Set = [
     "exit", "login", "logout", "sleep", "xdb", "hape", "mqtt::connect", "mqtt::subscribe", "httpClient::httpGet",
     "httpClient::httpPost", "httpClient::httpPut", "httpClient::httpDelete",
+    "mysql::connect", "odbc::connect", "odbc::query", "odbc::execute", "odbc::append",
   ]
 
   @Test(arguments: targets)

@@ -27,7 +27,7 @@ enum ModuleBorders {
     "WeirCluster": ["WeirStreams", "WeirRaft"],
     "WeirEvents": ["WeirWire"],
     "WeirBacktest": ["WeirStreams"],
-    "WeirConnect": ["WeirStreams", "WeirAnalytics"],
+    "WeirConnect": ["WeirStreams", "WeirBuiltins"],
     "Weir": [
       "WeirScience", "WeirAdmin", "WeirCluster", "WeirPortability", "WeirWide", "WeirSearch", "WeirEvents",
       "WeirBacktest", "WeirArrow", "WeirConnect", "CWeir",

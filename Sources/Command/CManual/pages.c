@@ -150,6 +150,9 @@ static const WeirManualPage pages[] = {
   {"connections", (const unsigned char[]){
 #embed "../../../docs/connections.md" suffix(, 0)
   }},
+  {"odbc-mysql", (const unsigned char[]){
+#embed "../../../docs/odbc-mysql.md" suffix(, 0)
+  }},
   {"scale-out", (const unsigned char[]){
 #embed "../../../docs/scale-out.md" suffix(, 0)
   }},

@@ -58,6 +58,9 @@ static const WeirHelpTopic topics[] = {
   {"nulls", (const unsigned char[]){
 #embed "Topics/nulls.txt" suffix(, 0)
   }},
+  {"odbc-mysql", (const unsigned char[]){
+#embed "Topics/odbc-mysql.txt" suffix(, 0)
+  }},
   {"operators", (const unsigned char[]){
 #embed "Topics/operators.txt" suffix(, 0)
   }},

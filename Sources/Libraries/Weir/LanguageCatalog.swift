@@ -22,7 +22,8 @@ package enum LanguageCatalog {
     ScienceCatalog.extension, AdminCatalog.extension, StreamCatalog.extension, SeriesCatalog.extension,
     PortabilityRule.extension, ClusterCatalog.extension, WideCatalog.extension, SearchCatalog.extension,
     WireCatalog.extension, ParquetCatalog.extension, EventCatalog.extension, BacktestCatalog.extension,
-    MQTTCatalog.extension, StoreChecks.extension, Extension(topics: [FunctionTopic("Streams", [streamTopology]).forEveryone]),
+    MQTTCatalog.extension, ODBCCatalog.extension, StoreChecks.extension,
+    Extension(topics: [FunctionTopic("Streams", [streamTopology]).forEveryone]),
   ]
 
   package static let declarations = StandardCatalog.declarations + extensions.flatMap(\.topics).flatMap(\.functions)

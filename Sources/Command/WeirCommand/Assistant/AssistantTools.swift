@@ -56,7 +56,8 @@ final class AssistantTools: @unchecked Sendable {
         "type": "object", "properties": properties, "required": .array(required.map { [.string($0)] } ?? []),
       ]
       let runs = name == "run_script"
-      let reachesHosts = runs && !session.site.settings.configuration.outboundHosts.isEmpty
+      let configuration = session.site.settings.configuration
+      let reachesHosts = runs && !(configuration.outboundHosts.isEmpty && configuration.odbcSources.isEmpty)
       let annotations: JSONValue = ["readOnlyHint": .bool(!runs), "openWorldHint": .bool(reachesHosts)]
       return [
         "name": .string(name), "description": .string(summary), "inputSchema": schema, "annotations": annotations,

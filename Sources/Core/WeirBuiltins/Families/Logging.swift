@@ -21,7 +21,7 @@ extension StandardCatalog {
     return .missing
   }
 
-  private static func logLevel(_ call: borrowing Call) throws -> ProcessLog.Level {
+  package static func logLevel(_ call: borrowing Call) throws -> ProcessLog.Level {
     guard let level = ProcessLog.Level(rawValue: try call.int(0)) else {
       throw call.invalid(0, "must be DEBUG, INFO, WARNING or ERROR")
     }

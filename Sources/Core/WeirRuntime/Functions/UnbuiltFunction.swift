@@ -67,13 +67,13 @@ package final class UnbuiltNames: Sendable {
     group(of: name).map { UnbuiltFunction(name: name, advice: $0.advice) }
   }
 
-  /// `mysql::connect`; nil where no plug-in has the module's name.
+  /// `kafka::producer`; nil where no plug-in has the module's name.
   func function(_ name: String, ofPlugIn module: String) -> UnbuiltFunction? {
     guard UnbuiltNames.words(plugIns.lowercased()).contains(module.lowercased()) else { return nil }
     let advice =
       ["Backtest", "MatchingEngineSimulator"].contains(module)
       ? "backtests run on bars of stocks and futures, with `Backtest::createBacktester`"
-      : ["feather", "httpclient", "mqtt", "parquet"].contains(module.lowercased())
+      : ["feather", "httpclient", "mqtt", "mysql", "odbc", "parquet"].contains(module.lowercased())
         ? "`.search \(module)` lists the functions that are built"
         : "it belongs to a plug-in, and \(UnbuiltFunction.noPlugIns)"
     return UnbuiltFunction(name: "\(module)::\(name)", advice: advice)

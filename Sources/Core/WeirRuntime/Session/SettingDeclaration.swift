@@ -34,6 +34,9 @@ package struct SettingDeclaration: Sendable {
       "outboundHosts", "",
       "The [hosts that Weir may connect to](connections.md#who-may-connect): `host:port,host,…`."),
     Self(
+      "odbcSources", "",
+      "The [ODBC data sources that clients may use](odbc-mysql.md#on-a-server), separated by commas."),
+    Self(
       "openFunctions", "",
       "The [functions that change the whole process](rights.md#functions-for-administrators) that all users may call."),
     Self("logFile", "", "The file that `writeLog` appends to. Without it the lines are dropped."),

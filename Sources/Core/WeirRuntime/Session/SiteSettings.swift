@@ -104,6 +104,8 @@ package struct Configuration: Sendable {
   /// `queryBlockRows`.
   private(set) var blockRows = RowBlocks.defaultBlockRows
   package private(set) var outboundHosts = OutboundHosts()
+  /// The ODBC data sources that the sessions under `outboundHosts` may use.
+  package private(set) var odbcSources: [String] = []
   /// The functions for `Callers.operators` that all users may call.
   private(set) var openFunctions: [String] = []
   /// Whether conversions to DECIMAL cut surplus digits: `decimalRoundingMode`; nil when it is not set.
@@ -188,6 +190,7 @@ package struct Configuration: Sendable {
           throw KernelError.value(place + "outboundHosts lists `host` or `host:port`, separated by commas")
         }
         outboundHosts = hosts
+      case "odbcSources": odbcSources = value.split(separator: ",").map { String(Configuration.trimmed($0)) }
       case "openFunctions": openFunctions = value.split(separator: ",").map { String(Configuration.trimmed($0)) }
       case "ttlChangeOnWrite": _ = try flag()
       case "ttlUnit":

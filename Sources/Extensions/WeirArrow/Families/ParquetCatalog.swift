@@ -54,13 +54,17 @@ package enum ParquetCatalog {
     plugInFunction("installPlugin(pluginName, [pluginVersion], [pluginServerAddr])"),
   ]
 
-  private static let plugIns = "\"parquet\", \"feather\", \"Backtest\", \"mqtt\" and \"httpClient\""
+  private static let plugIns =
+    "\"parquet\", \"feather\", \"Backtest\", \"odbc\", \"mysql\", \"mqtt\" and \"httpClient\""
 
   private static func plugInFunction(_ signature: String) -> Builtin {
     Builtin(signature) { call in
       let name = try call.string(0)
       let file = String(name.lowercased().split(separator: "/").last ?? "")
-      let builtIn = ["parquet", "feather", "backtest", "matchingenginesimulator", "mqtt", "mqttclient", "httpclient"]
+      let builtIn = [
+        "parquet", "feather", "backtest", "matchingenginesimulator", "mqtt", "mqttclient", "httpclient", "odbc",
+        "mysql",
+      ]
       guard builtIn.contains(where: { file == $0 || file == "plugin\($0).txt" }) else {
         throw KernelError(
           .unsupported, "\(call.name): \(UnbuiltFunction.noPlugIns); \(plugIns) are built in, got '\(name)'",

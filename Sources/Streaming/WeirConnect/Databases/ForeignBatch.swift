@@ -1,0 +1,78 @@
+import Synchronization
+import WeirHost
+import WeirTables
+
+/// The values of one column, as the bytes that a driver reads or writes. A null has no bytes.
+struct ForeignValues {
+  private var bytes: Buffer
+  /// The offset of each value, and the offset after the last one.
+  private var offsets: [Int] = [0]
+  /// The bytes after each value. The first one is zero.
+  private let padding: Int
+  private(set) var byteCount: Int = 0
+  private(set) var hasEmptyString: Bool = false
+
+  init(padding: Int = 1) throws {
+    self.padding = padding
+    bytes = try Buffer(byteCapacity: 256)
+  }
+
+  var count: Int { offsets.count - 1 }
+
+  subscript(row: Int) -> TextBytes {
+    let start: Int = offsets[row]
+    return TextBytes(
+      start: bytes.base.assumingMemoryBound(to: UInt8.self) + start, count: offsets[row &+ 1] &- start &- padding)
+  }
+
+  /// - Parameter start: nil for null.
+  mutating func append(_ start: UnsafeRawPointer?, count: Int) throws {
+    let length: Int = start == nil ? 0 : count
+    let end: Int = byteCount + length + padding
+    if end > bytes.byteCapacity { try grow(to: 2 * end) }
+    let target: UnsafeMutablePointer<UInt8> = bytes.base.assumingMemoryBound(to: UInt8.self) + byteCount
+    if length > 0 {
+      TextBytes(start: start?.assumingMemoryBound(to: UInt8.self), count: length).copy(to: target)
+    } else if start != nil {
+      hasEmptyString = true
+    }
+    target[length] = 0
+    byteCount = end
+    offsets.append(end)
+  }
+
+  @inline(never)
+  private mutating func grow(to capacity: Int) throws {
+    let larger: Buffer = try Buffer(byteCapacity: capacity)
+    larger.base.copyMemory(from: bytes.base, byteCount: byteCount)
+    bytes = larger
+  }
+}
+
+/// Consecutive rows of a result of another database.
+final class ForeignBatch: @unchecked Sendable {
+  // Unchecked: one thread fills it, and the session reads it after waiting for that thread.
+  let columns: [ForeignColumn]
+  var values: [ForeignValues]
+  var isLast: Bool = false
+  /// Set by the session when it no longer wants the rows.
+  let isCancelled: Atomic<Bool> = Atomic(false)
+  private let rowsMax: Int
+  private let bytesMax: Int
+
+  /// - Parameter rowsMax: nil for the whole result.
+  init(_ columns: [ForeignColumn], rowsMax: Int?) throws {
+    self.columns = columns
+    self.rowsMax = rowsMax ?? .max
+    bytesMax = rowsMax == nil ? .max : min(MemoryLimit.bytes / 16, 256 << 20)
+    values = try columns.map { _ in try ForeignValues() }
+  }
+
+  var rowCount: Int { values[0].count }
+
+  /// The number of rows that may still be added.
+  var room: Int {
+    let bytes: Int = values.reduce(0) { $0 &+ $1.byteCount &+ 8 &* $1.count }
+    return bytes > bytesMax || isCancelled.load(ordering: .relaxed) ? 0 : rowsMax - rowCount
+  }
+}

@@ -1,0 +1,126 @@
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+/// A connection to MySQL or MariaDB. Rows are read from the socket as they are needed.
+final class MySQLLink: DatabaseLink, @unchecked Sendable {
+  // Unchecked: `ForeignConnection` orders the calls.
+  let address: ServerAddress
+  private let account: ServerAccount
+  private let database: String
+  /// Nil uses TLS if the server offers it.
+  private let usesTLS: Bool?
+  private let verifiesCertificate: Bool
+  private let authorityFile: String?
+  private let library: MySQLLibrary
+  private var handle: MySQLLibrary.Handle = nil
+  private var result: MySQLLibrary.Handle = nil
+
+  init(_ address: ServerAddress, _ account: ServerAccount, database: String, _ config: ConnectionConfig) throws {
+    self.address = address
+    self.account = account
+    self.database = database
+    authorityFile = try config.file("caFile")
+    verifiesCertificate = try config.flag("SSL_VERIFY_SERVER_CERT") ?? (authorityFile != nil)
+    usesTLS = verifiesCertificate ? true : try config.flag("SSL_ENFORCE")
+    library = try MySQLLibrary()
+  }
+
+  private var lastError: KernelError {
+    let text: String = library.errorText(handle).map { String(cString: $0) } ?? ""
+    return KernelError(.io, "\(text) (error \(library.errorCode(handle)) from `\(address)`)")
+  }
+
+  private func set(_ option: MySQLLibrary.Option, _ value: UnsafeRawPointer) throws {
+    guard library.setOption(handle, option.rawValue, value) == 0 else { throw lastError }
+  }
+
+  func open() throws {
+    handle = library.new(nil)
+    guard handle != nil else { throw KernelError.memory("out of memory for a connection") }
+    try set(.connectSeconds, [UInt32(30)])
+    try set(.characterSet, "utf8mb4")
+    // The database could otherwise ask for any file of this machine.
+    try set(.localFiles, [UInt32(0)])
+    // `MYSQL_PROTOCOL_TCP`, because "localhost" would mean a socket file, which may admit this process's user.
+    try set(.transport, [UInt32(1)])
+    try set(.usesTLS, [usesTLS ?? true])
+    try set(.verifiesCertificate, [verifiesCertificate])
+    if let authorityFile { try set(.authorityFile, authorityFile) }
+    guard
+      library.connect(handle, address.host, account.user, account.password, database, UInt32(address.port), nil, 0)
+        != nil
+    else { throw lastError }
+    guard usesTLS != true || library.cipher(handle) != nil else {
+      throw KernelError(.io, "`\(address)` does not offer TLS, which SSL_ENFORCE requires")
+    }
+  }
+
+  func start(_ sql: String) throws -> [ForeignColumn] {
+    guard library.query(handle, sql) == 0 else { throw lastError }
+    result = library.useResult(handle)
+    guard library.errorCode(handle) == 0 else { throw lastError }
+    return (0..<(result == nil ? 0 : library.countFields(result))).map {
+      Self.column(library.field(result, $0).load(as: MySQLLibrary.Field.self))
+    }
+  }
+
+  /// - Source: the types are those of DolphinDB's plug-in, and the numbers those of `mariadb_com.h`.
+  private static func column(_ field: MySQLLibrary.Field) -> ForeignColumn {
+    let isUnsigned: Bool = field.flags & 32 != 0
+    let isEnum: Bool = field.flags & 256 != 0
+    // The length of a decimal includes its sign and its point, and that of a string has four bytes for a character.
+    let digits: Int = field.length - (isUnsigned ? 0 : 1) - (field.decimals > 0 ? 1 : 0)
+    let type: ElementType =
+      switch field.type {
+      case 0, 246: digits <= 9 ? .decimal32 : digits <= 18 ? .decimal64 : .decimal128
+      case 1: isUnsigned ? .short : .char
+      case 2: isUnsigned ? .int : .short
+      case 3: isUnsigned ? .long : .int
+      case 4: .float
+      case 5: .double
+      case 7: .timestamp
+      case 8: .long
+      case 9, 13: .int
+      case 10, 14: .date
+      case 11: .time
+      case 12: .datetime
+      case 16: field.length <= 8 ? .char : field.length <= 16 ? .short : field.length <= 32 ? .int : .long
+      case 15, 253, 254: isEnum || field.length <= 4 * 30 ? .symbol : .string
+      default: .string
+      }
+    return ForeignColumn(
+      String(cString: field.name), type, scale: type.isDecimal ? Int(min(field.decimals, 38)) : 0,
+      layout: field.type == 16 ? .bits : .text)
+  }
+
+  func fetch(into batch: ForeignBatch) throws {
+    while batch.room > 0 {
+      guard let row = library.row(result) else {
+        // A lost connection also ends the rows.
+        guard library.errorCode(handle) == 0 else { throw lastError }
+        return batch.isLast = true
+      }
+      let lengths: UnsafePointer<Int> = library.lengths(result)
+      try batch.values.withUnsafeMutableBufferPointer { values in
+        for index in values.indices { try values[index].append(row[index], count: lengths[index]) }
+      }
+    }
+  }
+
+  func finish() {
+    library.freeResult(result)
+    result = nil
+    // A procedure has further results.
+    while library.nextResult(handle) == 0 { library.freeResult(library.useResult(handle)) }
+  }
+
+  func close() {
+    if result != nil {
+      // Freeing the result would first read all its rows.
+      _ = library.shutDown(handle)
+      library.freeResult(result)
+    }
+    library.close(handle)
+  }
+}

@@ -1,0 +1,94 @@
+import WeirHost
+
+/// The functions of unixODBC that `odbc::` needs. The first connection loads the library.
+final class ODBCLibrary: Sendable {
+  typealias Handle = OpaquePointer?
+  typealias Text = UnsafePointer<CChar>
+  typealias Output = UnsafeMutableRawPointer?
+
+  /// `SQL_HANDLE_*`
+  enum Kind: Int16 { case environment = 1, connection, statement }
+
+  /// `SQL_C_*`
+  enum CType: Int16 { case text = 1, double = 8, timestamp = 93, binary = -2, long = -25 }
+
+  // `SQL_NO_DATA`, `SQL_NULL_DATA`, `SQL_NTS`
+  static let noData: Int16 = 100
+  static let nullLength: Int = -1
+  static let terminated: Int16 = -3
+
+  private let allocateHandle: @convention(c) (Int16, Handle, UnsafeMutablePointer<Handle>) -> Int16
+  private let diagnose: @convention(c) (Int16, Handle, Int16, Output, Output, Output, Int16, Output) -> Int16
+  let free: @convention(c) (Int16, Handle) -> Int16
+  let setEnvironment, setConnection, setStatement: @convention(c) (Handle, Int32, Int, Int32) -> Int16
+  let connect: @convention(c) (Handle, Output, Text, Int16, Output, Int16, Output, UInt16) -> Int16
+  let disconnect, fetch, execute, nextResult: @convention(c) (Handle) -> Int16
+  let information: @convention(c) (Handle, UInt16, Output, Int16, Output) -> Int16
+  let executeText, prepare: @convention(c) (Handle, Text, Int32) -> Int16
+  let countColumns: @convention(c) (Handle, Output) -> Int16
+  let describe: @convention(c) (Handle, UInt16, Output, Int16, Output, Output, Output, Output, Output) -> Int16
+  let attribute: @convention(c) (Handle, UInt16, UInt16, Output, Int16, Output, Output) -> Int16
+  let bindColumn, getData: @convention(c) (Handle, UInt16, Int16, Output, Int, Output) -> Int16
+  let setPosition: @convention(c) (Handle, Int, UInt16, UInt16) -> Int16
+  let bindParameter:
+    @convention(c) (Handle, UInt16, Int16, Int16, Int16, Int, Int16, UnsafeRawPointer?, Int, Output) -> Int16
+  let endTransaction: @convention(c) (Int16, Handle, Int16) -> Int16
+
+  init() throws {
+    let load: SystemLibrary = try SystemLibrary(
+      ["libodbc.so.2"], variable: "WEIR_LIBODBC", package: "libodbc2", prefix: "SQL")
+    allocateHandle = try load("AllocHandle")
+    diagnose = try load("GetDiagRec")
+    free = try load("FreeHandle")
+    setEnvironment = try load("SetEnvAttr")
+    setConnection = try load("SetConnectAttr")
+    setStatement = try load("SetStmtAttr")
+    connect = try load("DriverConnect")
+    disconnect = try load("Disconnect")
+    fetch = try load("Fetch")
+    execute = try load("Execute")
+    nextResult = try load("MoreResults")
+    information = try load("GetInfo")
+    executeText = try load("ExecDirect")
+    prepare = try load("Prepare")
+    countColumns = try load("NumResultCols")
+    describe = try load("DescribeCol")
+    attribute = try load("ColAttribute")
+    bindColumn = try load("BindCol")
+    getData = try load("GetData")
+    setPosition = try load("SetPos")
+    bindParameter = try load("BindParameter")
+    endTransaction = try load("EndTran")
+  }
+
+  func allocate(_ kind: Kind, in parent: Handle) throws -> Handle {
+    var handle: Handle = nil
+    try check(allocateHandle(kind.rawValue, parent, &handle), kind == .statement ? .connection : .environment, parent)
+    return handle
+  }
+
+  /// - Returns: false for `SQL_NO_DATA`.
+  /// - Throws: `.io` with the driver's message, for a negative status.
+  @discardableResult @inline(never)
+  func check(_ status: Int16, _ kind: Kind, _ handle: Handle) throws -> Bool {
+    guard status < 0 else { return status != Self.noData }
+    var code: Int32 = 0
+    var message: String = ""
+    let state: String = Self.string { state, _, _ in
+      message = Self.string { _ = diagnose(kind.rawValue, handle, 1, state, &code, $0, $1, $2) }
+    }
+    let line: String = message.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+    throw KernelError(
+      .io, line.isEmpty ? "the driver has failed without a message" : "\(line) (SQLSTATE \(state))",
+      hint: state == "IM002" ? "name a source of odbc.ini with `DSN=`, or an installed driver with `Driver=`" : nil)
+  }
+
+  /// Returns the string that a function writes, which gets a buffer, its capacity and room for the length.
+  @inline(never)
+  static func string(_ write: (Output, Int16, Output) throws -> Void) rethrows -> String {
+    var bytes: [UInt8] = [UInt8](repeating: 0, count: 2048)
+    var length: Int16 = 0
+    try write(&bytes, 2047, &length)
+    return String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
+  }
+}

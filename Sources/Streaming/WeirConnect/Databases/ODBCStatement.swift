@@ -1,0 +1,32 @@
+import WeirTables
+
+/// A statement handle, and the memory that is bound to it.
+final class ODBCStatement {
+  let library: ODBCLibrary
+  let handle: ODBCLibrary.Handle
+  private var buffers: [Buffer] = []
+
+  init(_ link: ODBCLink) throws {
+    library = link.library
+    handle = try library.allocate(.statement, in: link.handle)
+  }
+
+  deinit { _ = library.free(ODBCLibrary.Kind.statement.rawValue, handle) }
+
+  /// Returns memory that stays valid until the handle is freed.
+  func allocate(bytes: Int) throws -> UnsafeMutableRawPointer {
+    let buffer: Buffer = try Buffer(byteCapacity: bytes)
+    buffers.append(buffer)
+    return buffer.base
+  }
+
+  func allocateLengths(_ count: Int) throws -> UnsafeMutablePointer<Int> {
+    try allocate(bytes: 8 * count).initializeMemory(as: Int.self, repeating: 0, count: count)
+  }
+
+  /// - Returns: false for `SQL_NO_DATA`.
+  @discardableResult
+  func check(_ status: Int16) throws -> Bool { try library.check(status, .statement, handle) }
+
+  func execute(_ sql: String) throws { try check(library.executeText(handle, sql, Int32(ODBCLibrary.terminated))) }
+}
