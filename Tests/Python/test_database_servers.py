@@ -1,0 +1,162 @@
+"""`odbc::` and `mysql::` with PostgreSQL and MariaDB, judged by their own clients. `.ci/slow databases` runs them."""
+
+import os
+
+import pytest
+
+from database_servers import MariaDB, PostgreSQL
+from peers import allowing, certificate, client, printed, weir
+
+pytestmark = pytest.mark.skipif("WEIR_DATABASE_SERVERS" not in os.environ, reason="a part of .ci/slow")
+STRICT = "--warnings-as-errors"
+SHOW = '\nfor (v in t.values()) print(typestr(v).strReplace("FAST ", "").split(" ")[0] + " " + string(v[0]))'
+
+
+@pytest.fixture(scope="module")
+def postgresql():
+    with PostgreSQL() as server:
+        yield server
+
+
+@pytest.fixture(scope="module")
+def mariadb():
+    with MariaDB() as server:
+        yield server
+
+
+@pytest.fixture(params=["postgresql", "mariadb"])
+def database(request):
+    return request.getfixturevalue(request.param)
+
+
+@pytest.mark.parametrize("locale", ["C", "C.UTF-8"])
+def test_a_round_trip(database, tmp_path, locale):
+    database.sql("drop table if exists Trip")
+    script = rf"""c = odbc::connect("{database.source}")
+        t = table([true] as b, ['x'] as c, [-2h] as h, [9007199254740993] as l, [2.1f] as f, [0.1 + 0.2] as d,
+            [1969.12.31] as Born, [01:02:03.004] as t, [2300.03.02T01:02:03.004] as ts, ["'); --\\价😀?"] as 名,
+            decimal128(["12345678901234567890.12"], 2) as e, blob(["a\\b"]) as x, symbol([`a]) as y)
+        t = t[take(0 1, 600)].rename!(`y, "a`\" b")
+        odbc::append(c, t, "Trip")
+        u = odbc::query(c, "select * from Trip", t[0:0], 77)
+        print(t.columnNames()[!each(eqObj, t.values(), u.values())].size())
+        t = odbc::query(c, "select b, c, h, l, d, Born, 名 from Trip")
+        print(t.columnNames().last())"""
+    text = "'); --\\价😀?"
+    shown = [
+        "BOOL true",
+        "CHAR x",
+        "SHORT -2",
+        "LONG 9007199254740993",
+        "DOUBLE 0.3",
+        "DATE 1969.12.31",
+        f"STRING {text}",
+    ]
+    assert printed(tmp_path, script + SHOW, STRICT, LC_ALL=locale) == ["0", "名", *shown]
+    row = ["0.30000000000000004", "01:02:03.004", "2300-03-02 01:02:03.004", text, "12345678901234567890.12"]
+    assert database.sql("select d, t, ts, 名, e from Trip") == [row, ["NULL"] * 5] * 300
+
+
+def test_long_strings_between_short_ones(database, tmp_path):
+    length = "case when seq % 125 < 2 then seq else 1 end"
+    query = f"select seq, concat(repeat('价', {length}), seq) as s from {database.numbers(10300)}"
+    script = f't = odbc::query("{database.source}", "{query}")\nprint(concat(string(t.seq) + "\\t" + t.s, "\\n"))'
+    assert [line.split("\t") for line in printed(tmp_path, script)] == database.sql(query)
+
+
+def test_duplicates(database, tmp_path):
+    database.sql("create table once (i int primary key)")
+    script = f'odbc::append("{database.source}", table(1..1500 join 1 as i), `once, true, {{}})'
+    assert "rolled back" in weir(tmp_path, script.format("false")).stderr
+    assert database.sql("select count(*) from once") == [["0"]]
+    printed(tmp_path, script.format("true"))
+    assert database.sql("select count(*) from once") == [["1500"]]
+
+
+def test_losses_are_reported(postgresql, mariadb, tmp_path):
+    values = ["'infinity'::timestamp", "'infinity'::date", "'01:02:03.5'::time", "(-32768)::smallint"]
+    calls = [f'odbc::query("{postgresql.source}", "select {value} as v")' for value in values]
+    calls.append(f'odbc::append("{postgresql.source}", table([nanotimestamp(1)] as v), `fine)')
+    values = ["date '0000-00-00'", "time '100:00:00'", "timestamp '2040-01-01 00:00:00'", "18446744073709551615"]
+    calls += [f'mysql::load(mysql::connect({mariadb.account}), "select {value} as v")' for value in values]
+    for call in calls:
+        run = weir(tmp_path, call)
+        assert run.returncode == 0 and "column `v` (" in run.stderr, (call, run.stdout, run.stderr)
+
+
+def test_the_types_and_options_of_mysql(mariadb, tmp_path):
+    mariadb.sql("""create table `a b` (a tinyint, b int unsigned, c bit(9), d decimal(9, 2), e decimal(19, 0),
+            f datetime, g time(3), h enum('x'), i varchar(31), j year) charset utf8mb4;
+        insert into `a b` select 65, 4000000000 + seq, 258, -1.25, 7, '2026-03-02 01:02:03', '01:02:03.004', 'x', '😀',
+            2026 from seq_1_to_5""")
+    script = f"""use mysql
+        c = connect({mariadb.account})
+        s = extractSchema(c, "a b")
+        print("a b" in showTables(c).Tables_in_test, s.type[3], s.column(2)[3], size(load(c, "a b", , 9, , true)))
+        update s set type = "double" where name = "d"
+        db = database("dfs://a", HASH, [LONG, 2], engine="TSDB")
+        for (i in 0:2) p = loadEx(c, db, `p, `b, "test.`a b`", s, sortColumns=`b`f, keepDuplicates=LAST)
+        print(exec sum(d) from p)
+        t = load(c, "a b", , 2, 1)"""
+    assert printed(tmp_path, script + SHOW, STRICT) == [
+        *["true", "DECIMAL32(2)", "decimal(9,2)", "0", "-6.25", "CHAR A", "LONG 4000000003", "SHORT 258"],
+        *["DECIMAL32 -1.25", "DECIMAL128 7", "DATETIME 2026.03.02T01:02:03", "TIME 01:02:03.004", "SYMBOL x"],
+        *["STRING 😀", "INT 2026"],
+    ]
+
+
+@pytest.mark.parametrize("module", ["odbc", "mysql"])
+def test_a_lost_connection_names_the_stored_rows(postgresql, mariadb, tmp_path, module):
+    if module == "odbc":
+        source, ending = postgresql.source, "select pg_terminate_backend(ID)"
+        query = f"select seq, pg_backend_pid() as id from {postgresql.numbers(200000)}"
+        load = f'odbc::query("{source}", "{query}", t, 1100, cut)'
+    else:
+        source, ending = mariadb.source, "kill ID"
+        query = f"select seq, connection_id() as id from {mariadb.numbers(10**8)}"
+        load = f'mysql::loadEx(mysql::connect({mariadb.account}), db, `t, `seq, "{query}", transform=cut)'
+    script = f"""db = database("dfs://a", HASH, [LONG, 2])
+        t = db.createPartitionedTable(table(1:0, [`seq], [LONG]), `t, `seq)
+        def cut(rows) {{
+            if (rows.seq[0] == 1) odbc::execute("{source}", "{ending}".strReplace("ID", string(rows.id[0])))
+            return table(long(rows.seq) as seq)
+        }}
+        try {{ {load} }} catch (ex) {{ print(ex[1]) }}
+        print(string(exec count(*) from t))"""
+    error, count = printed(tmp_path, script)
+    assert int(count) > 0 and f"; {count} rows were stored" in error
+
+
+def test_a_connection_outlasts_a_failed_import(database, tmp_path):
+    script = f"""c = odbc::connect("{database.source}")
+        try {{ odbc::query(c, "select seq from {database.numbers(30000)}", , 10, size) }} catch (ex) {{ print(ex[1]) }}
+        odbc::execute(c, "create table later as select 7 as i")"""
+    assert "must return a table" in printed(tmp_path, script)[0]
+    assert database.sql("select i from later") == [["7"]]
+
+
+def test_a_client_gets_no_socket_and_no_file(mariadb, server, tmp_path, monkeypatch):
+    monkeypatch.setenv("MYSQL_UNIX_PORT", str(mariadb.folder / "socket"))
+    monkeypatch.setenv("ODBCINI", str(tmp_path / "odbc.ini"))
+    (tmp_path / "odbc.ini").write_text("[m]\n" + mariadb.source.replace(";", "\n"))
+    session = client(server.start(*allowing(tmp_path, more=f"outboundHosts=localhost:{mariadb.port}\nodbcSources=m")))
+    session.run(f'c = mysql::connect("localhost", {mariadb.port}, "root", "", "test")')
+    mariadb.sql("create table copied (s text)")
+    load = f"/**/ load data local infile '{tmp_path}/odbc.ini' into table copied"
+    for call, message in [("mysql::load(c", "local infile"), ('odbc::execute("DSN=m"', "may open files")]:
+        with pytest.raises(RuntimeError, match=message):
+            session.run(f'{call}, "{load}")')
+    assert mariadb.sql("select * from copied") == []
+    assert session.run('mysql::load(c, "select user() as u").u[0]') == "root@127.0.0.1"
+
+
+def test_tls(mariadb, tmp_path):
+    def cipher(server, config):
+        connection = f"mysql::connect({server.account}, {config})"
+        return weir(tmp_path, f"""mysql::load({connection}, "show status like 'Ssl_version'").Value[0]""")
+
+    assert cipher(mariadb, "{SSL_ENFORCE: true}").returncode == 1
+    certificate(tmp_path, "own")
+    with MariaDB(f"--ssl-cert={tmp_path}/own.pem --ssl-key={tmp_path}/own.key") as secure:
+        assert "TLS" in cipher(secure, "NULL").stdout and "TLS" in cipher(secure, '{caFile: "own.pem"}').stdout
+        assert "certificate" in cipher(secure, "{SSL_VERIFY_SERVER_CERT: true}").stderr
