@@ -349,7 +349,7 @@ package final class SeriesSite: @unchecked Sendable {
     let lateRowsMax = try site.settings.configuration.number("lateRowsMax", default: 100_000)
     stream.untreated.entriesMax = lateRowsMax
     stream.pause?.rows.entriesMax = lateRowsMax
-    (stream.core as? WindowStreamCore)?.lateRows.entriesMax = lateRowsMax
+    (stream.core as? WindowStreamCore)?.agenda.lateRows.entriesMax = lateRowsMax
   }
 
   var nextStreamNumber: Int { ((streams.map(\.number) + lostStreams.map(\.number)).max() ?? 0) + 1 }

@@ -55,7 +55,7 @@ extension SeriesStream {
     var sample = StreamSample(database: database, name: name, time: time)
     sample.isRunning = state == "ready"
     sample.lagRows = lagRows
-    sample.ignoredRows = ((core as? WindowStreamCore)?.lateRows.count ?? 0) + untreated.count
+    sample.ignoredRows = ((core as? WindowStreamCore)?.agenda.lateRows.count ?? 0) + untreated.count
     sample.stateBytes = core.byteCount + withheld.byteCount
     for state in outbox?.routes.map(\.state) ?? [] {
       sample.queuedEvents += state.events.count

@@ -94,37 +94,14 @@ extension SeriesStream {
 
 // The selected partition of a trigger is saved as the only partition of a core.
 extension WindowStreamCore {
-  /// The values of the partitions, ascending, under the numbers with which they are saved.
-  private func saved<Value>(_ values: [Int: Value]) -> [(partition: Int64, value: Value)] {
-    values.isEmpty
-      ? [] : selection(of: values).sorted { $0.key < $1.key }.map { (selected == nil ? Int64($0.key) : 0, $0.value) }
-  }
-
-  func saveHorizons(_ encoder: inout ByteEncoder) {
-    encoder.add(words: saved(horizons).flatMap { [$0, $1.firstTick, $1.firstStart, $1.safeTick] })
-  }
+  func saveHorizons(_ encoder: inout ByteEncoder) { states.saveHorizons(of: partitions, &encoder) }
 
   func restoreHorizons(_ decoder: inout ByteDecoder) throws {
-    for words in try decoder.records(width: 4) {
-      horizons[selected ?? Int(words[0])] = WindowHorizon(firstTick: words[1], firstStart: words[2], safeTick: words[3])
-    }
+    try states.restoreHorizons(of: partitions, &decoder)
     findSafeTick()
   }
 
-  /// The tables of ticks that share the first list. The upper half of a partition's word has the index of its table.
-  var borders: [[Int: Int64]] { [floors, finalStarts, droppedEnds, shortenedStarts, firstEventStarts, silentEnds] }
-
-  /// Changes each of `borders`, in that order.
-  func changeBorders(_ change: (_ index: Int, _ ticks: inout [Int: Int64]) -> Void) {
-    change(0, &floors)
-    change(1, &finalStarts)
-    change(2, &droppedEnds)
-    change(3, &shortenedStarts)
-    change(4, &firstEventStarts)
-    change(5, &silentEnds)
-  }
-
-  /// The first words of the other records in that list, which belong to no partition.
+  /// The tags of the values that belong to no partition.
   private enum HistoryTag: Word {
     case lastDroppedTick = -1
     case removedPartition = -2
@@ -136,48 +113,25 @@ extension WindowStreamCore {
     if lastDroppedTick > .min { words += [HistoryTag.lastDroppedTick.rawValue, lastDroppedTick] }
     for hash in removedPartitions.hashes.sorted() { words += [HistoryTag.removedPartition.rawValue, hash] }
     if removedPartitions.hasOverflowed { words += [HistoryTag.removedPartitionsOverflow.rawValue, 0] }
-    for (index, table) in borders.enumerated() where !table.isEmpty {
-      for (partition, tick) in saved(table) { words += [Word(index) << 32 | partition, tick] }
-    }
-    encoder.add(words: words)
-    for ticks in [loadedTicks, selection(of: horizons).mapValues(\.lowestTick)] {
-      encoder.add(words: saved(ticks).flatMap { [$0, $1] })
-    }
-    let kept = saved(keptEntries)
-    encoder.add(UInt64(kept.count))
-    for (partition, entries) in kept {
-      encoder.add(UInt64(partition))
-      query.program.layout.save(entries, &encoder)
-    }
+    states.saveHistory(of: partitions, tagged: words, book, &encoder)
   }
 
   func restoreHistory(_ decoder: inout ByteDecoder) throws {
-    let place = decoder.next
-    for words in try decoder.records(width: 2) {
-      if let tag = HistoryTag(rawValue: words[0]) {
-        switch tag {
-        case .lastDroppedTick: lastDroppedTick = words[1]
-        case .removedPartition: removedPartitions.insert(hash: words[1])
-        case .removedPartitionsOverflow: removedPartitions.hasOverflowed = true
-        }
-        continue
+    let partitions = partitions
+    for words in try states.restoreHistory(of: partitions, book, &decoder) {
+      switch HistoryTag(rawValue: words[0]) {
+      case .lastDroppedTick: lastDroppedTick = words[1]
+      case .removedPartition: removedPartitions.insert(hash: words[1])
+      case .removedPartitionsOverflow: removedPartitions.hasOverflowed = true
+      case nil: throw decoder.next.damaged("a stream has an unknown border of its windows")
       }
-      let (index, partition) = (Int(words[0] >> 32), selected ?? Int(words[0] & 0xffff_ffff))
-      guard borders.indices.contains(index), partition < book.keys.count else {
-        throw place.damaged("a stream has an unknown border of its windows")
-      }
-      changeBorders { if $0 == index { $1[partition] = words[1] } }
     }
-    if let sequences = book as? SequenceBook, case let starts = selection(of: finalStarts), !starts.isEmpty {
-      for (partition, start) in starts { sequences.lines[partition].breakTick = start }
-      keepRows(in: Set(starts.keys), from: { _ in .min })
+    if let sequences = book as? SequenceBook {
+      let changed = partitions.filter { states[$0][.finalStart] != nil }
+      for partition in changed { sequences.lines[partition].breakTick = states[partition][.finalStart] ?? .min }
+      if !changed.isEmpty { keepRows(in: Set(changed), from: { _ in .min }) }
     }
-    for words in try decoder.records(width: 2) { loadedTicks[selected ?? Int(words[0])] = words[1] }
-    for words in try decoder.records(width: 2) { horizons[selected ?? Int(words[0])]?.lowestTick = words[1] }
-    for _ in 0..<(try decoder.count()) {
-      let partition = try decoder.count()
-      keptEntries[selected ?? partition] = try query.program.layout.restore(&decoder, width: book.entryWidth)
-    }
+    checkInvariants()
   }
 
   func assumeHistory() {

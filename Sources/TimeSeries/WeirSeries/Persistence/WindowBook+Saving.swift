@@ -77,23 +77,24 @@ extension IntervalBook {
 extension WindowStreamCore {
   func save(_ encoder: inout ByteEncoder) {
     collectChanges()
+    checkInvariants()
     // The partitions share their strings.
     (selected ?? 0 == 0 ? query.program.pool : TextPool()).save(&encoder)
     book.save(&encoder, partition: selected)
     encoder.add(word: latest)
     encoder.add(copyCount)
-    let changed = Dictionary(grouping: changes.sorted(), by: \.partition)
+    let changed = Dictionary(grouping: agenda.changes.sorted(), by: \.partition)
     encoder.add(UInt64(changed.count))
     for (partition, windows) in changed.sorted(by: { $0.key < $1.key }) {
       encoder.add(UInt64(selected == nil ? partition : 0))
       encoder.add(words: windows.map(\.start))
     }
-    encoder.add(selected.map { [written[$0]] } ?? written)
+    states.saveWritten(of: partitions, &encoder)
     closing.save(&encoder)
-    var timers = clockRule
+    var timers = agenda.clockRule
     if selected != nil { timers.moveWindows(to: 0) }
     timers.save(&encoder)
-    lateRows.save(&encoder)
+    agenda.lateRows.save(&encoder)
     encoder.add(word: historyEnd)
     recalled.save(&encoder)
     encoder.add(word: lastHistoryStart)
@@ -106,18 +107,18 @@ extension WindowStreamCore {
     copyCount = try decoder.number()
     for _ in 0..<(try decoder.count()) {
       let partition = try decoder.count()
-      for start in try decoder.words() { changes.insert(start, in: selected ?? partition) }
+      for start in try decoder.words() { agenda.changes.insert(start, in: selected ?? partition) }
     }
-    let (starts, open) = (try decoder.states(SortedTimes.self), try MinHeap<DueWindow>(saved: &decoder))
-    try clockRule.restore(&decoder)
+    try states.restoreWritten(of: partitions, &decoder)
+    let open = try MinHeap<DueWindow>(saved: &decoder)
+    try agenda.clockRule.restore(&decoder)
     if let selected {
-      written[selected] = starts.first ?? SortedTimes()
-      clockRule.moveWindows(to: selected)
+      agenda.clockRule.moveWindows(to: selected)
       noteOpenWindows()
     } else {
-      (written, closing) = (starts, open)
+      closing = open
     }
-    lateRows = try LateRows(saved: &decoder)
+    agenda.lateRows = try LateRows(saved: &decoder)
     historyEnd = try decoder.word()
     recalled = try Set(saved: &decoder)
     lastHistoryStart = try decoder.word()
@@ -206,7 +207,7 @@ extension EventStreamCore {
     encoder.add(UInt64(groups.count))
     for (number, group) in groups.enumerated() {
       for value in group.key { encoder.add(value) }
-      encoder.add(words: windows?.opened[number].times ?? [])
+      encoder.add(words: windows?.states[number].opened.times ?? [])
       encoder.add(group.latest)
       encoder.add(isTrue: group.hasRows)
       encoder.add(group.rows)
@@ -222,7 +223,7 @@ extension EventStreamCore {
       let number = group(key)
       let group = groups[number]
       let opened = SortedTimes(try decoder.words())
-      windows?.opened[number] = opened
+      windows?.states[number].opened = opened
       group.latest = try decoder.number()
       group.hasRows = try decoder.truth()
       group.rows = try decoder.states()

@@ -215,7 +215,7 @@ package struct InformationSchema {
         .text(stream.sourceDatabase), .text(stream.targetDatabase), .text(stream.targetName),
         .integer(stream.options.watermark), .text(stream.options.trigger.name),
         stream.message.map { .text($0) } ?? .null,
-        .integer(Int64(((stream.core as? WindowStreamCore)?.lateRows.count ?? 0) + stream.untreated.count)),
+        .integer(Int64(((stream.core as? WindowStreamCore)?.agenda.lateRows.count ?? 0) + stream.untreated.count)),
         .text(stream.database),
       ]
       return own + sending(stream.outbox)

@@ -140,12 +140,7 @@ final class EventPlan {
   }
 
   private func makeCore(_ query: WindowedQuery, _ options: StreamOptions, now: Int64) -> WindowStreamCore {
-    let windows = WindowStreamCore(
-      query, source, options, clock, readsClock: false, eventRules: EventRules(self), now: now)
-    windows.fillsTail = query.fill != nil
-    windows.isTrigger = !legacy.writesTriggersAsWindows
-    windows.keepsAllWindows = readsPrevious
-    return windows
+    WindowStreamCore(query, source, options, clock, readsClock: false, eventRules: EventRules(self), now: now)
   }
 
   /// Whether the query gives the same again when its events are found anew.

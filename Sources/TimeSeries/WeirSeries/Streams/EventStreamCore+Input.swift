@@ -128,7 +128,7 @@ extension EventStreamCore {
       } else if let windows {
         try windows.selecting(number) {
           while let window = changes.first, window.partition == number {
-            windows.changes.insert(window.start, in: number)
+            windows.agenda.changes.insert(window.start, in: number)
             changes = changes.dropFirst()
           }
           windows.noteDelays(now)
@@ -173,7 +173,7 @@ extension EventStreamCore {
     }
     var rest = try input.since(oldest)
     rest.deleted = input.deleted
-    for tick in ticks where tick < oldest { windows?.lateRows.add(tick, by: oldest - tick, now: now) }
+    for tick in ticks where tick < oldest { windows?.agenda.lateRows.add(tick, by: oldest - tick, now: now) }
     group.latest = max(group.latest, ticks.max() ?? .min)
     return rest
   }
@@ -186,7 +186,7 @@ extension EventStreamCore {
     if !plan.options.countsDeleted, let deleted = input.deleted.take() {
       // The windows are told of removed rows, which are no event.
       // The windows that a dropped table has closed still wait for their events.
-      let waitingStart = windows.query.program.rule.isInterval ? nil : windows.changes.sorted().first?.start
+      let waitingStart = windows.query.program.rule.isInterval ? nil : windows.agenda.changes.sorted().first?.start
       let openStart = waitingStart ?? windows.firstOpenStart(in: number)
       windows.noteSilentRemoval()
       try windows.apply(try StreamInput(deleting: deleted), now: now)

@@ -86,7 +86,7 @@ final class EventStreamCore: StreamCore {
     guard let windows else { return }
     windows.evictClosedWindows()
     for (number, horizon) in windows.horizons {
-      _ = windows.opened[number].replace(after: .min, before: horizon.firstTick, with: [])
+      _ = windows.states[number].opened.replace(after: .min, before: horizon.firstTick, with: [])
     }
   }
 
@@ -259,7 +259,7 @@ final class EventStreamCore: StreamCore {
     try finishStep()
   }
 
-  var unfilledGap: Int64? { windows?.parked.values.lazy.compactMap(\.unfilledGap).min() }
+  var unfilledGap: Int64? { windows?.unfilledGap }
 
   // MARK: The clock
 
@@ -273,7 +273,7 @@ final class EventStreamCore: StreamCore {
   private static let passedMax = 100_000
 
   func wake(now: Int64) throws {
-    for number in windows?.parked.filter({ $0.value.clockRule.wakeTime <= now }).keys.sorted() ?? [] {
+    for number in groups.indices where windows?.states[number].agenda?.clockRule.wakeTime ?? .max <= now {
       let occasions = try withWindows(of: number) { windows in
         try windows.wake(now: now)
         return try windows.takeOccasions()

@@ -6,7 +6,7 @@ import WeirTables
 /// A stream evicts closed windows and reads their rows back from the table when one changes. That gives the same state
 /// only if the stream knows for which keys the table is no witness: rows that came before the stream or that it
 /// ignored, and rows whose tags have changed. Such a key is *marked*. What the stream has counted for a marked key
-/// stays in its state (`WindowStreamCore.keptEntries`), and the row of the table is skipped.
+/// stays in its state (`PartitionState.keptEntries`), and the row of the table is skipped.
 final class RowLedger {
   struct Key: Hashable {
     let time: Int64

@@ -46,7 +46,7 @@ extension SeriesSite {
           target: stream.targetName.isEmpty ? "" : "\(stream.targetDatabase).\(stream.targetName)",
           rows: stream.receivedRowCount,
           backlogRows: stream.lagRows,
-          lateRows: ((stream.core as? WindowStreamCore)?.lateRows.count ?? 0) + stream.untreated.count,
+          lateRows: ((stream.core as? WindowStreamCore)?.agenda.lateRows.count ?? 0) + stream.untreated.count,
           error: stream.message ?? "", receivers: stream.outbox?.routes.map(ReceiverProgress.init) ?? [])
       }
     }

@@ -75,7 +75,7 @@ extension SeriesStream {
         return handle(IncompleteState(cause: error), now: now)
       }
       backlog = []
-      (core as? WindowStreamCore)?.lateRows.entriesMax = untreated.entriesMax
+      (core as? WindowStreamCore)?.agenda.lateRows.entriesMax = untreated.entriesMax
     }
     // The former source of a virtual table may have had later rows than its present one.
     var formerTicks: [Int: Int64] = [:]

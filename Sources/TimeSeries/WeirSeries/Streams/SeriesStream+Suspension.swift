@@ -109,7 +109,7 @@ extension SeriesStream {
   // MARK: Saving
 
   /// Whether the stream has state that `saveLimits` stores.
-  var hasLimits: Bool { suspension != nil || core.windows?.horizons.isEmpty == false }
+  var hasLimits: Bool { suspension != nil || core.windows?.states.hasHorizons == true }
 
   /// Saves the suspension and the horizons, which follow the state of the core.
   func saveLimits(_ encoder: inout ByteEncoder) {

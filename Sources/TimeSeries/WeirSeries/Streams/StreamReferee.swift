@@ -29,7 +29,7 @@ struct StreamReferee {
     windows = stream.core as? WindowStreamCore
     switch stream.core {
     case let core as WindowStreamCore:
-      written = core.written.indices.map { (core.key($0), core.written[$0].times) }
+      written = core.states.indices.map { (core.key($0), core.states[$0].written.times) }
       outputs = try StreamReferee.output(of: core, stream, rows, now: site.now)
     case let core as PointStreamCore where !core.isForced:
       written = core.written.indices.map { (core.key($0), core.written[$0].times) }
@@ -121,12 +121,12 @@ struct StreamReferee {
     // A clock that closes windows begins when the stream was made.
     let referee = WindowStreamCore(
       core.query, stream.source, options, core.clock, readsClock: false,
-      now: core.clockRule.isForced ? stream.created : now)
+      now: core.agenda.clockRule.isForced ? stream.created : now)
     try referee.takeHistory(rows, now: now)
     // A row that was deleted since may have closed windows.
     referee.latest = referee.latest.map { max($0, core.latest ?? $0) }
     referee.lastHistoryStart = core.lastHistoryStart
-    if core.clockRule.isForced { try referee.wake(now: now) }
+    if core.agenda.clockRule.isForced { try referee.wake(now: now) }
     return try referee.wholeOutput(now: now)
   }
 
@@ -215,14 +215,14 @@ struct StreamReferee {
   private func reason(_ start: Int64, isMissing: Bool) -> String {
     if start < expiry { return "the window is older than `keep`" }
     let reach = reach(ofWindow: start)
-    if let windows, windows.clockRule.isForced, !windows.lateRows.mayHave(reach), windows.query.looksBeyondWindows {
+    if let windows, windows.agenda.clockRule.isForced, !windows.agenda.lateRows.mayHave(reach), windows.query.looksBeyondWindows {
       return "`twa` and `elapsed` look at the rows beside a window, and those have changed"
     }
     if windows?.mayHaveIgnoredRows(reach) == true {
-      return windows?.clockRule.isForced == true
+      return windows?.agenda.clockRule.isForced == true
         ? "rows came or changed after the clock had closed the window" : "the stream ignored late rows"
     }
-    let waiting = windows?.clockRule.waiting ?? []
+    let waiting = windows?.agenda.clockRule.waiting ?? []
     if waiting.contains(where: { $0.start == start }) || (!waiting.isEmpty && windows?.query.fill != nil) {
       return "the change waits for its `max_delay`"
     }

@@ -19,6 +19,7 @@ extension WindowStreamCore {
   func evictClosedWindows() {
     if let intervals = evictable, !allowsHorizons { evictClosedWindows(of: intervals) } else { raiseHorizons() }
     query.program.pool.removeUnused(besides: forEachWord)
+    checkInvariants()
   }
 
   /// Visits the words of the state that may be numbers of its `TextPool`.
@@ -34,19 +35,19 @@ extension WindowStreamCore {
       guard query.program.rule.isState else { continue }
       for place in 0..<book.windowCount(of: partition) { body(book.window(place, of: partition).state) }
     }
-    for entries in keptEntries.values { entries.forEachEntry(width: book.entryWidth, visit) }
+    for state in states.all { state.keptEntries.forEachEntry(width: book.entryWidth, visit) }
     // The keys of nested windows have no second column.
     if selected == nil { ledger.forEachMark { body($0.second) } }
   }
 
   private func evictClosedWindows(of old: IntervalBook) {
-    guard let limit = threshold, limit > 0, changes.isEmpty,
+    guard let limit = threshold, limit > 0, agenda.changes.isEmpty,
       let firstOpen = old.rule.starts(over: limit).last, firstOpen > evictedBefore ?? .min
     else { return }
     let kept = copy(of: old, from: { _ in firstOpen })
     // Only of windows that began before the stream is it unknown whether they were written.
-    for partition in written.indices {
-      _ = written[partition].replace(after: historyEnd ?? .min, before: firstOpen, with: [])
+    for partition in states.indices {
+      _ = states[partition].written.replace(after: historyEnd ?? .min, before: firstOpen, with: [])
     }
     recalled = recalled.filter { $0.start >= firstOpen }
     (book, evictedBefore) = (kept, firstOpen)
@@ -110,11 +111,11 @@ extension WindowStreamCore {
         if start <= historyEnd ?? .min {
           // Removing a row from before the stream gives no result to a window that has had none.
           let window = WindowID(partition: partition, start: start)
-          let hasResult = written[partition].contains(start) || recalled.contains(window)
+          let hasResult = states[partition].written.contains(start) || recalled.contains(window)
           if isRemoved, !hasResult, place(of: start, in: partition) == nil { continue }
           recalled.insert(window)
         }
-        changes.insert(start, in: partition)
+        agenda.changes.insert(start, in: partition)
       }
     }
   }
@@ -127,10 +128,10 @@ extension WindowStreamCore {
     guard evictedBefore != nil || !recalled.isEmpty, let intervals = evictable else { return [] }
     var changed: [Int64: [Int]] = [:]
     let (firstKept, recalled) = (evictedBefore ?? .min, recalled)
-    for window in changes.take(where: { $0.start < firstKept || recalled.contains($0) })
+    for window in agenda.changes.take(where: { $0.start < firstKept || recalled.contains($0) })
     where window.start >= ledger.firstStart {
       changed[window.start, default: []].append(window.partition)
-      if window.start <= historyEnd ?? .min { written[window.partition].insert(window.start) }
+      if window.start <= historyEnd ?? .min { states[window.partition].written.insert(window.start) }
     }
     guard !isReplaying, !changed.isEmpty else { return [] }
     let tables = try intervals.finder.tablesOfPartitions()
@@ -161,7 +162,7 @@ extension WindowStreamCore {
   ) throws -> [StreamOutput] {
     let (ticks, book) = (clock.precision.ticks(ofNanoseconds: now), emptyBook(like: intervals))
     // Other output may come after its rows have expired, and then still counts them.
-    let hidesExpired = finalWindows != nil || windows.contains { loadedTicks[$0.partition] != nil }
+    let hidesExpired = finalWindows != nil || windows.contains { states[$0.partition][.loadedTick] != nil }
     for var rows in batches {
       if hidesExpired { rows = try withoutExpiredHistory(rows) }
       if ledger.hasUntreatedRows {

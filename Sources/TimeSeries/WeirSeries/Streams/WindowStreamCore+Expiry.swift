@@ -9,7 +9,7 @@ struct FinalWindows {
   var others = Int64.min
   var new = Int64.min
   var knownCount = 0
-  /// By partition: the new values of `WindowStreamCore.finalStarts`.
+  /// By partition: the new values of `PartitionState.Border.finalStart`.
   var lastingStarts: [Int: Int64] = [:]
 
   func firstStart(in partition: Int) -> Int64 { firstStarts[partition] ?? (partition < knownCount ? others : new) }
@@ -33,11 +33,11 @@ struct FinalBounds {
 // that history may come table by table.
 //
 // A state window is closed by the next one, and a gap is filled from its neighbours. Later rows may come and go, so
-// `finalStarts` remembers that such windows have been final.
+// `finalStart` remembers that such windows have been final.
 extension WindowStreamCore {
   /// Windows of a partition whose last tick is before it may be final.
   func finalLimit(in partition: Int, _ limit: Int64) -> Int64 {
-    min(limit, loadedTicks[partition]?.clampedDifference(options.watermark) ?? limit)
+    min(limit, states[partition][.loadedTick]?.clampedDifference(options.watermark) ?? limit)
   }
 
   /// The index of the first window after the closed ones.
@@ -58,8 +58,8 @@ extension WindowStreamCore {
     }
     var start = min(expiry, limit)
     guard partition >= 0 else { return FinalBounds(start: start, tick: start) }
-    var end = finalStarts[partition] ?? .min
-    if case .event = program.rule, let border = horizons[partition]?.firstStart, border > limit, border <= expiry {
+    var end = states[partition][.finalStart] ?? .min
+    if case .event = program.rule, let border = states[partition].horizon?.firstStart, border > limit, border <= expiry {
       // An evicted event has ended at the watermark.
       end = border
     }
@@ -79,7 +79,7 @@ extension WindowStreamCore {
   /// - Returns: the other rows, and the final windows if the input comes near one.
   func withoutFinalRows(_ input: StreamInput, now: Int64) throws -> (input: StreamInput, final: FinalWindows?) {
     let (expiry, isPlain) = (input.expiry, query.program.rule.isInterval && query.fill == nil)
-    guard expiry > .min, !clockRule.isForced, let limit = threshold else { return (input, nil) }
+    guard expiry > .min, !agenda.clockRule.isForced, let limit = threshold else { return (input, nil) }
     let earliest = input.earliestTick
     guard mayChangeClosedWindows(input, earliest, limit), !isPlain || earliest < expiry + reach else {
       return (input, nil)
@@ -136,7 +136,7 @@ extension WindowStreamCore {
       if endsFinalState(found.end, in: partition, expiry: expiry) { final.lastingStarts[partition] = found.end }
       // The gap after the last closed window is filled from an open one. A trigger writes its gaps when they close.
       guard query.fill != nil, !isTrigger else { continue }
-      let last = max(lastClosedStart(in: partition, limit), fillsTail ? written[partition].times.last ?? .min : .min)
+      let last = max(lastClosedStart(in: partition, limit), fillsTail ? states[partition].written.times.last ?? .min : .min)
       if last > .min { final.firstStarts[partition] = min(found.start, last + 1) }
     }
     let admitted = isIgnoring ? try part(isFinal: false) : input
@@ -148,7 +148,7 @@ extension WindowStreamCore {
     guard isIgnoring else { return (input, final) }
     try markIgnored(ignored, now: now)
     for time in try filtered(ignored.inserted, clock.precision.ticks(ofNanoseconds: now)).ticks where !input.isMove {
-      lateRows.add(time, by: limit - time, now: now, .final)
+      agenda.lateRows.add(time, by: limit - time, now: now, .final)
     }
     return (admitted, final)
   }
@@ -187,7 +187,7 @@ extension WindowStreamCore {
 
   /// Whether a final state window is the last window that starts before a tick.
   private func endsFinalState(_ end: Int64, in partition: Int, expiry: Int64) -> Bool {
-    guard query.program.rule.isState, end > finalStarts[partition] ?? .min, let threshold else { return false }
+    guard query.program.rule.isState, end > states[partition][.finalStart] ?? .min, let threshold else { return false }
     // Rows with one timestamp may belong to two windows.
     let open = firstOpenPlace(in: partition, finalLimit(in: partition, threshold))
     return book.place(of: end, in: partition) <= min(open, book.place(of: expiry, in: partition))
@@ -212,9 +212,9 @@ extension WindowStreamCore {
   func raiseFinalStarts(to starts: [Int: Int64]) {
     for (partition, start) in starts {
       // A gap that has never been filled is not final.
-      let start = query.fill == nil ? start : min(start, (lastWrittenStart(in: partition) ?? .min) + 1)
-      guard start > finalStarts[partition] ?? .min else { continue }
-      finalStarts[partition] = start
+      let start = query.fill == nil ? start : min(start, (states[partition].lastWrittenStart ?? .min) + 1)
+      guard start > states[partition][.finalStart] ?? .min else { continue }
+      states[partition][.finalStart] = start
       (book as? SequenceBook)?.lines[partition].breakTick = start
     }
   }
@@ -237,13 +237,13 @@ extension WindowStreamCore {
   /// - Parameter knownCount: the number of partitions before the input.
   func noteLoadedRows(_ input: StreamInput, knownCount: Int, now: Int64) throws {
     let begins = book.keys.count > knownCount && mayLoad(input) && input.inserted.earliestTick < input.expiry
-    guard begins || !loadedTicks.isEmpty else { return }
+    guard begins || states.contains(.loadedTick) else { return }
     var lastTicks: [Int: Int64] = [:]
     for (partition, time) in zip(try knownPartitions(of: input.inserted, now: now), input.inserted.ticks)
-    where loadedTicks[partition] != nil || (begins && partition >= knownCount) {
-      lastTicks[partition] = max(lastTicks[partition] ?? loadedTicks[partition] ?? .min, time)
+    where states[partition][.loadedTick] != nil || (begins && partition >= knownCount) {
+      lastTicks[partition] = max(lastTicks[partition] ?? states[partition][.loadedTick] ?? .min, time)
     }
-    for (partition, tick) in lastTicks { loadedTicks[partition] = tick < input.expiry ? tick : nil }
+    for (partition, tick) in lastTicks { states[partition][.loadedTick] = tick < input.expiry ? tick : nil }
   }
 
   /// Applies an input whose changes of final windows are dropped. Earlier changes of such windows are still written.
@@ -268,7 +268,7 @@ extension WindowStreamCore {
     // Other windows have neighbours, which their output may write too.
     guard evictable != nil else { return try computeEarly(now: now) }
     collectChanges()
-    _ = changes.take { $0.start < final.firstStart(in: $0.partition) }
+    _ = agenda.changes.take { $0.start < final.firstStart(in: $0.partition) }
   }
 
   /// Computes the output now, for the next call of `output`.
@@ -305,10 +305,10 @@ extension WindowStreamCore {
     let partitions = some ?? Array(self.partitions)
     var wanted: [Int: Range<Int64>] = [:]
     for partition in partitions where !query.program.rule.isInterval || readsPreviousInterval {
-      guard let horizon = horizons[partition] else { continue }
+      guard let horizon = states[partition].horizon else { continue }
       // The last final interval may have only rows that have not expired.
       let last = query.program.rule.isInterval ? expiry.clampedSum(reach) : expiry
-      let (first, end) = (lowestTick(in: partition), min(last, horizon.firstTick))
+      let (first, end) = (states[partition].lowestTick, min(last, horizon.firstTick))
       if first < end, horizon.firstStart >= expiry || readsPreviousInterval { wanted[partition] = first..<end }
     }
     let evicted = try countedEntries(wanted, now: clock.precision.ticks(ofNanoseconds: now))
@@ -319,7 +319,7 @@ extension WindowStreamCore {
       if let intervals = book as? IntervalBook {
         let rule = intervals.rule
         floor = min(rule.firstStart(reaching: limit), rule.next(after: rule.start(before: expiry - 1)))
-        let end = min(expiry, rule.end(of: rule.start(before: loadedTicks[partition] ?? latest)))
+        let end = min(expiry, rule.end(of: rule.start(before: states[partition][.loadedTick] ?? latest)))
         if floor < end { ranges.append(floor...end - 1) }
         // The gap after the last final window is filled from it.
         if readsPreviousInterval, let time = lastTime(before: floor, in: partition, intervals, entries) {
@@ -330,8 +330,8 @@ extension WindowStreamCore {
         (floor, ranges) = try neededTimes(before: expiry, in: partition, limit, sequences, entries)
       }
       needed += ranges.map { (partition, $0) }
-      if allowsHorizons, floor > floors[partition] ?? .min {
-        floors[partition] = floor
+      if allowsHorizons, floor > states[partition][.floor] ?? .min {
+        states[partition][.floor] = floor
         removeKeptEntries(in: partition) { $0[0] < floor }
       }
     }
@@ -341,10 +341,10 @@ extension WindowStreamCore {
 
   /// Lets the expired rows be read back by which an open window grows to an earlier start.
   func lowerFloors(for input: StreamInput, now: Int64) throws {
-    guard !floors.isEmpty, !query.program.rule.isInterval, input.inserted.earliestTick < input.expiry else { return }
+    guard states.contains(.floor), !query.program.rule.isInterval, input.inserted.earliestTick < input.expiry else { return }
     let rows = try filtered(input.inserted, clock.precision.ticks(ofNanoseconds: now))
     for (partition, time) in zip(try knownPartitions(of: rows, now: now), rows.ticks)
-    where time < floors[partition] ?? .min { floors[partition] = time }
+    where time < states[partition][.floor] ?? .min { states[partition][.floor] = time }
   }
 
   private var readsPreviousInterval: Bool { query.fill != nil || query.looksBeyondWindows }
@@ -357,7 +357,7 @@ extension WindowStreamCore {
     let new = (try partitions(of: [table]) ?? Array(partitions)).filter { done.insert($0).inserted }
     guard !new.isEmpty else { return }
     collectChanges()
-    if !changes.isEmpty { try computeEarly(now: now) }
+    if !agenda.changes.isEmpty { try computeEarly(now: now) }
     try releaseFinalRows(in: new, now: now)
   }
 
@@ -365,10 +365,10 @@ extension WindowStreamCore {
   func releaseFinalRows(in partitions: [Int], now: Int64) throws {
     _ = try raiseFloors(before: ledger.expiry, among: partitions, now: now)
     for partition in partitions {
-      guard let floor = floors[partition], book.firstTick(in: partition) ?? .max < floor else { continue }
+      guard let floor = states[partition][.floor], book.firstTick(in: partition) ?? .max < floor else { continue }
       keepRows(in: partition, from: floor, of: { _ in true })
       guard book.windowCount(of: partition) > 0 else { continue }
-      _ = written[partition].replace(after: .min, before: book.window(0, of: partition).start, with: [])
+      _ = states[partition].written.replace(after: .min, before: book.window(0, of: partition).start, with: [])
     }
   }
 
@@ -386,12 +386,12 @@ extension WindowStreamCore {
     before expiry: Int64, in partition: Int, _ limit: Int64, _ book: SequenceBook, _ evicted: [Word]
   ) throws -> (floor: Int64, ranges: [ClosedRange<Int64>]) {
     let (program, open) = (query.program, firstOpenPlace(in: partition, limit))
-    var (line, firstStart) = (book.lines[partition], horizons[partition]?.firstStart ?? .min)
+    var (line, firstStart) = (book.lines[partition], states[partition].horizon?.firstStart ?? .min)
     var floor = open < line.windows.count ? min(expiry, line.windows[open].start) : expiry
     var place = line.index(of: expiry) - 1
     if firstStart >= expiry {
       var entries = evicted
-      let first = lowestTick(in: partition)
+      let first = states[partition].lowestTick
       book.forEachEntry(in: partition, before: expiry) { if $0[0] >= first { book.append(encoded: $0, to: &entries) } }
       line = PartitionLine(try book.ordered(entries), program, breakTick: line.breakTick) { _ in true }
       (place, firstStart) = (line.windows.count - 1, .min)
@@ -408,7 +408,7 @@ extension WindowStreamCore {
     }
     if place >= 0, line.windows[place].start >= firstStart { floor = min(floor, line.windows[place].start) }
     // The windows that a dropped table has closed are still to be computed.
-    if readRows != nil, let waiting = changes.sorted().first { floor = min(floor, waiting.start) }
+    if readRows != nil, let waiting = agenda.changes.sorted().first { floor = min(floor, waiting.start) }
     var last: Int64?
     line.rows.forEach(from: line.rows.position(of: RowStamp(time: floor))) { row in
       if row[0] < expiry { last = row[0] }
@@ -424,9 +424,9 @@ extension WindowStreamCore {
 
   /// Where closed windows cannot leave memory, final ones can. The last two stay as neighbours of the others.
   private func dropFinalWindows(of partitions: [Int], expiry: Int64) {
-    guard changes.isEmpty else { return }
+    guard agenda.changes.isEmpty else { return }
     var firstTicks: [Int: Int64] = [:]
-    for partition in partitions where shortenedStarts[partition] == nil {
+    for partition in partitions where states[partition][.shortenedStart] == nil {
       var end = finalBounds(in: partition, expiry: expiry).start
       // A delete can still empty a final interval that overlaps a later one.
       if end > .min, case .interval(let rule) = query.program.rule { end = rule.firstStart(reaching: end) }
@@ -437,8 +437,8 @@ extension WindowStreamCore {
       }
       let first = book.window(place - 1, of: partition).start
       firstTicks[partition] = first
-      _ = written[partition].replace(after: .min, before: first, with: [])
-      if eventRules != nil { _ = opened[partition].replace(after: .min, before: first - reach, with: []) }
+      _ = states[partition].written.replace(after: .min, before: first, with: [])
+      if eventRules != nil { _ = states[partition].opened.replace(after: .min, before: first - reach, with: []) }
     }
     if !firstTicks.isEmpty { keepRows(in: Set(firstTicks.keys), from: { firstTicks[$0] ?? .min }) }
   }

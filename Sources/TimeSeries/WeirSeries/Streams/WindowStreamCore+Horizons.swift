@@ -36,17 +36,14 @@ extension WindowStreamCore {
   /// Whether the start of a window follows from the window before it, as with `extend(2)`.
   var startsAfterPrevious: Bool { if case .state(let rule) = query.program.rule { rule.side == .next } else { false } }
 
-  func findSafeTick() { safeTick = selection(of: horizons).values.lazy.map(\.safeTick).max() ?? .min }
-
-  /// The first tick whose rows can be read back.
-  func lowestTick(in partition: Int) -> Int64 {
-    max(horizons[partition]?.lowestTick ?? .min, floors[partition] ?? .min)
+  /// The horizons of `partitions`.
+  var horizons: [Int: WindowHorizon] {
+    var found: [Int: WindowHorizon] = [:]
+    for partition in states.hasHorizons ? partitions : 0..<0 { found[partition] = states[partition].horizon }
+    return found
   }
 
-  /// The start of the last interval that was written, whether it has been evicted or not.
-  func lastWrittenStart(in partition: Int) -> Int64? {
-    written[partition].times.last ?? horizons[partition]?.firstStart.clampedDifference(1)
-  }
+  func findSafeTick() { safeTick = partitions.reduce(.min) { max($0, states[$1].horizon?.safeTick ?? .min) } }
 
   /// The horizon with a window as its anchor; nil if the window cannot be one.
   private func horizon(at place: Int, in partition: Int, _ limit: Int64) -> WindowHorizon? {
@@ -64,18 +61,18 @@ extension WindowStreamCore {
   /// Drops the rows before the last closed window of each partition.
   /// - Precondition: the output has been written.
   func raiseHorizons() {
-    guard allowsHorizons, changes.isEmpty else { return }
+    guard allowsHorizons, agenda.changes.isEmpty else { return }
     var firstTicks: [Int: Int64] = [:]
-    for partition in book.keys.indices where partition < written.count {
-      guard let limit = threshold(in: partition), parked[partition]?.changedStarts.isEmpty != false else { continue }
-      guard shortenedStarts[partition] == nil, horizons[partition]?.safeTick != .max,
+    for partition in states.indices {
+      guard let limit = threshold(in: partition), states[partition].agenda?.changes.isEmpty != false else { continue }
+      guard states[partition][.shortenedStart] == nil, states[partition].horizon?.safeTick != .max,
         var new = lastHorizon(in: partition, finalLimit(in: partition, limit))
       else { continue }
-      new.lowestTick = horizons[partition]?.lowestTick ?? book.firstTick(in: partition) ?? .min
+      new.lowestTick = states[partition].horizon?.lowestTick ?? book.firstTick(in: partition) ?? .min
       keepMarkedEntries(in: partition, before: new.firstTick)
-      horizons[partition] = new
+      states[partition].horizon = new
       firstTicks[partition] = new.firstTick
-      _ = written[partition].replace(after: .min, before: new.firstStart, with: [])
+      _ = states[partition].written.replace(after: .min, before: new.firstStart, with: [])
     }
     guard !firstTicks.isEmpty else { return }
     keepRows(in: Set(firstTicks.keys), from: { firstTicks[$0] ?? .min })
@@ -87,10 +84,10 @@ extension WindowStreamCore {
 
   private func lastHorizon(in partition: Int, _ limit: Int64) -> WindowHorizon? {
     if case .event = query.program.rule { return lastEventHorizon(in: partition, limit) }
-    let known = horizons[partition]?.firstTick ?? .min
+    let known = states[partition].horizon?.firstTick ?? .min
     for place in (0..<book.windowCount(of: partition)).dropFirst().reversed() {
       let start = book.window(place, of: partition).start
-      guard start > known, start >= horizons[partition]?.firstStart.clampedDifference(1) ?? .min else { return nil }
+      guard start > known, start >= states[partition].horizon?.firstStart.clampedDifference(1) ?? .min else { return nil }
       let first = startsAfterPrevious ? place - 1 : place
       guard var horizon = horizon(at: place, in: partition, limit),
         (book as? SequenceBook)?.lines[partition].beginsTimestamp(window: first) != false
@@ -109,7 +106,7 @@ extension WindowStreamCore {
     let closedEnd = open > 0 ? line.windows[open - 1].end + 1 : .min
     let openStart = open < line.windows.count ? line.windows[open].start : .max
     let tick = min(max(closedEnd, min(last.time + 1, limit)), openStart)
-    guard tick >= max(closedEnd, horizons[partition]?.firstStart ?? .min), tick > first.time else { return nil }
+    guard tick >= max(closedEnd, states[partition].horizon?.firstStart ?? .min), tick > first.time else { return nil }
     return WindowHorizon(firstTick: tick, firstStart: tick, safeTick: tick)
   }
 
@@ -156,19 +153,19 @@ extension WindowStreamCore {
   /// - Parameter candidates: the partitions that may have such rows; nil for all.
   func forgetRows(of isDropped: (_ table: Word) -> Bool, among candidates: [Int]? = nil) {
     noteSilentRemoval()
-    for partition in Array(selection(of: keptEntries).keys) { removeKeptEntries(in: partition) { isDropped($0[1]) } }
+    for partition in self.partitions { removeKeptEntries(in: partition) { isDropped($0[1]) } }
     let partitions = (candidates ?? Array(partitions)).filter { book.hasRow(in: $0, of: isDropped) }
     guard !partitions.isEmpty else { return }
     collectChanges()
     let openStarts = partitions.map(firstOpenStart)
-    if query.fill != nil, eventRules == nil, !clockRule.isForced {
+    if query.fill != nil, eventRules == nil, !agenda.clockRule.isForced {
       for partition in partitions { noteDroppedResults(in: partition, of: isDropped) }
     }
     for partition in partitions { keepRows(in: partition, from: .min, of: { !isDropped($0) }) }
     noteOpenWindows()
     for case (let partition, let start?) in zip(partitions, openStarts) where options.trigger != .atOnce {
       if eventRules == nil {
-        shortenedStarts[partition] = min(start, shortenedStarts[partition] ?? .max)
+        states[partition][.shortenedStart] = min(start, states[partition][.shortenedStart] ?? .max)
       } else {
         markClosedWindows(from: start, in: partition)
       }
@@ -190,33 +187,34 @@ extension WindowStreamCore {
   /// Marks the windows as changed that dropped tables have closed. They wait for an input or a timer, because other
   /// calls of `output`, such as the one after a pause, must not decide when they are written.
   func markShortenedWindows() {
-    guard !shortenedStarts.isEmpty else { return }
-    for (partition, start) in shortenedStarts { markClosedWindows(from: start, in: partition) }
-    shortenedStarts = [:]
+    guard states.contains(.shortenedStart) else { return }
+    for partition in states.indices {
+      if let start = states[partition][.shortenedStart].take() { markClosedWindows(from: start, in: partition) }
+    }
   }
 
   /// Notes how far the written windows and gaps depend on the rows of some tables.
   private func noteDroppedResults(in partition: Int, of isDropped: (_ table: Word) -> Bool) {
-    guard let lastWritten = lastWrittenStart(in: partition) else { return }
+    guard let lastWritten = states[partition].lastWrittenStart else { return }
     var lastTick = Int64.min
     book.forEachEntry(in: partition, before: .max) { if isDropped($0[1]) { lastTick = max(lastTick, $0[0]) } }
     let next = book.place(of: lastTick + 1, in: partition)
     let end = next < book.windowCount(of: partition) ? book.window(next, of: partition).start : .max
-    droppedEnds[partition] = max(min(end, lastWritten + 1), droppedEnds[partition] ?? .min)
+    states[partition][.droppedEnd] = max(min(end, lastWritten + 1), states[partition][.droppedEnd] ?? .min)
   }
 
   /// Forgets that windows without rows were written, so that no later step removes their output. `fill` spares those
   /// after the last window by itself, because it must not write all of them again.
   private func protectOutput(besides windows: [SeriesWindow], in partition: Int) {
     let starts = Set(windows.map(\.start))
-    let first = horizons[partition] == nil ? windows.first?.start ?? .max : .min
+    let first = states[partition].horizon == nil ? windows.first?.start ?? .max : .min
     // An interval that is computed from the table loses its output only by a change of its own rows.
     var keptEnd = Int64.min
     if let rule = evictable?.rule, let limit = threshold {
       keptEnd = options.trigger == .atOnce ? .max : rule.firstStart(reaching: limit)
     }
-    written[partition] = SortedTimes(
-      written[partition].times.filter { start in
+    states[partition].written = SortedTimes(
+      states[partition].written.times.filter { start in
         guard query.fill == nil else { return start >= first }
         return starts.contains(start) || start < keptEnd
       })
@@ -224,8 +222,8 @@ extension WindowStreamCore {
 
   /// Makes the next step look for an anchor, because the present one may have lost its rows.
   func doubtAnchor(in partition: Int) {
-    guard horizons[partition] != nil else { return }
-    horizons[partition]?.safeTick = .max
+    guard states[partition].horizon != nil else { return }
+    states[partition].horizon?.safeTick = .max
     safeTick = .max
   }
 
@@ -235,8 +233,7 @@ extension WindowStreamCore {
   /// - Parameter deletesSilently: whether deleted rows cause no output. Evicted ones then need no window.
   /// - Returns: whether a horizon has moved.
   func lowerHorizons(for input: StreamInput, deletesSilently: Bool, now: Int64) throws -> Bool {
-    let horizons = selection(of: horizons)
-    guard !horizons.isEmpty, let limit = threshold else { return false }
+    guard states.hasHorizons, safeTick > .min, let limit = threshold else { return false }
     let tick = clock.precision.ticks(ofNanoseconds: now)
     var earliest: [Int: Int64] = [:]
     // A row that was counted under other values may be in any partition.
@@ -250,7 +247,7 @@ extension WindowStreamCore {
       let rows = isRegular ? try filtered(batch, tick) : batch
       let spread = isRemoved ? spreadTables(of: rows) : []
       for (key, partition) in zip(rows.ledgerKeys(query.encoder), try knownPartitions(of: rows, now: now)) {
-        let (time, horizon) = (firstChanged(key.time), horizons[partition])
+        let (time, horizon) = (firstChanged(key.time), states[partition].horizon)
         let isIgnored = options.ignoresExpired && !isDeleted && time < limit && !hasOpenAnchor(in: partition)
         if isIgnored, !mayCountLateRows || time < horizon?.firstTick ?? .max { continue }
         if spread.contains(key.table) { earliestOfAll = min(earliestOfAll, time) }
@@ -283,7 +280,7 @@ extension WindowStreamCore {
 
   /// Whether a late row has joined the anchor to an open session. Rows before the horizon can then join it too.
   private func hasOpenAnchor(in partition: Int) -> Bool {
-    guard case .session = query.program.rule, let horizon = horizons[partition] else { return false }
+    guard case .session = query.program.rule, let horizon = states[partition].horizon else { return false }
     return firstOpenStart(in: partition) ?? .max < horizon.safeTick
   }
 
@@ -300,17 +297,17 @@ extension WindowStreamCore {
   func lowerHorizons(before ticks: [Int: Int64], now: Int64) throws -> Bool {
     guard !ticks.isEmpty || safeTick == .max, let limit = threshold else { return false }
     var ticks = ticks
-    for (partition, horizon) in safeTick == .max ? selection(of: horizons) : [:] where horizon.safeTick == .max {
+    for (partition, horizon) in safeTick == .max ? horizons : [:] where horizon.safeTick == .max {
       // The windows that a dropped table has closed are still to be written, so the new anchor is before them.
-      let waiting = selected == nil ? shortenedStarts[partition] : changes.sorted().first?.start
+      let waiting = selected == nil ? states[partition][.shortenedStart] : agenda.changes.sorted().first?.start
       ticks[partition] = min(limit, waiting ?? .max, ticks[partition] ?? .max)
     }
     collectChanges()
-    let oldStarts = ticks.keys.map { (partition: $0, start: horizons[$0]?.firstStart ?? .min) }
+    let oldStarts = ticks.keys.map { (partition: $0, start: states[$0].horizon?.firstStart ?? .min) }
     var (open, span) = (ticks, movesLaterBorders ? .max : clock.precision.ticksPerSecond)
     while true {
       open = open.filter { !anchor(before: $1, in: $0, limit) }
-      guard let earliest = open.map({ min($1, horizons[$0]?.firstTick ?? .max) }).min() else { break }
+      guard let earliest = open.map({ min($1, states[$0].horizon?.firstTick ?? .max) }).min() else { break }
       do { try readBack(Set(open.keys), from: earliest > span ? earliest - span : .min, now: now) } catch {
         throw IncompleteState(cause: error)
       }
@@ -324,14 +321,14 @@ extension WindowStreamCore {
 
   /// Sets the horizon of a partition before a tick, if the book has a window for that.
   private func anchor(before tick: Int64, in partition: Int, _ limit: Int64) -> Bool {
-    guard var own = horizons[partition], own.firstTick > lowestTick(in: partition) else {
-      horizons[partition] = nil
+    guard var own = states[partition].horizon, own.firstTick > states[partition].lowestTick else {
+      states[partition].horizon = nil
       return true
     }
     if case .event(let rule) = query.program.rule {
       guard let border = firstBorder(through: tick, in: partition, rule) else { return false }
       (own.firstStart, own.safeTick) = (border, border)
-      horizons[partition] = own
+      states[partition].horizon = own
       return true
     }
     // The first session or state may have begun before the rows of the book.
@@ -339,7 +336,7 @@ extension WindowStreamCore {
     while place < book.windowCount(of: partition), book.window(place, of: partition).start < tick {
       if let new = horizon(at: place, in: partition, limit), new.safeTick <= tick {
         (own.firstStart, own.safeTick) = (new.firstStart, new.safeTick)
-        horizons[partition] = own
+        states[partition].horizon = own
         return true
       }
       place += 1
@@ -361,15 +358,15 @@ extension WindowStreamCore {
   private func readBack(_ partitions: Set<Int>, from first: Int64, now: Int64) throws {
     var ticks: [Int: Range<Int64>] = [:]
     for partition in partitions {
-      guard let end = horizons[partition]?.firstTick else { continue }
-      ticks[partition] = min(max(first, lowestTick(in: partition)), end)..<end
+      guard let end = states[partition].horizon?.firstTick else { continue }
+      ticks[partition] = min(max(first, states[partition].lowestTick), end)..<end
     }
     for (partition, entries) in try countedEntries(ticks, now: now).sorted(by: { $0.key < $1.key }) {
       try book.prepend(entries, to: partition)
     }
     for (partition, range) in ticks {
       removeKeptEntries(in: partition) { range.contains($0[0]) }
-      horizons[partition]?.firstTick = range.lowerBound
+      states[partition].horizon?.firstTick = range.lowerBound
     }
   }
 
@@ -382,7 +379,7 @@ extension WindowStreamCore {
       guard window.start < end || query.fill != nil else { break }
       guard query.program.shows(window), starts.last != window.start else { continue }
       // The anchor may have lost its rows, so the last gap reaches up to the next window that was written.
-      if window.start >= end, written[partition].contains(window.start) { end = window.start }
+      if window.start >= end, states[partition].written.contains(window.start) { end = window.start }
       let gapEnd = min(window.start, end)
       if query.fill != nil, case .interval(let rule) = query.program.rule, let last = starts.last,
         rule.stepCount(from: last, to: window.start) <= gapMax
@@ -395,13 +392,13 @@ extension WindowStreamCore {
     if query.fill != nil, case .interval(let rule) = query.program.rule {
       if let last = starts.last, last < end, rule.stepCount(from: last, to: end) <= gapMax {
         starts += sequence(first: rule.next(after: last), next: rule.next(after:)).prefix { $0 < end }
-      } else if starts.isEmpty, end > .min, horizons[partition] == nil {
+      } else if starts.isEmpty, end > .min, states[partition].horizon == nil {
         end = max(end, book.windowCount(of: partition) > 0 ? book.window(0, of: partition).start : .max)
       }
     }
-    _ = written[partition].replace(after: .min, before: end, with: starts)
+    _ = states[partition].written.replace(after: .min, before: end, with: starts)
     // An earlier session, state or event may have its start only because the book lacks rows.
-    let firstStart = query.program.rule.isInterval ? .min : horizons[partition]?.firstStart ?? .min
-    if eventRules?.followsOpenings == true { opened[partition].formUnion(starts.filter { $0 >= firstStart }) }
+    let firstStart = query.program.rule.isInterval ? .min : states[partition].horizon?.firstStart ?? .min
+    if eventRules?.followsOpenings == true { states[partition].opened.formUnion(starts.filter { $0 >= firstStart }) }
   }
 }

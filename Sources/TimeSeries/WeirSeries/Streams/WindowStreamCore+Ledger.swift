@@ -61,8 +61,8 @@ extension WindowStreamCore {
   private func keepEvicted(_ rows: SeriesSource.Rows, now: Int64) throws {
     guard rows.count > 0, rows.earliestTick < safeTick else { return }
     try forEachCounted(rows, now: clock.precision.ticks(ofNanoseconds: now)) { row, partition in
-      guard let horizon = horizons[partition], row[0] < horizon.firstTick else { return }
-      book.append(encoded: row, to: &keptEntries[partition, default: []])
+      guard let horizon = states[partition].horizon, row[0] < horizon.firstTick else { return }
+      book.append(encoded: row, to: &states[partition].keptEntries)
     }
   }
 
@@ -113,7 +113,7 @@ extension WindowStreamCore {
     func note(_ entry: UnsafePointer<Word>) { if entry[1] == ordinal, entry[0] <= last { ticks.insert(entry[0]) } }
     for partition in try partitions(of: [table]) ?? Array(partitions) {
       book.forEachEntry(in: partition, before: last + 1, note)
-      keptEntries[partition]?.forEachEntry(width: book.entryWidth, note)
+      states[partition].keptEntries.forEachEntry(width: book.entryWidth, note)
     }
     return ticks
   }
@@ -121,17 +121,16 @@ extension WindowStreamCore {
   /// Keeps the marked entries of a partition before a tick, which are about to leave the book.
   func keepMarkedEntries(in partition: Int, before tick: Int64) {
     guard let first = book.firstTick(in: partition), first <= ledger.lastMarkedTick else { return }
-    let (width, floor) = (book.entryWidth, floors[partition] ?? .min)
+    let (width, floor) = (book.entryWidth, states[partition][.floor] ?? .min)
     book.forEachEntry(in: partition, before: tick) { entry in
       guard entry[0] >= floor, ledger.isMarked(entry) else { return }
-      keptEntries[partition, default: []] += UnsafeBufferPointer(start: entry, count: width)
+      states[partition].keptEntries += UnsafeBufferPointer(start: entry, count: width)
     }
   }
 
   func removeKeptEntries(in partition: Int, where isRemoved: (UnsafePointer<Word>) -> Bool) {
-    guard let entries = keptEntries[partition] else { return }
-    let rest = entries.entries(width: book.entryWidth) { !isRemoved($0) }
-    keptEntries[partition] = rest.isEmpty ? nil : rest
+    guard case let entries = states[partition].keptEntries, !entries.isEmpty else { return }
+    states[partition].keptEntries = entries.entries(width: book.entryWidth) { !isRemoved($0) }
   }
 
   /// The entries that the book had for some evicted times.
@@ -161,7 +160,7 @@ extension WindowStreamCore {
       }
     }
     for (partition, range) in ticks {
-      guard let kept = keptEntries[partition] else { continue }
+      guard case let kept = states[partition].keptEntries, !kept.isEmpty else { continue }
       entries[partition, default: []] += kept.entries(width: book.entryWidth) { range.contains($0[0]) }
     }
     return entries

@@ -10,6 +10,8 @@ struct EventRules {
   let computesClosings: Bool
   let readsPrevious: Bool
   let opensAtOnce: Bool
+  /// See `LegacyRules.writesTriggersAsWindows`.
+  let writesAsWindows: Bool
   /// Whether a row in an open window can cause an event, or start a timer.
   let followsOpenWindows: Bool
 
@@ -20,6 +22,7 @@ struct EventRules {
     computesClosings = plan.options.events.contains(.close)
     readsPrevious = plan.readsPrevious
     opensAtOnce = plan.legacy.opensWindowsAtOnce
+    writesAsWindows = plan.legacy.writesTriggersAsWindows
     followsOpenWindows = followsOpenings || readsPrevious || opensAtOnce || plan.options.windows.trigger != .windowClose
   }
 }
@@ -60,7 +63,7 @@ extension WindowStreamCore {
   private func window(_ place: Int) -> SeriesWindow { book.window(place, of: partition) }
 
   /// Ascending.
-  private var changedStarts: [Int64] { changes.sorted().map(\.start) }
+  private var changedStarts: [Int64] { agenda.changes.sorted().map(\.start) }
 
   var lastWindow: SeriesWindow? { windowCount > 0 ? window(windowCount - 1) : nil }
 
@@ -88,10 +91,10 @@ extension WindowStreamCore {
     if rules.readsPrevious {
       // An interval keeps its bounds when it gets more rows.
       let isInterval = query.program.rule.isInterval
-      let moved = changedStarts.filter { !(isInterval && opened[partition].contains($0) && hasWindow($0)) }
+      let moved = changedStarts.filter { !(isInterval && states[partition].opened.contains($0) && hasWindow($0)) }
       for start in successors(of: moved) {
-        changes.insert(start, in: partition)
-        _ = opened[partition].remove(start)
+        agenda.changes.insert(start, in: partition)
+        _ = states[partition].opened.remove(start)
       }
     }
     if rules.followsOpenings { draft.append(takeOpenings(), in: partition) }
@@ -150,17 +153,17 @@ extension WindowStreamCore {
 
   /// Notes that rows of the selected partition go without an event, whether they are in memory or not.
   func noteSilentRemoval() {
-    guard let selected, firstEventStarts[selected] != nil else { return }
-    silentEnds[selected] = firstOpenTick
+    guard let selected, states[selected][.firstEventStart] != nil else { return }
+    states[selected][.silentEnd] = firstOpenTick
   }
 
   /// The intervals before the first remaining window that have had their events. `written` begins with that window, so
   /// a late row before them would otherwise replace their results with empty ones.
   func startsOfKeptResults(in partition: Int) -> Range<Int64> {
-    guard let end = silentEnds[partition], let first = firstEventStarts[partition], horizons[partition] == nil else {
+    guard let end = states[partition][.silentEnd], let first = states[partition][.firstEventStart], states[partition].horizon == nil else {
       return 0..<0
     }
-    return first..<max(first, min(end, written[partition].times.first ?? .max))
+    return first..<max(first, min(end, states[partition].written.times.first ?? .max))
   }
 
   // MARK: Openings
@@ -168,23 +171,23 @@ extension WindowStreamCore {
   // Of the closed windows, exactly those that exist count as opened. So that is known when they are read back.
 
   private func updateOpened() {
-    guard allowsHorizons, isTrigger, !changes.isEmpty else { return }
+    guard allowsHorizons, isTrigger, !agenda.changes.isEmpty else { return }
     guard fillsTail else {
       for start in changedStarts {
         let window = place(of: start, in: partition).map(window)
-        if window.map(query.program.qualifies) != true { _ = opened[partition].remove(start) }
+        if window.map(query.program.qualifies) != true { _ = states[partition].opened.remove(start) }
       }
       return
     }
     let first = windowCount > 0 ? window(0).start : .max
-    if horizons[partition] == nil { _ = opened[partition].replace(after: .min, before: first, with: []) }
+    if states[partition].horizon == nil { _ = states[partition].opened.replace(after: .min, before: first, with: []) }
   }
 
   private func noteClosed(_ starts: [Int64]) {
     guard let limit = threshold else { return }
-    for start in starts where written[partition].contains(start) {
+    for start in starts where states[partition].written.contains(start) {
       if place(of: start, in: partition).map({ isClosed($0, partition, limit) }) != false {
-        opened[partition].insert(start)
+        states[partition].opened.insert(start)
       }
     }
   }
@@ -194,20 +197,20 @@ extension WindowStreamCore {
   private func takeOpenings() -> [StreamOccasion] {
     var found: [StreamOccasion] = []
     let (partition, firstWritable) = (partition, firstWritableStart(in: partition))
-    let firstStart = max(horizons[partition]?.firstStart ?? .min, firstWritable)
+    let firstStart = max(states[partition].horizon?.firstStart ?? .min, firstWritable)
     let kept = startsOfKeptResults(in: partition)
-    for start in changedStarts where start >= firstStart && !opened[partition].contains(start) {
+    for start in changedStarts where start >= firstStart && !states[partition].opened.contains(start) {
       guard let place = place(of: start, in: partition) else { continue }
       let window = window(place)
       guard rules.opensAtOnce ? !window.isLeftOut : query.program.qualifies(window) else { continue }
       guard !rules.opensAtOnce else {
-        opened[partition].insert(start)
+        states[partition].opened.insert(start)
         found.append(StreamOccasion(event: .open, start: start, end: window.end))
         continue
       }
       for window in emptyIntervals(around: place) + [window]
-      where !opened[partition].contains(window.start) && window.start >= firstWritable {
-        opened[partition].insert(window.start)
+      where !states[partition].opened.contains(window.start) && window.start >= firstWritable {
+        states[partition].opened.insert(window.start)
         if window.start != start, kept.contains(window.start) { continue }
         // Later rows of the same statement must not show in the event.
         let end = query.program.rule.isInterval ? window.end : window.start
@@ -222,10 +225,10 @@ extension WindowStreamCore {
   private func openEmptyIntervals(among closings: ArraySlice<TriggerEvent>) -> [TriggerEvent] {
     closings.compactMap { closing in
       let (start, end) = (closing.occasion.start, closing.occasion.end)
-      guard closing.place == nil, written[partition].contains(start), !opened[partition].contains(start) else {
+      guard closing.place == nil, states[partition].written.contains(start), !states[partition].opened.contains(start) else {
         return nil
       }
-      opened[partition].insert(start)
+      states[partition].opened.insert(start)
       let opening = StreamOccasion(event: .open, start: start, end: end, bounds: start...end - 1)
       return TriggerEvent(partition: partition, occasion: opening)
     }
@@ -251,14 +254,14 @@ extension WindowStreamCore {
   /// - Parameter fillsGap: whether intervals without rows that the watermark has passed are closings, too.
   private func takeClosings(_ draft: inout EventDraft, fillsGap: Bool) throws {
     guard let limit = threshold else { return }
-    let (partition, due) = (partition, clockRule.takeDue())
+    let (partition, due) = (partition, agenda.clockRule.takeDue())
     draft.starts.removeAll(keepingCapacity: true)
     appendClosedStarts(in: partition, limit, to: &draft.starts)
     noteOpenWindows()
     // The gap after a window that is written now is filled with it.
     if fillsGap, fillsTail, draft.starts.last ?? .min <= firstWritableStart(in: partition) { noteClosedGap() }
-    defer { changes.removeAll() }
-    for window in changes.sorted() { draft.starts.append(window.start) }
+    defer { agenda.changes.removeAll() }
+    for window in agenda.changes.sorted() { draft.starts.append(window.start) }
     // A window that has closed before its `max_delay` has had its event.
     for window in due where !isTrigger || window.start > timelines[partition].closedStart {
       draft.starts.append(window.start)
@@ -277,7 +280,7 @@ extension WindowStreamCore {
         // A gap is filled once for each of its neighbours that has changed.
         guard row.start > lastEmpty else { continue }
         // Nothing has changed in a window that had no rows before.
-        guard !line.wasWritten || changes.contains(row.start, in: partition) else { continue }
+        guard !line.wasWritten || agenda.changes.contains(row.start, in: partition) else { continue }
         lastEmpty = row.start
       }
       let closing = StreamOccasion(event: .close, start: row.start, end: row.end)
@@ -285,7 +288,7 @@ extension WindowStreamCore {
     }
     // The first windows of a partition are not filled when they lose their rows.
     guard !draft.output.removed.isEmpty, let rule = gaplessRule else { return }
-    let removed = draft.output.removed.filter { changes.contains($0, in: partition) }
+    let removed = draft.output.removed.filter { agenda.changes.contains($0, in: partition) }
     draft.append(removed.map { StreamOccasion(event: .close, start: $0, end: rule.end(of: $0)) }, in: partition)
   }
 
@@ -295,9 +298,9 @@ extension WindowStreamCore {
     var closedCount = book.place(of: closedStart + 1, in: partition)
     while closedCount > 0, window(closedCount - 1).isMissing { closedCount -= 1 }
     guard closedCount > 0, let rule = gaplessRule else { return }
-    var start = rule.next(after: max(window(closedCount - 1).start, written[partition].times.last ?? .min))
+    var start = rule.next(after: max(window(closedCount - 1).start, states[partition].written.times.last ?? .min))
     if case let kept = startsOfKeptResults(in: partition), kept.contains(start) { start = kept.upperBound }
-    if start <= closedStart { changes.insert(start, in: partition) }
+    if start <= closedStart { agenda.changes.insert(start, in: partition) }
   }
 
   /// The closings that the open windows would have now. The windows stay open.
@@ -324,7 +327,7 @@ extension WindowStreamCore {
   func noteEarlyResults() {
     guard rules.computesClosings, let limit = threshold else { return }
     for place in firstOpenPlace(in: partition, limit)..<windowCount where query.program.qualifies(window(place)) {
-      written[partition].insert(window(place).start)
+      states[partition].written.insert(window(place).start)
     }
   }
 

@@ -47,7 +47,7 @@ extension WindowStreamCore {
     guard case .maxDelay = options.trigger else { return }
     collectChanges()
     guard let limit = threshold else { return }
-    for window in changes.sorted() where isOpen(window, limit) { clockRule.note(window, now: now) }
+    for window in agenda.changes.sorted() where isOpen(window, limit) { agenda.clockRule.note(window, now: now) }
   }
 
   private func isOpen(_ window: WindowID, _ limit: Int64) -> Bool {
@@ -60,20 +60,19 @@ extension WindowStreamCore {
   /// Moves what the book has noted to `changes`.
   func collectChanges() {
     let changed = book.takeChanges()
-    if !changed.isEmpty { changes.insert(changed) }
-    guard eventRules == nil else { return }
-    written += repeatElement(SortedTimes(), count: max(0, book.keys.count - written.count))
+    if !changed.isEmpty { agenda.changes.insert(changed) }
+    if selected == nil { states.extend(to: book.keys.count) }
   }
 
-  var wakeTime: Int64 { clockRule.wakeTime }
+  var wakeTime: Int64 { agenda.clockRule.wakeTime }
 
   /// Output that the clock has made due must not show the rows of later statements.
-  var hasComputedOutput: Bool { !clockRule.due.isEmpty || !clockRule.passed.isEmpty }
+  var hasComputedOutput: Bool { !agenda.clockRule.due.isEmpty || !agenda.clockRule.passed.isEmpty }
 
   func wake(now: Int64) throws {
     try lowerHorizons(before: [:], now: clock.precision.ticks(ofNanoseconds: now))
     markShortenedWindows()
-    clockRule.wake(now: now)
+    agenda.clockRule.wake(now: now)
     cachedWakeTime = nil
   }
 
@@ -87,20 +86,20 @@ extension WindowStreamCore {
     let continues = hasMoreOutput
     hasMoreOutput = false
     collectChanges()
-    if clockRule.isForced { return try forcedOutput(now) }
+    if agenda.clockRule.isForced { return try forcedOutput(now) }
     guard let limit = threshold else { return [] }
     if !continues {
-      dueWindows = clockRule.takeDue()
+      dueWindows = agenda.clockRule.takeDue()
       // A window that has closed before its `max_delay` is written for that reason, and may be evicted or final now.
-      changes.insert(dueWindows.filter { isOpen($0, limit) })
+      agenda.changes.insert(dueWindows.filter { isOpen($0, limit) })
     }
     while let entry = closing.pop(before: limit) {
-      if isCurrent(entry) { changes.insert(entry.start, in: entry.partition) }
+      if isCurrent(entry) { agenda.changes.insert(entry.start, in: entry.partition) }
     }
     let evicted = try evictedOutput(now: now)
-    let changed = changes.sorted()
+    let changed = agenda.changes.sorted()
     var (draft, starts, done) = (Draft(), [Int64](), 0)
-    defer { changes.removeFirst(done) }
+    defer { agenda.changes.removeFirst(done) }
     while done < changed.count, draft.lines.count < StreamOutput.stepRowsMax {
       draft.partition = changed[done].partition
       starts.removeAll(keepingCapacity: true)
@@ -144,7 +143,7 @@ extension WindowStreamCore {
     guard let limit = threshold else { return }
     var place = book.place(of: first, in: partition)
     while place < book.windowCount(of: partition), isClosed(place, partition, limit) {
-      changes.insert(book.window(place, of: partition).start, in: partition)
+      agenda.changes.insert(book.window(place, of: partition).start, in: partition)
       place += 1
     }
   }
@@ -161,7 +160,7 @@ extension WindowStreamCore {
 
   /// Earlier windows are final.
   func firstWritableStart(in partition: Int) -> Int64 {
-    max(ledger.firstStart, finalStarts[partition] ?? .min, finalWindows?.firstStart(in: partition) ?? .min)
+    max(ledger.firstStart, states[partition][.finalStart] ?? .min, finalWindows?.firstStart(in: partition) ?? .min)
   }
 
   // MARK: Windows that changed
@@ -175,12 +174,12 @@ extension WindowStreamCore {
         let place = book.place(of: starts[index], in: partition)
         guard place > 0, !(isTrigger && isClosed(place - 1, partition, limit)) else { continue }
         let start = book.window(place - 1, of: partition).start
-        let hasResult = eventRules == nil && options.trigger == .windowClose && written[partition].contains(start)
+        let hasResult = eventRules == nil && options.trigger == .windowClose && states[partition].written.contains(start)
         if !hasResult || !isClosed(place - 1, partition, limit) { starts.append(start) }
       }
       try starts.sortDistinct()
     }
-    let firstStart = max(horizons[partition]?.firstStart ?? .min, firstWritableStart(in: partition))
+    let firstStart = max(states[partition].horizon?.firstStart ?? .min, firstWritableStart(in: partition))
     if firstStart > .min { starts.removeAll { $0 < firstStart } }
     if query.fill != nil { return try fill(&draft, starts, limit, due) }
     for start in starts {
@@ -188,15 +187,15 @@ extension WindowStreamCore {
       let place = place(of: start, in: partition)
       switch place.map({ visibility($0, partition, limit, due) }) ?? .hidden {
       case .shown:
-        written[partition].insert(start)
+        states[partition].written.insert(start)
         if let place { draft.lines.append(Line(row: row(place, partition), isWritten: true)) }
-      case .hidden: if written[partition].remove(start) { draft.removed.append(start) }
+      case .hidden: if states[partition].written.remove(start) { draft.removed.append(start) }
       case .unchanged: break
       }
       guard query.program.outputsEqualStarts, let place else { continue }
       for later in place + 1..<book.place(of: start + 1, in: partition)
       where visibility(later, partition, limit, due) == .shown {
-        written[partition].insert(start)
+        states[partition].written.insert(start)
         draft.lines.append(Line(row: row(later, partition), isWritten: true))
       }
     }
@@ -234,7 +233,7 @@ extension WindowStreamCore {
     case .continuousWindowClose: return window.start <= lastHistoryStart ?? .min ? .shown : .hidden
     default:
       // The last intervals of a trigger's history have results although they are open.
-      let hasResult = isTrigger && query.program.rule.isInterval && written[partition].contains(window.start)
+      let hasResult = isTrigger && query.program.rule.isInterval && states[partition].written.contains(window.start)
       return hasResult ? .unchanged : .hidden
     }
   }
@@ -251,7 +250,7 @@ extension WindowStreamCore {
       switch visibility(place, partition, limit, due) {
       case .shown: true
       case .hidden: false
-      case .unchanged: written[partition].contains(start(place))
+      case .unchanged: states[partition].written.contains(start(place))
       }
     }
     let kept = startsOfKeptResults(in: partition)
@@ -273,7 +272,7 @@ extension WindowStreamCore {
       let low = before >= 0 ? start(before) : .min
       let high = after < count ? start(after) : .max
       let first = draft.lines.count
-      if let gap = unfilledGap, gap > low, gap < high { unfilledGap = nil }
+      if let gap = agenda.unfilledGap, gap > low, gap < high { agenda.unfilledGap = nil }
       try appendNeighbours(rule, &draft) { $0 > low && $0 < high }
       if fillsTail, !skipsGaps, high == .max, let last = draft.neighbours.last {
         fillTail(behind: last, partition, limit, rule, &draft)
@@ -281,9 +280,9 @@ extension WindowStreamCore {
       draft.runs.append(first..<draft.lines.count)
       let firstWritable = firstWritableStart(in: partition)
       // The results of dropped tables stay after the last window, and in a gap if they have expired.
-      let lastWritten = written[partition].times.last ?? .min
-      let finalEnd = min(ledger.expiry, droppedEnds[partition] ?? .min)
-      if low >= droppedEnds[partition] ?? .max, isClosed(before, partition, limit) { droppedEnds[partition] = nil }
+      let lastWritten = states[partition].written.times.last ?? .min
+      let finalEnd = min(ledger.expiry, states[partition][.droppedEnd] ?? .min)
+      if low >= states[partition][.droppedEnd] ?? .max, isClosed(before, partition, limit) { states[partition][.droppedEnd] = nil }
       draft.starts.removeAll(keepingCapacity: true)
       for index in first..<draft.lines.count where draft.lines[index].isWritten {
         let row = draft.lines[index].row
@@ -294,20 +293,20 @@ extension WindowStreamCore {
         }
         if row.start >= firstWritable { draft.starts.append(row.start) }
         guard fillsTail, row.place == nil else { continue }
-        draft.lines[index].wasWritten = kept.contains(row.start) || written[partition].contains(row.start)
+        draft.lines[index].wasWritten = kept.contains(row.start) || states[partition].written.contains(row.start)
       }
-      if fillsTail, low == .min, let start = draft.starts.first, start < firstEventStarts[partition] ?? .max {
-        firstEventStarts[partition] = start
+      if fillsTail, low == .min, let start = draft.starts.first, start < states[partition][.firstEventStart] ?? .max {
+        states[partition][.firstEventStart] = start
       }
       var end = high
       if high == .max, lastWritten > draft.starts.last ?? low {
-        end = max(draft.starts.last ?? low, starts.last(where: written[partition].contains) ?? .min) + 1
+        end = max(draft.starts.last ?? low, starts.last(where: states[partition].written.contains) ?? .min) + 1
       }
-      if fillsTail, low == .min, horizons[partition] != nil {
+      if fillsTail, low == .min, states[partition].horizon != nil {
         // A silent delete has taken the anchor, and the gap goes on from an evicted window.
-        written[partition].formUnion(draft.starts)
+        states[partition].written.formUnion(draft.starts)
       } else {
-        let removed = written[partition].replace(
+        let removed = states[partition].written.replace(
           after: low < firstWritable ? firstWritable - 1 : low, before: end, with: draft.starts)
         if !removed.isEmpty { draft.removed += removed }
       }
@@ -325,7 +324,7 @@ extension WindowStreamCore {
     let end = next < book.windowCount(of: partition) ? book.window(next, of: partition).start : .max
     var start = rule.next(after: book.window(place, of: partition).start)
     guard start < limit, rule.stepCount(from: start, to: min(limit, end)) <= StreamGap.eventsMax else {
-      if start < limit { unfilledGap = start }
+      if start < limit { agenda.unfilledGap = start }
       return
     }
     while start < end, query.program.closingTick(of: SeriesWindow(start: start, end: rule.end(of: start))) < limit {
@@ -345,7 +344,7 @@ extension WindowStreamCore {
       let end = book.window(draft.neighbours[index + 1], of: partition).start
       guard start < end else { continue }
       let count = rule.stepCount(from: row.start, to: end)
-      if count > gapMax { unfilledGap = start }
+      if count > gapMax { agenda.unfilledGap = start }
       if count > gapMax || skipsGaps { continue }
       if count > StreamOutput.stepRowsMax {
         try BufferPool.checkRoom(bytes: (draft.lines.count + Int(count)) * StreamOutput.draftRowBytes)
@@ -368,8 +367,8 @@ extension WindowStreamCore {
   // MARK: Windows that the clock closes
 
   private func forcedOutput(_ now: Int64) throws -> [StreamOutput] {
-    changes = ChangedWindows()
-    let passed = clockRule.takePassed()
+    agenda.changes = ChangedWindows()
+    let passed = agenda.clockRule.takePassed()
     guard !passed.isEmpty, case .interval(let rule) = query.program.rule else { return [] }
     var draft = Draft()
     for partition in book.keys.indices {
@@ -388,7 +387,7 @@ extension WindowStreamCore {
         }
       }
       draft.runs.append(draft.endedCount..<draft.lines.count)
-      for line in draft.lines[draft.endedCount...] where line.isWritten { written[partition].insert(line.row.start) }
+      for line in draft.lines[draft.endedCount...] where line.isWritten { states[partition].written.insert(line.row.start) }
       endPartition(&draft)
     }
     return try finished(draft, now)

@@ -1,34 +1,23 @@
 import WeirHost
 import WeirTables
 
-/// The state that few partitions of a trigger have between their steps.
-struct ParkedState {
-  var changedStarts: [Int64]
-  var lateRows: LateRows
-  var clockRule: ClockRule
-  var unfilledGap: Int64?
-}
-
 // The core of a trigger has all its partitions in one book, under the numbers that `EventStreamCore` gives them. Each
-// has its own watermark, so a step that needs a watermark first selects a partition. `threshold`, `partitions`,
-// `changes`, `lateRows` and `clockRule` then refer to that one. A stream of the 3.3 syntax never selects one.
+// has its own watermark, so a step that needs a watermark first selects a partition. `threshold`, `partitions`
+// and `agenda` then refer to that one. A stream of the 3.3 syntax never selects one.
 extension WindowStreamCore {
   /// The partitions that the present step is about.
   var partitions: Range<Int> { selected.map { $0..<$0 + 1 } ?? book.keys.indices }
 
-  /// The entries of `partitions`.
-  func selection<Value>(of values: [Int: Value]) -> [Int: Value] {
-    guard let selected else { return values }
-    return values[selected].map { [selected: $0] } ?? [:]
-  }
+  /// Checks the states of `partitions` in a debug build.
+  func checkInvariants() { states.checkInvariants(of: partitions, in: book, haveOwnTimelines: eventRules != nil) }
 
   func threshold(in partition: Int) -> Int64? {
     eventRules == nil ? threshold : timelines[partition].threshold(watermark: options.watermark)
   }
 
   func selecting<Result>(_ partition: Int, _ step: () throws -> Result) rethrows -> Result {
-    select(partition)
-    defer { deselect(partition) }
+    let unused = select(partition)
+    defer { deselect(partition, unused) }
     return try step()
   }
 
@@ -38,45 +27,43 @@ extension WindowStreamCore {
     for partition in timelines.indices { try selecting(partition, step) }
   }
 
-  private func select(_ partition: Int) {
+  /// - Returns: the empty agenda of the core, if the partition has its own.
+  private func select(_ partition: Int) -> Agenda? {
     precondition(selected == nil, "another partition is selected")
+    assert(agenda.isEmpty, "a step of a trigger has selected no partition")
     selected = partition
-    guard !parked.isEmpty, let state = parked.removeValue(forKey: partition) else { return }
-    for start in state.changedStarts { changes.insert(start, in: partition) }
-    lateRows = state.lateRows
-    clockRule = state.clockRule
-    unfilledGap = state.unfilledGap
+    guard let own = states[partition].agenda else { return nil }
+    defer { agenda = own }
+    return agenda
   }
 
-  private func deselect(_ partition: Int) {
+  private func deselect(_ partition: Int, _ unused: Agenda?) {
     collectChanges()
     selected = nil
     finalWindows = nil
-    guard !changes.isEmpty || lateRows.count > 0 || clockRule.hasWindows || unfilledGap != nil else { return }
-    if !changes.isEmpty { timelines[partition].isSettled = false }
-    if let cached = cachedWakeTime { cachedWakeTime = min(cached, clockRule.wakeTime) }
-    parked[partition] = ParkedState(
-      changedStarts: changes.sorted().map(\.start), lateRows: lateRows, clockRule: clockRule, unfilledGap: unfilledGap)
-    changes.removeAll()
-    lateRows = LateRows()
-    clockRule.removeWindows()
-    unfilledGap = nil
+    guard unused != nil || !agenda.isEmpty else { return }
+    if !agenda.changes.isEmpty { timelines[partition].isSettled = false }
+    if let cached = cachedWakeTime { cachedWakeTime = min(cached, agenda.clockRule.wakeTime) }
+    states[partition].agenda = agenda.isEmpty ? nil : agenda
+    agenda = unused ?? Agenda(agenda.clockRule)
   }
+
+  /// The agendas of all timelines, as far as they have one.
+  private var agendas: [Agenda] { eventRules == nil ? [agenda] : states.all.compactMap(\.agenda) }
+
+  var unfilledGap: Int64? { query.fill == nil ? nil : agendas.compactMap(\.unfilledGap).min() }
 
   /// The first `max_delay` timer of all partitions of a trigger. Each statement asks for it.
   /// - Precondition: no partition is selected.
   func firstWakeTime() -> Int64 {
     if let cached = cachedWakeTime { return cached }
-    var first = Int64.max
-    for state in parked.values { first = min(first, state.clockRule.wakeTime) }
+    let first = agendas.reduce(Int64.max) { min($0, $1.clockRule.wakeTime) }
     cachedWakeTime = first
     return first
   }
 
   /// The rows that came too late, partition by partition for a trigger.
-  var newestLateRows: [LateRows.Entry] {
-    lateRows.newest + parked.sorted { $0.key < $1.key }.flatMap(\.value.lateRows.newest)
-  }
+  var newestLateRows: [LateRows.Entry] { agendas.flatMap(\.lateRows.newest) }
 
   // MARK: Adding and removing partitions
 
@@ -84,35 +71,17 @@ extension WindowStreamCore {
   func addPartition() {
     book.addPartition()
     timelines.append(Timeline())
-    written.append(SortedTimes())
-    opened.append(SortedTimes())
+    states.extend(to: timelines.count)
   }
 
   /// Removes a partition of a trigger. The last partition gets its number.
   func removePartition(_ partition: Int) {
     precondition(selected == nil, "a partition is selected")
-    let last = timelines.count - 1
-    func move<Value>(_ values: inout [Value]) {
-      values.swapAt(partition, last)
-      values.removeLast()
-    }
-    func move<Value>(_ values: inout [Int: Value]) {
-      let moved = values.removeValue(forKey: last)
-      if partition < last { values[partition] = moved }
-    }
     book.removePartition(partition)
-    move(&timelines)
-    move(&written)
-    move(&opened)
-    move(&horizons)
-    move(&keptEntries)
-    move(&floors)
-    move(&finalStarts)
-    move(&firstEventStarts)
-    move(&silentEnds)
-    move(&parked)
+    states.remove(partition)
+    timelines.swapAt(partition, timelines.count - 1)
+    timelines.removeLast()
     cachedWakeTime = nil
-    parked[partition]?.clockRule.moveWindows(to: partition)
   }
 
   // MARK: Rows of many partitions

@@ -27,7 +27,7 @@ extension WindowStreamCore {
   func removeUnusedPartitions() throws -> Bool {
     guard source.family != nil, !query.keys.isEmpty, earlyOutputs.isEmpty else { return false }
     collectChanges()
-    let unused = changes.isEmpty ? try unusedPartitions() : []
+    let unused = agenda.changes.isEmpty ? try unusedPartitions() : []
     guard !unused.isEmpty else { return false }
     let numbers = book.partitionNumbers
     (book as? IntervalBook)?.addLines()
@@ -36,13 +36,13 @@ extension WindowStreamCore {
     for partition in unused { removedPartitions.insert(hash: StreamTarget.groupNumber(key(partition))) }
     for partition in unused.reversed() {
       book.removePartition(partition)
+      states.remove(partition)
       order.swapAt(partition, order.count - 1)
       order.removeLast()
     }
     book.setPartitionNumbers(numbers.selecting(order))
     var newNumbers = [Int?](repeating: nil, count: numbers.keys.count)
     for (new, old) in order.enumerated() { newNumbers[old] = new }
-    written = order.map { written[$0] }
     renumberState(newNumbers)
     return true
   }
@@ -50,12 +50,12 @@ extension WindowStreamCore {
   /// The partitions without rows, tables, timers and borders that still matter, ascending.
   private func unusedPartitions() throws -> [Int] {
     guard let limit = threshold else { return [] }
-    let timed = Set(clockRule.waiting.union(clockRule.due).map(\.partition))
+    let timed = Set(agenda.clockRule.waiting.union(agenda.clockRule.due).map(\.partition))
     // The results before this tick are final, whatever a partition remembers.
     let firstLive = ledger.expiry == .min ? .max : min(ledger.expiry, limit).clampedDifference(reach)
     let empty = book.keys.indices.filter { partition in
-      book.firstTick(in: partition) == nil && keptEntries[partition] == nil && loadedTicks[partition] == nil
-        && max(finalStarts[partition] ?? .min, droppedEnds[partition] ?? .min) <= firstLive
+      book.firstTick(in: partition) == nil && states[partition].keptEntries.isEmpty && states[partition][.loadedTick] == nil
+        && max(states[partition][.finalStart] ?? .min, states[partition][.droppedEnd] ?? .min) <= firstLive
         && !timed.contains(partition)
     }
     guard !empty.isEmpty else { return [] }
@@ -69,19 +69,10 @@ extension WindowStreamCore {
 
   /// - Parameter newNumbers: by the old number of a partition; nil for one that is removed.
   private func renumberState(_ newNumbers: [Int?]) {
-    func renumber<Value>(_ values: inout [Int: Value]) {
-      var renumbered: [Int: Value] = [:]
-      for (old, value) in values { if let new = newNumbers[old] { renumbered[new] = value } }
-      values = renumbered
-    }
-    changeBorders { renumber(&$1) }
-    renumber(&loadedTicks)
-    renumber(&horizons)
-    renumber(&keptEntries)
     findSafeTick()
     recalled = recalled.renumbered { newNumbers[$0] }
     closing = closing.renumbered { newNumbers[$0] }
-    clockRule.renumberWindows { newNumbers[$0] }
+    agenda.clockRule.renumberWindows { newNumbers[$0] }
   }
 
   /// Adds the removed partitions again that an input has rows for, if these come near expired windows.

@@ -10,38 +10,21 @@ final class WindowStreamCore: StreamCore {
   var book: any WindowBook
   /// Windows that start before it are not in `book`: see `WindowStreamCore+Eviction`.
   var evictedBefore: Int64?
-  /// By partition: see `WindowStreamCore+Horizons`.
-  var horizons: [Int: WindowHorizon] = [:]
+  var states = PartitionStates()
   /// One for all partitions, or one for each partition of a trigger.
   var timelines: [Timeline]
   /// Nil unless the windows are those of a trigger.
   let eventRules: EventRules?
   /// For a trigger: the partition of the present step. See `WindowStreamCore+Partitions`.
   var selected: Int?
-  /// For a trigger: the state of the other partitions, as far as they have any.
-  var parked: [Int: ParkedState] = [:]
-  /// The first timer in `parked`; nil after a timer has been removed.
+  /// The agenda of the present step. Between the steps of a trigger it is empty.
+  var agenda: Agenda
+  /// For a trigger: the first timer of all agendas; nil after a timer has been removed.
   var cachedWakeTime: Int64?
-  /// By partition: the entries before its horizon whose keys are marked in the `RowLedger`.
-  var keptEntries: [Int: [Word]] = [:]
-  /// By partition: the table has lost the rows before this tick. See `WindowStreamCore+Expiry`.
-  var floors: [Int: Int64] = [:]
-  /// The time of the last row of each partition whose rows had all expired when they came.
-  var loadedTicks: [Int: Int64] = [:]
-  /// By partition: earlier windows stay final, although a removal of rows has changed what they follow from.
-  var finalStarts: [Int: Int64] = [:]
-  /// By partition, for `fill`: earlier gaps may have the results of dropped tables.
-  var droppedEnds: [Int: Int64] = [:]
   /// See `WindowStreamCore+Removal`.
   var removedPartitions = RemovedPartitions()
   /// No result of a dropped table starts after this tick.
   var lastDroppedTick = Int64.min
-  /// By partition, until the next input: a dropped table may have closed the windows from this start on.
-  var shortenedStarts: [Int: Int64] = [:]
-  /// By partition, for a trigger with empty intervals: the start of the first interval that has had an event.
-  var firstEventStarts: [Int: Int64] = [:]
-  /// By partition, for such a trigger: the first start that was open when rows last went without an event.
-  var silentEnds: [Int: Int64] = [:]
   /// During a step that comes near final windows: which ones these are.
   var finalWindows: FinalWindows?
   /// The earliest row that the last input has deleted.
@@ -50,8 +33,6 @@ final class WindowStreamCore: StreamCore {
   var earlyOutputs: [StreamOutput] = []
   /// For a trigger: reads the stored rows of a partition in a range of ticks.
   var readRows: ((_ partition: Int, ClosedRange<Int64>) throws -> [SeriesSource.Rows])?
-  /// For a trigger, by partition: the starts of the windows whose opening was an event.
-  var opened: [SortedTimes] = []
   var isReplaying = false
   var hasMoreOutput = false
   /// Open windows whose `max_delay` has passed, until all steps of the output are taken.
@@ -59,27 +40,21 @@ final class WindowStreamCore: StreamCore {
   /// Whether output that is discarded leaves out the windows without rows.
   private(set) var skipsGaps = false
   var copyCount: Word = 0
-  var changes = ChangedWindows()
-  /// The starts of the windows that are written, by partition.
-  var written: [SortedTimes] = []
   /// Windows that are not closed yet, by their last tick. A trigger has its `timelines` instead.
   var closing = MinHeap<DueWindow>()
-  var clockRule: ClockRule
-  var lateRows = LateRows()
   /// The time of the last row that was stored before the stream was made, and is not counted.
   var historyEnd: Int64?
   /// Closed windows that also count the rows from before the stream.
   var recalled: Set<WindowID> = []
   /// With `continuous_window_close` all windows of the history are written.
   var lastHistoryStart: Int64?
-  var unfilledGap: Int64?
   /// Whether closed windows without rows are written before there is one with rows behind them.
-  var fillsTail = false
+  let fillsTail: Bool
   /// Whether the windows are those of a trigger of format 5 or later. Then `max_delay` also writes an event without an
   /// end and a window that is too short for `true_for`, and a closed window is written again only if it has changed.
-  var isTrigger = false
+  let isTrigger: Bool
   /// Whether closed windows stay in memory, because later ones ask for them.
-  var keepsAllWindows = false
+  let keepsAllWindows: Bool
   /// Whether the query asks for the time of the statement.
   let readsClock: Bool
 
@@ -88,10 +63,13 @@ final class WindowStreamCore: StreamCore {
     eventRules: EventRules? = nil, now: Int64
   ) {
     self.eventRules = eventRules
+    fillsTail = eventRules != nil && query.fill != nil
+    isTrigger = eventRules?.writesAsWindows == false
+    keepsAllWindows = eventRules?.readsPrevious == true
     timelines = eventRules == nil ? [Timeline()] : []
     (self.query, self.source, self.options, self.clock, self.readsClock) = (query, source, options, clock, readsClock)
     book = query.program.makeBook(query.encoder, source.source)
-    clockRule = ClockRule(options, query.program.rule, clock, now: now)
+    agenda = Agenda(ClockRule(options, query.program.rule, clock, now: now))
     historyEnd = options.fillsHistory ? nil : source.lastTime
     (book as? IntervalBook)?.knowsAllRows =
       !options.ignoresExpired && !options.ignoresUpdates && !readsClock && historyEnd == nil
@@ -99,13 +77,13 @@ final class WindowStreamCore: StreamCore {
 
   var dependsOnStatements: Bool {
     if case .maxDelay = options.trigger { return true }
-    return options.ignoresExpired || options.ignoresUpdates || readsClock || clockRule.isForced || historyEnd != nil
+    return options.ignoresExpired || options.ignoresUpdates || readsClock || agenda.clockRule.isForced || historyEnd != nil
   }
 
-  var needsOnlyRows: Bool { if case .maxDelay = options.trigger { false } else { !clockRule.isForced } }
+  var needsOnlyRows: Bool { if case .maxDelay = options.trigger { false } else { !agenda.clockRule.isForced } }
 
   var countsRowsAgain: Bool {
-    !options.ignoresExpired && !options.ignoresUpdates && !readsClock && !clockRule.isForced
+    !options.ignoresExpired && !options.ignoresUpdates && !readsClock && !agenda.clockRule.isForced
   }
 
   /// Whether an update can give a row another partition.
@@ -129,14 +107,12 @@ final class WindowStreamCore: StreamCore {
   }
 
   /// Whether it takes in new rows without reading the table or using the session.
-  var runsOnAnyThread: Bool { query.runsOnAnyThread && horizons.isEmpty && historyEnd == nil }
+  var runsOnAnyThread: Bool { query.runsOnAnyThread && !states.hasHorizons && historyEnd == nil }
 
-  var followsTable: Bool { !clockRule.isForced }
+  var followsTable: Bool { !agenda.clockRule.isForced }
   var windows: WindowStreamCore? { self }
   var rereadSource: StreamSource? { source }
-  var byteCount: Int {
-    written.reduce(book.byteCount) { $0 + $1.byteCount } + keptEntries.values.reduce(0) { $0 + 8 * $1.count }
-  }
+  var byteCount: Int { states.all.reduce(book.byteCount) { $0 + $1.byteCount } }
 
   var ledger: RowLedger { source.ledger }
   var reach: Int64 { query.program.rule.reach }
@@ -145,7 +121,7 @@ final class WindowStreamCore: StreamCore {
     var options = options
     options.fillsHistory = true
     let core = WindowStreamCore(query, source, options, clock, readsClock: readsClock, now: now)
-    core.lateRows = lateRows
+    core.agenda.lateRows = agenda.lateRows
     ledger.removeAll()
     return core
   }
@@ -167,7 +143,7 @@ final class WindowStreamCore: StreamCore {
   ///
   /// Where the clock closes windows, the times of rows do not matter.
   var threshold: Int64? {
-    clockRule.isForced ? clockRule.nextStart : timelines[selected ?? 0].threshold(watermark: options.watermark)
+    agenda.clockRule.isForced ? agenda.clockRule.nextStart : timelines[selected ?? 0].threshold(watermark: options.watermark)
   }
 
   /// The latest time that any row had.
@@ -184,7 +160,7 @@ final class WindowStreamCore: StreamCore {
 
   /// Whether a row in a range of times came too late for some of its windows.
   func mayHaveIgnoredRows(_ times: Range<Int64>) -> Bool {
-    lateRows.mayHave(times) || (book as? IntervalBook)?.hasFloors(times) == true
+    agenda.lateRows.mayHave(times) || (book as? IntervalBook)?.hasFloors(times) == true
       || options.ignoresExpired && ledger.hasOwnMark(in: times)
   }
 
@@ -218,7 +194,7 @@ final class WindowStreamCore: StreamCore {
     }
     try noteLoadedRows(admitted, knownCount: knownCount, now: now)
     // The expiry of this step decides which results of dropped tables are replaced.
-    if !droppedEnds.isEmpty, input.expiry > .min { try computeEarly(now: now) }
+    if states.contains(.droppedEnd), input.expiry > .min { try computeEarly(now: now) }
   }
 
   /// Prepares the state for an input: brings its windows into memory, and notes where the table will differ.
@@ -248,7 +224,7 @@ final class WindowStreamCore: StreamCore {
       }
       try remove(deleted, intake)
     }
-    if clockRule.isForced { noteChanged([input.deleted, input.replaced], now) }
+    if agenda.clockRule.isForced { noteChanged([input.deleted, input.replaced], now) }
     intake.ignoresExpired = options.ignoresExpired
     if let replaced = input.replaced, !options.ignoresUpdates { try remove(replaced, intake) }
     try add(options.ignoresUpdates ? input.inserted : input.stored, intake, now)
@@ -264,7 +240,7 @@ final class WindowStreamCore: StreamCore {
     for rows in gone.compactMap({ $0 }) {
       let times = rows.columns[query.encoder.timeColumn]
       for time in UnsafeBufferPointer(start: times.pointer(Int64.self), count: rows.count)
-      where time < clockRule.nextStart { lateRows.add(time, by: clockRule.nextStart - time, now: now, .changed) }
+      where time < agenda.clockRule.nextStart { agenda.lateRows.add(time, by: agenda.clockRule.nextStart - time, now: now, .changed) }
     }
   }
 
@@ -307,7 +283,7 @@ final class WindowStreamCore: StreamCore {
       copyCount += Word(rows.count)
     }
     let late = try book.add(rows, intake)
-    if let limit = intake.limit { for time in late { lateRows.add(time, by: limit - time, now: now) } }
+    if let limit = intake.limit { for time in late { agenda.lateRows.add(time, by: limit - time, now: now) } }
     if !late.isEmpty, allowsHorizons, ledger.hasRoom(forLateRows: late.count) {
       let times = Set(late)
       ledger.mark(try rows.selecting { time, _ in times.contains(time) }.ledgerKeys(query.encoder))
@@ -316,7 +292,7 @@ final class WindowStreamCore: StreamCore {
   }
 
   func recalculate(_ times: ClosedRange<Int64>, now: Int64) throws {
-    guard !clockRule.isForced else { throw KernelError.unsupported("the clock closes the windows of this stream") }
+    guard !agenda.clockRule.isForced else { throw KernelError.unsupported("the clock closes the windows of this stream") }
     var (first, last) = (times.lowerBound, times.upperBound)
     if case .interval(let rule) = query.program.rule, (0...clock.precision.ticksMax).contains(first) {
       first = rule.starts(over: first).last ?? first
@@ -331,7 +307,7 @@ final class WindowStreamCore: StreamCore {
       try noteStoredWindows(of: rows, isRemoved: false, Intake(limit: threshold, now: tick))
     }
     let lowest = max(times.lowerBound, ledger.expiry)
-    let higher = selection(of: horizons).filter { $0.value.safeTick > lowest }
+    let higher = horizons.filter { $0.value.safeTick > lowest }
     try lowerHorizons(before: higher.mapValues { _ in lowest }, now: tick)
     collectChanges()
     var final = FinalWindows()
@@ -342,13 +318,13 @@ final class WindowStreamCore: StreamCore {
       while !query.program.rule.isInterval, place > 0, book.window(place - 1, of: partition).end >= first { place -= 1 }
       place = max(place, book.place(of: firstStart, in: partition))
       while place < book.windowCount(of: partition), book.window(place, of: partition).start <= times.upperBound {
-        changes.insert(book.window(place, of: partition).start, in: partition)
+        agenda.changes.insert(book.window(place, of: partition).start, in: partition)
         place += 1
       }
       guard fillsTail else { continue }
       // The query of a trigger has also run for intervals without rows.
-      for start in written[partition].times where start >= max(first, firstStart) && start <= times.upperBound {
-        changes.insert(start, in: partition)
+      for start in states[partition].written.times where start >= max(first, firstStart) && start <= times.upperBound {
+        agenda.changes.insert(start, in: partition)
       }
     }
     guard ledger.expiry > .min else { return }
@@ -364,7 +340,7 @@ final class WindowStreamCore: StreamCore {
       for place in (0..<count).reversed() {
         let window = book.window(place, of: partition)
         guard place == count - 1 || window.end >= tick else { break }
-        changes.insert(window.start, in: partition)
+        agenda.changes.insert(window.start, in: partition)
       }
     }
   }

@@ -35,6 +35,7 @@ struct Intake {
 /// The windows of a stream, partition by partition in the order of their start, with their aggregates. They keep their
 /// rows, so that rows can come and go.
 protocol WindowBook: AnyObject {
+  var program: PartitionProgram { get }
   /// The words of each partition's key.
   var keys: PartitionNumbers.Keys { get }
   var partitionNumbers: PartitionNumbers { get }
