@@ -37,9 +37,7 @@ struct WindowedQuery {
   var countsRows: Bool { program.aggregates.contains { $0.function == .count || $0.function == .countRows } }
 
   /// Whether a value of a window also depends on the rows beside it.
-  var looksBeyondWindows: Bool {
-    program.aggregates.contains { if case .whole(let function) = $0.function { function.readsBorders } else { false } }
-  }
+  var looksBeyondWindows: Bool { program.looksBeyondWindows }
 
   /// A function of the script language for all rows of a window.
   struct Call {

@@ -15,16 +15,6 @@ struct FinalWindows {
   func firstStart(in partition: Int) -> Int64 { firstStarts[partition] ?? (partition < knownCount ? others : new) }
 }
 
-/// The border between the final windows of a partition and the others.
-struct FinalBounds {
-  /// The start of the first window that is not final.
-  var start = Int64.min
-  /// The first tick at which rows count.
-  var tick = Int64.min
-  /// The first tick after the last final session, state, event or count window.
-  var end = Int64.min
-}
-
 // A window is final when it is closed and starts before the first tick that has not expired. Rows that lie only in
 // final windows are ignored, and no step writes a final window again. The clock decides that, and no flush does: a
 // flush retains the expired rows that any other window needs.
@@ -40,37 +30,10 @@ extension WindowStreamCore {
     min(limit, states[partition][.loadedTick]?.clampedDifference(options.watermark) ?? limit)
   }
 
-  /// The index of the first window after the closed ones.
-  func firstOpenPlace(in partition: Int, _ limit: Int64) -> Int {
-    var place = book.windowCount(of: partition)
-    while place > 0, !isClosed(place - 1, partition, limit) { place -= 1 }
-    return place
-  }
-
   /// - Parameter partition: -1 for one without rows.
   func finalBounds(in partition: Int, expiry: Int64) -> FinalBounds {
     guard expiry > .min, let threshold else { return FinalBounds() }
-    let (limit, program) = (finalLimit(in: partition, threshold), query.program)
-    if case .interval(let rule) = program.rule {
-      let firstOpen = rule.firstStart(reaching: limit + (program.closesWithLastRow ? 1 : 0))
-      let start = min(firstOpen, rule.next(after: rule.start(before: expiry - 1)))
-      return FinalBounds(start: start, tick: start)
-    }
-    var start = min(expiry, limit)
-    guard partition >= 0 else { return FinalBounds(start: start, tick: start) }
-    var end = states[partition][.finalStart] ?? .min
-    if case .event = program.rule, let border = states[partition].horizon?.firstStart, border > limit, border <= expiry {
-      // An evicted event has ended at the watermark.
-      end = border
-    }
-    let open = max(firstOpenPlace(in: partition, limit), book.place(of: end, in: partition))
-    if open < book.windowCount(of: partition) { start = min(start, book.window(open, of: partition).start - reach) }
-    start = max(start, end)
-    let last = min(open, book.place(of: expiry, in: partition)) - 1
-    if last >= 0, case let window = book.window(last, of: partition), window.start >= end {
-      end = program.lastTick(of: window) + 1
-    }
-    return FinalBounds(start: start, tick: max(start, end), end: end)
+    return book.finalBounds(in: partition, states[partition], expiry: expiry, finalLimit(in: partition, threshold))
   }
 
   // MARK: Input
@@ -168,19 +131,11 @@ extension WindowStreamCore {
     return input
   }
 
-  /// Whether a row at the watermark may lie in a closed window.
-  var closesAtLimit: Bool {
-    switch query.program.rule {
-    case .interval, .event, .count: query.program.closesWithLastRow
-    case .whole, .session, .state: false
-    }
-  }
-
   /// - Parameter earliest: the time of the input's earliest row.
   func mayChangeClosedWindows(_ input: StreamInput, _ earliest: Int64, _ limit: Int64) -> Bool {
     // Any row before the next state may join a closed one.
     let isState = query.program.rule.isState
-    if earliest < (isState ? latest ?? limit : limit + (closesAtLimit ? 1 : 0)) { return true }
+    if earliest < (isState ? latest ?? limit : limit + (query.program.closesAtLimit ? 1 : 0)) { return true }
     // The row at the limit may have closed a window, so removing it is late too.
     return (input.deleted != nil || input.replaced != nil) && (earliest == limit || isState || query.fill != nil)
   }
@@ -189,7 +144,7 @@ extension WindowStreamCore {
   private func endsFinalState(_ end: Int64, in partition: Int, expiry: Int64) -> Bool {
     guard query.program.rule.isState, end > states[partition][.finalStart] ?? .min, let threshold else { return false }
     // Rows with one timestamp may belong to two windows.
-    let open = firstOpenPlace(in: partition, finalLimit(in: partition, threshold))
+    let open = book.firstOpenPlace(in: partition, finalLimit(in: partition, threshold))
     return book.place(of: end, in: partition) <= min(open, book.place(of: expiry, in: partition))
   }
 
@@ -215,7 +170,7 @@ extension WindowStreamCore {
       let start = query.fill == nil ? start : min(start, (states[partition].lastWrittenStart ?? .min) + 1)
       guard start > states[partition][.finalStart] ?? .min else { continue }
       states[partition][.finalStart] = start
-      (book as? SequenceBook)?.lines[partition].breakTick = start
+      book.endWindows(before: start, in: partition)
     }
   }
 
@@ -224,7 +179,7 @@ extension WindowStreamCore {
   }
 
   private func lastClosedStart(in partition: Int, _ limit: Int64) -> Int64 {
-    let place = firstOpenPlace(in: partition, limit)
+    let place = book.firstOpenPlace(in: partition, limit)
     return place > 0 ? book.window(place - 1, of: partition).start : .min
   }
 
@@ -314,21 +269,11 @@ extension WindowStreamCore {
     let evicted = try countedEntries(wanted, now: clock.precision.ticks(ofNanoseconds: now))
     var needed: [(partition: Int, ticks: ClosedRange<Int64>)] = []
     for partition in partitions {
-      let (limit, entries) = (finalLimit(in: partition, threshold), evicted[partition] ?? [])
-      var (floor, ranges): (Int64, [ClosedRange<Int64>]) = (expiry, [])
-      if let intervals = book as? IntervalBook {
-        let rule = intervals.rule
-        floor = min(rule.firstStart(reaching: limit), rule.next(after: rule.start(before: expiry - 1)))
-        let end = min(expiry, rule.end(of: rule.start(before: states[partition][.loadedTick] ?? latest)))
-        if floor < end { ranges.append(floor...end - 1) }
-        // The gap after the last final window is filled from it.
-        if readsPreviousInterval, let time = lastTime(before: floor, in: partition, intervals, entries) {
-          floor = rule.start(before: time)
-          ranges.append(floor...intervals.sliceRule.end(of: intervals.sliceRule.start(before: time)) - 1)
-        }
-      } else if let sequences = book as? SequenceBook {
-        (floor, ranges) = try neededTimes(before: expiry, in: partition, limit, sequences, entries)
-      }
+      let expiring = ExpiringRows(
+        expiry: expiry, limit: finalLimit(in: partition, threshold), latest: states[partition][.loadedTick] ?? latest,
+        evicted: evicted[partition] ?? [], readsPreviousInterval: readsPreviousInterval, queriesTable: readRows != nil,
+        waitingStart: readRows == nil ? nil : agenda.changes.sorted().first?.start)
+      let (floor, ranges) = try book.neededTimes(among: expiring, in: partition, states[partition])
       needed += ranges.map { (partition, $0) }
       if allowsHorizons, floor > states[partition][.floor] ?? .min {
         states[partition][.floor] = floor
@@ -366,60 +311,10 @@ extension WindowStreamCore {
     _ = try raiseFloors(before: ledger.expiry, among: partitions, now: now)
     for partition in partitions {
       guard let floor = states[partition][.floor], book.firstTick(in: partition) ?? .max < floor else { continue }
-      keepRows(in: partition, from: floor, of: { _ in true })
+      book.keepRows(in: partition, from: floor, of: { _ in true })
       guard book.windowCount(of: partition) > 0 else { continue }
       _ = states[partition].written.replace(after: .min, before: book.window(0, of: partition).start, with: [])
     }
-  }
-
-  /// A time in the last slice with rows before a tick.
-  private func lastTime(before end: Int64, in partition: Int, _ book: IntervalBook, _ evicted: [Word]) -> Int64? {
-    let place = book.slicePlace(of: end, in: partition)
-    if place > 0 { return book.sliceStart(place - 1, in: partition) }
-    var last: Int64?
-    evicted.forEachEntry(width: book.entryWidth) { if $0[0] < end { last = max(last ?? .min, $0[0]) } }
-    return last
-  }
-
-  /// The rows from the last window on that starts before `expiry`: where the later windows begin follows from them.
-  private func neededTimes(
-    before expiry: Int64, in partition: Int, _ limit: Int64, _ book: SequenceBook, _ evicted: [Word]
-  ) throws -> (floor: Int64, ranges: [ClosedRange<Int64>]) {
-    let (program, open) = (query.program, firstOpenPlace(in: partition, limit))
-    var (line, firstStart) = (book.lines[partition], states[partition].horizon?.firstStart ?? .min)
-    var floor = open < line.windows.count ? min(expiry, line.windows[open].start) : expiry
-    var place = line.index(of: expiry) - 1
-    if firstStart >= expiry {
-      var entries = evicted
-      let first = states[partition].lowestTick
-      book.forEachEntry(in: partition, before: expiry) { if $0[0] >= first { book.append(encoded: $0, to: &entries) } }
-      line = PartitionLine(try book.ordered(entries), program, breakTick: line.breakTick) { _ in true }
-      (place, firstStart) = (line.windows.count - 1, .min)
-    } else if program.rule.isState, place == open, place > 0 {
-      // A run is open again when the rows after it are deleted.
-      place -= 1
-    }
-    if startsAfterPrevious, place > 0 { (place, firstStart) = (place - 1, .min) }
-    while place > 0, !line.beginsTimestamp(window: place) { place -= 1 }
-    if case .event = program.rule {
-      // A row that is not late may begin an event around the later ones.
-      floor = min(floor, limit)
-      if place >= 0, !line.windows[place].isOpen, line.windows[place].end < floor { place = -1 }
-    }
-    if place >= 0, line.windows[place].start >= firstStart { floor = min(floor, line.windows[place].start) }
-    // The windows that a dropped table has closed are still to be computed.
-    if readRows != nil, let waiting = agenda.changes.sorted().first { floor = min(floor, waiting.start) }
-    var last: Int64?
-    line.rows.forEach(from: line.rows.position(of: RowStamp(time: floor))) { row in
-      if row[0] < expiry { last = row[0] }
-      return row[0] < expiry
-    }
-    // A query that names the table also sees the rows of an open window that `pre_filter` leaves out.
-    let windows = book.lines[partition].windows
-    if readRows != nil, open < windows.count, windows[open].start < expiry, let end = windows.last?.end {
-      last = max(last ?? floor, min(end, expiry - 1))
-    }
-    return (floor, last.map { [floor...$0] } ?? [])
   }
 
   /// Where closed windows cannot leave memory, final ones can. The last two stay as neighbours of the others.
@@ -432,7 +327,7 @@ extension WindowStreamCore {
       if end > .min, case .interval(let rule) = query.program.rule { end = rule.firstStart(reaching: end) }
       var place = book.place(of: end, in: partition) - 1
       while place > 0, !query.program.qualifies(book.window(place, of: partition)) { place -= 1 }
-      guard place > 1, (book as? SequenceBook)?.lines[partition].beginsTimestamp(window: place - 1) != false else {
+      guard place > 1, book.beginsTimestamp(window: place - 1, in: partition) else {
         continue
       }
       let first = book.window(place - 1, of: partition).start

@@ -1,21 +1,6 @@
 import WeirHost
 import WeirTables
 
-/// The border between the windows of a partition that are in memory and those that are not.
-///
-/// A closed window, the anchor, stays in memory. It gives later windows their neighbour, and shields earlier ones from
-/// the rows after it. Events need no anchor: any time between two of them is a border.
-/// Invariant: the book has all counted rows of the partition from `firstTick` on.
-struct WindowHorizon {
-  var firstTick: Int64
-  /// Windows that start before it may lack rows or a neighbour, and are not written.
-  var firstStart: Int64
-  /// The first tick after the anchor. An earlier row needs an earlier anchor.
-  var safeTick: Int64
-  /// No counted row of the partition is earlier.
-  var lowestTick = Int64.min
-}
-
 // Windows that depend on their neighbours cannot be computed one by one, as `WindowStreamCore+Eviction` does. A flush
 // drops the rows before a horizon. A late row first reads the rows from its window on back from the table.
 extension WindowStreamCore {
@@ -25,16 +10,8 @@ extension WindowStreamCore {
     // The rows of a virtual table stay as they were counted when its tags or sources change, which needs the ledger.
     // A stream that an earlier release has stored may have evicted its intervals without one.
     guard evictable == nil || source.store.isVirtual && evictedBefore == nil else { return false }
-    return switch query.program.rule {
-    case .interval, .session, .count: true
-    case .state(let rule): rule.keyCount == 1
-    case .event(let rule): !rule.hasStreaks
-    case .whole: false
-    }
+    return query.program.rule.resumesAtAnchor
   }
-
-  /// Whether the start of a window follows from the window before it, as with `extend(2)`.
-  var startsAfterPrevious: Bool { if case .state(let rule) = query.program.rule { rule.side == .next } else { false } }
 
   /// The horizons of `partitions`.
   var horizons: [Int: WindowHorizon] {
@@ -44,17 +21,6 @@ extension WindowStreamCore {
   }
 
   func findSafeTick() { safeTick = partitions.reduce(.min) { max($0, states[$1].horizon?.safeTick ?? .min) } }
-
-  /// The horizon with a window as its anchor; nil if the window cannot be one.
-  private func horizon(at place: Int, in partition: Int, _ limit: Int64) -> WindowHorizon? {
-    let (window, isInterval) = (book.window(place, of: partition), query.program.rule.isInterval)
-    guard isClosed(place, partition, limit), !isInterval || query.program.shows(window) else { return nil }
-    // `twa` and `elapsed` of the next window begin at the last row that has a value.
-    if query.looksBeyondWindows, (book as? IntervalBook)?.hasBorderValues(window, in: partition) == false { return nil }
-    return WindowHorizon(
-      firstTick: window.start, firstStart: window.start + (isInterval ? 1 : 0),
-      safeTick: query.program.lastTick(of: window) + 1)
-  }
 
   // MARK: Dropping windows
 
@@ -66,7 +32,7 @@ extension WindowStreamCore {
     for partition in states.indices {
       guard let limit = threshold(in: partition), states[partition].agenda?.changes.isEmpty != false else { continue }
       guard states[partition][.shortenedStart] == nil, states[partition].horizon?.safeTick != .max,
-        var new = lastHorizon(in: partition, finalLimit(in: partition, limit))
+        var new = book.lastHorizon(in: partition, after: states[partition].horizon, finalLimit(in: partition, limit))
       else { continue }
       new.lowestTick = states[partition].horizon?.lowestTick ?? book.firstTick(in: partition) ?? .min
       keepMarkedEntries(in: partition, before: new.firstTick)
@@ -82,51 +48,14 @@ extension WindowStreamCore {
     }
   }
 
-  private func lastHorizon(in partition: Int, _ limit: Int64) -> WindowHorizon? {
-    if case .event = query.program.rule { return lastEventHorizon(in: partition, limit) }
-    let known = states[partition].horizon?.firstTick ?? .min
-    for place in (0..<book.windowCount(of: partition)).dropFirst().reversed() {
-      let start = book.window(place, of: partition).start
-      guard start > known, start >= states[partition].horizon?.firstStart.clampedDifference(1) ?? .min else { return nil }
-      let first = startsAfterPrevious ? place - 1 : place
-      guard var horizon = horizon(at: place, in: partition, limit),
-        (book as? SequenceBook)?.lines[partition].beginsTimestamp(window: first) != false
-      else { continue }
-      horizon.firstTick = max(known, book.window(first, of: partition).start)
-      return horizon
-    }
-    return nil
-  }
-
-  /// The horizon after the closed events, and after the rows that belong to no event.
-  private func lastEventHorizon(in partition: Int, _ limit: Int64) -> WindowHorizon? {
-    guard let line = (book as? SequenceBook)?.lines[partition], let first = line.rows.first, let last = line.rows.last
-    else { return nil }
-    let open = firstOpenPlace(in: partition, limit)
-    let closedEnd = open > 0 ? line.windows[open - 1].end + 1 : .min
-    let openStart = open < line.windows.count ? line.windows[open].start : .max
-    let tick = min(max(closedEnd, min(last.time + 1, limit)), openStart)
-    guard tick >= max(closedEnd, states[partition].horizon?.firstStart ?? .min), tick > first.time else { return nil }
-    return WindowHorizon(firstTick: tick, firstStart: tick, safeTick: tick)
-  }
-
   /// Rebuilds the windows of some partitions from a part of their rows. That counts as no change.
   func keepRows(in partitions: Set<Int>, from firstTick: (Int) -> Int64) {
     if let intervals = book as? IntervalBook, selected == nil {
       book = copy(of: intervals, from: firstTick)
     } else {
-      for partition in partitions { keepRows(in: partition, from: firstTick(partition), of: { _ in true }) }
+      for partition in partitions { book.keepRows(in: partition, from: firstTick(partition), of: { _ in true }) }
     }
     noteOpenWindows()
-  }
-
-  func keepRows(in partition: Int, from first: Int64, of isKept: (_ table: Word) -> Bool) {
-    (book as? IntervalBook)?.keepRows(in: partition, from: first, of: isKept)
-    guard let sequences = book as? SequenceBook else { return }
-    let old = sequences.lines[partition]
-    sequences.lines[partition] = PartitionLine(old.rows, query.program, breakTick: old.breakTick) {
-      $0[0] >= first && isKept($0[1])
-    }
   }
 
   // MARK: Dropped tables
@@ -139,8 +68,7 @@ extension WindowStreamCore {
 
   /// The partitions that the tags of some tables give; nil where their rows may be in any.
   func partitions(of tables: [TableState]) throws -> [Int]? {
-    let hasMovedRows = (book as? IntervalBook)?.hasMovedRows ?? (book as? SequenceBook)?.hasMovedRows
-    guard hasMovedRows == false, !readsClock, source.source.areTags(query.keyColumns),
+    guard !book.hasMovedRows, !readsClock, source.source.areTags(query.keyColumns),
       tables.allSatisfy({ !$0.name.isEmpty })
     else { return nil }
     var encoder = query.encoder
@@ -161,7 +89,7 @@ extension WindowStreamCore {
     if query.fill != nil, eventRules == nil, !agenda.clockRule.isForced {
       for partition in partitions { noteDroppedResults(in: partition, of: isDropped) }
     }
-    for partition in partitions { keepRows(in: partition, from: .min, of: { !isDropped($0) }) }
+    for partition in partitions { book.keepRows(in: partition, from: .min, of: { !isDropped($0) }) }
     noteOpenWindows()
     for case (let partition, let start?) in zip(partitions, openStarts) where options.trigger != .atOnce {
       if eventRules == nil {
@@ -249,11 +177,11 @@ extension WindowStreamCore {
       for (key, partition) in zip(rows.ledgerKeys(query.encoder), try knownPartitions(of: rows, now: now)) {
         let (time, horizon) = (firstChanged(key.time), states[partition].horizon)
         let isIgnored = options.ignoresExpired && !isDeleted && time < limit && !hasOpenAnchor(in: partition)
-        if isIgnored, !mayCountLateRows || time < horizon?.firstTick ?? .max { continue }
+        if isIgnored, !query.program.rule.mayCountLateRows || time < horizon?.firstTick ?? .max { continue }
         if spread.contains(key.table) { earliestOfAll = min(earliestOfAll, time) }
         guard let horizon, time < horizon.safeTick else { continue }
         // Only its window tells whether the row is in a final one.
-        let isSilent = deletesSilently && !movesLaterBorders && (ledger.expiry == .min || query.program.rule.isInterval)
+        let isSilent = deletesSilently && !query.program.rule.movesLaterBorders && (ledger.expiry == .min || query.program.rule.isInterval)
         if isDeleted, isSilent, time < horizon.firstTick, !ledger.isMarked(key) {
           doubted.insert(partition)
         } else {
@@ -269,23 +197,11 @@ extension WindowStreamCore {
     return hasMoved
   }
 
-  /// Whether a row in the anchor may still count where late rows are ignored: it may also lie in an open window.
-  private var mayCountLateRows: Bool {
-    switch query.program.rule {
-    case .interval, .state: true
-    case .count(let size, let step): step < size
-    default: false
-    }
-  }
-
   /// Whether a late row has joined the anchor to an open session. Rows before the horizon can then join it too.
   private func hasOpenAnchor(in partition: Int) -> Bool {
     guard case .session = query.program.rule, let horizon = states[partition].horizon else { return false }
     return firstOpenStart(in: partition) ?? .max < horizon.safeTick
   }
-
-  /// A count window begins at a multiple of its step from the first row of the partition.
-  private var movesLaterBorders: Bool { if case .count(_, let step) = query.program.rule { step > 1 } else { false } }
 
   /// Reads windows back, and gives a new anchor to each partition that may have lost its own. Every step that can
   /// cause output begins with it.
@@ -304,7 +220,7 @@ extension WindowStreamCore {
     }
     collectChanges()
     let oldStarts = ticks.keys.map { (partition: $0, start: states[$0].horizon?.firstStart ?? .min) }
-    var (open, span) = (ticks, movesLaterBorders ? .max : clock.precision.ticksPerSecond)
+    var (open, span) = (ticks, query.program.rule.movesLaterBorders ? .max : clock.precision.ticksPerSecond)
     while true {
       open = open.filter { !anchor(before: $1, in: $0, limit) }
       guard let earliest = open.map({ min($1, states[$0].horizon?.firstTick ?? .max) }).min() else { break }
@@ -321,37 +237,14 @@ extension WindowStreamCore {
 
   /// Sets the horizon of a partition before a tick, if the book has a window for that.
   private func anchor(before tick: Int64, in partition: Int, _ limit: Int64) -> Bool {
-    guard var own = states[partition].horizon, own.firstTick > states[partition].lowestTick else {
+    guard let own = states[partition].horizon, own.firstTick > states[partition].lowestTick else {
       states[partition].horizon = nil
       return true
     }
-    if case .event(let rule) = query.program.rule {
-      guard let border = firstBorder(through: tick, in: partition, rule) else { return false }
-      (own.firstStart, own.safeTick) = (border, border)
-      states[partition].horizon = own
-      return true
-    }
-    // The first session or state may have begun before the rows of the book.
-    var place = query.program.rule.isInterval ? book.place(of: own.firstTick, in: partition) : 1
-    while place < book.windowCount(of: partition), book.window(place, of: partition).start < tick {
-      if let new = horizon(at: place, in: partition, limit), new.safeTick <= tick {
-        (own.firstStart, own.safeTick) = (new.firstStart, new.safeTick)
-        states[partition].horizon = own
-        return true
-      }
-      place += 1
-    }
-    return false
-  }
-
-  /// The first tick of the book at which no event is open, whatever the earlier rows are: one after an end row.
-  private func firstBorder(through tick: Int64, in partition: Int, _ rule: EventRule) -> Int64? {
-    var border: Int64?
-    book.forEachEntry(in: partition, before: tick) { row in
-      guard row[0] < border ?? .max else { return }
-      border = row[RowStamp.wordCount + rule.end] == 1 ? row[0] + 1 : nil
-    }
-    return border
+    guard let new = book.firstHorizon(in: partition, from: own.firstTick, through: tick, limit) else { return false }
+    states[partition].horizon?.firstStart = new.firstStart
+    states[partition].horizon?.safeTick = new.safeTick
+    return true
   }
 
   /// Adds the counted rows of some partitions from a tick up to their horizons. That counts as no change.

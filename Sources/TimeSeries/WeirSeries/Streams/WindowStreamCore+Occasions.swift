@@ -68,14 +68,7 @@ extension WindowStreamCore {
   var lastWindow: SeriesWindow? { windowCount > 0 ? window(windowCount - 1) : nil }
 
   /// No row of an open window is earlier.
-  var firstOpenTick: Int64 {
-    guard let limit = threshold else { return .min }
-    if case .interval(let rule) = query.program.rule {
-      return rule.firstStart(reaching: limit + (query.program.closesWithLastRow ? 1 : 0))
-    }
-    let place = firstOpenPlace(in: partition, limit)
-    return place < windowCount ? min(limit, window(place).start) : limit
-  }
+  var firstOpenTick: Int64 { threshold.map { book.firstOpenTick(in: partition, $0) } ?? .min }
 
   /// The rule of the intervals, if those without rows are events too.
   private var gaplessRule: IntervalRule? {
@@ -186,7 +179,7 @@ extension WindowStreamCore {
   private func noteClosed(_ starts: [Int64]) {
     guard let limit = threshold else { return }
     for start in starts where states[partition].written.contains(start) {
-      if place(of: start, in: partition).map({ isClosed($0, partition, limit) }) != false {
+      if place(of: start, in: partition).map({ book.isClosed($0, partition, limit) }) != false {
         states[partition].opened.insert(start)
       }
     }
@@ -312,7 +305,7 @@ extension WindowStreamCore {
       if rules.readsPrevious { addPrevious(to: &closing) }
       events.append(TriggerEvent(partition: partition, occasion: closing, place: place))
     }
-    for place in firstOpenPlace(in: partition, limit)..<windowCount where query.program.qualifies(window(place)) {
+    for place in book.firstOpenPlace(in: partition, limit)..<windowCount where query.program.qualifies(window(place)) {
       if let rule = gaplessRule, place > 0 {
         let gap = intervals(from: rule.next(after: window(place - 1).start), before: window(place).start, rule)
         for empty in gap where query.program.closingTick(of: empty) >= limit { append(empty, at: nil) }
@@ -326,7 +319,7 @@ extension WindowStreamCore {
   /// Notes that the open intervals have results, which must not stay when a delete takes their last rows.
   func noteEarlyResults() {
     guard rules.computesClosings, let limit = threshold else { return }
-    for place in firstOpenPlace(in: partition, limit)..<windowCount where query.program.qualifies(window(place)) {
+    for place in book.firstOpenPlace(in: partition, limit)..<windowCount where query.program.qualifies(window(place)) {
       states[partition].written.insert(window(place).start)
     }
   }

@@ -52,7 +52,7 @@ extension WindowStreamCore {
 
   private func isOpen(_ window: WindowID, _ limit: Int64) -> Bool {
     guard let place = place(of: window.start, in: window.partition) else { return false }
-    guard query.program.rule.isInterval else { return !isClosed(place, window.partition, limit) }
+    guard query.program.rule.isInterval else { return !book.isClosed(place, window.partition, limit) }
     // An interval ends with its time, even if it has lost its rows.
     return query.program.closingTick(of: book.window(place, of: window.partition)) >= limit
   }
@@ -133,7 +133,7 @@ extension WindowStreamCore {
   /// The start of the first open window of a partition; nil without one, and for intervals.
   func firstOpenStart(in partition: Int) -> Int64? {
     guard !query.program.rule.isInterval, partition < book.keys.count, let limit = threshold else { return nil }
-    let place = firstOpenPlace(in: partition, limit)
+    let place = book.firstOpenPlace(in: partition, limit)
     return place < book.windowCount(of: partition) ? book.window(place, of: partition).start : nil
   }
 
@@ -142,15 +142,10 @@ extension WindowStreamCore {
   func markClosedWindows(from first: Int64, in partition: Int) {
     guard let limit = threshold else { return }
     var place = book.place(of: first, in: partition)
-    while place < book.windowCount(of: partition), isClosed(place, partition, limit) {
+    while place < book.windowCount(of: partition), book.isClosed(place, partition, limit) {
       agenda.changes.insert(book.window(place, of: partition).start, in: partition)
       place += 1
     }
-  }
-
-  func isClosed(_ place: Int, _ partition: Int, _ limit: Int64) -> Bool {
-    query.program.isClosed(
-      book.window(place, of: partition), isLast: place == book.windowCount(of: partition) - 1, limit)
   }
 
   private func row(_ place: Int, _ partition: Int) -> WindowedQuery.Row {
@@ -172,10 +167,10 @@ extension WindowStreamCore {
       // A new run closes the one before it.
       for index in starts.indices {
         let place = book.place(of: starts[index], in: partition)
-        guard place > 0, !(isTrigger && isClosed(place - 1, partition, limit)) else { continue }
+        guard place > 0, !(isTrigger && book.isClosed(place - 1, partition, limit)) else { continue }
         let start = book.window(place - 1, of: partition).start
         let hasResult = eventRules == nil && options.trigger == .windowClose && states[partition].written.contains(start)
-        if !hasResult || !isClosed(place - 1, partition, limit) { starts.append(start) }
+        if !hasResult || !book.isClosed(place - 1, partition, limit) { starts.append(start) }
       }
       try starts.sortDistinct()
     }
@@ -218,7 +213,7 @@ extension WindowStreamCore {
     let window = book.window(place, of: partition)
     guard query.program.shows(window) else {
       let isDue = isTrigger && due.contains(WindowID(partition: partition, start: window.start))
-      let isUnfinished = isDue && !query.program.rule.isInterval && !isClosed(place, partition, limit)
+      let isUnfinished = isDue && !query.program.rule.isInterval && !book.isClosed(place, partition, limit)
       return isUnfinished && !window.isLeftOut ? .shown : .hidden
     }
     if case .atOnce = options.trigger { return .shown }
@@ -282,7 +277,7 @@ extension WindowStreamCore {
       // The results of dropped tables stay after the last window, and in a gap if they have expired.
       let lastWritten = states[partition].written.times.last ?? .min
       let finalEnd = min(ledger.expiry, states[partition][.droppedEnd] ?? .min)
-      if low >= states[partition][.droppedEnd] ?? .max, isClosed(before, partition, limit) { states[partition][.droppedEnd] = nil }
+      if low >= states[partition][.droppedEnd] ?? .max, book.isClosed(before, partition, limit) { states[partition][.droppedEnd] = nil }
       draft.starts.removeAll(keepingCapacity: true)
       for index in first..<draft.lines.count where draft.lines[index].isWritten {
         let row = draft.lines[index].row

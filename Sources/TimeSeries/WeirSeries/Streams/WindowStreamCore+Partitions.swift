@@ -92,7 +92,7 @@ extension WindowStreamCore {
     let checksLateRows = options.ignoresExpired || ledger.expiry > .min
     // A row at the watermark may still join a final window, and so may a later row between two states.
     var watermark = options.watermark
-    if ledger.expiry > .min { watermark = query.program.rule.isState ? 0 : watermark - (closesAtLimit ? 1 : 0) }
+    if ledger.expiry > .min { watermark = query.program.rule.isState ? 0 : watermark - (query.program.closesAtLimit ? 1 : 0) }
     let (timelines, lastRetaggedTick) = (timelines, ledger.lastRetaggedTick)
     var found: Set<Int> = []
     for (tick, partition) in zip(rows.ticks, rows.partitions) {
@@ -128,13 +128,11 @@ extension WindowStreamCore {
     changed.insert(book.takeChanges())
     let windows = changed.sorted()
     for window in windows { timelines[window.partition].isSettled = false }
-    let isInterval = query.program.rule.isInterval
     listed.removeAll { partition in
       timelines[partition].isListed = false
       let timeline = timelines[partition]
       guard timeline.isSettled, let limit = timeline.threshold(watermark: options.watermark) else { return false }
-      if isInterval { return limit <= timeline.dueTick }
-      return timeline.openPlace == book.windowCount(of: partition) || !isClosed(timeline.openPlace, partition, limit)
+      return !book.mayHaveClosedWindow(in: partition, since: timeline, limit)
     }
     listed.sort()
     return (listed, windows)
@@ -147,22 +145,7 @@ extension WindowStreamCore {
   func noteOpenWindows() {
     guard let partition = selected, let limit = threshold else { return }
     timelines[partition].isSettled = false
-    guard case .interval(let rule) = query.program.rule else {
-      let open = firstOpenPlace(in: partition, limit)
-      let start = open > 0 ? book.window(open - 1, of: partition).start : .min
-      timelines[partition].closedStart = start
-      timelines[partition].closedCount = open - book.place(of: start, in: partition)
-      timelines[partition].openPlace = open
-      return
-    }
-    let start = rule.firstStart(reaching: limit + (query.program.closesWithLastRow ? 1 : 0))
-    timelines[partition].closedStart = start.clampedDifference(1)
-    timelines[partition].dueTick = query.program.closingTick(of: SeriesWindow(start: start, end: rule.end(of: start)))
-    if rule.isTumbling {
-      timelines[partition].timelyTick = start
-    } else if !options.ignoresExpired {
-      timelines[partition].timelyTick = max(start, rule.end(of: rule.previous(before: start)))
-    }
+    book.noteOpenWindows(of: partition, in: &timelines[partition], limit, ignoresExpired: options.ignoresExpired)
   }
 
   /// Adds the starts of the windows that have closed since `noteOpenWindows`.

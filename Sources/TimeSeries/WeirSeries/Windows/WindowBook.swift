@@ -34,7 +34,7 @@ struct Intake {
 
 /// The windows of a stream, partition by partition in the order of their start, with their aggregates. They keep their
 /// rows, so that rows can come and go.
-protocol WindowBook: AnyObject {
+protocol WindowBook: WindowRetention {
   var program: PartitionProgram { get }
   /// The words of each partition's key.
   var keys: PartitionNumbers.Keys { get }
@@ -88,6 +88,7 @@ protocol WindowBook: AnyObject {
   func remove(_ rows: SeriesSource.Rows, _ intake: Intake) throws
   /// Rows that are removed from now on may be in another partition than the one that their values say.
   func noteMovedRows()
+  var hasMovedRows: Bool { get }
   /// Finds the windows anew that rows since the last call have changed.
   func settle() throws
 
