@@ -238,6 +238,7 @@ EXPIRE = "alter database d keep $keep;"
 OLDER = "create stream s into o as select _wstart ts, count(*) n, max(v) high from m partition by tbname interval(1h);"
 NEWER = """create stream s interval(1h) sliding(1h) from m partition by tbname into o as
   select _twstart ts, count(*) n, max(v) high from %%trows;"""
+SESSIONS = OLDER.replace("interval(1h)", "session(ts, 1h)")
 JOBS = 'for (k in 0:{}) getJobReturn(submitJob("job", "", add, k, 1), true)'
 FIRST_HOUR = "exec sum(n) from o where ts = $t"
 
@@ -265,6 +266,12 @@ def meters(create: str = "", more: str = EXPIRE, query: str = "", answer: int = 
     step = 'seriesTable("m").append!(day($t, 0, 100, 288));' + more
     query = query or "exec count(v) from m where ts >= $t and ts < $t + 3600000"
     return Scenario(steps, create, METERS, step, None, query, answer, keeps_rows=EXPIRE not in more)
+
+
+def endless(stream: str, change: str = "") -> Scenario:
+    """The windows never close, so their expired rows stay on disk. `change` gets `old`, a time that has expired."""
+    more = EXPIRE + (f"if ($i > 5) {{ old = $t - 5 * 86400000 + 1; {change} }}" if change else "")
+    return dataclasses.replace(meters(stream, more), keeps_rows=True)
 
 
 def churn(create: str = "", query: str = "exec count(*) from m where ts = $t", children: int = 300) -> Scenario:
@@ -331,6 +338,14 @@ SCENARIOS = {
     "older_stream_paused": meters(OLDER + "pause stream s;", steps=6),
     "newer_stream_no_alarm": meters(
         NEWER.replace("interval(1h) sliding(1h)", "event_window(start with v > 200 end with v < 150)"), steps=6),
+    "older_stream_one_state": endless(OLDER.replace("interval(1h)", "state_window(cast(v >= 0 as int))")),
+    "older_stream_session": endless(SESSIONS),
+    "newer_stream_one_state": endless(NEWER.replace("interval(1h) sliding(1h)", "state_window(cast(v >= 0 as int))")),
+    "newer_stream_session": endless(NEWER.replace("interval(1h) sliding(1h)", "session(ts, 1h)")),
+    "endless_late_rows": endless(
+        SESSIONS, 'runScript("insert into c1 values (" + string(old) + ", 1)")'),
+    "endless_deletes": endless(
+        SESSIONS, 'runScript("delete from c1 where ts = " + string(old - 1))'),
     "newer_stream_dropped": churn(NEWER.replace("into", "stream_options(delete_output_table) into"), FIRST_HOUR, 100),
     "topic": dataclasses.replace(meters("create topic p as select ts, v from m;"), client=consume, keeps_rows=True),
     "persisted_table": Scenario(

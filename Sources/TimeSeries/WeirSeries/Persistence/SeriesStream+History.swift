@@ -39,6 +39,7 @@ extension SeriesStream {
   /// Derives that state for a core of an earlier format.
   func assumeHistory() {
     core.assumeHistory()
+    core.windows?.noteUnrecordedRows()
     markVirtualRows()
     guard deviations.contains(.droppedTables), let members = source.family?.members else { return }
     let dropped = members.indices.filter { members[$0] == nil }.map {
@@ -106,6 +107,8 @@ extension WindowStreamCore {
     case lastDroppedTick = -1
     case removedPartition = -2
     case removedPartitionsOverflow = -3
+    /// Since format 7: the number of partitions whose folds follow the states.
+    case folds = -4
   }
 
   func saveHistory(_ encoder: inout ByteEncoder) {
@@ -113,7 +116,10 @@ extension WindowStreamCore {
     if lastDroppedTick > .min { words += [HistoryTag.lastDroppedTick.rawValue, lastDroppedTick] }
     for hash in removedPartitions.hashes.sorted() { words += [HistoryTag.removedPartition.rawValue, hash] }
     if removedPartitions.hasOverflowed { words += [HistoryTag.removedPartitionsOverflow.rawValue, 0] }
+    let folded = foldedPartitions
+    if !folded.isEmpty { words += [HistoryTag.folds.rawValue, Word(folded.count)] }
     states.saveHistory(of: partitions, tagged: words, book, &encoder)
+    for partition in folded { saveFolds(of: partition, &encoder) }
   }
 
   func restoreHistory(_ decoder: inout ByteDecoder) throws {
@@ -123,14 +129,16 @@ extension WindowStreamCore {
       case .lastDroppedTick: lastDroppedTick = words[1]
       case .removedPartition: removedPartitions.insert(hash: words[1])
       case .removedPartitionsOverflow: removedPartitions.hasOverflowed = true
+      case .folds: for _ in 0..<max(0, words[1]) { try restoreFolds(&decoder) }
       case nil: throw decoder.next.damaged("a stream has an unknown border of its windows")
       }
     }
     if let sequences = book as? SequenceBook {
-      let changed = partitions.filter { states[$0][.finalStart] != nil }
+      let changed = partitions.filter { states[$0][.finalStart] != nil || !sequences.lines[$0].folds.isEmpty }
       for partition in changed { sequences.lines[partition].breakTick = states[partition][.finalStart] ?? .min }
       if !changed.isEmpty { keepRows(in: Set(changed), from: { _ in .min }) }
     }
+    findFoldEnd()
     checkInvariants()
   }
 

@@ -22,7 +22,7 @@ extension EventStreamCore {
       }
       changed = Array(groups.indices)
     }
-    for number in changed { forgetRows(of: dropped, in: number) }
+    for number in changed { try forgetRows(of: dropped, in: number, now: now) }
     plan.source.ledger.forget(dropped)
   }
 
@@ -32,8 +32,8 @@ extension EventStreamCore {
     if !others.contains(where: { $0 < table.memberCount && $0 != table.ordinal }) { removeGroup(number) }
   }
 
-  private func forgetRows(of tables: Set<Word>, in number: Int) {
-    withWindows(of: number) { $0.forgetRows(of: tables.contains) }
+  private func forgetRows(of tables: Set<Word>, in number: Int, now: Int64) throws {
+    try withWindows(of: number) { try $0.forgetRows(of: tables.contains, now: now) }
     groups[number].nested?.forgetLayers()
   }
 
@@ -68,7 +68,7 @@ extension EventStreamCore {
       windows?.book.forEachEntry(in: number, before: end) { entry in
         if entry[1] == table.ordinal, entry[0] < end { counted.insert(entry[0]) }
       }
-      forgetRows(of: [Word(table.ordinal)], in: number)
+      try forgetRows(of: [Word(table.ordinal)], in: number, now: now)
       try removeGroupIfEmpty(key, after: table)
     }
     first = max(first, counted.min() ?? max(earlierTick + 1, firstFiltered))

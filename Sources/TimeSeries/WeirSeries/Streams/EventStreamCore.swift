@@ -333,9 +333,11 @@ final class EventStreamCore: StreamCore {
     pending = []
     hasComputedOutput = true
     if let windows {
-      plan.source.countedRows = (
-        windows.query.encoder, { key, ticks in self.number(of: key).map { windows.book.rowKeys(in: $0, ticks) } ?? [] }
-      )
+      let now = plan.clock.precision.ticks(ofNanoseconds: events[0].now)
+      func keys(_ key: [Scalar], _ ticks: ClosedRange<Int64>) throws -> [RowLedger.Key] {
+        try number(of: key).map { try windows.rowKeys(in: $0, ticks, now: now) } ?? []
+      }
+      plan.source.countedRows = (windows.query.encoder, keys)
     }
     defer { plan.source.countedRows = nil }
     if way == nil { way = try BatchedEventQuery.way(of: plan) }

@@ -24,6 +24,8 @@ struct PartitionState {
     case silentEnd
     /// The time of the last row, if all rows had expired when they came.
     case loadedTick
+    /// Up to this tick, the table may differ from the counted rows without a mark in the `RowLedger`.
+    case unrecordedTick
   }
 
   /// The starts of the windows that are written.
@@ -83,11 +85,13 @@ struct PartitionState {
         precondition(zip(starts, starts.dropFirst()).allSatisfy { $0 < $1 }, "the starts of windows do not ascend")
       }
       precondition(keptEntries.count.isMultiple(of: book.entryWidth), "a kept entry is incomplete")
+      (book as? SequenceBook)?.lines[partition].checkFolds()
       if let horizon {
         precondition(horizon.firstTick <= horizon.firstStart, "a writable window lacks rows")
         precondition(horizon.firstStart <= horizon.safeTick, "a row can reach a window that is not writable")
         keptEntries.forEachEntry(width: book.entryWidth) { entry in
-          precondition(entry[0] < horizon.firstTick, "a kept entry belongs in the book")
+          let isEvicted = entry[0] < horizon.firstTick || book.isFolded(entry[0], in: partition)
+          precondition(isEvicted, "a kept entry belongs in the book")
         }
       }
       precondition(self[.silentEnd] == nil || self[.firstEventStart] != nil, "results are kept without an event")

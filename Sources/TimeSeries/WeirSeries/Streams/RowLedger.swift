@@ -250,7 +250,7 @@ extension StreamSource {
     }
     var counted: Set<RowLedger.Key> = []
     for (partition, ticks) in windows() where ticks.lowerBound < expiry {
-      counted.formUnion(countedKeys(partition, ticks.lowerBound...min(ticks.upperBound, expiry - 1)))
+      counted.formUnion(try countedKeys(partition, ticks.lowerBound...min(ticks.upperBound, expiry - 1)))
     }
     let keys = rows.ledgerKeys(encoder)
     var shown = rows

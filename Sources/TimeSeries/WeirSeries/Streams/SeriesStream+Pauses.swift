@@ -38,6 +38,8 @@ extension SeriesStream {
   func pause(now: Int64) {
     guard !isPaused else { return }
     catchUp()
+    // `ignore untreated` returns to the present rows, whatever happens to the table meanwhile.
+    unfoldWindows(now: now)
     beginPause()
     perform(StreamStep(.pause, now: now))
   }

@@ -99,7 +99,9 @@ extension SeriesStream {
       case .output: try core.discardOutput(now: step.now)
       case .recalculate(let ticks): try core.recalculate(ticks, now: step.now)
       case .otherTags: core.noteOtherTags()
-      case .missingRows: core.noteMissingRows()
+      case .missingRows:
+        core.noteMissingRows()
+        core.windows?.noteUnrecordedRows()
       case .retag(let table, let tags):
         target.forgetChildren()
         try core.retag(table, to: tags, now: step.now)

@@ -370,7 +370,10 @@ final class StreamNetwork {
       stream.catchUp()
       let (old, new) = (stream.source.state(of: table), stream.source.state(of: table, tags: tags))
       guard stream.reads(tagsOf: old, besides: new) else { continue }
-      if stream.core is EventStreamCore { stream.releaseFinalRows(around: table, now: now) }
+      if stream.core is EventStreamCore {
+        stream.releaseFinalRows(around: table, now: now)
+        stream.unfoldWindows(around: [old, new], now: now)
+      }
       if stream.movesRows { moving.append(stream) } else { others.append((stream, old, new)) }
     }
     if !moving.isEmpty || feeds.contains(where: \.hasRemoved) { try thaw(table, now: now) }

@@ -215,7 +215,9 @@ struct StreamReferee {
   private func reason(_ start: Int64, isMissing: Bool) -> String {
     if start < expiry { return "the window is older than `keep`" }
     let reach = reach(ofWindow: start)
-    if let windows, windows.agenda.clockRule.isForced, !windows.agenda.lateRows.mayHave(reach), windows.query.looksBeyondWindows {
+    if let windows, windows.agenda.clockRule.isForced, !windows.agenda.lateRows.mayHave(reach),
+      windows.query.looksBeyondWindows
+    {
       return "`twa` and `elapsed` look at the rows beside a window, and those have changed"
     }
     if windows?.mayHaveIgnoredRows(reach) == true {

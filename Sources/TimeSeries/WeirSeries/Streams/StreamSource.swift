@@ -15,7 +15,7 @@ final class StreamSource {
   let ledger = RowLedger()
   /// While the query of a trigger runs: `keys` returns the rows that the windows of a partition have in a range of
   /// ticks, as `encoder` numbers them. Nil for nested windows.
-  var countedRows: (encoder: RowEncoder, keys: (_ partition: [Scalar], ClosedRange<Int64>) -> [RowLedger.Key])?
+  var countedRows: (encoder: RowEncoder, keys: (_ partition: [Scalar], ClosedRange<Int64>) throws -> [RowLedger.Key])?
   /// For a virtual table: the databases that store its columns.
   var originDatabases: [SeriesDatabase] = []
   private var columns: [SeriesSnapshot.Column] = []

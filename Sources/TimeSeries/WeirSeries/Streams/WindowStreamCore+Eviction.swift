@@ -36,6 +36,10 @@ extension WindowStreamCore {
       for place in 0..<book.windowCount(of: partition) { body(book.window(place, of: partition).state) }
     }
     for state in states.all { state.keptEntries.forEachEntry(width: book.entryWidth, visit) }
+    for fold in (book as? SequenceBook)?.lines.flatMap(\.folds) ?? [] {
+      body(fold.prefix.last.second)
+      fold.pickedEntries.forEachEntry(width: book.entryWidth, visit)
+    }
     // The keys of nested windows have no second column.
     if selected == nil { ledger.forEachMark { body($0.second) } }
   }
@@ -202,6 +206,8 @@ extension SeriesStream {
     guard !isHeld, !isDirty, backlog.isEmpty, source.isAttached else { return }
     do { if try core.removeUnusedPartitions() { target.forgetChildren() } } catch { fail(error) }
     core.evictClosedWindows()
+    // Reading rows back would call script code again, also during replay.
+    if !bindings.callsScripts { core.windows?.foldWindows() }
   }
 
   /// Drops that follow each other within so many nanoseconds remain one step.
@@ -224,10 +230,10 @@ extension SeriesStream {
   /// Prepares the stream for a flush that removes the rows before a tick.
   /// - Parameter retained: gets the earlier rows that the stream still needs.
   func expireRows(before tick: Int64, retaining retained: inout RetainedTimes, now: Int64) {
-    guard suspension == nil, !isHeld else { return }
+    guard suspension == nil, !isHeld || core.windows?.hasFolds == true else { return }
     let precision = source.source.precision
-    // The steps that wait for the end of a pause may need any row.
-    guard !isPaused || worksWhilePaused else { return retained.add(.min...tick, of: nil, precision) }
+    // The steps that wait for the end of a pause or a hold may need any row.
+    guard !isHeld, !isPaused || worksWhilePaused else { return retained.add(.min...tick, of: nil, precision) }
     expiredBefore = max(expiredBefore, tick)
     var superseded = RetainedTimes()
     do {

@@ -99,7 +99,8 @@ extension WindowStreamCore {
       if endsFinalState(found.end, in: partition, expiry: expiry) { final.lastingStarts[partition] = found.end }
       // The gap after the last closed window is filled from an open one. A trigger writes its gaps when they close.
       guard query.fill != nil, !isTrigger else { continue }
-      let last = max(lastClosedStart(in: partition, limit), fillsTail ? states[partition].written.times.last ?? .min : .min)
+      let last = max(
+        lastClosedStart(in: partition, limit), fillsTail ? states[partition].written.times.last ?? .min : .min)
       if last > .min { final.firstStarts[partition] = min(found.start, last + 1) }
     }
     let admitted = isIgnoring ? try part(isFinal: false) : input
@@ -286,7 +287,9 @@ extension WindowStreamCore {
 
   /// Lets the expired rows be read back by which an open window grows to an earlier start.
   func lowerFloors(for input: StreamInput, now: Int64) throws {
-    guard states.contains(.floor), !query.program.rule.isInterval, input.inserted.earliestTick < input.expiry else { return }
+    guard states.contains(.floor), !query.program.rule.isInterval, input.inserted.earliestTick < input.expiry else {
+      return
+    }
     let rows = try filtered(input.inserted, clock.precision.ticks(ofNanoseconds: now))
     for (partition, time) in zip(try knownPartitions(of: rows, now: now), rows.ticks)
     where time < states[partition][.floor] ?? .min { states[partition][.floor] = time }

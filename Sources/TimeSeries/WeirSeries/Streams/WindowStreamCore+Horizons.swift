@@ -62,7 +62,8 @@ extension WindowStreamCore {
 
   func forget(_ tables: [TableState], now: Int64) throws {
     let dropped = Set(tables.map { Word($0.ordinal) })
-    forgetRows(of: dropped.contains, among: ledger.mayHaveMovedRows(of: dropped) ? nil : try partitions(of: tables))
+    let candidates = ledger.mayHaveMovedRows(of: dropped) ? nil : try partitions(of: tables)
+    try forgetRows(of: dropped.contains, among: candidates, now: now)
     ledger.forget(dropped)
   }
 
@@ -79,13 +80,14 @@ extension WindowStreamCore {
   }
 
   /// - Parameter candidates: the partitions that may have such rows; nil for all.
-  func forgetRows(of isDropped: (_ table: Word) -> Bool, among candidates: [Int]? = nil) {
+  func forgetRows(of isDropped: (_ table: Word) -> Bool, among candidates: [Int]? = nil, now: Int64) throws {
     noteSilentRemoval()
     for partition in self.partitions { removeKeptEntries(in: partition) { isDropped($0[1]) } }
     let partitions = (candidates ?? Array(partitions)).filter { book.hasRow(in: $0, of: isDropped) }
     guard !partitions.isEmpty else { return }
     collectChanges()
     let openStarts = partitions.map(firstOpenStart)
+    try unfold(partitions, now: clock.precision.ticks(ofNanoseconds: now))
     if query.fill != nil, eventRules == nil, !agenda.clockRule.isForced {
       for partition in partitions { noteDroppedResults(in: partition, of: isDropped) }
     }
@@ -181,7 +183,9 @@ extension WindowStreamCore {
         if spread.contains(key.table) { earliestOfAll = min(earliestOfAll, time) }
         guard let horizon, time < horizon.safeTick else { continue }
         // Only its window tells whether the row is in a final one.
-        let isSilent = deletesSilently && !query.program.rule.movesLaterBorders && (ledger.expiry == .min || query.program.rule.isInterval)
+        let isSilent =
+          deletesSilently && !query.program.rule.movesLaterBorders
+          && (ledger.expiry == .min || query.program.rule.isInterval)
         if isDeleted, isSilent, time < horizon.firstTick, !ledger.isMarked(key) {
           doubted.insert(partition)
         } else {
@@ -261,6 +265,7 @@ extension WindowStreamCore {
       removeKeptEntries(in: partition) { range.contains($0[0]) }
       states[partition].horizon?.firstTick = range.lowerBound
     }
+    try unfoldStale(among: partitions, now: now)
   }
 
   /// Notes that the windows which were read back are in the target, with the gaps between them.

@@ -59,9 +59,11 @@ extension WindowStreamCore {
   }
 
   private func keepEvicted(_ rows: SeriesSource.Rows, now: Int64) throws {
-    guard rows.count > 0, rows.earliestTick < safeTick else { return }
+    guard rows.count > 0, rows.earliestTick < max(safeTick, foldEnd) else { return }
     try forEachCounted(rows, now: clock.precision.ticks(ofNanoseconds: now)) { row, partition in
-      guard let horizon = states[partition].horizon, row[0] < horizon.firstTick else { return }
+      guard row[0] < states[partition].horizon?.firstTick ?? .min || book.isFolded(row[0], in: partition) else {
+        return
+      }
       book.append(encoded: row, to: &states[partition].keptEntries)
     }
   }

@@ -153,7 +153,9 @@ extension WindowStreamCore {
   /// The intervals before the first remaining window that have had their events. `written` begins with that window, so
   /// a late row before them would otherwise replace their results with empty ones.
   func startsOfKeptResults(in partition: Int) -> Range<Int64> {
-    guard let end = states[partition][.silentEnd], let first = states[partition][.firstEventStart], states[partition].horizon == nil else {
+    guard let end = states[partition][.silentEnd], let first = states[partition][.firstEventStart],
+      states[partition].horizon == nil
+    else {
       return 0..<0
     }
     return first..<max(first, min(end, states[partition].written.times.first ?? .max))
@@ -218,7 +220,8 @@ extension WindowStreamCore {
   private func openEmptyIntervals(among closings: ArraySlice<TriggerEvent>) -> [TriggerEvent] {
     closings.compactMap { closing in
       let (start, end) = (closing.occasion.start, closing.occasion.end)
-      guard closing.place == nil, states[partition].written.contains(start), !states[partition].opened.contains(start) else {
+      guard closing.place == nil, states[partition].written.contains(start), !states[partition].opened.contains(start)
+      else {
         return nil
       }
       states[partition].opened.insert(start)

@@ -169,7 +169,8 @@ extension WindowStreamCore {
         let place = book.place(of: starts[index], in: partition)
         guard place > 0, !(isTrigger && book.isClosed(place - 1, partition, limit)) else { continue }
         let start = book.window(place - 1, of: partition).start
-        let hasResult = eventRules == nil && options.trigger == .windowClose && states[partition].written.contains(start)
+        let hasResult =
+          eventRules == nil && options.trigger == .windowClose && states[partition].written.contains(start)
         if !hasResult || !book.isClosed(place - 1, partition, limit) { starts.append(start) }
       }
       try starts.sortDistinct()
@@ -277,7 +278,9 @@ extension WindowStreamCore {
       // The results of dropped tables stay after the last window, and in a gap if they have expired.
       let lastWritten = states[partition].written.times.last ?? .min
       let finalEnd = min(ledger.expiry, states[partition][.droppedEnd] ?? .min)
-      if low >= states[partition][.droppedEnd] ?? .max, book.isClosed(before, partition, limit) { states[partition][.droppedEnd] = nil }
+      if low >= states[partition][.droppedEnd] ?? .max, book.isClosed(before, partition, limit) {
+        states[partition][.droppedEnd] = nil
+      }
       draft.starts.removeAll(keepingCapacity: true)
       for index in first..<draft.lines.count where draft.lines[index].isWritten {
         let row = draft.lines[index].row
@@ -382,7 +385,9 @@ extension WindowStreamCore {
         }
       }
       draft.runs.append(draft.endedCount..<draft.lines.count)
-      for line in draft.lines[draft.endedCount...] where line.isWritten { states[partition].written.insert(line.row.start) }
+      for line in draft.lines[draft.endedCount...] where line.isWritten {
+        states[partition].written.insert(line.row.start)
+      }
       endPartition(&draft)
     }
     return try finished(draft, now)

@@ -92,13 +92,15 @@ extension WindowStreamCore {
     let checksLateRows = options.ignoresExpired || ledger.expiry > .min
     // A row at the watermark may still join a final window, and so may a later row between two states.
     var watermark = options.watermark
-    if ledger.expiry > .min { watermark = query.program.rule.isState ? 0 : watermark - (query.program.closesAtLimit ? 1 : 0) }
+    if ledger.expiry > .min {
+      watermark = query.program.rule.isState ? 0 : watermark - (query.program.closesAtLimit ? 1 : 0)
+    }
     let (timelines, lastRetaggedTick) = (timelines, ledger.lastRetaggedTick)
     var found: Set<Int> = []
     for (tick, partition) in zip(rows.ticks, rows.partitions) {
       let timeline = timelines[Int(partition)]
       let isLate = tick < timeline.timelyTick && tick < timeline.threshold(watermark: watermark) ?? .min
-      if checksLateRows && isLate || tick < timeline.safeTick || tick <= lastRetaggedTick {
+      if checksLateRows && isLate || tick < max(timeline.safeTick, timeline.foldEnd) || tick <= lastRetaggedTick {
         found.insert(Int(partition))
       }
     }

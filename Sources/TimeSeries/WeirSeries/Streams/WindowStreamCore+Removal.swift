@@ -54,7 +54,8 @@ extension WindowStreamCore {
     // The results before this tick are final, whatever a partition remembers.
     let firstLive = ledger.expiry == .min ? .max : min(ledger.expiry, limit).clampedDifference(reach)
     let empty = book.keys.indices.filter { partition in
-      book.firstTick(in: partition) == nil && states[partition].keptEntries.isEmpty && states[partition][.loadedTick] == nil
+      book.firstTick(in: partition) == nil && states[partition].keptEntries.isEmpty
+        && states[partition][.loadedTick] == nil
         && max(states[partition][.finalStart] ?? .min, states[partition][.droppedEnd] ?? .min) <= firstLive
         && !timed.contains(partition)
     }

@@ -77,7 +77,8 @@ final class WindowStreamCore: StreamCore {
 
   var dependsOnStatements: Bool {
     if case .maxDelay = options.trigger { return true }
-    return options.ignoresExpired || options.ignoresUpdates || readsClock || agenda.clockRule.isForced || historyEnd != nil
+    return options.ignoresExpired || options.ignoresUpdates || readsClock || agenda.clockRule.isForced
+      || historyEnd != nil
   }
 
   var needsOnlyRows: Bool { if case .maxDelay = options.trigger { false } else { !agenda.clockRule.isForced } }
@@ -107,7 +108,7 @@ final class WindowStreamCore: StreamCore {
   }
 
   /// Whether it takes in new rows without reading the table or using the session.
-  var runsOnAnyThread: Bool { query.runsOnAnyThread && !states.hasHorizons && historyEnd == nil }
+  var runsOnAnyThread: Bool { query.runsOnAnyThread && !states.hasHorizons && !hasFolds && historyEnd == nil }
 
   var followsTable: Bool { !agenda.clockRule.isForced }
   var windows: WindowStreamCore? { self }
@@ -143,7 +144,8 @@ final class WindowStreamCore: StreamCore {
   ///
   /// Where the clock closes windows, the times of rows do not matter.
   var threshold: Int64? {
-    agenda.clockRule.isForced ? agenda.clockRule.nextStart : timelines[selected ?? 0].threshold(watermark: options.watermark)
+    agenda.clockRule.isForced
+      ? agenda.clockRule.nextStart : timelines[selected ?? 0].threshold(watermark: options.watermark)
   }
 
   /// The latest time that any row had.
@@ -205,6 +207,7 @@ final class WindowStreamCore: StreamCore {
   ) throws -> (input: StreamInput, final: FinalWindows?) {
     // The first pass keeps a row with a wrong clock from reading all windows back.
     let first = try withoutFinalRows(input, now: now)
+    try unfold(for: first.input, now: now)
     try markIrregularRows(of: first.input, now: now)
     let hasReadBack = try lowerHorizons(for: first.input, deletesSilently: deletesSilently, now: now)
     let second = hasReadBack ? try withoutFinalRows(first.input, now: now) : first
@@ -240,7 +243,9 @@ final class WindowStreamCore: StreamCore {
     for rows in gone.compactMap({ $0 }) {
       let times = rows.columns[query.encoder.timeColumn]
       for time in UnsafeBufferPointer(start: times.pointer(Int64.self), count: rows.count)
-      where time < agenda.clockRule.nextStart { agenda.lateRows.add(time, by: agenda.clockRule.nextStart - time, now: now, .changed) }
+      where time < agenda.clockRule.nextStart {
+        agenda.lateRows.add(time, by: agenda.clockRule.nextStart - time, now: now, .changed)
+      }
     }
   }
 
@@ -292,7 +297,9 @@ final class WindowStreamCore: StreamCore {
   }
 
   func recalculate(_ times: ClosedRange<Int64>, now: Int64) throws {
-    guard !agenda.clockRule.isForced else { throw KernelError.unsupported("the clock closes the windows of this stream") }
+    guard !agenda.clockRule.isForced else {
+      throw KernelError.unsupported("the clock closes the windows of this stream")
+    }
     var (first, last) = (times.lowerBound, times.upperBound)
     if case .interval(let rule) = query.program.rule, (0...clock.precision.ticksMax).contains(first) {
       first = rule.starts(over: first).last ?? first

@@ -69,4 +69,6 @@ extension IntervalBook {
   }
 
   func beginsTimestamp(window place: Int, in partition: Int) -> Bool { true }
+
+  func isFolded(_ tick: Int64, in partition: Int) -> Bool { false }
 }

@@ -7,7 +7,9 @@ import WeirTables
 /// A row behind all others goes straight into the last windows. Other changes are noted, and `settle` finds the windows
 /// anew from there on until the old ones hold again.
 struct PartitionLine {
-  private(set) var rows: TimeOrderedRows
+  var rows: TimeOrderedRows
+  /// The runs of rows that the windows count and `rows` lacks, ascending.
+  var folds: [WindowFold] = []
   var windows: [Window] = []
   /// Rows that came between others, with weight 1, and rows that went, with weight -1.
   private var changes: [(stamp: RowStamp, weight: Int)] = []
@@ -18,18 +20,22 @@ struct PartitionLine {
 
   init(_ program: PartitionProgram) { rows = TimeOrderedRows(inputCount: program.inputs.count, program.pool) }
 
-  /// The windows of some rows.
+  /// The windows of some rows. A fold stays if the row before it does.
   init(
-    _ rows: TimeOrderedRows, _ program: PartitionProgram, breakTick: Int64 = .min,
+    _ rows: TimeOrderedRows, _ program: PartitionProgram, breakTick: Int64 = .min, folds: [WindowFold] = [],
     keeping isKept: (UnsafePointer<Word>) -> Bool
   ) {
     self.init(program)
     self.breakTick = breakTick
     var effect = Effect(isIgnored: true)
+    self.folds = folds
     rows.forEach(from: rows.start) { row in
-      if isKept(row) { add(row, program, &effect) }
+      guard isKept(row) else { return true }
+      add(row, program, &effect)
+      if !folds.isEmpty { passFold(after: RowStamp(row)) }
       return true
     }
+    if !folds.isEmpty { self.folds = folds.filter { self.rows.contains($0.previous) } }
   }
 
   /// Whether no row before a window has the timestamp of its first row.
@@ -85,8 +91,9 @@ struct PartitionLine {
     let stamp = RowStamp(row)
     let previous = rows.last
     let isLast = rows.wouldBeLast(stamp)
+    assert(isLast || stamp.time >= foldEnd, "a row has come before the end of a fold")
     rows.insert(row)
-    if case .state(let rule) = program.rule, !hasState(row, rule, program) { hasNullRows = true }
+    if !program.hasState(row) { hasNullRows = true }
     if isLast, changes.isEmpty {
       advance(row, rows.count - 1, after: previous, program, &effect)
     } else if !changes.isEmpty || !addBetween(row, stamp, program, &effect) {
@@ -98,6 +105,7 @@ struct PartitionLine {
   /// - Returns: how many there were.
   mutating func remove(from first: RowStamp, through last: RowStamp) -> Int {
     let removed = rows.remove(from: first, through: last)
+    assert(removed == 0 || first.time >= foldEnd, "a row has gone before the end of a fold")
     if removed > 0 { changes.append((first, -removed)) }
     return removed
   }
@@ -173,15 +181,11 @@ struct PartitionLine {
     windows[index].first.time < breakTick && time >= breakTick
   }
 
-  private func hasState(_ row: UnsafePointer<Word>, _ rule: StateRule, _ program: PartitionProgram) -> Bool {
-    row[RowStamp.wordCount + rule.input] != program.inputs[rule.input].nullWord
-  }
-
   private mutating func advanceState(
     _ row: UnsafePointer<Word>, after previous: RowStamp?, _ rule: StateRule, _ program: PartitionProgram,
     _ effect: inout Effect
   ) {
-    guard hasState(row, rule, program) else {
+    guard program.hasState(row) else {
       // Otherwise the next row with a state decides.
       if rule.side == .previous, !windows.isEmpty { extendLast(row, program, &effect) }
       return
@@ -298,7 +302,7 @@ struct PartitionLine {
       }
     case .state(let rule):
       guard rule.side == .none, rule.keyCount == 1, next == 0 || !breaks(next - 1, before: row[0]) else { return false }
-      guard hasState(row, rule, program) else {
+      guard program.hasState(row) else {
         if isInside, rule.countsNullRows { extend(next - 1, row, program, &effect) }
         return true
       }
@@ -410,6 +414,7 @@ struct PartitionLine {
       } else {
         advance(row, number, after: previous, program, &effect)
       }
+      if !folds.isEmpty { passFold(after: stamp) }
       previous = stamp
       number += 1
       if !isChanged { unchangedCount += 1 }

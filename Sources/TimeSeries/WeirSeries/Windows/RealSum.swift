@@ -12,6 +12,18 @@ struct RealSum: BitwiseCopyable {
 
   init() {}
 
+  /// The sum as it is saved.
+  var words: [Word] {
+    [Word(bitPattern: high.bitPattern), Word(bitPattern: low.bitPattern), Word(smallestExponent), Word(largestExponent)]
+  }
+
+  init(_ words: [Word], at index: Int) {
+    high = Double(bitPattern: UInt64(bitPattern: words[index]))
+    low = Double(bitPattern: UInt64(bitPattern: words[index + 1]))
+    smallestExponent = Int16(clamping: words[index + 2])
+    largestExponent = Int16(clamping: words[index + 3])
+  }
+
   @inline(__always)
   mutating func add(_ value: Double) {
     add(value, rest: 0)

@@ -50,7 +50,7 @@ extension SequenceBook {
       var entries = rows.evicted
       let first = state.lowestTick
       forEachEntry(in: partition, before: expiry) { if $0[0] >= first { append(encoded: $0, to: &entries) } }
-      line = PartitionLine(try ordered(entries), program, breakTick: line.breakTick) { _ in true }
+      line = PartitionLine(try ordered(entries), program, breakTick: line.breakTick, folds: line.folds) { _ in true }
       (place, firstStart) = (line.windows.count - 1, .min)
     } else if program.rule.isState, place == open, place > 0 {
       // A run is open again when the rows after it are deleted.
@@ -69,6 +69,9 @@ extension SequenceBook {
     line.rows.forEach(from: line.rows.position(of: RowStamp(time: floor))) { row in
       if row[0] < expiry { last = row[0] }
       return row[0] < expiry
+    }
+    if let fold = line.folds.last(where: { $0.previous.time < expiry }), fold.endTick >= expiry, floor < expiry {
+      last = expiry - 1
     }
     // A query that names the table also sees the rows of an open window that `pre_filter` leaves out.
     let windows = lines[partition].windows
@@ -115,6 +118,8 @@ extension SequenceBook {
 
   func keepRows(in partition: Int, from first: Int64, of isKept: (_ table: Word) -> Bool) {
     let old = lines[partition]
-    lines[partition] = PartitionLine(old.rows, program, breakTick: old.breakTick) { $0[0] >= first && isKept($0[1]) }
+    lines[partition] = PartitionLine(old.rows, program, breakTick: old.breakTick, folds: old.folds) {
+      $0[0] >= first && isKept($0[1])
+    }
   }
 }

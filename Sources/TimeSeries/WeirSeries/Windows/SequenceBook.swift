@@ -17,7 +17,7 @@ final class SequenceBook: WindowBook {
 
   var byteCount: Int {
     let windowBytes = MemoryLayout<Window>.stride + program.aggregates.count * MemoryLayout<AggregateAccumulator>.stride
-    return lines.reduce(0) { $0 + $1.rows.byteCount + $1.windows.count * windowBytes }
+    return lines.reduce(0) { $0 + $1.rows.byteCount + ($1.windows.count + $1.folds.count) * windowBytes }
   }
 
   func addPartition() {
@@ -39,7 +39,10 @@ final class SequenceBook: WindowBook {
 
   func hasRow(in partition: Int, of isWanted: (_ table: Word) -> Bool) -> Bool {
     lines[partition].rows.hasRow(of: isWanted)
+      || lines[partition].folds.contains { $0.tables.contains(where: isWanted) }
   }
+
+  func isFolded(_ tick: Int64, in partition: Int) -> Bool { lines[partition].isFolded(tick) }
 
   func firstTick(in partition: Int) -> Int64? { lines[partition].rows.first?.time }
 
@@ -146,12 +149,12 @@ final class SequenceBook: WindowBook {
     var surplus = 0
     // A stream of an earlier format does not know which rows it ignored. They must not move later count windows.
     if case .count(_, let step) = program.rule { surplus = rows.count % step }
-    let later = lines[partition].rows
-    later.forEach(from: later.start) { row in
+    let later = lines[partition]
+    later.rows.forEach(from: later.rows.start) { row in
       rows.insert(row)
       return true
     }
-    lines[partition] = PartitionLine(rows, program, breakTick: lines[partition].breakTick) { _ in
+    lines[partition] = PartitionLine(rows, program, breakTick: later.breakTick, folds: later.folds) { _ in
       surplus -= 1
       return surplus < 0
     }
@@ -204,7 +207,7 @@ final class SequenceBook: WindowBook {
   }
 
   /// Whether a row would join no window that is still open.
-  private func isExpired(_ time: Int64, _ partition: Int, _ limit: Int64) -> Bool {
+  func isExpired(_ time: Int64, _ partition: Int, _ limit: Int64) -> Bool {
     guard time < limit else { return false }
     let windows = lines[partition].windows
     let next = windows.partitionPoint(where: { $0.start <= time })
@@ -269,7 +272,7 @@ final class SequenceBook: WindowBook {
     }
     var state = window.states[index]
     if state.hasCancelled || (window.isDisordered && state.dependsOnOrder) {
-      state = .computed(aggregate, program) { add in line.forEachRow(of: window, program) { add($0, -1) } }
+      state = line.exactState(of: index, in: window, program)
     }
     return state.result(aggregate.kind, form, program.pool)
   }
@@ -280,7 +283,8 @@ final class SequenceBook: WindowBook {
       guard let place = row.place else { return null }
       let window = lines[row.partition].windows[place]
       let picked = selecting.flatMap { window.states[$0].pickedRow } ?? window.first
-      return lines[row.partition].rows.word(input, of: picked) ?? null
+      return lines[row.partition].rows.word(input, of: picked)
+        ?? lines[row.partition].entry(of: picked)?[RowStamp.wordCount + input] ?? null
     }
   }
 
@@ -296,15 +300,21 @@ final class SequenceBook: WindowBook {
 }
 
 extension PartitionLine {
+  /// The state of an aggregate for the rows of a window in their order.
+  fileprivate func exactState(of index: Int, in window: Window, _ program: PartitionProgram) -> AggregateAccumulator {
+    guard let fold = folds(of: window).last else {
+      return .computed(program.aggregates[index], program) { add in forEachRow(of: window, program) { add($0, -1) } }
+    }
+    var prefix = fold.prefix
+    forEachRow(of: window, program) { if $0[0] >= fold.endTick { prefix.add($0, program) } }
+    return prefix.exactState(of: index)
+  }
+
+  /// Visits the rows that are in memory.
   fileprivate func forEachRow(of window: Window, _ program: PartitionProgram, _ body: (UnsafePointer<Word>) -> Void) {
     rows.forEach(from: rows.position(of: window.first)) { row in
       guard !program.pool.precedes(window.last, RowStamp(row)) else { return false }
-      if case .state(let rule) = program.rule, !rule.countsNullRows,
-        row[RowStamp.wordCount + rule.input] == program.inputs[rule.input].nullWord
-      {
-        return true
-      }
-      body(row)
+      if program.counts(row) { body(row) }
       return true
     }
   }

@@ -71,6 +71,8 @@ protocol WindowRetention: AnyObject {
   func firstHorizon(in partition: Int, from firstTick: Int64, through tick: Int64, _ limit: Int64) -> WindowHorizon?
   /// Whether no row before a window has the timestamp of its first row.
   func beginsTimestamp(window place: Int, in partition: Int) -> Bool
+  /// Whether the windows count the rows at a tick although these have left memory: see `WindowFold`.
+  func isFolded(_ tick: Int64, in partition: Int) -> Bool
   /// Rebuilds the windows of a partition from a part of its rows. That counts as no change.
   func keepRows(in partition: Int, from first: Int64, of isKept: (_ table: Word) -> Bool)
 }

@@ -81,6 +81,18 @@ struct PartitionProgram {
     return picking.count == 1 ? picking[0] : nil
   }
 
+  /// False for a row of a state window whose keys are all null.
+  @inline(__always)
+  func hasState(_ row: UnsafePointer<Word>) -> Bool {
+    guard case .state(let rule) = rule else { return true }
+    return row[RowStamp.wordCount + rule.input] != inputs[rule.input].nullWord
+  }
+
+  /// Whether a row counts in a window that encloses it.
+  func counts(_ row: UnsafePointer<Word>) -> Bool {
+    if case .state(let rule) = rule, !rule.countsNullRows { hasState(row) } else { true }
+  }
+
   func makeStates() -> [AggregateAccumulator] {
     aggregates.map { AggregateAccumulator($0.kind, of: inputs[$0.input]) }
   }
