@@ -13,7 +13,7 @@ extension ScriptError {
       error.hint = "`\\G` divides by `G` here: `.mode vertical` shows rows one below the other"
     } else if hint == nil, let comparison = source.comparisonReadAsJoin(span) {
       error.hint = "`<-` joins values: write `\(comparison)`"
-    } else if let hint = habit(in: source) {
+    } else if let hint = habit(in: source) ?? ForeignForm.hint(for: self, in: source) {
       error.hint = hint
     }
     return error
@@ -37,9 +37,22 @@ extension ScriptError {
   package static func explained(_ error: any Error, in sources: SourceLibrary) -> any Error {
     switch error {
     case let error as ScriptError: error.explained(in: sources)
-    case let unit as UnitErrors: UnitErrors(unit.errors.map { $0.explained(in: sources) })
+    case let unit as UnitErrors: UnitErrors(explained(list: unit.errors, in: sources))
     default: error
     }
+  }
+
+  /// A foreign form may have several unknown words. Only the error of the first is kept.
+  private static func explained(list errors: [ScriptError], in sources: SourceLibrary) -> [ScriptError] {
+    var seen: Set<String> = []
+    var result: [ScriptError] = []
+    for error in errors {
+      if errors.count > 1, let source = sources[error.span], let form = ForeignForm.hint(for: error, in: source) {
+        guard seen.insert("\(source.file) \(source.startOfLine(at: error.span.start)) \(form)").inserted else { continue }
+      }
+      result.append(error.explained(in: sources))
+    }
+    return result
   }
 }
 

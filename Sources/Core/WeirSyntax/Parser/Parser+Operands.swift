@@ -169,7 +169,8 @@ extension Parser {
     case .substring where isCall(with: .from), .substr where isCall(with: .from): return try parseTextCall()
     case .dflt where current.end - current.start == 4 && !current.flags.contains(.lowerCase): return defaultValue()
     case .from where isStrayFrom():
-      let hint: String = "a query begins with `select`, as in `select * from t`; or " + Self.missingCommaHint
+      var hint: String = "a query begins with `select`, as in `select * from t`"
+      if index > 0, tokens[index - 1].kind != .semicolon { hint += "; or " + Self.missingCommaHint }
       throw expected("an expression", hint: index == firstOfStatement ? hint : nil)
     case .from, .where, .then, .when: if mode.isQuery, isClauseWord() { throw expected("an expression") }
     default: break

@@ -1,0 +1,196 @@
+extension ForeignForm {
+  /// The forms and their hints. They are text, because each element of an array literal would take machine code.
+  ///
+  /// - A `KINDS` line lists the kinds of error for the forms below it. `unknown` is the error for an unknown name.
+  /// - An indented line is the hint for the patterns above it.
+  /// - A pattern has tokens in lower case, with `/` between alternatives. `NAME`, `NUMBER` and `STRING` match one token
+  ///   of that class, `...` matches any tokens with balanced brackets, and `START` and `END` the ends of a statement.
+  static let table: String = """
+    KINDS syntax unknown
+    with recursive NAME ... END
+      `with recursive` is not supported: repeat a query in a `do { … } while (…)` loop, or write `1..n` for a series
+    * exclude/except NAME
+    * exclude/except ( ... )
+      `*` cannot exclude columns: list the other columns, or write `t.copy().dropColumns!("x")`
+    select * replace/rename ( ... )
+      `*` cannot replace or rename columns: list them, as in `select a, b * 2 as c from t`
+    distinct on ( ... )
+      `distinct on` is not supported: write `select * from t context by x limit 1`
+    START copy ... to STRING ... END
+      `copy` is not supported: write `saveText(t, "t.csv")` or `parquet::saveParquet(t, "t.parquet")`
+    START copy ... from STRING ... END
+      `copy` is not supported: write `t.append!(loadText("t.csv"))`
+    START pragma NAME ... END
+      `pragma` is not supported: `schema(t)` describes a table, and `objs()` lists the variables
+    START install/load NAME END
+      built-in functions need no extension, and `use name` loads a module
+    START attach STRING/database ... END
+      `attach` is not supported: open a stored table with `loadTable("dfs://db", "t")`
+    START set threads/memory_limit ... END
+      put settings such as `maxMemSize` in a file, and start Weir with `--config FILE`
+    explain analyze
+      write `explain select …`, which also runs the query
+    START pivot NAME on ... END
+      write `select sum(x) from t pivot by rowKey, columnKey`
+    START unpivot NAME on ... END
+      write `unpivot(t, "key", ["a", "b"])`
+    similar to STRING
+    NAME ~/regexp/rlike STRING
+      to match a regular expression, write `regexFind(x, "pattern") >= 0`
+    using sample
+    tablesample NUMBER/NAME
+      for random rows, write `t[shuffle(til(size(t)))[0:n]]`
+    ,/join lateral (
+      `lateral` is not supported: use a join, or a subquery among the selected items
+    at time zone
+      write `convertTZ(ts, "UTC", "Asia/Tokyo")`
+    is distinct from
+    is not distinct from
+      write `x != y` or `x == y`; in a script's tables, null equals null
+    is true/false
+      write `x == true` or `x == false`
+    is none
+      write `isNull(x)`
+    is not none
+    NAME notnull
+      write `isValid(x)`, or `x is not null` in a query
+
+    KINDS syntax type
+    group by all
+      `group by all` is not supported: list the columns, as in `group by a, b`
+    order by all
+      `order by all` is not supported: list the columns, as in `order by a, b`
+
+    KINDS syntax arguments
+    START values ( ... END
+    from ( values ... END
+      to make a table of constants, write `table([1, 2] as a, [3, 4] as b)`
+
+    KINDS syntax
+    union by name
+    union all by name
+      write `unionAll(t, u, byColName=true)`
+    first/last/list/array_agg/string_agg/concat ( ... order by
+      an aggregate has no `order by`: sort in a subquery, or write `atImin(ts, x)` or `atImax(ts, x)`
+    sort by
+      write `order by`
+    select from
+      name the columns, or write `select * from`
+    delete * from
+      write `delete from t where …`
+    limit NUMBER %/percent
+      `limit` takes a number of rows
+    create or replace table
+    create temp/temporary table
+      assign the table to a variable: `t = select …` or `t = table(1:0, ["a"], [INT])`
+    create macro
+      define a function: `def f(x) { return x + 1 }`
+    insert or replace/ignore
+      write `insert into`; a table made by `keyedTable` replaces the row with the same key
+    alter column NAME type
+      write `t.replaceColumn!("x", double(t.x))`
+    =/</>/<=/>= ?
+      `?` needs a value from a program; in a script, write the value or a variable
+    =/</>/<=/>= $ NUMBER
+      write the value or a variable; a program passes values for `?` or `$name`
+    -> > STRING
+      write `jsonExtract(x, "key", "string")`
+    START del NAME [
+      write `t.dropColumns!("x")` for a column, or `d.erase!(key)` for a key
+    START if NAME/NUMBER
+      write `if (condition) { … }`
+    START for NAME
+      write `for (x in values) { … }`
+    } except
+    catch {
+      write `try { … } catch (ex) { … }`
+    def NAME ( ... */** NAME )
+      a function has a fixed number of parameters: pass a vector or a dictionary
+    ==/!= =
+      write `==` or `!=`
+    | >
+    % > %
+      chain calls with a dot, as in `t.head(5)`
+    ~
+      write `!` to negate a condition
+
+    KINDS unknown
+    select NAME :
+      write the alias after the expression: `sum(x) as total`
+    r STRING
+      there are no raw strings: remove the `r`, and double each backslash
+    console . log
+      write `print(x)`
+    (/,/from NAME . csv/txt/json/parquet/xlsx
+      put the file name in quotes
+
+    KINDS name
+    alter table NAME rename to NAME
+      to rename a table, assign it to another variable, or write `renameTable(db, "old", "new")`
+    information_schema . tables/columns
+      `objs()` lists variables, `schema(t)` columns, and `information_schema.ins_tables` time-series tables
+    . str/dt
+      call the function on the column itself, as in `upper(t.name)` or `year(t.ts)`
+    . loc
+      write `t[t.x > 1]` or `select … from t where …`
+    . columns
+      write `columnNames(t)`
+
+    KINDS arguments type unsupported
+    . groupby ( STRING )
+    . groupby ( [ ... ] )
+      write `select sum(x) from t group by key`
+    . rolling ( NUMBER/STRING )
+    . rolling ( window = ... )
+      write `mavg(x, 3)`, `msum(x, 3)` or `moving(func, x, 3)`
+    . resample ( STRING )
+      write `select avg(x) from t group by bar(ts, 1H)`
+    merge/join ( ... on/left_on = ... )
+      to join tables, write `ej(t, u, "key")` or `lj(t, u, "key")`
+    . drop ( ... columns/axis = ... )
+      write `t.dropColumns!(["a", "b"])`
+    . dropna ( ... )
+      for a table, write `select * from t where x is not null`
+    . sample ( NUMBER )
+    . sample ( n/frac = ... )
+      for random rows, write `t[shuffle(til(size(t)))[0:n]]`
+    . items ( )
+      write `d.keys()` and `d.values()`
+    . get ( STRING ... )
+      write `d[key]`, or `nullFill(d[key], fallback)`
+    STRING . format ( ... )
+      write `"n = " + n` or `stringFormat("n = %d", n)`
+    savetext ( STRING , NAME )
+      the table comes first: `saveText(t, "t.csv")`
+    between NUMBER
+      write `x between 1 and 2`
+
+    KINDS arguments
+    count ( )
+      write `count(*)` in a query, or `size(t)`
+    dict ( )
+      write `dict(STRING, ANY)` for an empty dictionary, or `{"a": 1}`
+    date/datetime ( NUMBER , NUMBER , ... )
+      write a literal such as `2024.01.31` or `2024.01.31T09:30:00`
+    loadtable ( STRING )
+      write `loadTable("dfs://db", "t")` for a stored table, or `loadText("t.csv")` for a file
+    sum/avg/min/max ( NUMBER , NUMBER ... )
+      put the values in a vector: `[1, 2, 3]`
+    axis = NUMBER )
+      functions work on each column; for rows, use `rowSum`, `rowAvg` or `byRow(func, X)`
+    sort ( ... reverse = ... )
+      write `sort(x, false)` for descending order
+    savetext ( ... index = ... )
+      tables have no index column, so remove that argument
+    loadtext ( ... nrows/usecols = ... )
+      choose rows and columns with a query: `select a, b from "t.csv" limit 10`
+    loadtext ( ... dtype/names/parse_dates = ... )
+      change the names or types in the result of `extractTextSchema(file)`, and pass it as `schema`
+
+    KINDS type
+    hash , NUMBER )
+      a HASH scheme has a type and a number of buckets, as in `[SYMBOL, 4]`
+    year/monthofyear/dayofmonth/weekday ( STRING )
+      write a date without quotes, as in `2024.01.31`, or convert the string with `date(x)`
+    """
+}
