@@ -125,7 +125,8 @@ extension Lowerer {
       else {
         report(
           ScriptError(
-            .arguments, "\(method.rawValue) has no parameter `\(argument.keyword?.text ?? "#\(index + 1)")`", at: span))
+            .arguments, "\(method.rawValue) has no parameter `\(argument.keyword?.text ?? "#\(index + 1)")`", at: span,
+            hint: ParameterHints.hint(forKeyword: argument.keyword?.text, among: method.parameters)))
         return nil
       }
       if argument.value != nil { bound[name] = argument }

@@ -255,7 +255,8 @@ package final class SessionContext: TableReader {
       }
     let hint = parameters.most.map { count > $0 } == true ? catalog.foreignHint(function.name) : nil
     return KernelError(
-      .arguments, "The function \(function.name) expects \(expected) argument(s), got \(count)", hint: hint)
+      .arguments, "The function \(function.name) expects \(expected) argument(s), got \(count)",
+      hint: hint ?? ParameterHints.usage(of: function))
   }
 
   /// The kernel operation that a script's operator means under the setting `nullAsMinValueForComparison`.

@@ -36,9 +36,8 @@ enum ArgumentBinding {
         continue
       }
       guard let index = parameters.index(of: keyword) else {
-        let known = parameters.list.map(\.name)
-        let hint = Suggestion.nearest(to: keyword, among: known).map { "; did you mean `\($0)`?" } ?? ""
-        throw KernelError.arguments("\(name) has no parameter `\(keyword)`\(hint)")
+        let hint: String = ParameterHints.hint(forKeyword: keyword, among: parameters.withoutImplicit.list.map(\.name))
+        throw KernelError(.arguments, "\(name) has no parameter `\(keyword)`", hint: hint)
       }
       while bound.count <= index { bound.append(nil) }
       if bound[index] != nil || index < position && arguments[index].keyword == nil && arguments[index].node != nil {
