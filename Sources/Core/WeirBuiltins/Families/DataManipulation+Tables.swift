@@ -184,7 +184,8 @@ enum Layout {
     for other in others {
       guard byName || other.columns.count == columns.count else {
         throw KernelError.shape(
-          "The number of columns of the table to insert must be the same as that of the original table.")
+          "The number of columns of the table to insert must be the same as that of the original table."
+        ).hinting("got \(columns.count) and \(other.columns.count) columns; `byColName=true` matches them by name")
       }
       for (index, column) in other.columns.enumerated() {
         let place = byName ? names.firstIndex(of: other.names[index]) : index

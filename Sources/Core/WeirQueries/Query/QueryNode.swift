@@ -200,7 +200,9 @@ package final class QueryNode: Node {
 
   static func requireWidth(of other: TableSnapshot, _ own: TableSnapshot, _ name: String, at span: SourceSpan) throws {
     guard other.columns.count != own.columns.count else { return }
-    throw ScriptError(.shape, "`\(name)` of \(own.columns.count) and \(other.columns.count) columns", at: span)
+    throw ScriptError(
+      .shape, "`\(name)` of \(own.columns.count) and \(other.columns.count) columns", at: span,
+      hint: "select the same number of columns in both queries")
   }
 
   /// Applies `union` and its like to the own rows and those of the other queries. Names and types stay those of the own

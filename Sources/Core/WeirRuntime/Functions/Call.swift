@@ -242,8 +242,13 @@ extension Call {
       hint: hint)
   }
 
-  /// The error for an argument with an invalid value.
+  /// The error for an argument with an invalid value. The hint shows a number, but no string, which may be a secret.
+  @inline(never)
   package func invalid(_ index: Int, _ why: String) -> KernelError {
-    .value("\(name): `\(parameterName(index))` \(why)")
+    let error: KernelError = .value("\(name): `\(parameterName(index))` \(why)")
+    guard has(index), self[index].isScalar, [.int, .long, .double].contains(self[index].elementType),
+      !self[index].isNull, why.hasPrefix("must"), !why.split(separator: " ").contains("got")
+    else { return error }
+    return error.hinting("got \(self[index].text)")
   }
 }

@@ -83,7 +83,10 @@ extension Indexing {
   }
 
   static func columnIndex(_ table: TableSnapshot, _ name: String) throws -> Int {
-    guard let index = table.columnIndex(name) else { throw KernelError(.name, "the table has no column `\(name)`") }
+    guard let index = table.columnIndex(name) else {
+      let list: String = table.names.prefix(12).joined(separator: ", ") + (table.names.count > 12 ? ", …" : "")
+      throw KernelError(.name, "the table has no column `\(name)`", hint: list.isEmpty ? nil : "it has \(list)")
+    }
     return index
   }
 
@@ -160,7 +163,7 @@ extension Indexing {
       }
       throw KernelError.shape(
         "The column \(name) does not exist. To add a new column, the size of the new column must equal to the size of the table. RefId: S05014"
-      )
+      ).hinting("got \(given.count) values for \(table.rowCount) rows")
     }
     if let index = table.columnIndex(name) {
       let old = table.columns[index]

@@ -30,7 +30,9 @@ extension Table {
 
   /// - Returns: how many rows came in.
   func addRows(_ columns: [Vector], to snapshot: inout TableSnapshot) throws -> Int {
-    guard let complete = try snapshot.completed(columns) else { throw Table.wrongColumnCount(kind) }
+    guard let complete = try snapshot.completed(columns) else {
+      throw Table.wrongColumnCount(kind, columns.count, expected: snapshot.columns.count)
+    }
     return try addComplete(try Table.converted(complete, for: snapshot, kind), to: &snapshot)
   }
 
@@ -67,7 +69,9 @@ extension Table {
   /// - Throws: `.shape` and `.type`, with the documented texts.
   package static func converted(_ columns: [Vector], for snapshot: TableSnapshot, _ kind: TableKind) throws -> [Vector]
   {
-    guard columns.count == snapshot.columns.count else { throw wrongColumnCount(kind) }
+    guard columns.count == snapshot.columns.count else {
+      throw wrongColumnCount(kind, columns.count, expected: snapshot.columns.count)
+    }
     let count = columns.first?.count ?? 0
     let rows: [Vector] = try columns.indices.map { index in
       guard columns[index].count == count else {
@@ -118,14 +122,16 @@ extension Table {
 
   package static func typeName(_ column: Vector) -> String { column.type.name + (column.storage == .array ? "[]" : "") }
 
-  package static func wrongColumnCount(_ kind: TableKind) -> KernelError {
+  package static func wrongColumnCount(_ kind: TableKind, _ given: Int, expected: Int) -> KernelError {
+    let counts: String = "the table has \(expected) column(s), and the new rows have \(given)"
     guard kind.isStream else {
       return .shape("The number of columns of the current table must match that of the target table. RefId:S01015.")
+        .hinting(counts)
     }
     return .shape(
       "Data insertion failed: Number of columns in the data to insert doesn't match the target table. If you’re trying to persist table, a table with the same name may "
         + "exist on disk. Consider changing the table name, adjusting the data schema, or deleting the existing table from persistentDir and retrying. RefId: S03012"
-    )
+    ).hinting(counts)
   }
 
   // MARK: Tables whose first row of a key stays

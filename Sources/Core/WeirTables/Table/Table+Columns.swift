@@ -103,6 +103,7 @@ extension Table {
       for (name, column) in zip(names, columns) {
         guard column.count == snapshot.rowCount else {
           throw KernelError.shape("All columns must be of the same length. RefId:S02010")
+            .hinting("`\(name)` has \(column.count) values, and the table has \(snapshot.rowCount) rows")
         }
         guard let index = finder.index(of: name) else { throw Table.noColumn(name) }
         next[index] = column.sharingHeader()

@@ -21,7 +21,9 @@ extension Table {
   /// - Throws: `.shape`, `.type`
   package func prepared(_ columns: [Vector]) throws -> [Vector] {
     var shape = try shape()
-    guard let complete = try shape.completed(columns) else { throw Table.wrongColumnCount(kind) }
+    guard let complete = try shape.completed(columns) else {
+      throw Table.wrongColumnCount(kind, columns.count, expected: shape.columns.count)
+    }
     return try Table.converted(complete, for: shape, kind)
   }
 

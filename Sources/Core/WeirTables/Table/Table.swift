@@ -53,6 +53,7 @@ package struct TableSnapshot: Sendable {
     rowCount = columns.first?.count ?? 0
     for column in columns where column.count != rowCount {
       throw KernelError.shape("All columns must be of the same length. RefId:S02010")
+        .hinting("got columns of \(rowCount) and \(column.count) values")
     }
     var seen: Set<String> = []
     for name in names where !seen.insert(name).inserted {

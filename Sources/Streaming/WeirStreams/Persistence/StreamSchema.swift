@@ -37,7 +37,9 @@ struct StreamSchema: Equatable {
           + "Restore it, or begin anew with dropStreamTable(\"\(name)\", true).")
     }
     let (known, given) = (try read(directory, on: disk), try StreamSchema(table))
-    guard known.columns.count == given.columns.count else { throw Table.wrongColumnCount(.stream) }
+    guard known.columns.count == given.columns.count else {
+      throw Table.wrongColumnCount(.stream, given.columns.count, expected: known.columns.count)
+    }
     for (old, new) in zip(known.columns, given.columns) where old != new {
       guard old.name == new.name else {
         throw KernelError.value(
