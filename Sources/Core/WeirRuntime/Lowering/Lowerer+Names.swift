@@ -165,7 +165,9 @@ extension Lowerer {
       statements + scope.visibleNames + columns + session.globals.definedNames + Array(unitNames) + functionNames
       + session.shared.names
     let standsAlone = !isCalled && scope.columns != nil
-    if standsAlone, columns.isEmpty { return "the query has no `from`" }
+    if standsAlone, columns.isEmpty {
+      return session.catalog.foreignHint(name, standsAlone: true) ?? "the query has no `from`"
+    }
     return session.hint(for: name, among: known, standsAlone: standsAlone)
   }
 
