@@ -161,5 +161,5 @@ def test_a_parameter_does_not_become_null_in_an_ordinary_table(session, change, 
 @pytest.mark.parametrize(("marker", "values"), [(":id", {"id": 1}), ("@id", {"id": 1}), ("$1", [1]), ("?1", [1])])
 @pytest.mark.parametrize("table", ["t", "o"])
 def test_the_markers_of_other_libraries_get_a_hint(session, table, marker, values):
-    with pytest.raises(weir.Error, match="is no parameter: write `\\?`"):
+    with pytest.raises(weir.Error, match="is not a parameter: write `\\?`"):
         session.sql(f"select * from {table} where v = {marker}", values)

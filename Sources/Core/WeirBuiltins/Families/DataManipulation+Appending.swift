@@ -185,8 +185,8 @@ try Joining.append(call[1], to: vector)
   static func replaced(_ call: borrowing Call) throws -> Vector {
     guard call[0].stringValue == nil else {
       throw KernelError(
-        .type, "\(call.name): `X` must be a vector or matrix, got one text",
-        hint: "`strReplace(text, old, new)` replaces parts of a text")
+        .type, "\(call.name): `X` must be a vector or matrix, got one string",
+        hint: "`strReplace(text, old, new)` replaces parts of a string")
     }
     let vector = try call.vectorOrScalar(0)
     let both = try Vector.empty(vector.type, capacity: 2, scale: vector.scale)

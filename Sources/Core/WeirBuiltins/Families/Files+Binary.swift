@@ -9,7 +9,7 @@ extension StandardCatalog {
       let elements = try call.vectorOrScalar(1)
       let rows = try range(call, of: elements.count)
       guard elements.storage.isFixedWidth || elements.type.isLiteral else {
-        throw call.expected(1, "numbers, times or texts")
+        throw call.expected(1, "numbers, times or strings")
       }
       try naming(call.name) { try call.file(0).write(elements.slice(rows.lowerBound, rows.count)) }
       return .long(Int64(rows.count))
@@ -22,7 +22,7 @@ extension StandardCatalog {
       }
       let holder = try call.vector(1)
       guard holder.storage.isFixedWidth || holder.type.isLiteral else {
-        throw call.expected(1, "numbers, times or texts")
+        throw call.expected(1, "numbers, times or strings")
       }
       let (offset, length) = try room(call, in: holder.count)
       return try fill(
@@ -98,7 +98,7 @@ extension StandardCatalog {
       throw call.expected(1, "a table or a tuple of vectors of one length")
     }
     guard columns.allSatisfy(\.storage.isFixedWidth) else {
-      throw call.invalid(1, "has columns of no fixed width, such as texts")
+      throw call.invalid(1, "has columns of no fixed width, such as strings")
     }
     return columns
   }

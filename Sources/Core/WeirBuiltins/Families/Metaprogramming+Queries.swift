@@ -153,7 +153,7 @@ private struct QueryAssembly {
     let flag = try call.int(4, default: 1)
     let cumulative = try cumulativeKeys(call, &keys)
     guard cumulative.isEmpty || flag == 1 else {
-      throw KernelError.arguments("sql: `cgroupBy` cannot stand beside `context by` or `pivot by`")
+      throw KernelError.arguments("sql: `cgroupBy` cannot be combined with `context by` or `pivot by`")
     }
     var clauses: [GroupingClause] = []
     if !keys.isEmpty {

@@ -17,7 +17,7 @@ extension Lowerer {
       query.source = TableSource(.table(expression), span: span)
       return lowerTimeSeries(query, scope, at: span) ?? notYet("this source", at: span)
     case .metacode(let content): return lowerMetacode(content, scope, at: span)
-    case .macroColumn(let name, _): return failed(.syntax, "`_$\(name)` can only stand inside of metacode", at: span)
+    case .macroColumn(let name, _): return failed(.syntax, "`_$\(name)` is allowed only in metacode", at: span)
     case .star: return lowerStar(scope, at: span)
     case .isNull(let operand, let isNegated): return lowerIsNull(operand, isNegated, scope, at: span)
     case .between(let operand, let low, let high):
@@ -165,7 +165,7 @@ extension Lowerer {
   ) -> Node {
     guard let plain = PlainCall(call), let function = function(named: plain.name),
       function.isAggregate || !(function is BuiltinFunction)
-    else { return failed(.syntax, "`filter` stands behind a call of an aggregate function", at: span) }
+    else { return failed(.syntax, "`filter` must follow a call of an aggregate function", at: span) }
     let rows = lower(condition, scope)
     let arguments = plain.arguments.map { lowerRows(of: $0, where: rows, scope) }
     return CallNode(function, arguments, names: nil, span: span)
@@ -189,7 +189,7 @@ extension Lowerer {
     var (call, condition) = (written, Expression?.none)
     if case .filtered(let inner, let rows) = written.kind { (call, condition) = (inner, rows) }
     guard let plain = PlainCall(call) else {
-      return failed(.syntax, "`over` stands behind a call of a function", at: span)
+      return failed(.syntax, "`over` must follow a call of a function", at: span)
     }
     if condition != nil, !Lowerer.skipsNulls(plain.name) {
       return failed(.unsupported, "`\(plain.name)` over a window takes no `filter`", at: span)

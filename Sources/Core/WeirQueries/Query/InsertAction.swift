@@ -158,7 +158,7 @@ final class InsertAction: Action {
     for (number, group) in values.enumerated() {
       if columns.isEmpty { columns = group.map { _ in AnyVector(capacity: values.count) } }
       guard group.count == columns.count else {
-        throw KernelError.shape("a row of \(group.count) values behind one of \(columns.count)")
+        throw KernelError.shape("a row of \(group.count) values follows a row of \(columns.count)")
       }
       for index in group.indices { columns[index].push(try member(number, index, targets, frame)) }
     }

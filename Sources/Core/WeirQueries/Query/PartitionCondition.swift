@@ -23,7 +23,7 @@ package enum PartitionCondition: String {
 
   /// The error for a call in any other place.
   package static let misplaced = KernelError.unsupported(
-    "partition(column, keys) and sample(column, size) choose partitions in the `where` of one partitioned table: by a partitioning column, and not behind `or` or `not`"
+    "partition(column, keys) and sample(column, size) choose partitions in the `where` of one partitioned table: by a partitioning column, and not under `or` or `not`"
   )
 }
 

@@ -27,7 +27,7 @@ final class PivotExecution {
       throw ScriptError(.syntax, "`pivot by` needs keys for rows and, last, one for columns", at: clause.span)
     }
     guard query.statement.top == nil else {
-      throw ScriptError(.syntax, "`top` cannot stand with `pivot by`", at: clause.span)
+      throw ScriptError(.syntax, "`top` cannot be combined with `pivot by`", at: clause.span)
     }
     try makePlaces()
     let values = try query.items().map { (name: $0.names[0], value: try self.value($0.value)) }

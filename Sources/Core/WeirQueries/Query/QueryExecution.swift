@@ -167,7 +167,7 @@ package final class QueryExecution {
 
   func value(of expression: PlannedExpression) throws -> Cell { try evaluate(try expression.bound(self)) }
 
-  static let quotedColumnHint = "a column's name stands there without quotes"
+  static let quotedColumnHint = "write column names without quotes"
 
   /// The column that a key of groups is.
   package func keyColumn(_ key: PlannedExpression) throws -> Vector {

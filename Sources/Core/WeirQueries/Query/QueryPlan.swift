@@ -135,7 +135,7 @@ package final class QueryPlan {
     }
     guard statement.grouping.count <= 1 else {
       throw ScriptError(
-        .syntax, "`group by` and `context by` cannot stand in one query", at: statement.grouping[1].span)
+        .syntax, "`group by` and `context by` cannot be combined in one query", at: statement.grouping[1].span)
     }
     return statement.grouping.first
   }

@@ -51,7 +51,7 @@ struct RowMask {
     if value.stringValue != nil, !value.isNull {
       throw KernelError(
         .type, "a condition must give BOOL values, got \(ValueDescription.short(value))",
-        hint: "several values stand in brackets: `x in [\"a\", \"b\"]`")
+        hint: "put several values in brackets: `x in [\"a\", \"b\"]`")
     }
     if value.isScalar { return try !value.isNull && value.asInt64() != 0 }
     // Without rows a condition says nothing, of whatever type it is.

@@ -42,7 +42,7 @@ extension QueryExecution {
   func expand(_ items: [SelectItem]) throws -> [PlannedItem] {
     if items.allSatisfy(isColumnInBackquotes), let first = items.first {
       throw ScriptError(
-        .syntax, "a word between backquotes is a text, and this query selects nothing else", at: first.span,
+        .syntax, "a word between backquotes is a string, and this query selects nothing else", at: first.span,
         hint: QueryExecution.quotedColumnHint)
     }
     var expanded: [PlannedItem] = []

@@ -35,7 +35,7 @@ struct MetricAggregates {
       guard binder.isAggregate(part) else { return nil }
       guard !isInside else {
         throw ScriptError(
-          .unsupported, "an aggregate function in metrics cannot stand inside of another one", at: part.span)
+          .unsupported, "an aggregate function in metrics cannot be nested in another one", at: part.span)
       }
       return try part.withoutFilter.call.replacingOperands {
         try refuseNestedAggregates(in: $0, isInside: true)

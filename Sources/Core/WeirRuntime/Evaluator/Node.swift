@@ -56,7 +56,9 @@ open class Node {
       let wanted = value.isScalar ? "true or false" : "a scalar"
       throw ScriptError(
         .type, "a condition must be \(wanted), got \(ValueDescription.short(value))", at: span,
-        hint: value.table == nil ? nil : "`exec` instead of `select` gives a value and no table")
+        hint: value.table != nil
+          ? "`exec` instead of `select` gives a value and no table"
+          : value.vector != nil ? "write `any(…)` or `all(…)`, or `iif(condition, X, Y)` for each element" : nil)
     }
     if value.isNull { return false }
     return value.elementType.isFloating ? value.rawDouble != 0 : value.rawInteger != 0

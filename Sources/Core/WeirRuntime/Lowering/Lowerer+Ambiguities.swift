@@ -127,7 +127,7 @@ extension ScriptError {
   /// - Parameter meaning: the other meaning of the name, such as "a column".
   package static func ambiguousMinus(after name: String, _ meaning: String, at span: SourceSpan) -> ScriptError {
     ScriptError(
-      .syntax, "`\(name)` is \(meaning) and a function, so the minus behind it has two meanings", at: span,
+      .syntax, "`\(name)` is \(meaning) and a function, so the minus after it has two meanings", at: span,
       hint: "write `\(name) - x` to subtract, or `\(name)(-x)` to call")
   }
 }

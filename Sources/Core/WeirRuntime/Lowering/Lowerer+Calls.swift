@@ -44,8 +44,8 @@ extension Lowerer {
       function.parameters.most == 1, variable(name, scope, at: callee.span) == nil
     else { return nil }
     return ScriptError(
-      .syntax, "`\(name)` takes one argument, and stands between two here", at: callee.span,
-      hint: "a comma is missing in front of `\(name)`")
+      .syntax, "`\(name)` takes one argument, but is written between two", at: callee.span,
+      hint: "a comma is missing before `\(name)`")
   }
 
   /// The function part of a call: a name is a function before it is a column, unless a variable of that name holds one.
@@ -325,7 +325,7 @@ extension Lowerer {
       let hint =
         functionNode(method.text, scope, at: span) == nil ? session.hint(for: method.text, among: functionNames) : nil
       return failed(
-        .unknownName(library.text, at: target.span, hint: hint ?? "a function stands alone: `\(method.text)(…)`"))
+        .unknownName(library.text, at: target.span, hint: hint ?? "call the function without a prefix: `\(method.text)(…)`"))
     }
     if mayBeMethod(method, scope, at: span) {
       let function = plainFunction(method, scope, at: span)

@@ -154,9 +154,9 @@ extension Lowerer {
       return "a function does not see the session's variables: pass `\(name)` as an argument, or share it"
     }
     if isCalled, let hint = session.hint(forRejectedView: name) { return hint }
-    if isBesideText, !isCalled { return "a text needs quotes: `\"\(name)\"`" }
+    if isBesideText, !isCalled { return "a string needs quotes: `\"\(name)\"`" }
     if scope.columns?.results.contains(name) == true {
-      return "`\(name)` is a result of this query: `having` sees those of groups, a query around this one sees all"
+      return "`\(name)` is a result of this query: filter it with `having` after `group by`, or in an outer query"
     }
     guard takeHint() else { return nil }
     let columns = scope.columns?.names ?? []

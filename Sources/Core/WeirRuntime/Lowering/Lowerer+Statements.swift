@@ -61,10 +61,10 @@ extension Lowerer {
         body: bodyAction, condition: lower(condition, scope), isTopLevel: scope.isTopLevel, span: span)
     case .breakLoop:
       return scope.loops > 0
-        ? BreakAction(span: span) : failedAction(.syntax, "`break` stands outside of a loop", at: span)
+        ? BreakAction(span: span) : failedAction(.syntax, "`break` is allowed only inside a loop", at: span)
     case .continueLoop:
       return scope.loops > 0
-        ? ContinueAction(span: span) : failedAction(.syntax, "`continue` stands outside of a loop", at: span)
+        ? ContinueAction(span: span) : failedAction(.syntax, "`continue` is allowed only inside a loop", at: span)
     case .returnValues(let values): return lowerReturn(values, scope, at: span)
     case .tryCatch(let body, let exception, let handler):
       if body.count == 1 { noteTrial(at: body[0].span) }
@@ -82,7 +82,7 @@ extension Lowerer {
     case .undef(let undef): return lowerUndef(undef, scope, at: span)
     case .use(let use): return lowerUse(use, at: span)
     case .module: return failedAction(.syntax, "`module` is the first statement of its file", at: span)
-    case .include: return failedAction(.syntax, "`#include` stands outside of functions and blocks", at: span)
+    case .include: return failedAction(.syntax, "`#include` is not allowed inside a function or block", at: span)
     // Only between the statements of a script it ends a unit.
     case .go: return EmptyAction(span: span)
     case .annotation(let annotation): return lowerAnnotation(annotation, scope, at: span)
@@ -119,7 +119,7 @@ extension Lowerer {
       case "index": "a table made by `keyedTable` or `indexedTable` has an index"
       default: "a stream table publishes its rows: `share(streamTable(…), \"\(name)\")`"
       }
-    return failedAction(.unsupported, "there is no `create \(create.kind)` here", at: span, hint: hint)
+    return failedAction(.unsupported, "`create \(create.kind)` is not supported", at: span, hint: hint)
   }
 
   private func loopBody(_ statements: [Statement], _ scope: Scope, at span: SourceSpan) -> Action {
@@ -181,7 +181,7 @@ extension Lowerer {
 
   /// Several values are a vector when they are scalars of one type, else a tuple.
   private func lowerReturn(_ values: [Expression], _ scope: Scope, at span: SourceSpan) -> Action {
-    guard !scope.isTopLevel else { return failedAction(.syntax, "`return` stands outside of a function", at: span) }
+    guard !scope.isTopLevel else { return failedAction(.syntax, "`return` is allowed only inside a function", at: span) }
     let nodes = values.map { lower($0, scope) }
     for node in nodes { checkReturn(node, use: ReturnEvidence.weak) }
     switch nodes.count {

@@ -110,7 +110,7 @@ struct ChangeReading {
     }
     guard subtracts, span != .none else { return }
     throw ScriptError(
-      .syntax, "a minus between constants is ambiguous here: with a blank only before it, it makes a vector", at: span,
+      .syntax, "a minus between constants is ambiguous here: with a space only before it, it makes a vector", at: span,
       hint: "write `2 - 1` to subtract, or `[2, -1]` for a vector")
   }
 

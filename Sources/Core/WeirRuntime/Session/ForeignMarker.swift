@@ -20,7 +20,7 @@ struct ForeignMarker {
     }
     guard let found else { return nil }
     span = SourceSpan(start: tokens[found].start, end: tokens[found + 1].end, file: source.file)
-    hint = "`\(text(found, found + 1))` is no parameter: write `?` for the next value, or `$name` for a named one"
+    hint = "`\(text(found, found + 1))` is not a parameter: write `?` for the next value, or `$name` for a named one"
   }
 
   /// An error of a text, with a hint where it is about such a parameter.

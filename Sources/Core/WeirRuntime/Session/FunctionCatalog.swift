@@ -100,6 +100,6 @@ package final class FunctionCatalog: Sendable {
       names.first { $0.names.contains(lowered) }
       ?? names.first { $0.names.contains { $0.filter { $0 != "_" } == lowered } }
     guard let known, known.standsAlone || !standsAlone else { return nil }
-    return "here it is " + known.calls.map { "`\($0)`" }.joined(separator: " or ")
+    return "in Weir, write " + known.calls.map { "`\($0)`" }.joined(separator: " or ")
   }
 }

@@ -28,7 +28,7 @@ package struct DatabasePlace: Sendable {
     }
     let words = name.dropFirst(DatabasePlace.scheme.count)
     guard !words.isEmpty, !words.hasPrefix("/") else {
-      throw KernelError.value("a name is expected behind dfs://, got '\(directory)'")
+      throw KernelError.value("a name is expected after dfs://, got '\(directory)'")
     }
     path = FilePath.join(FilePath.join(home.directory, "dfs"), PathWord.encoded(String(words)))
   }

@@ -76,7 +76,7 @@ extension Lexer {
     append(.invalid, from: start)
     let text = String(decoding: bytes[start..<position], as: UTF8.self)
     report(
-      "`\(text)` means nothing here", from: start,
+      "`\(text)` is not valid here", from: start,
       hint: "write `\(inside.map { sign.meant + $0 + sign.meant } ?? sign.meant)`")
   }
 

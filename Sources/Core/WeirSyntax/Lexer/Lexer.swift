@@ -145,7 +145,7 @@ struct Lexer {
     position += 1
     append(.invalid, from: start)
     report(
-      "the character `\(String(decoding: bytes[start..<position], as: UTF8.self))` means nothing here", from: start)
+      "the character `\(String(decoding: bytes[start..<position], as: UTF8.self))` is not valid here", from: start)
   }
 
   /// `x<-0.5`: `<-` joins, as in `4<-1 2`, but between a name and a number scripts mean a comparison.

@@ -140,7 +140,7 @@ package final class Ambiguity: Sendable {
     guard parser.index == origin.range.upperBound else {
       throw SyntaxError(
         "the end of this statement is ambiguous", at: parser.span(parser.current),
-        hint: "write calls with parentheses, and a blank on both sides of a minus")
+        hint: "write calls with parentheses, and a space on both sides of a minus")
     }
     return tree
   }

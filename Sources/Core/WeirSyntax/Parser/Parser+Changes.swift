@@ -77,7 +77,7 @@ extension Parser {
     else { return }
     throw SyntaxError(
       "this line is ambiguous: it may continue the `\(tokens[first].keyword.rawValue)` before it", at: span(current),
-      hint: "write a blank after the minus to subtract, or end that statement with `;`")
+      hint: "write a space after the minus to subtract, or end that statement with `;`")
   }
 
   /// Whether `--` follows an operand at a token.

@@ -87,7 +87,7 @@ extension Parser {
 
   private func decodeTemporal(_ token: Token) throws(SyntaxError) -> Constant {
     guard let literal = TemporalLiteralParser.decode(text(token)) else {
-      throw SyntaxError("`\(text(token))` is no date or time", at: span(token))
+      throw SyntaxError("`\(text(token))` is not a valid date or time", at: span(token))
     }
     return .temporal(literal)
   }

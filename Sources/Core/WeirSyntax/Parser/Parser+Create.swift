@@ -51,7 +51,7 @@ extension Parser {
     if isAt(.using) { return .createSubtables(try parseSubtables(ifNotExists, name)) }
     if isAt(.as) {
       throw SyntaxError(
-        "there is no `create table … as` here", at: span(current), hint: "write `\(name.last.text) = select …`")
+        "`create table … as` is not supported", at: span(current), hint: "write `\(name.last.text) = select …`")
     }
     guard isAt(.leftParenthesis) else { throw expected("`(` and the columns") }
     var statement = CreateTableStatement(

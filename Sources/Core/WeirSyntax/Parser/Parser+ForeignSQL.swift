@@ -16,11 +16,11 @@ extension Parser {
     case ("del", _) where isUnknown(text(current)): hint = "write `undef \(text(peek(1)))`"
     case ("import", _) where isUnknown(text(current)),
       ("from", _) where peek(2).kind == .identifier && text(peek(2)) == "import":
-      hint = "built-in functions need none, and `use` loads a module"
+      hint = "built-in functions need no import, and `use` loads a module"
     default: return missingStatement()
     }
     return SyntaxError(
-      "there is no `\(words.0) \(words.1)` here", at: span(current).through(span(peek(1))), hint: hint)
+      "`\(words.0) \(words.1)` is not supported", at: span(current).through(span(peek(1))), hint: hint)
   }
 
   /// The error of `let x = 5`, `int x = 5` and `x := 5`; nil for any other statement.
@@ -28,10 +28,10 @@ extension Parser {
     let (word, next) = (text(current), peek(1))
     if next.kind == .identifier, !endsLine(next), peek(2).kind == .assign, !isClause(word) {
       return SyntaxError(
-        "`\(word)` does not belong in front of a variable", at: span(current), hint: "write `\(text(next)) = …`")
+        "`\(word)` is not allowed before a variable", at: span(current), hint: "write `\(text(next)) = …`")
     }
     guard next.kind == .colon, peek(2).kind == .assign, isAdjacent(peek(2)) else { return nil }
-    return SyntaxError("there is no `:=` here", at: span(next).through(span(peek(2))), hint: "write `\(word) = …`")
+    return SyntaxError("`:=` is not supported", at: span(next).through(span(peek(2))), hint: "write `\(word) = …`")
   }
 
   /// `where x = 1`, `wher x = 1`, `retrun x = 1`: a word of this language that stands alone, or is misspelt.
@@ -47,7 +47,7 @@ extension Parser {
     let (previous, word, next) = (tokens[index - 1], text(current).lowercased(), text(peek(1)).lowercased())
     let first = previous.kind == .identifier ? text(previous).lowercased() : ""
     func error(_ name: String, from token: Token, _ hint: String) -> SyntaxError {
-      SyntaxError("there is no `\(name)` here", at: span(token).through(span(current)), hint: hint)
+      SyntaxError("`\(name)` is not supported", at: span(token).through(span(current)), hint: hint)
     }
     switch (first, word, next) {
     case (_, "on", "duplicate"), (_, "on", "conflict"):
@@ -77,7 +77,7 @@ extension Parser {
     default: return nil
     }
     return SyntaxError(
-      "there is no `\(text(current).lowercased()) join` here", at: span(current).through(span(peek(1))), hint: hint)
+      "`\(text(current).lowercased()) join` is not supported", at: span(current).through(span(peek(1))), hint: hint)
   }
 
   /// The error for `x -- some words`: two signs and a blank in front of a text are meant as a comment.
@@ -99,7 +99,7 @@ extension Parser {
       let isNumber = peek(1).kind == .number && peek(2).kind == .identifier && !endsLine(peek(2))
       guard isNumber || peek(1).kind == .singleQuoted else { return nil }
       return SyntaxError(
-        "there is no `interval \(isNumber ? "n unit" : "'…'")` here",
+        "`interval \(isNumber ? "n unit" : "'…'")` is not supported",
         at: span(current).through(span(peek(isNumber ? 2 : 1))), hint: "write a duration such as `1d`, `2H` or `30m`")
     }
     if peek(1).kind == .leftParenthesis, peek(3).keyword == .from, text(current).lowercased() == "extract" {
@@ -111,7 +111,7 @@ extension Parser {
       ]
       guard let function = functions[part] else { return nil }
       return SyntaxError(
-        "there is no `extract(\(part) from …)` here", at: span(current).through(span(peek(3))),
+        "`extract(\(part) from …)` is not supported", at: span(current).through(span(peek(3))),
         hint: "write `\(function)(…)`")
     }
     return nil

@@ -24,14 +24,14 @@ extension Parser {
     default: return nil
     }
     let sign = span(tokens[place]).through(span(tokens[place + 1]))
-    return SyntaxError("there is no `\(text(tokens[place]))\(text(tokens[place + 1]))` here", at: sign, hint: hint)
+    return SyntaxError("`\(text(tokens[place]))\(text(tokens[place + 1]))` is not supported", at: sign, hint: hint)
   }
 
   /// `1,000` and `"a", "b"`
   func strayComma(at place: Int) -> SyntaxError {
     SyntaxError(
       "`,` does not belong to this statement", at: span(tokens[place]),
-      hint: groupedDigits(at: place).map { "write `\($0)`" } ?? "several values stand in brackets: `[1, 2]`")
+      hint: groupedDigits(at: place).map { "write `\($0)`" } ?? "put several values in brackets: `[1, 2]`")
   }
 
   /// The number that is written with commas between groups of three digits; nil when others stand between commas.
@@ -71,7 +71,7 @@ extension Parser {
     case .identifier where tokens[firstOfStatement - 1].keyword == .none: break
     default: return nil
     }
-    return SyntaxError("`if` does not belong behind a value", at: span(word), hint: "write `c ? x : y`")
+    return SyntaxError("`if` cannot follow a value", at: span(word), hint: "write `c ? x : y`")
   }
 
   /// `function(x) { … }`, `elif (c) { … }`; the error may be at the first word within the braces.
@@ -83,11 +83,11 @@ extension Parser {
       let word = text(token)
       if word == "finally", isUnknown(word) {
         return SyntaxError(
-          "there is no `finally` here", at: span(token),
-          hint: "statements behind the block of `catch` run in both cases")
+          "`finally` is not supported", at: span(token),
+          hint: "statements after the `catch` block run in both cases")
       }
       guard let form = Self.foreignBlocks[word], isUnknown(word) else { continue }
-      return SyntaxError("there is no `\(word)` here", at: span(token), hint: "write `\(form)`")
+      return SyntaxError("`\(word)` is not supported", at: span(token), hint: "write `\(form)`")
     }
     return nil
   }
@@ -111,7 +111,7 @@ extension Parser {
       where depth == 0
         && (place == firstOfStatement + 1 || tokens[place + 1].hasNewlineBefore
           || tokens[place + 1].keyword == .return):
-        return SyntaxError("a block stands in braces", at: span(tokens[place]), hint: "write `\(form)`")
+        return SyntaxError("a block needs braces", at: span(tokens[place]), hint: "write `\(form)`")
       default: break
       }
       place += 1

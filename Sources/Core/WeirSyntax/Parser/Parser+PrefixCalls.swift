@@ -98,7 +98,7 @@ extension Parser {
   /// grammar: prefixCall
   mutating func parsePrefixCall(of function: Expression) throws(SyntaxError) -> Expression {
     if case .name(let name) = function.kind, name.text == "lambda", isUnknown(name.text) {
-      throw SyntaxError("there is no `lambda` here", at: function.span, hint: "write `x -> …`")
+      throw SyntaxError("`lambda` is not supported", at: function.span, hint: "write `x -> …`")
     }
     try requireSQL(false)
     var function = function

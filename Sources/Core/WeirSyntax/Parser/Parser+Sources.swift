@@ -150,7 +150,7 @@ extension Parser {
     }
     if mode.isMetacode, isAt(.greater) { return nil }
     if text(current).lowercased() == "minus", isNext(.select) {
-      throw SyntaxError("there is no `minus` here", at: span(current), hint: "write `except`")
+      throw SyntaxError("`minus` is not supported", at: span(current), hint: "write `except`")
     }
     return try parseIdentifier("an alias")
   }

@@ -180,7 +180,7 @@ extension Parser {
     for target in targets where !isAssignable(target) {
       var hint = "only a variable, an index or a member can be assigned to"
       if case .tuple(let names) = target.kind, names.allSatisfy({ $0.map(isAssignable) ?? false }) {
-        hint = "several variables stand without parentheses: `a, b = 1, 2`"
+        hint = "write the variables without parentheses: `a, b = 1, 2`"
       }
       throw SyntaxError(Self.equalsMessage, at: span(current), hint: hint)
     }

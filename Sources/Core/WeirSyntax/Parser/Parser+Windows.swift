@@ -68,7 +68,7 @@ extension Parser {
   mutating func parseSliding(_ query: inout SelectStatement, takesOffset: Bool = false) throws(SyntaxError) {
     let place = span(current)
     guard case .interval(let length, let offset, nil) = query.window else {
-      throw SyntaxError("`sliding` belongs behind `interval(…)`", at: place)
+      throw SyntaxError("`sliding` must follow `interval(…)`", at: place)
     }
     let arguments = try parseClauseArguments(1...(takesOffset ? 2 : 1))
     guard arguments.count == 1 || offset == nil else {
@@ -96,7 +96,7 @@ extension Parser {
   /// `extend(1)`, `zeroth_state(0)`, behind `state_window`.
   private mutating func parseStateOption(_ query: inout SelectStatement) throws(SyntaxError) {
     guard case .state(let states, let extend, let zeroth) = query.window else {
-      throw SyntaxError("`\(text(current))` belongs behind `state_window(…)`", at: span(current))
+      throw SyntaxError("`\(text(current))` must follow `state_window(…)`", at: span(current))
     }
     if isAt(.extend) {
       query.window = .state(states, extend: try parseOneArgument(), zeroth: zeroth)
@@ -153,7 +153,7 @@ extension Parser {
   ///
   /// grammar: surround
   private mutating func parseSurround(_ query: inout SelectStatement) throws(SyntaxError) {
-    guard query.fill != nil else { throw SyntaxError("`surround` belongs behind `fill(…)`", at: span(current)) }
+    guard query.fill != nil else { throw SyntaxError("`surround` must follow `fill(…)`", at: span(current)) }
     query.fill?.surround = try parseClauseArguments(1...Self.argumentsMax)
   }
 

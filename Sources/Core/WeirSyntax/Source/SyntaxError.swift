@@ -24,7 +24,7 @@ package struct SyntaxError: Error, Sendable, Hashable {
 
   /// The hint for `x[0:9:2]`.
   package static let stepHint =
-    "a slice has no step: `reverse(x)` turns a vector around, `x[0 2 4]` takes single elements"
+    "a slice has no step: `reverse(x)` reverses a vector, `x[0 2 4]` takes single elements"
 
   package init(
     _ message: String, at span: SourceSpan, notes: [Note] = [], hint: String? = nil, isIncomplete: Bool = false

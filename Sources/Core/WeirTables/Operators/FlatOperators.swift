@@ -29,13 +29,13 @@ package enum FlatOperators {
   /// What to write instead of an operation that texts do not have.
   private static func textHint(_ operation: BinaryOperation, _ left: ElementType, _ right: ElementType) -> String {
     switch operation {
-    case .orSign where left != .bool && right != .bool: return "`+` joins texts"
+    case .orSign where left != .bool && right != .bool: return "`+` concatenates strings"
     case .and, .or, .orSign: return "each side of `\(operation.spelling)` is a condition: `x = 1 or x = 2`"
     case .bitAnd, .bitOr: return bitSignHint(operation)
     case .multiply where left.isLiteral != right.isLiteral:
-      return "`repeat(text, n)` repeats a text, `double(text)` reads a number"
+      return "`repeat(text, n)` repeats a string, `double(text)` reads a number"
     case _ where operation.isComparison && left.isLiteral != right.isLiteral:
-      return "the left side is \(left.name), the right side \(right.name): only texts stand in quotes"
+      return "the left side is \(left.name), the right side \(right.name): only strings are written in quotes"
     default: return "`\(operation.spelling)` is not defined for \(left.name) and \(right.name)"
     }
   }

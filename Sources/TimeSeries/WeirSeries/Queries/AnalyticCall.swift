@@ -52,7 +52,7 @@ final class AnalyticCall {
     var (call, condition) = (written, Expression?.none)
     if case .filtered(let inner, let rows) = written.kind { (call, condition) = (inner, rows) }
     guard case .call(let function, let arguments) = call.kind else {
-      throw ScriptError(.syntax, "`over` stands behind a call of a function", at: span)
+      throw ScriptError(.syntax, "`over` must follow a call of a function", at: span)
     }
     if let base = clause.base { throw NamedWindows.unknown(base) }
     if let distinct = arguments.operands.first(where: { $0.distinctOperand != nil }) {

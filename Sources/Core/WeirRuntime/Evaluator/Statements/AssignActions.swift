@@ -354,7 +354,7 @@ indirect enum AssignmentTarget {
         "the attribute `\(name)` cannot be set from outside of its class: write `setAttr(object, \"\(name)\", value)`")
     }
     if object.table != nil {
-      let hint = "a column named behind a dot is read only: write `t[\"\(name)\"]`, or `update`"
+      let hint = "a column that is accessed with a dot is read-only: write `t[\"\(name)\"]`, or `update`"
       throw ScriptError(.immutable, "Can't use assignment in expression.", at: place, hint: hint)
     }
     guard let operation else { return try Indexing.writeMember(object, name, value) }
