@@ -21,7 +21,17 @@ struct GrammarTests {
     #expect(rules.subtracting(Self.citations) == [], "rules that no function cites")
     #expect(Self.citations.subtracting(rules) == [], "citations without a rule")
     #expect(Grammar.shared.namedRules.subtracting(rules) == [], "names without a rule")
-    #expect(rules.subtracting(Grammar.shared.namedRules) == ["unit", "blank"], "rules that no other names")
+    let roots: Set<String> = ["seriesUnit", "seriesWord", "blank"]
+    #expect(rules.subtracting(Grammar.shared.namedRules) == roots, "rules that no other names")
+  }
+
+  @Test func scriptKeywordsAreNamesInTDenginesSQL() throws {
+    let rule: Grammar.Node = try #require(Grammar.shared.rules["scriptKeyword"])
+    let names: [String] = Keyword.allCases.map(\.rawValue).filter { word in
+      let source = SourceText(name: "a.sql", text: "select a, \(word) from d.t;")
+      return !word.isEmpty && tokenize(source, TimeSeriesNames())[3].keyword == .none
+    }
+    #expect(Set(names) == Set(Grammar.terminals(of: rule).map { $0.lowercased() }))
   }
 
   @Test func wordsAreTheKeywords() {

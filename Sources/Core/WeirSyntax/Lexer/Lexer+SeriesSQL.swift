@@ -16,6 +16,8 @@ extension Lexer {
   }
 
   /// The keywords of scripts and of their queries that would keep a word from being a name.
+  ///
+  /// grammar: scriptKeyword
   private static let scriptWords: Set<Keyword> = [
     .def, .defg, .mapr, .class, .module, .const, .mutable, .do, .while, .break, .continue, .return, .try, .catch,
     .throw, .assert, .timer, .rollback, .go, .share, .undef, .dflt, .exec, .csort, .map,
@@ -36,6 +38,8 @@ extension Lexer {
 
   /// Scans the text up to the next `;` as TDengine's SQL.
   /// - Returns: false, with nothing done, if it is to be read as a script.
+  ///
+  /// grammar: seriesUnit
   mutating func scanSeriesSQL(_ scope: SeriesScope, _ options: ParserOptions) -> Bool {
     let first = bytes[position...].drop { $0 == UInt8(ascii: "(") || $0 <= 0x20 }.prefix(while: isNamePart)
     scope.isInScript =
@@ -92,6 +96,8 @@ extension Lexer {
 
   /// Turns the words of scripts into names, and line breaks within a statement into blanks.
   /// - Returns: false if a token belongs to scripts only.
+  ///
+  /// grammar: seriesWord
   private mutating func applySeriesRules(_ scope: SeriesScope) -> Bool {
     var depth: Int = 0
     var isInsert: Bool = false
@@ -133,6 +139,8 @@ extension Lexer {
   }
 
   /// Whether a line begins with the words of another statement, or only names a variable.
+  ///
+  /// grammar: seriesBreak
   private func startsStatement(at index: Int, _ scope: SeriesScope) -> Bool {
     let previous: Keyword = tokens[index - 1].keyword
     let next: Token = token(index + 1)
@@ -165,6 +173,8 @@ extension Lexer {
   /// The offset of the backquote that closes a name, which may have any other character.
   ///
   /// In `` `a, `b `` the second backquote begins a word of scripts instead.
+  ///
+  /// grammar: seriesBackquoted
   func closingSeriesBackquote() -> Int? {
     guard let end = bytes[(position + 1)...].firstIndex(where: { $0 == UInt8(ascii: "`") || $0 == 0x0A }),
       bytes[end] != 0x0A, end > position + 1

@@ -10,6 +10,8 @@ extension Parser {
 
   /// Parses all tokens, and drops the trees.
   /// - Returns: the offset of the token at which that fails.
+  ///
+  /// grammar: seriesStatements
   mutating func tryStatements() -> UInt32? {
     do {
       while !isAt(.semicolon), !isAt(.endOfText) {
