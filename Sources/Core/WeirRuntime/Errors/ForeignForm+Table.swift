@@ -3,8 +3,9 @@ extension ForeignForm {
   ///
   /// - A `KINDS` line lists the kinds of error for the forms below it. `unknown` is the error for an unknown name.
   /// - An indented line is the hint for the patterns above it.
-  /// - A pattern has tokens in lower case, with `/` between alternatives. `NAME`, `NUMBER` and `STRING` match one token
-  ///   of that class, `...` matches any tokens with balanced brackets, and `START` and `END` the ends of a statement.
+  /// - A pattern has tokens in lower case, with `/` between alternatives. `NAME`, `NUMBER`, `DURATION` and `STRING`
+  ///   match one token of that class, and `...` matches any tokens with balanced brackets. `START` and `END` match the
+  ///   ends of a statement.
   static let table: String = """
     KINDS syntax unknown
     with recursive NAME ... END
@@ -55,11 +56,15 @@ extension ForeignForm {
     NAME notnull
       write `isValid(x)`, or `x is not null` in a query
 
-    KINDS syntax type
+    KINDS syntax type name
     group by all
       `group by all` is not supported: list the columns, as in `group by a, b`
     order by all
       `order by all` is not supported: list the columns, as in `order by a, b`
+
+    KINDS syntax type
+    group by time ( DURATION )
+      on time-series tables, write `interval(5m)`; on others, write `group by bar(ts, 5m)`
 
     KINDS syntax arguments
     START values ( ... END
@@ -72,6 +77,12 @@ extension ForeignForm {
       write `unionAll(t, u, byColName=true)`
     first/last/list/array_agg/string_agg/concat ( ... order by
       an aggregate has no `order by`: sort in a subquery, or write `atImin(ts, x)` or `atImax(ts, x)`
+    NUMBER second/seconds/minute/minutes/day/days/week/weeks
+      write a duration such as `30s`, `5m`, `1d` or `2w`
+    interval/sliding DURATION
+      put the duration in parentheses, as in `interval(5m)`
+    fill ( NUMBER
+      write `fill(value, 0)`
     sort by
       write `order by`
     select from
@@ -131,6 +142,8 @@ extension ForeignForm {
       `objs()` lists variables, `schema(t)` columns, and `information_schema.ins_tables` time-series tables
     . str/dt
       call the function on the column itself, as in `upper(t.name)` or `year(t.ts)`
+    _wstart/_wend/_wduration
+      this column needs a window clause such as `interval(5m)`, and cannot be used in `where`
     . loc
       write `t[t.x > 1]` or `select … from t where …`
     . columns

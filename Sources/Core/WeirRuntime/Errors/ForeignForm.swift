@@ -104,6 +104,7 @@ private final class TokenLine {
     switch tokens[index].kind {
     case .identifier: "NAME"
     case .number: "NUMBER"
+    case .duration: "DURATION"
     case .doubleQuoted, .singleQuoted, .word, .closedWord: "STRING"
     default: ""
     }

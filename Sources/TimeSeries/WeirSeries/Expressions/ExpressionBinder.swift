@@ -426,7 +426,7 @@ struct ExpressionBinder {
   private func chance(_ seed: Expression?) throws -> VectorExpression {
     let seed = try seed.map { try bind($0).converted(to: .bigint, clock).scalar(now: 0).tick }
     guard let random = seed.map({ seed in { SeededRandom(seed: UInt64(bitPattern: seed)) } }) ?? random else {
-      throw KernelError.unsupported("`rand()` has no place here: give it a seed")
+      throw KernelError.unsupported("`rand()` is not allowed here: give it a seed")
     }
     return VectorExpression(.double) { batch in
       var numbers = random()

@@ -13,12 +13,14 @@ enum SeriesFunctions {
   static func call(_ name: String, _ arguments: [VectorExpression], _ clock: SeriesClock) throws -> VectorExpression {
     guard let function = all[name] else {
       if AggregateFunction.names.contains(name) || SequenceFunction.names.contains(name) {
-        throw KernelError.value("`\(name)` looks at several rows, and has no place here")
+        throw KernelError.value("`\(name)` reads several rows, and is not allowed here")
+          .hinting("compute it in a subquery, or test an aggregate with `having`")
       }
       throw KernelError(missing: .function, "there is no function `\(name)` for time-series tables")
     }
     guard function.counts.contains(arguments.count) else {
       throw KernelError.arguments("`\(name)` does not take \(arguments.count) argument(s)")
+        .hinting(SeriesFunctionDeclaration.usage(of: name))
     }
     let operands = arguments.enumerated().map { index, argument -> VectorExpression in
       guard let type = function.takes[min(index, function.takes.count - 1)] else { return argument }

@@ -16,6 +16,11 @@ package struct SeriesFunctionDeclaration: Sendable {
   /// The names of the volatile functions.
   static let volatileNames = Set(all.filter { $0.stability == .volatile }.flatMap { [$0.name] + $0.aliases })
 
+  /// The hint for a call with a wrong number of arguments.
+  static func usage(of name: String) -> String? {
+    all.first { $0.name == name || $0.aliases.contains(name) }.map { "usage: `\($0.signature)`" }
+  }
+
   init(_ signature: String, aliases: [String] = [], stability: Stability = .immutable) {
     self.stability = stability
     self.signature = signature

@@ -202,7 +202,7 @@ final class AnalyticCall {
   }
 
   private func computed(_ function: Expression, _ operands: [Expression]) throws -> Vector {
-    guard let caller = context.caller else { throw KernelError.unsupported("`over` has no place here") }
+    guard let caller = context.caller else { throw KernelError.unsupported("`over` is not allowed here") }
     var call = Expression(.call(function, operands.map { Argument(value: $0) }), span: span)
     if let condition {
       let flags = try binder.condition(try binder.bind(condition)).flags(scope.batch)

@@ -222,7 +222,7 @@ extension QueryBinding {
 
   private func fill(_ items: ArraySlice<WindowItem>, isInterval: Bool) throws -> GapFill? {
     guard let clause = statement.fill else { return nil }
-    guard isInterval else { throw KernelError.value("`fill` belongs to `interval`") }
+    guard isInterval else { throw KernelError.value("`fill` needs an `interval` clause") }
     guard clause.mode != .none else { return nil }
     return try gapFill(for: items.count(where: \.isFilled))
   }

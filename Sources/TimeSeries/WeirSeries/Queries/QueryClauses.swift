@@ -15,7 +15,7 @@ enum QueryClauses {
       case .interval, .external: break
       default:
         throw ScriptError(
-          .syntax, statement.calls("interp") ? "`fill` of `interp` needs `every(…)`" : "`fill` belongs to `interval`",
+          .syntax, statement.calls("interp") ? "`fill` of `interp` needs `every(…)`" : "`fill` needs an `interval` clause",
           at: fill.span)
       }
     }

@@ -18,6 +18,7 @@ final class SequenceCall {
   init(_ name: String, _ arguments: [Expression], _ binder: ExpressionBinder) throws {
     guard let function = SequenceFunction(rawValue: name), function.argumentCounts.contains(arguments.count) else {
       throw KernelError.arguments("`\(name)` does not take \(arguments.count) argument(s)")
+        .hinting(SeriesFunctionDeclaration.usage(of: name))
     }
     self.function = function
     showsNull = !binder.legacy.hidesNullSamples

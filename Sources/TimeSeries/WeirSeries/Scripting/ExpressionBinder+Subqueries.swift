@@ -85,7 +85,7 @@ extension ExpressionBinder {
 
   /// A single value, or the only column with its `ExactForm`.
   private func result(of query: Expression) throws -> (value: EmbeddedValue, exact: Vector?) {
-    guard let caller else { throw KernelError.unsupported("a query has no place here") }
+    guard let caller else { throw KernelError.unsupported("a query is not allowed here") }
     let code = CodeObject(.expression(query), variables: variables)
     let result = try caller.constant(caller.name(of: query)) {
       try caller.run { session in

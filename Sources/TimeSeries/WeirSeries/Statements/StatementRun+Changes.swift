@@ -27,7 +27,7 @@ extension StatementRun {
       case (.family(let family), _):
         try site.commit(try changes(change, of: family).map { .alter(SeriesPath(family), $0) })
       default: throw KernelError(
-        .unsupported, "the columns of a child table are those of its super table", rule: .alteration)
+        .unsupported, "a child table has the columns of its super table, so alter the super table", rule: .alteration)
       }
     }
   }
@@ -130,7 +130,7 @@ extension StatementRun {
       return changes
     case .dropTag(let name):
       let place = try self.place(name, in: family.tags, isTag: true)
-      guard family.tags.count > 1 else { throw KernelError(.value, "a super table has tags", rule: .alteration) }
+      guard family.tags.count > 1 else { throw KernelError(.value, "a super table needs at least one tag", rule: .alteration) }
       return [SchemaChange(operation: .drop, isTag: true, index: place, column: family.tags[place])]
     case .renameTag(let old, let new): return [try renamed(old, to: new, in: family, isTag: true)]
     case .modifyTag(let definition): return [try lengthened(definition, in: family.tags, isTag: true)]

@@ -164,7 +164,7 @@ struct StatementRun {
     try database.requireNew(name)
     let columns = try self.columns(create.columns)
     guard let first = columns.first, first.type.form == .time else {
-      throw KernelError(.type, "the first column of a table is of the type TIMESTAMP", rule: .firstColumn)
+      throw KernelError(.type, "the first column of a time-series table must be a TIMESTAMP", rule: .firstColumn)
     }
     guard columns.count > 1 else {
       throw KernelError(.value, "a table has a column beside its timestamps", rule: .columnCount)
@@ -186,7 +186,7 @@ struct StatementRun {
       return try site.commit([.createTable(path, columns: columns, tags: nil, hasSecondKey: hasSecondKey)] + further)
     }
     let tags = try self.columns(create.tags)
-    guard !tags.isEmpty else { throw KernelError.value("a super table has tags") }
+    guard !tags.isEmpty else { throw KernelError.value("a super table needs at least one tag") }
     try requireDifferent(columns + tags)
     try site.commit([.createTable(path, columns: columns, tags: tags, hasSecondKey: hasSecondKey)] + further)
   }
@@ -275,6 +275,7 @@ struct StatementRun {
       }
     guard places.count == clause.tagValues.count, Set(places).count == places.count else {
       throw KernelError(.arguments, "\(places.count) tags get \(clause.tagValues.count) values", rule: .tagCount)
+        .hinting("give one value for each tag")
     }
     var tags = [Scalar](repeating: .null, count: family.tags.count)
     let reader = ValueReader(context(database.precision))

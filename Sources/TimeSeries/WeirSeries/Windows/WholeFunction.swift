@@ -29,7 +29,10 @@ package struct WholeFunction: Hashable {
       case .groupConcat: 0...1
       default: 0...0
       }
-    guard counts.contains(parameters.count) else { throw KernelError.arguments("wrong arguments of `\(name)`") }
+    guard counts.contains(parameters.count) else {
+      throw KernelError.arguments("wrong arguments of `\(name)`")
+        .hinting(SeriesFunctionDeclaration.usage(of: name))
+    }
     if kind == .percentile || kind == .apercentile {
       let shares = kind == .percentile ? parameters : [parameters[0]]
       guard shares.allSatisfy({ $0.number.map { $0 >= 0 && $0 <= 100 } ?? false }) else {
