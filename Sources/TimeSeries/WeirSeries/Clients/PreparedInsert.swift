@@ -130,7 +130,7 @@ package final class PreparedInsert {
       let names = clause.tagNames.isEmpty ? tags.map(\.name) : clause.tagNames.map(\.seriesText)
       guard names.count == clause.tagValues.count else {
         throw KernelError(.arguments, "\(names.count) tags get \(clause.tagValues.count) values", rule: .tagCount)
-        .hinting("give one value for each tag")
+          .hinting("give one value for each tag")
       }
       for (name, value) in zip(names, clause.tagValues) {
         guard let index = tags.index(of: name) else { throw KernelError.noColumn(name, among: tags.map(\.name)) }

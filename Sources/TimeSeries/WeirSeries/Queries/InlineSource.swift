@@ -21,7 +21,8 @@ struct InlineSource {
         throw ScriptError(.type, "`text` and `file` have no columns of the type \(type.name)", at: definition.type.span)
       }
       guard !columns.isEmpty || type.form == .time else {
-        throw ScriptError(.type, "the first column of a time-series table must be a TIMESTAMP", at: definition.type.span)
+        throw ScriptError(
+          .type, "the first column of a time-series table must be a TIMESTAMP", at: definition.type.span)
       }
       guard columns.index(of: definition.name) == nil else {
         throw ScriptError(.name, "Column already exists: \(definition.name.text)", at: definition.name.span)

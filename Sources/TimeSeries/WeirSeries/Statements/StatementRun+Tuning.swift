@@ -22,7 +22,8 @@ extension StatementRun {
     try site.require(.alter, to: found.secured)
     guard !found.isVirtual else { throw KernelError.virtualTable(found.name, "stores no rows") }
     if case .table(let table) = found, table.family != nil {
-      throw KernelError(.unsupported, "a child table has the columns of its super table, so alter the super table", rule: .alteration)
+      throw KernelError(
+        .unsupported, "a child table has the columns of its super table, so alter the super table", rule: .alteration)
     }
     let columns = found.altered.columns
     let type = columns[try place(name, in: columns)].type
