@@ -21,12 +21,7 @@ package final class TextBatches {
     self.columns = try zip(loaders, columns).map { try $0.read($1) }
     parts = loaders.enumerated().flatMap { file, loader in
       defer { loader.text.evict() }
-      return loader.parts(of: batchBytes).map { part in
-        // All batches read the same file, also when another one takes its name.
-        var records = part
-        records.converted = loader.input
-        return (file: file, records: records)
-      }
+      return loader.heldParts(of: batchBytes).map { (file: file, records: $0) }
     }
   }
 
@@ -95,5 +90,14 @@ package final class TextBatches {
       }
     }
     return !many.isEmpty
+  }
+}
+
+extension TextLoader {
+  /// Parts that keep the text, so all read the same file, also when it has no name or another file takes its name.
+  package func heldParts(of bytes: Int) -> [TextPart] {
+    var held: [TextPart] = parts(of: bytes)
+    for index in held.indices { held[index].converted = input }
+    return held
   }
 }

@@ -21,11 +21,8 @@ extension StandardCatalog {
       guard path.lowercased().hasSuffix(".svg") else {
         throw call.invalid(1, "must end in `.svg`, the only format of charts")
       }
-      var text = SVGChart.text(object.chart)
-      try naming(call.name) {
-        let file = try call.session.host.disk.open(path, .truncate)
-        try text.withUTF8 { try file.write(UnsafeRawBufferPointer($0), at: 0) }
-      }
+      let text = SVGChart.text(object.chart)
+      try naming(call.name) { try call.session.dataFile(path).write(Array(text.utf8)) }
       return .bool(true)
     },
   ]

@@ -1,4 +1,5 @@
 import WeirAnalytics
+import WeirHost
 import WeirQueries
 import WeirRuntime
 import WeirSyntax
@@ -65,8 +66,9 @@ extension StandardCatalog {
         let columns: [[TextColumn]] = try zip(loaders, described).map { try $0.read($1) }
         try TextArguments.report(TextLoader.warnings(loaders, columns[0]), nil, call)
         call.session.site.notifyOnce(TextLoader.notices(loaders, columns[0]))
+        let isURL: Bool = URLPath.isSupported(inputs[0].path)
         let sources = zip(loaders, columns).flatMap { loader, columns in
-          TextPartSource.make(loader.parts(of: size << 20), columns)
+          TextPartSource.make(isURL ? loader.heldParts(of: size << 20) : loader.parts(of: size << 20), columns)
         }
         return .vector(DataSourceArguments.tuple(sources))
       }

@@ -109,18 +109,19 @@ private enum DatabaseLoading {
   ) throws -> DatabaseTable {
     func whole() throws -> DatabaseTable { try body(.whole(try records(call, for: target))) }
     // A SEQ database divides the number of all rows, and `transform` may look at several.
-    guard database.sequenceCount == nil, !hasTransform(call),
-      let batches = try TextArguments.batches(call, .loadTextEx, for: target)
-    else { return try whole() }
-    let table: DatabaseTable
-    do { table = try batches.untilTypesFit { try body(.batches(batches)) } } catch let failure as KernelError
-      where failure.cause == .spillFailure || failure.cause == .diskFull
-    {
-      // Batches need room on disk besides that of the table.
-      do { return try whole() } catch  where error.isOutOfMemory { throw failure }
+    guard database.sequenceCount == nil, !hasTransform(call) else { return try whole() }
+    return try call.session.holdingFile(try call.string(TextArguments.Places.loadTextEx.path)) { _ in
+      guard let batches = try TextArguments.batches(call, .loadTextEx, for: target) else { return try whole() }
+      let table: DatabaseTable
+      do { table = try batches.untilTypesFit { try body(.batches(batches)) } } catch let failure as KernelError
+        where failure.cause == .spillFailure || failure.cause == .diskFull
+      {
+        // Batches need room on disk besides that of the table.
+        do { return try whole() } catch  where error.isOutOfMemory { throw failure }
+      }
+      try TextArguments.store(batches.faults.rejects, call, .loadTextEx)
+      return table
     }
-    try TextArguments.store(batches.faults.rejects, call, .loadTextEx)
-    return table
   }
 
   /// Appends the records in one commit.

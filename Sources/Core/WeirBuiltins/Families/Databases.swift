@@ -1,3 +1,4 @@
+import WeirHost
 import WeirRuntime
 import WeirStorage
 import WeirTables
@@ -89,7 +90,10 @@ package enum DatabasePaths {
 
   /// Whether a path names a file, a directory, a database under `dfs://`, or a partition of it with rows.
   static func exists(_ text: String, _ call: borrowing Call) throws -> Bool {
-    guard text.hasPrefix("dfs://") else { return try call.session.host.disk.exists(text) }
+    guard text.hasPrefix("dfs://") else {
+      let file: DataFile = try call.session.dataFile(text)
+      return try file.disk.exists(file.path)
+    }
     let databases = call.session.databases
     return try databases.listing {
       guard let (database, path) = try split(text, call) else { return false }

@@ -12,21 +12,23 @@ extension StandardCatalog {
       let path = try call.string(1)
       try naming(call.name) {
         let bytes = try NumPyArray.encode(values, shape: matrix.map { [$0.rows, $0.columns] } ?? [values.count])
-        try call.session.host.disk.open(path, .truncate).write(bytes, at: 0)
+        try call.session.dataFile(path).write(bytes)
       }
       return .missing
     },
     Builtin("loadNpy(fileName)") { call in
       let path = try call.string(0)
       return try naming(call.name) {
-        try NumPyArray.decode(try bytes(of: path, call.session.host.disk)[...], name: path)
+        let source: DataFile = try call.session.dataFile(path)
+        return try NumPyArray.decode(try bytes(of: source)[...], name: source.path)
       }
     },
     Builtin("loadNpz(fileName)") { call in
       let path = try call.string(0)
       return try naming(call.name) {
-        let file = try bytes(of: path, call.session.host.disk).withUnsafeBytes { MappedFile(copying: $0) }
-        let archive = try ZipArchive(file, path: path)
+        let source: DataFile = try call.session.dataFile(path)
+        let file = try bytes(of: source).withUnsafeBytes { MappedFile(copying: $0) }
+        let archive = try ZipArchive(file, path: source.path)
         let names = archive.entries.map { $0.name.hasSuffix(".npy") ? String($0.name.dropLast(4)) : $0.name }
         let arrays = AnyVector(capacity: names.count)
         for entry in archive.entries {
@@ -40,8 +42,8 @@ extension StandardCatalog {
     },
   ]
 
-  private static func bytes(of path: String, _ disk: any Disk) throws -> [UInt8] {
-    let file = try disk.open(path, .read)
+  private static func bytes(of source: DataFile) throws -> [UInt8] {
+    let file = try source.disk.open(source.path, .read)
     var bytes = [UInt8](repeating: 0, count: try file.size())
     let count = try bytes.withUnsafeMutableBytes { try file.read(into: $0, at: 0) }
     bytes.removeLast(bytes.count - count)

@@ -1,4 +1,5 @@
 import WeirAnalytics
+import WeirHost
 import WeirRuntime
 import WeirTables
 
@@ -56,7 +57,8 @@ extension StandardCatalog {
       let skipped = try StringArguments.count(call, 2, default: 0)
       let most = try StringArguments.count(call, 3, default: .max)
       return try naming(call.name) {
-        let file = try FileHandle(path, mode: "r", isLittleEndian: true, on: call.session.host.disk)
+        let source: DataFile = try call.session.dataFile(path)
+        let file = try FileHandle(source.path, mode: "r", isLittleEndian: true, on: source.disk)
         _ = try file.seek(skipped, from: .head)
         let columns = try file.readRecords(fields.map(\.width), most)
         return .table(

@@ -1,4 +1,5 @@
 import WeirAnalytics
+import WeirHost
 import WeirRuntime
 import WeirTables
 
@@ -9,8 +10,8 @@ extension StandardCatalog {
       let mode = try call.string(1, default: "r")
       return Cell(
         object: try naming(call.name) {
-          try FileHandle(
-            try call.string(0), mode: mode, isLittleEndian: try call.bool(2, default: true), on: call.session.host.disk)
+          let file: DataFile = try call.session.dataFile(try call.string(0))
+          return try FileHandle(file.path, mode: mode, isLittleEndian: try call.bool(2, default: true), on: file.disk)
         },
         kind: .resource)
     },

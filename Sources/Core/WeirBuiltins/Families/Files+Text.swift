@@ -46,8 +46,9 @@ extension StandardCatalog {
           throw call.invalid(8, "cannot be combined with `delimiter`, `bom` or `spreadsheet`")
         }
         try TextArguments.checkDestination(try call.string(1), of: &writer, names: names, call)
+        let file: DataFile = try call.session.dataFile(try call.string(1))
         try writer.write(
-          names: try call.bool(4, default: true) ? names : nil, to: try call.string(1), on: call.session.host.disk,
+          names: try call.bool(4, default: true) ? names : nil, to: file.path, on: file.disk,
           isAppending: try call.bool(3, default: false), byteOrderMark: isSpreadsheet || !bom.isEmpty
         ) { take in
           guard let spilled else { return try take(try columns.map(flat)) }
@@ -103,8 +104,9 @@ enum TextArguments {
 
   /// The records of `table` in batches; nil for files that are read at once.
   static func batches(_ call: borrowing Call, _ places: Places, for target: TableSnapshot?) throws -> TextBatches? {
-    let disk = call.session.host.disk
-    let bytes = try disk.paths(matching: try path(call, places)).reduce(0) {
+    let file: DataFile = try call.session.dataFile(try path(call, places))
+    let disk: any Disk = file.disk
+    let bytes = try disk.paths(matching: file.path).reduce(0) {
       $0 + (try disk.status(of: $1)?.size ?? 0)
     }
     guard let batchBytes = PartedAppend.partBytes(of: bytes, call.session) else { return nil }
@@ -215,16 +217,15 @@ enum TextArguments {
 
   /// The texts of the files; at least one.
   static func inputs(_ call: borrowing Call, _ places: Places) throws -> [TextInput] {
-    let pattern = try path(call, places)
-    let paths = try call.session.host.disk.paths(matching: pattern)
-    guard !paths.isEmpty else { throw KernelError(.io, "no file matches '\(pattern)'") }
+    let file: DataFile = try call.session.dataFile(try path(call, places))
+    let paths = try file.disk.paths(matching: file.path)
+    guard !paths.isEmpty else { throw KernelError(.io, "no file matches '\(file.path)'") }
     var encoding: String?
     if let place = places.encoding, call.has(place), !call[place].isVoid {
       encoding = try CharacterSet(call, place).name
     }
-    let disk = call.session.host.disk
     let format: TextFormat = try format(call, places)
-    return try paths.map { try TextInput(try disk.map($0), path: $0, encoding: encoding, format: format) }
+    return try paths.map { try TextInput(try file.disk.map($0), path: $0, encoding: encoding, format: format) }
   }
 
   static func loaders(

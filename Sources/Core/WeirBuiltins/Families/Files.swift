@@ -22,11 +22,19 @@ extension StandardCatalog {
     },
     Builtin("mkdir(directory)") { call in
       let path = try call.string(0)
-      try naming(call.name) { try call.session.host.disk.makeDirectories(path) }
+      try naming(call.name) {
+        let folder: DataFile = try call.session.dataFile(path)
+        try folder.disk.makeDirectories(folder.path)
+      }
       return .missing
     },
     Builtin("rm(filename)") { call in
-      for path in try call.strings(0) { try naming(call.name) { try call.session.host.disk.remove(path) } }
+      for path in try call.strings(0) {
+        try naming(call.name) {
+          let file: DataFile = try call.session.dataFile(path)
+          try file.disk.remove(file.path)
+        }
+      }
       return .missing
     },
     Builtin("rmdir(directory, [recursive=false], [keepRootDir=false])") { call in
@@ -49,7 +57,8 @@ extension StandardCatalog {
     Builtin("files(directory, [pattern])") { call in
       .table(
         try naming(call.name) {
-          try FileListing.table(try call.string(0), call.has(1) ? try call.string(1) : "%", call.session.host.disk)
+          let folder: DataFile = try call.session.dataFile(try call.string(0))
+          return try FileListing.table(folder.path, call.has(1) ? try call.string(1) : "%", folder.disk)
         })
     },
     Builtin("scriptDirectory()") { call in .string(FilePath.parent(of: call.session.scriptName ?? "")) },
@@ -65,11 +74,12 @@ extension StandardCatalog {
         throw call.invalid(3, "must be milliseconds since 1970")
       }
       try naming(call.name) {
-        let disk = call.session.host.disk
-        let file = try disk.open(path, appends ? .readWrite : .truncate)
+        let target: DataFile = try call.session.dataFile(path)
+        guard appends || modified != nil else { return try target.write(bytes) }
+        let file = try target.disk.open(target.path, appends ? .readWrite : .truncate)
         let end = try file.size()
         try file.write(bytes, at: end)
-        if let modified { try disk.setModified(Int64(modified) * 1_000_000, of: path) }
+        if let modified { try target.disk.setModified(Int64(modified) * 1_000_000, of: target.path) }
       }
       return .bool(true)
     }

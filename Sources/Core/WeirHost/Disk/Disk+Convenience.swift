@@ -40,10 +40,12 @@ extension Disk {
   /// Expands a pattern with `*`, `?` or `[..]`, in ascending order. Gives the path itself when it has no such
   /// characters, or when a file with exactly this name exists.
   package func paths(matching pattern: String) throws(HostError) -> [String] {
-    if URLPath.matches(pattern), try !exists(pattern) { throw HostError("read", path: pattern, code: ENOENT) }
+    let isURL: Bool = URLPath.matches(pattern) && self is any URLDisk
+    if !isURL, URLPath.matches(pattern), try !exists(pattern) { throw HostError("read", path: pattern, code: ENOENT) }
     guard pattern.utf8.contains(where: { "*?[".utf8.contains($0) }), try !exists(pattern) else { return [pattern] }
-    var found = [pattern.hasPrefix("/") ? "/" : ""]
-    for part in pattern.split(separator: "/").map(String.init) {
+    let parts: [String] = pattern.split(separator: "/").map(String.init)
+    var found: [String] = [isURL ? parts.prefix(2).joined(separator: "//") : pattern.hasPrefix("/") ? "/" : ""]
+    for part in parts.dropFirst(isURL ? 2 : 0) {
       var next: [String] = []
       for directory in found {
         guard part.utf8.contains(where: { "*?[".utf8.contains($0) }) else {

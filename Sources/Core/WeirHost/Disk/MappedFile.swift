@@ -68,3 +68,11 @@ package final class MappedFile: @unchecked Sendable {
     if owner == .mapping, region == nil { region = WatchedRegion.watch(bytes) }
   }
 }
+
+extension OpenFile {
+  /// Maps a file of the machine's disk, which need not have a name.
+  package func mapped() throws(HostError) -> MappedFile {
+    guard let file = self as? LocalFile else { throw HostError("map", path: path, code: ENODEV) }
+    return try file.map()
+  }
+}

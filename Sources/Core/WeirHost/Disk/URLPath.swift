@@ -1,6 +1,11 @@
 /// Recognises a URL that was given in place of a file.
-enum URLPath {
-  static let explanation = "URLs are not read or written; use a local file"
+package enum URLPath {
+  static let explanation = "only data files may be URLs, and only with https://, http:// or s3://"
+
+  /// Whether a path is a URL that a `URLDisk` reads.
+  package static func isSupported(_ path: String) -> Bool {
+    matches(path) && ["s3", "https", "http"].contains(path.prefix { $0 != ":" }.lowercased())
+  }
 
   /// Whether a path begins with a scheme such as `s3://`. The scheme `dfs` names a database, and is no URL.
   static func matches(_ path: String) -> Bool {

@@ -18,7 +18,7 @@ package struct UserFile {
   package init(_ path: String, on disk: any Disk) throws(HostError) {
     self.path = try disk.followingLinks(path)
     self.disk = disk
-    status = try disk.status(of: self.path)
+    status = try disk is any URLDisk ? nil : disk.status(of: self.path)
   }
 
   /// Replaces the contents with the bytes that `produce` passes to its sink. Of concurrent writers one wins whole.
@@ -26,6 +26,7 @@ package struct UserFile {
   /// The bytes go to a temporary file, which is synced and renamed. Where renaming is impossible or would lose the
   /// owner or a hard link, the file is overwritten in place once all bytes are ready.
   package func replace(_ produce: (Sink) throws -> Void) throws {
+    if let remote = disk as? any URLDisk { return try remote.upload(path, produce) }
     guard status == nil || status?.kind == .file else { return try write(to: disk.open(path, .truncate), produce) }
     let old = status == nil ? nil : try disk.open(path, .existing)
     let temporary: (file: any OpenFile, path: String)

@@ -8,6 +8,8 @@ package struct HostError: CausedError, Equatable, CustomStringConvertible {
   package var path: String
   /// The value of `errno`.
   package var code: Int32
+  /// The reason of a failed transfer, which no `errno` tells.
+  private var detail: String?
 
   /// The code of a path that `FileRules` refuse. No `errno` is negative.
   package static let notAllowed: Int32 = -1
@@ -17,6 +19,16 @@ package struct HostError: CausedError, Equatable, CustomStringConvertible {
     self.path = path
     self.code = code
   }
+
+  /// The error of a `URLDisk`.
+  package init(_ operation: String, url: String, _ error: any Error) {
+    let failure = KernelError(converting: error)
+    self.init(operation, path: url, code: failure.kind == .interrupted ? ECANCELED : EPROTO)
+    detail = failure.text
+  }
+
+  /// Whether a transfer has ended because its task was asked to stop.
+  var isInterruption: Bool { code == ECANCELED && detail != nil }
 
   /// The error of the call that has just failed.
   ///
@@ -33,6 +45,7 @@ package struct HostError: CausedError, Equatable, CustomStringConvertible {
 
   /// The system's message for the code, such as `No such file or directory`.
   package var reason: String {
+    if let detail { return detail }
     if code == HostError.notAllowed { return "this session may use files only below a directory of --allow-files" }
     if code == ENOENT, URLPath.matches(path) { return URLPath.explanation }
     var text = [CChar](repeating: 0, count: 256)

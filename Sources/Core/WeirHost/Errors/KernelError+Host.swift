@@ -1,12 +1,13 @@
 extension KernelError {
   /// Converts an error of the operating system to an error of the script.
   package init(_ error: HostError) {
-    self.init(.io, error.description, cause: error.cause)
+    self = error.isInterruption ? Interruption.error : KernelError(.io, error.description, cause: error.cause)
   }
 
   /// Keeps a `KernelError`, and converts any other error to one of kind `.io`.
   package init(converting error: any Error) {
-    self = error as? KernelError ?? KernelError(.io, "\(error)", cause: .of(error))
+    let known: KernelError? = error as? KernelError ?? (error as? HostError).map { KernelError($0) }
+    self = known ?? KernelError(.io, "\(error)", cause: .of(error))
   }
 }
 

@@ -18,25 +18,17 @@ final class SpillFile {
   init(_ budget: PartBudget) throws {
     let site = budget.session.site
     let configuration = site.settings.configuration
-    // `/tmp` often lies in memory.
-    let temporary = SystemProcess.environment("TMPDIR").flatMap { $0.isEmpty ? nil : $0 } ?? "/var/tmp"
     let given = configuration.values["spillDir"].flatMap { $0.isEmpty ? nil : $0 }
     let disk: any Disk
     if given == nil, let usual = budget.folder {
       folder = usual.path
       disk = usual.disk
     } else {
-      folder = given.map { FilePath.join(site.settings.directory, $0) } ?? temporary
+      folder = site.settings.spillDirectory
       disk = site.host.disk
     }
     bytesMax = configuration.bytes(of: "maxSpillSize") ?? .max
-    // Others may write into the folder, so they must not be able to guess the name.
-    let path = FilePath.join(folder, ".weir-spill-" + String(Host.system.entropy.nextSeed(for: "spill"), radix: 16))
-    do {
-      try disk.makeDirectories(folder)
-      file = try disk.open(path, .ownerOnly)
-      try disk.remove(path)
-    } catch { throw SpillFile.failure(error.reason, in: folder) }
+    do { file = try disk.unnamedFile(in: folder) } catch { throw SpillFile.failure(error.reason, in: folder) }
   }
 
   var size: Int { end.load(ordering: .relaxed) }

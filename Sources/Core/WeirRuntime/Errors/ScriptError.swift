@@ -84,6 +84,7 @@ package struct ScriptError: CausedError, Sendable {
     case let error as KernelError:
       self.init(
         Kind(rawValue: error.kind.rawValue) ?? .value, error.text, at: span, hint: error.hint, cause: error.cause)
+    case let error as HostError: self.init(KernelError(error), at: span)
     case let error as SyntaxError:
       self.init(.syntax, error.message, at: error.span, hint: error.hint)
       notes = error.notes.map { Note(text: $0.message, span: $0.span) }

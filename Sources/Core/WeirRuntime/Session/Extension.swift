@@ -1,3 +1,4 @@
+import WeirHost
 import WeirStorage
 import WeirSyntax
 import WeirTables
@@ -24,6 +25,8 @@ package typealias LanguageExtension = Extension<Never>
 package enum ExtensionHook: Sendable {
   /// Opens the files that a string after `from` names, as a table.
   case files(@Sendable (String, SessionContext) throws -> Cell)
+  /// Returns the disk and the path for the URL of a data file.
+  case urls(@Sendable (String, SessionContext) throws -> DataFile)
   /// Returns the time-series tables of a session's site.
   case timeSeries(@Sendable (SessionContext) -> any TimeSeriesStatements)
   /// Finds the stream table with the changes of a wide table, by its `publishedName`.

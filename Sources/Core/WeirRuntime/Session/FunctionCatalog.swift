@@ -1,4 +1,5 @@
 import Synchronization
+import WeirHost
 import WeirStorage
 import WeirSyntax
 import WeirTables
@@ -19,6 +20,7 @@ package final class FunctionCatalog: Sendable {
   package let refusals: (@Sendable (Statement, SessionContext, _ readsTables: Bool) -> [ScriptError])?
   let copyCheck: (@Sendable (HomeCheck) throws -> Void)?
   let serverRules: (any ServerRules)?
+  let urls: (@Sendable (String, SessionContext) throws -> DataFile)?
   let files: (@Sendable (String, SessionContext) throws -> Cell)?
   /// Returns the text of `help` for a declaration; nil where the catalog has no texts.
   package let helpText: (@Sendable (Builtin) -> String)?
@@ -47,6 +49,7 @@ package final class FunctionCatalog: Sendable {
     self.declarations = declarations
     self.queries = queries
     self.unbuilt = unbuilt
+    urls = hooks.compactMap { if case .urls(let locate) = $0 { locate } else { nil } }.first
     files = hooks.compactMap { if case .files(let open) = $0 { open } else { nil } }.first
     timeSeries = hooks.compactMap { if case .timeSeries(let site) = $0 { site } else { nil } }.first
     wideFeed = hooks.compactMap { if case .wideFeed(let find) = $0 { find } else { nil } }.first

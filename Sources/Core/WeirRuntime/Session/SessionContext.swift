@@ -126,6 +126,8 @@ package final class SessionContext: TableReader {
   package var queryAttempt: AnyObject?
   /// The innermost running statement that opens several tables.
   package internal(set) var statement: StatementScope?
+  /// The URL of the innermost `holdingFile`, with the rules under which it was opened.
+  var heldFile: (name: String, isRemote: Bool, file: DataFile)?
   /// Nil unless a statement runs in parts.
   var memberIndexes: MemberIndexes?
   /// The local time that `now` and `today` return, in nanoseconds; nil for that of the clock.

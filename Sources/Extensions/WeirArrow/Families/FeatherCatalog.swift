@@ -33,9 +33,10 @@ package enum FeatherCatalog {
 
   /// Reads a file through the session's disk, so that its rules hold.
   private static func load(_ path: String, columns: [String]?, in session: SessionContext) throws -> TableSnapshot? {
-    let file = try session.host.disk.map(path)
+    let source: DataFile = try session.dataFile(path)
+    let file = try source.map()
     // The disk of a remote session refuses the files of time zones.
-    return try KernelError.inFile(path) {
+    return try KernelError.inFile(source.path) {
       try IPCFile(file).read(columns: columns, times: session.arrowTimes, on: session.site.host).table?.snapshot
     }
   }

@@ -43,7 +43,8 @@ package enum ParquetCatalog {
       guard table?.columns.isEmpty != true else { throw call.invalid(0, "must have a column") }
       return try naming(call) {
         try ParquetWriter.write(
-          partCount: spilled?.partCount ?? 1, to: path, compression: compression, in: call.session
+          partCount: spilled?.partCount ?? 1, to: try call.session.dataFile(path), compression: compression,
+          in: call.session
         ) {
           try table ?? TableSnapshot(names: spilled?.names ?? [], columns: spilled?.part($0) ?? [])
         }
@@ -97,8 +98,8 @@ private struct ParquetArguments {
 
   init(_ call: borrowing Call) throws {
     let host = call.session.site.host
-    reader = try ParquetReader(
-      try call.string(0), on: call.session.host.disk, DuckDBConnection(on: host), call.session.importObserver)
+    let file: DataFile = try call.session.dataFile(try call.string(0))
+    reader = try ParquetReader(file.path, on: file.disk, DuckDBConnection(on: host), call.session.importObserver)
     footer = try ParquetFooter(reader.file, path: reader.path)
     var all = ParquetColumn.all(of: footer, try reader.fields(footer))
     for index in all.indices where all[index].hasFarTimestamps(in: footer) { all[index].field.milliseconds = .exact }

@@ -25,8 +25,8 @@ final class ArrowParts: FileParts, @unchecked Sendable {
   private let zone: String?
   private let site: Site
 
-  init(_ path: String, in session: SessionContext) throws {
-    let mapped = try session.host.disk.map(path)
+  init(_ path: String, on disk: any Disk, in session: SessionContext) throws {
+    let mapped = try disk.map(path)
     let (site, zone) = (session.site, session.timeSeriesZone?.name)
     let observer = session.importObserver
     let file = try KernelError.inFile(path) { try IPCFile(mapped) }

@@ -13,18 +13,22 @@ package enum FileSources {
   /// - Throws: `.io` when there is no such file.
   package static func open(_ name: String, in session: SessionContext) throws -> Cell {
     if name == "-" { return try loadWhole(name, in: session) }
-    let disk = session.host.disk
-    let paths = try paths(name, on: disk)
+    return try session.holdingFile(name) { try open(name, at: $0, in: session) }
+  }
+
+  private static func open(_ name: String, at source: DataFile, in session: SessionContext) throws -> Cell {
+    let disk: any Disk = source.disk
+    let paths = try paths(source.path, on: disk)
     let files: any FileParts
     if try isParquet(paths[0], on: disk) {
-      files = try ParquetParts(paths, in: session)
+      files = try ParquetParts(paths, on: disk, in: session)
     } else if try isArrow(paths[0], on: disk) {
       guard paths.count == 1 else { throw KernelError.unsupported("'\(name)' matches several Arrow files; name one") }
-      files = try ArrowParts(paths[0], in: session)
+      files = try ArrowParts(paths[0], on: disk, in: session)
     } else if try isReadWhole(paths[0], on: disk) {
       return try loadWhole(name, in: session)
     } else {
-      files = try TextParts(paths, in: session)
+      files = try TextParts(paths, on: disk, in: session)
     }
     return Cell(object: try FileTable(files, threads: session.host.threads), kind: .resource)
   }
@@ -140,11 +144,13 @@ private final class TextParts: FileParts {
   private let origin: WarningOrigin
   private let hasWarned: Atomic<Bool> = Atomic(false)
 
-  init(_ paths: [String], in session: SessionContext) throws {
+  init(_ paths: [String], on disk: any Disk, in session: SessionContext) throws {
     var format = try TextFormat()
     format.zone = session.timeSeriesZone
     origin = WarningOrigin(session, at: .none)
-    files = try TextFileSet(paths, format, on: session.host)
+    var host: Host = session.host
+    host.disk = disk
+    files = try TextFileSet(paths, format, on: host)
     shape = try TableSnapshot(names: files.columns.map(\.name), columns: files.columns.map { try .empty($0.type) })
     session.site.notifyOnce(files.notices)
     for warning in files.warnings {

@@ -36,8 +36,8 @@ final class ParquetParts: FilteringFileParts, @unchecked Sendable {
   /// Smaller row groups go together, because each read has to open the file.
   private static let partRowsMin = 1 << 18
 
-  init(_ paths: [String], in session: SessionContext) throws {
-    (disk, site) = (session.host.disk, session.site)
+  init(_ paths: [String], on disk: any Disk, in session: SessionContext) throws {
+    (self.disk, site) = (disk, session.site)
     observer = session.importObserver
     shape = TableSnapshot(differentNames: [], columns: [])
     let connection = try DuckDBConnection.serial(on: site.host)
@@ -73,7 +73,11 @@ final class ParquetParts: FilteringFileParts, @unchecked Sendable {
   private func footers(of paths: [String]) throws -> [Result<ParquetFooter, any Error>] {
     var footers: [Result<ParquetFooter, any Error>] = []
     try site.host.threads.mapInWaves(paths.count) { index in
-      Result { try ParquetFooter(ParquetReader.open(paths[index], on: disk), path: paths[index]) }
+      Result {
+        let path: String = paths[index]
+        let file: any OpenFile = try (disk as? any URLDisk)?.openRanges(path) ?? ParquetReader.open(path, on: disk)
+        return try ParquetFooter(file, path: path)
+      }
     } take: {
       footers += $0
     }

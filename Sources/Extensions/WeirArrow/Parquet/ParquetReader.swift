@@ -33,9 +33,7 @@ struct ParquetReader {
     guard kind != .file else { return try disk.open(path, .read) }
     let query = "`select * from \"\(path)\"`"
     guard kind != .directory else { throw KernelError(.io, "'\(path)' is a folder", hint: "\(query) reads its files") }
-    let hint =
-      path.contains(":")
-      ? "give one local file, not a URL" : path.contains("*") ? "give one local file, or write \(query)" : nil
+    let hint = path.contains("*") ? "give one file, or write \(query)" : nil
     throw KernelError(.io, "there is no file '\(path)'", hint: hint)
   }
 

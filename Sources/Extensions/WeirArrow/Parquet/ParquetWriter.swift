@@ -20,21 +20,16 @@ enum ParquetWriter {
   ///   - compression: one of `compressions`.
   ///   - part: gives the rows of a part, perhaps twice. There is at least one.
   static func write(
-    partCount: Int, to path: String, compression: String, in session: SessionContext,
+    partCount: Int, to file: DataFile, compression: String, in session: SessionContext,
     part: @escaping (Int) throws -> TableSnapshot
   ) throws {
-    let disk = session.host.disk
+    let (path, disk) = (file.path, file.disk)
     // With threads of its own, DuckDB collects batches in memory and asks for them from there.
     let connection = try partCount > 1 ? DuckDBConnection.alone(on: session.host) : DuckDBConnection(on: session.host)
     let table = try part(0)
     let rows = try ArrowColumn.encoding(table, session.host.threads)
     let destination = try UserFile(path, on: disk)
-    let number = stagedCount.add(1, ordering: .relaxed).newValue
-    let stagedPath = FilePath.join(FilePath.parent(of: path), ".weir-\(SystemProcess.id)-\(number).parquet.tmp")
-    let staged: any OpenFile
-    do { staged = try disk.open(stagedPath, .createNew) } catch { throw error.naming(path, for: stagedPath) }
-    // The open file stays without its name, so nothing is left when the process is killed.
-    try disk.remove(stagedPath)
+    let staged: any OpenFile = try (disk as? any URLDisk)?.temporaryFile() ?? stagingFile(beside: path, on: disk)
     let batches = ArrowBatches(rows, batchRows: batchRows) { [stop = session.cancellation] in stop.isRequested }
     var waiting = 1..<partCount
     batches.more = { try waiting.popFirst().map { try ArrowColumn.encoding(try part($0), session.host.threads) } }
@@ -50,6 +45,16 @@ enum ParquetWriter {
       for index in 0..<partCount { try requireNanoseconds(of: try part(index), in: footer) }
     }
     try destination.replace { try copy(staged, to: $0) }
+  }
+
+  private static func stagingFile(beside path: String, on disk: any Disk) throws -> any OpenFile {
+    let number = stagedCount.add(1, ordering: .relaxed).newValue
+    let stagedPath = FilePath.join(FilePath.parent(of: path), ".weir-\(SystemProcess.id)-\(number).parquet.tmp")
+    let staged: any OpenFile
+    do { staged = try disk.open(stagedPath, .createNew) } catch { throw error.naming(path, for: stagedPath) }
+    // The open file stays without its name, so nothing is left when the process is killed.
+    try disk.remove(stagedPath)
+    return staged
   }
 
   /// DuckDB 1.4 writes times of day in microseconds.

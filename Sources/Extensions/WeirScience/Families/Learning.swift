@@ -12,19 +12,17 @@ extension ScienceCatalog {
 
   private static let models: [Builtin] = [
     Builtin("saveModel(model, location)") { call in
-      var text = try ModelFile.text(try call.dictionary(0), call)
+      let text = try ModelFile.text(try call.dictionary(0), call)
       let path = try call.string(1)
-      try naming(call.name) {
-        let file = try call.session.host.disk.open(path, .truncate)
-        try text.withUTF8 { try file.write(UnsafeRawBufferPointer($0), at: 0) }
-      }
+      try naming(call.name) { try call.session.dataFile(path).write(Array(text.utf8)) }
       return .bool(true)
     },
     Builtin("loadModel(file)") { call in
       let path = try call.string(0)
       return try naming(call.name) {
-        let file = try call.session.host.disk.map(path)
-        return try ModelFile.model(String(decoding: file.bytes, as: UTF8.self), path)
+        let source: DataFile = try call.session.dataFile(path)
+        let file = try source.map()
+        return try ModelFile.model(String(decoding: file.bytes, as: UTF8.self), source.path)
       }
     },
   ]

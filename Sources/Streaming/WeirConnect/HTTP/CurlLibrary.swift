@@ -10,6 +10,8 @@ final class CurlLibrary: Sendable {
   /// The numbers of `CURLOPT_…`.
   enum Option: Int32 {
     case bodySize = 60, noSignal = 99, timeout = 155
+    case lowSpeedLimit = 19, lowSpeedTime = 20, fileTime = 69, connectTimeout = 78
+    case user = 10173, password = 10174, signatureScope = 10305
     case writeData = 10001, proxy = 10004, errorBuffer = 10010, userAgent = 10018, headers = 10023
     case headerData = 10029, method = 10036, authorityFile = 10065, body = 10165, noProxy = 10177, url = 10282
     case proxyUser = 10175, proxyPassword = 10176
@@ -17,7 +19,7 @@ final class CurlLibrary: Sendable {
   }
 
   /// The numbers of `CURLINFO_…`.
-  enum Info: Int32 { case status = 0x20_0002, redirect = 0x10_001F }
+  enum Info: Int32 { case status = 0x20_0002, redirect = 0x10_001F, fileTime = 0x20_000E }
 
   /// The numbers of `CURLUPART_…`.
   enum Part: Int32 { case url, scheme, host = 5, port, path }

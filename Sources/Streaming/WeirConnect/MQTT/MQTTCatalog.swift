@@ -8,7 +8,9 @@ import WeirTables
 /// - Source: DolphinDB documentation, the plug-in mqtt.
 package enum MQTTCatalog {
   package static var `extension`: LanguageExtension {
-    Extension(topics: [FunctionTopic("MQTT and HTTP", declarations, HTTPCatalog.declarations).forEveryone])
+    Extension(
+      topics: [FunctionTopic("MQTT and HTTP", declarations, HTTPCatalog.declarations).forEveryone],
+      hooks: [.urls { try ObjectDisk.locate($0, in: $1) }])
   }
 
   package static let declarations: [Builtin] = [

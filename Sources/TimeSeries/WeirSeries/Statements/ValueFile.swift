@@ -15,9 +15,11 @@ struct ValueFile {
     guard case .constant(.string(let literal)) = name.kind else {
       throw ScriptError(.type, "a file has its name in quotes", at: name.span)
     }
-    (path, span, self.session) = (literal.text, name.span, session)
+    (span, self.session) = (name.span, session)
     do {
-      let input = try TextInput(try session.host.disk.map(literal.text), path: literal.text)
+      let file: DataFile = try session.dataFile(literal.text)
+      path = file.path
+      let input = try TextInput(try file.map(), path: file.path)
       contents = try ValueRecords(input, delimiter: delimiter, hasHeader: hasHeader)
       session.site.notifyOnce(input.notices(advice: "if that is wrong, save it as UTF-8") + contents.notices)
     } catch { throw ScriptError(error, at: name.span) }

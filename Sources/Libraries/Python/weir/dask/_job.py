@@ -141,6 +141,8 @@ class Job:
 
 
 def _path(name: str, given: Path) -> str:
+    if isinstance(given, str) and given.lower().startswith(("s3://", "https://", "http://")):
+        return given
     path = os.path.abspath(os.path.expanduser(given))
     if not os.path.exists(path) and not set(path) & set("*?[{"):
         raise refusal("io", f"`{name}` names no file: '{path}'; a string that is no path goes into `script`")

@@ -1,0 +1,218 @@
+import Synchronization
+import WeirHost
+import WeirRuntime
+
+/// A bucket, or one file of a web server, as a disk for one call or query.
+///
+///     let file = try ObjectDisk.locate("s3://ticks/2024/*.csv", in: session)
+///     for path in try file.disk.paths(matching: file.path) { read(try file.disk.map(path)) }
+///
+/// It keeps each listing and the latest downloads. A repeated download must find the version that was seen first.
+final class ObjectDisk: URLDisk, @unchecked Sendable {
+  // Unchecked: the lock of an entry guards its properties.
+  private final class Entry: @unchecked Sendable {
+    let lock = RecursiveLock()
+    /// The outer nil of these two says that the server has not been asked.
+    var status: ObjectStatus??
+    var children: [String: ObjectStatus]??
+    weak var copy: (any OpenFile)?
+  }
+
+  private let store: any ObjectStore
+  private let site: Site
+  private let entries = Mutex<[String: Entry]>([:])
+  /// The owner of the temporary files, with the oldest first.
+  private let copies = Mutex<[(file: any OpenFile, size: Int)]>([])
+
+  private static let copiesMax = 128
+  /// A smaller object is downloaded at once, which takes fewer requests than its ranges.
+  private static let rangedBytesMin = 1 << 20
+
+  private init(_ store: any ObjectStore, at site: Site) {
+    self.store = store
+    self.site = site
+  }
+
+  static func locate(_ url: String, in session: SessionContext) throws -> DataFile {
+    if url.lowercased().hasPrefix("s3:") {
+      return DataFile(url, on: ObjectDisk(try S3Bucket(of: url, in: session), at: session.site))
+    }
+    let file = try WebFile(url, in: session)
+    return DataFile(file.path, on: ObjectDisk(file, at: session.site))
+  }
+
+  private func entry(_ path: String) -> Entry {
+    let name: String = path.hasSuffix("/") ? String(path.dropLast()) : path
+    return entries.withLock { entries in
+      let entry: Entry = entries[name] ?? Entry()
+      entries[name] = entry
+      return entry
+    }
+  }
+
+  private func bucket() throws -> S3Bucket {
+    guard let bucket = store as? S3Bucket else { throw KernelError(.io, "a web server's files can only be read") }
+    return bucket
+  }
+
+  // MARK: Reading
+
+  private func lookUp(_ path: String) throws -> ObjectStatus? {
+    let own: Entry = entry(path)
+    if store is S3Bucket, path.hasSuffix("/") { return try children(of: path).map { _ in .folder } }
+    return try own.lock.withLock {
+      if let known = knownStatus(of: path) { return known }
+      if let bucket = store as? S3Bucket {
+        own.status = .some(try bucket.status(of: path) ?? children(of: path).map { _ in .folder })
+      } else {
+        // A presigned URL allows only GET, and a generated file has no size before it is sent.
+        _ = try download(path)
+      }
+      return own.status ?? nil
+    }
+  }
+
+  /// - Precondition: this task holds the lock of the path's entry.
+  private func knownStatus(of path: String) -> ObjectStatus?? {
+    if let known = entry(path).status { return .some(known) }
+    let parent: Entry = entry(FilePath.parent(of: path))
+    return parent.lock.withLock { parent.children.map { $0?[FilePath.name(of: path)] } }
+  }
+
+  private func children(of path: String) throws -> [String: ObjectStatus]? {
+    let own: Entry = entry(path)
+    return try own.lock.withLock {
+      if own.children == nil { own.children = .some(try bucket().list(path)) }
+      return own.children ?? nil
+    }
+  }
+
+  /// The local copy of an object; nil when there is no such object.
+  private func download(_ path: String) throws -> (any OpenFile)? {
+    let own: Entry = entry(path)
+    return try own.lock.withLock {
+      if let copy = own.copy { return copy }
+      let file: any OpenFile = try temporaryFile()
+      let bytesMax: Int = site.settings.configuration.bytes(of: "maxSpillSize") ?? .max
+      var size: Int = 0
+      let status: ObjectStatus? = try store.download(path, version: knownStatus(of: path)??.version) { bytes in
+        guard bytes.count <= bytesMax - size else {
+          throw KernelError(.io, "it is larger than the \(bytesMax >> 20) MB that `maxSpillSize` allows")
+        }
+        try file.write(bytes, at: size)
+        size += bytes.count
+      }
+      own.status = .some(status)
+      guard status != nil else { return nil }
+      own.copy = file
+      copies.withLock { [size] copies in
+        copies.append((file, size))
+        while copies.count > Self.copiesMax || copies.reduce(0, { $0 + $1.size }) > bytesMax { copies.removeFirst() }
+      }
+      return file
+    }
+  }
+
+  private static let missing = KernelError(.io, "the server has no such file")
+
+  func temporaryFile() throws -> any OpenFile { try site.host.disk.unnamedFile(in: site.settings.spillDirectory) }
+
+  func status(of path: String) throws(HostError) -> FileStatus? {
+    do { return try lookUp(path)?.file } catch { throw HostError("read", url: path, error) }
+  }
+
+  func list(_ directory: String) throws(HostError) -> [String] {
+    do {
+      guard let children = try children(of: directory) else { throw KernelError(.io, "the server has no such folder") }
+      return Array(children.keys).sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
+    } catch { throw HostError("list", url: directory, error) }
+  }
+
+  func open(_ path: String, _ mode: OpenMode) throws(HostError) -> any OpenFile {
+    guard mode == .read else { throw refusal("change", path) }
+    do {
+      guard let file = try download(path) else { throw Self.missing }
+      return file
+    } catch { throw HostError("read", url: path, error) }
+  }
+
+  func map(_ path: String) throws(HostError) -> MappedFile { try open(path, .read).mapped() }
+
+  func openRanges(_ path: String) throws -> any OpenFile {
+    guard let bucket = store as? S3Bucket, let status = try lookUp(path), status.file.size >= Self.rangedBytesMin
+    else { return try open(path, .read) }
+    return RangedObject(path, status, in: bucket)
+  }
+
+  func linkTarget(of path: String) -> String? { nil }
+  func canonical(_ path: String) -> String { path }
+
+  // MARK: Writing
+
+  func upload(_ path: String, _ produce: (UserFile.Sink) throws -> Void) throws {
+    let upload: S3Upload
+    do { upload = try S3Upload(path, to: try bucket()) } catch { throw HostError("write", url: path, error) }
+    do {
+      try produce { bytes in
+        do { try upload.add(bytes) } catch { throw HostError("write", url: path, error) }
+      }
+      do { try upload.finish() } catch { throw HostError("write", url: path, error) }
+    } catch {
+      do { try upload.abort() } catch { site.notifyOnce(["parts of '\(path)' may be left on the server: \(error)"]) }
+      throw error
+    }
+  }
+
+  func remove(_ path: String) throws(HostError) {
+    do {
+      let bucket: S3Bucket = try bucket()
+      guard try bucket.status(of: path) != nil else { throw Self.missing }
+      try bucket.send("DELETE", try bucket.key(of: path))
+    } catch { throw HostError("remove", url: path, error) }
+  }
+
+  /// A folder of a bucket appears with its first object.
+  func makeDirectory(_ path: String) throws(HostError) {
+    guard store is S3Bucket, path.split(separator: "/").count > 2 else { throw refusal("make", path) }
+  }
+
+  private func refusal(_ operation: String, _ path: String) -> HostError {
+    HostError(operation, url: path, KernelError(.io, "only whole files can be written, and only to a bucket of S3"))
+  }
+
+  func openShared(_ path: String) throws(HostError) -> any OpenFile { throw refusal("change", path) }
+  func setModified(_ time: Int64, of path: String) throws(HostError) { throw refusal("set the time of", path) }
+  func rename(_ path: String, to target: String) throws(HostError) { throw refusal("rename", path) }
+  func removeDirectory(_ path: String) throws(HostError) { throw refusal("remove", path) }
+  func syncDirectory(_ path: String) throws(HostError) { throw refusal("sync", path) }
+  func syncPath(to directory: String) throws(HostError) { throw refusal("sync", directory) }
+  func lock(_ path: String) throws(HostError) -> LockAttempt { throw refusal("lock", path) }
+}
+
+/// One version of an object, for which each read is a request.
+private final class RangedObject: OpenFile {
+  let path: String
+  private let status: ObjectStatus
+  private let bucket: S3Bucket
+
+  init(_ path: String, _ status: ObjectStatus, in bucket: S3Bucket) {
+    self.path = path
+    self.status = status
+    self.bucket = bucket
+  }
+
+  func read(into buffer: UnsafeMutableRawBufferPointer, at offset: Int) throws(HostError) -> Int {
+    let end: Int = min(offset + buffer.count, size())
+    guard offset < end else { return 0 }
+    do {
+      let bytes: [UInt8] = try bucket.bytes(offset..<end, of: path, version: status.version)
+      buffer.copyBytes(from: bytes)
+      return bytes.count
+    } catch { throw HostError("read", url: path, error) }
+  }
+
+  func size() -> Int { status.file.size }
+  func write(_ bytes: UnsafeRawBufferPointer, at offset: Int) throws(HostError) { throw .readOnly(path) }
+  func truncate(to size: Int) throws(HostError) { throw .readOnly(path) }
+  func sync() {}
+}
