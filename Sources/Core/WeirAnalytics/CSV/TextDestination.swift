@@ -16,7 +16,10 @@ package struct TextDestination {
       let hint =
         ["xlsx", "xlsm", "ods"].contains(ending)
         ? "spreadsheets open a .csv file that `saveText` writes with `spreadsheet=true`"
-        : ending == "parquet" ? "`parquet::saveParquet(table, fileName)` writes one" : "write .csv or .csv.gz"
+        : ending == "parquet"
+          ? "`parquet::saveParquet(table, fileName)` writes one"
+          : ["feather", "arrow"].contains(ending)
+            ? "`feather::save(table, filePath)` writes one" : "write .csv or .csv.gz"
       throw KernelError.unsupported("'\(path)' would be text, not a .\(ending) file; \(hint)")
     }
     self.path = path

@@ -200,7 +200,7 @@ extension ArrowColumn {
   }
 
   /// A tuple of scalars of one type as a vector, and one of vectors of one type as an array vector.
-  private static func typed(_ tuple: AnyVector) throws -> Vector {
+  static func typed(_ tuple: AnyVector) throws -> Vector {
     if (0..<tuple.count).allSatisfy({ tuple.withCell($0) { $0.isVoid } }) {
       return try .nulls(.void, count: tuple.count)
     }

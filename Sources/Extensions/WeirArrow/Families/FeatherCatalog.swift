@@ -28,7 +28,34 @@ package enum FeatherCatalog {
         }
       }
       return .table(try Table(names: order.map { table.names[$0] }, columns: order.map { columns[$0] }))
-    }
+    },
+    Builtin("feather::extractSchema(filePath)") { call in
+      try naming(call.name) {
+        let file: DataFile = try call.session.dataFile(try call.string(0))
+        let rows: [[String]] = try ArrowParts(file.path, on: file.disk, in: call.session).storedTypes
+        let columns: [Vector] = try (0..<3).map { index in try StringVector(rows.map { $0[index] }).cast(to: .symbol) }
+        return .table(try Table(names: ["name", "type", "DolphinDBType"], columns: columns))
+      }
+    },
+    Builtin("feather::save(table, filePath, [compressMethod], [compressionLevel])") { call in
+      let table: TableSnapshot = try call.table(0).snapshot
+      guard !table.columns.isEmpty else { throw call.invalid(0, "must have a column") }
+      let method: String = try call.string(2, default: "lz4")
+      guard let number = ["lz4", "zstd", "uncompressed"].firstIndex(of: method.lowercased()) else {
+        throw call.invalid(2, "must be \"lz4\", \"zstd\" or \"uncompressed\", got '\(method)'")
+      }
+      let compression = IPCCompression(rawValue: number)
+      guard compression == .zstd || !call.has(3) || call[3].isVoid else {
+        throw call.invalid(3, "needs the method \"zstd\"")
+      }
+      try naming(call.name) {
+        let writer = try IPCWriter(
+          table, compression: compression, level: try call.int(3, default: 1), threads: call.session.host.threads)
+        let file: DataFile = try call.session.dataFile(try call.string(1))
+        try UserFile(file.path, on: file.disk).replace(writer.write)
+      }
+      return .missing
+    },
   ]
 
   /// Reads a file through the session's disk, so that its rules hold.

@@ -84,6 +84,15 @@ final class ArrowParts: FileParts, @unchecked Sendable {
     self.site = site
   }
 
+  /// The name of each stored column, its Arrow type, and the type that it is read as, which is empty if Weir has none.
+  var storedTypes: [[String]] {
+    let fields: [ArrowField] = file.columnFields.filter { !ArrowReader.isPandasIndex($0.name) }
+    return fields.enumerated().map { index, field in
+      if case .ready(.failure) = columns[index] { return [field.name, field.typeName, ""] }
+      return [field.name, field.typeName, TypeDesignator.name(of: shape.columns[index])]
+    }
+  }
+
   /// - Returns: the columns in the order of `names`.
   private static func read(
     _ names: [String], of file: IPCFile, at path: String, zone: String?, _ site: Site, _ observer: (any ImportObserver)?

@@ -11,6 +11,33 @@ enum IPCCompression: Int {
   static let damaged = KernelError.invalidArrow("a compressed buffer is damaged")
 
   private typealias Decompress = @convention(c) (UnsafeMutableRawPointer?, Int, UnsafeRawPointer?, Int) -> Int
+  private typealias Compress = @convention(c) (UnsafeMutableRawPointer?, Int, UnsafeRawPointer?, Int, Int32) -> Int
+
+  /// Returns the size of `source`, and then its compressed bytes.
+  /// - Parameter level: the level of zstd.
+  func compress(_ source: UnsafeRawBufferPointer, level: Int) throws -> [UInt8] {
+    let size = [UInt8](littleEndian: source.count, width: 8)
+    guard self == .zstd else { return size + Self.frame(of: source) }
+    let compress: Compress = try Self.zstdFunction("ZSTD_compress")
+    // `ZSTD_COMPRESSBOUND`
+    let capacity: Int = source.count + source.count >> 8 + 64
+    var bytes = [UInt8](repeating: 0, count: capacity)
+    let count: Int = compress(&bytes, capacity, source.baseAddress, source.count, Int32(clamping: level))
+    guard count >= 0 else { throw KernelError(.io, "zstd has failed with the code \(-count)") }
+    return size + bytes[..<count]
+  }
+
+  private static func frame(of source: UnsafeRawBufferPointer) -> [UInt8] {
+    // The header declares independent blocks of up to 4 MiB, and ends with its checksum.
+    var frame: [UInt8] = [0x04, 0x22, 0x4D, 0x18, 0x60, 0x70, 0x73]
+    for start in stride(from: 0, to: source.count, by: 4 << 20) {
+      let plain = UnsafeRawBufferPointer(rebasing: source[start...].prefix(4 << 20))
+      let block: [UInt8]? = LZ4Block.compress(plain)
+      frame += [UInt8](littleEndian: block?.count ?? plain.count | 0x8000_0000, width: 4)
+      frame += block ?? Array(plain)
+    }
+    return frame + [0, 0, 0, 0]
+  }
 
   /// Fills all of `target`.
   /// - Throws: `.value` for damaged bytes, `.unsupported` without the library of zstd.
@@ -18,16 +45,18 @@ enum IPCCompression: Int {
     let count =
       switch self {
       case .lz4Frame: try Self.expandFrame(source, into: target)
-      case .zstd: try Self.zstdFunction()(target.baseAddress, target.count, source.baseAddress, source.count)
+      case .zstd:
+        try (Self.zstdFunction("ZSTD_decompress") as Decompress)(
+          target.baseAddress, target.count, source.baseAddress, source.count)
       }
     guard count == target.count else { throw Self.damaged }
   }
 
-  private static func zstdFunction() throws -> Decompress {
+  private static func zstdFunction<Function>(_ name: String) throws -> Function {
     do {
-      guard DynamicLibrary.isSupported, let address = try DynamicLibrary("libzstd.so.1").symbol("ZSTD_decompress")
+      guard DynamicLibrary.isSupported, let address = try DynamicLibrary("libzstd.so.1").symbol(name)
       else { throw KernelError.unsupported("this `weir` cannot load it") }
-      return unsafeBitCast(address, to: Decompress.self)
+      return unsafeBitCast(address, to: Function.self)
     } catch let error as KernelError {
       throw KernelError(
         .unsupported, "the file needs the library of zstd: \(error.text)",

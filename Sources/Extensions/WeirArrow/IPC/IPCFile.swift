@@ -27,8 +27,8 @@ struct IPCFile {
   /// The offsets of the dictionaries and batches, in the order in which they are read.
   private var offsets: [Int] = []
 
-  private static let magic = Array("ARROW1".utf8)
-  private static let continuation: [UInt8] = [255, 255, 255, 255]
+  static let magic = Array("ARROW1".utf8)
+  static let continuation: [UInt8] = [255, 255, 255, 255]
 
   static func begins(_ bytes: UnsafeRawBufferPointer) -> Bool {
     bytes.starts(with: magic + [0]) || bytes.starts(with: continuation)
