@@ -92,7 +92,7 @@ def test_damaged_files(s, tmp_path):
         with pytest.raises(weir.Error, match="'bad.parquet' is damaged or no Parquet file") as caught:
             s.run('parquet::loadParquet("bad.parquet")')
         assert "/proc/" not in str(caught.value)
-    with pytest.raises(weir.Error, match="one local file"):
+    with pytest.raises(weir.Error, match="one file"):
         s.run('parquet::loadParquet("*.parquet")')
 
 

@@ -54,6 +54,9 @@ static const WeirManualPage pages[] = {
   {"files", (const unsigned char[]){
 #embed "../../../docs/files.md" suffix(, 0)
   }},
+  {"urls", (const unsigned char[]){
+#embed "../../../docs/urls.md" suffix(, 0)
+  }},
   {"zones", (const unsigned char[]){
 #embed "../../../docs/zones.md" suffix(, 0)
   }},

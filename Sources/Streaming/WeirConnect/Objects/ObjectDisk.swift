@@ -173,7 +173,7 @@ final class ObjectDisk: URLDisk, @unchecked Sendable {
 
   /// A folder of a bucket appears with its first object.
   func makeDirectory(_ path: String) throws(HostError) {
-    guard store is S3Bucket, path.split(separator: "/").count > 2 else { throw refusal("make", path) }
+    guard store is S3Bucket else { throw refusal("make", path) }
   }
 
   private func refusal(_ operation: String, _ path: String) -> HostError {

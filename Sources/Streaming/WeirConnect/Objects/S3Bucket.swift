@@ -75,8 +75,7 @@ final class S3Bucket: ObjectStore, @unchecked Sendable {
     var entries: [String: ObjectStatus] = [:]
     func name(_ key: String) -> String { String(decoding: key.utf8.dropFirst(prefix.utf8.count), as: UTF8.self) }
     while true {
-      let reply: Reply = try send("GET", "", query: query, accepting: [404])
-      guard reply.status != 404 else { return nil }
+      let reply: Reply = try send("GET", "", query: query)
       let page = S3Document(reply.body)
       guard page["/ListBucketResult"] != nil else { throw KernelError(.io, "the server's answer is no S3 listing") }
       var fields: [String: String] = [:]
