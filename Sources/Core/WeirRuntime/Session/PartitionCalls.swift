@@ -65,7 +65,7 @@ extension SessionContext {
       let definitions = definitions(namedIn: text, annotated: false)
       let function = PartitionFunction(
         call: text, column: column, definedNames: definitions.map(\.name),
-        definitions: definitions.map(\.text) + [StoredCode.mark(.partitionFunctions)])
+        definitions: definitions.map(\.text) + [StoredCode.mark(legacy)])
       _ = try PartitionCalls.lowered(function, beside: self)
       columns.append(column)
       functions.append(function)

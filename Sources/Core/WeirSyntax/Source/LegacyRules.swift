@@ -18,8 +18,6 @@ package struct LegacyRules: Sendable, Equatable {
   package static let unmarkedFunctions = LegacyRules(format: 4)
   /// The rules of engines whose snapshots have no format mark.
   package static let unmarkedSnapshots = LegacyRules(format: 5)
-  /// The rules of new partition functions. Backups compare them with their marks, so these stay as they are.
-  package static let partitionFunctions = LegacyRules(format: 5)
 
   package init(format: UInt8) { self.format = format }
 
