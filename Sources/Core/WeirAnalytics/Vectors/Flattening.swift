@@ -16,7 +16,7 @@ package enum Flattening {
       try Interruption.check(atRow: index)
       let element = tuple.cell(at: index)
       let flat = nested[index] ? try flattened(element) : element.copy()
-      guard let inner = element.tuple, let mixed = flat.tuple,
+      guard let inner = element.tuple, let mixed = flat.tuple, !FormerKernels.areInUse,
         !(0..<inner.count).contains(where: { inner.cell(at: $0).tuple != nil })
       else {
         result.push(flat)

@@ -8,7 +8,9 @@ extension StandardCatalog {
     Builtin("take(X, n)") { call in try Selecting.take(call) },
     Builtin("stretch(X, n)") { call in
       try Selecting.requireRows(call, 0)
-      if call[0].table?.kind.overwrites == true, try call.int(1) != RowSelection.count(call[0]) {
+      if call[0].table?.kind.overwrites == true, !FormerKernels.areInUse,
+        try call.int(1) != RowSelection.count(call[0])
+      {
         throw KernelError(
           .shape, "stretch: key columns are not stretched. All columns must be of the same length.",
           hint: "stretch `select * from t`, which has no key")

@@ -176,7 +176,7 @@ enum DatabaseCreation {
       options.primaryKey = try call.strings(key)
     }
     options.duplicates = try duplicates(call, sort + 1)
-    let warnings = try options.check(for: name, in: database)
+    let warnings = try options.check(for: name, in: database, call.session)
     if !database.hasPrimaryKeys { try check(options.sortColumns, of: template, call) }
     let hasMappings = call.has(sort + 2) && !call[sort + 2].isVoid
     let partitioning = try call.session.partitioning(columns, of: template)

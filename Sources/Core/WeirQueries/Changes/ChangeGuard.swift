@@ -19,6 +19,7 @@ final class ChangeGuard {
   /// Checks the names of a new plan.
   /// - Throws: as `HiddenVariables.check`.
   func checkNames(_ columns: QueryColumns, _ scope: Scope, _ session: SessionContext) throws {
+    guard !session.rules(at: span).skipsChangeChecks else { return }
     let lowerer = Lowerer(session: session, module: scope.module)
     try HiddenVariables(
       column: { columns.index(of: $0) }, isVariable: { lowerer.isVariable($0, scope) },
@@ -29,6 +30,7 @@ final class ChangeGuard {
   /// Checks the values of conditions that may be numbers.
   /// - Throws: as `NumericCondition.requireFlags`.
   func checkNumbers(_ plan: QueryPlan, _ source: SourceRows, _ frame: Frame) throws {
+    guard !frame.session.legacy.skipsChangeChecks else { return }
     if checked?.plan !== plan {
       let suspects = NumericCondition.suspects(in: plan.statement.conditions) { part in
         plan.columns.index(of: part).map { source.columns[$0].type }.map(\.isIntegerLike) ?? false

@@ -141,7 +141,7 @@ package final class QueryNode: Node {
 
   private func runOwnClauses(_ frame: Frame, from table: borrowing Cell) throws -> Cell {
     var (result, plan) = try result(frame, from: table)
-    if statement.isDistinct { result.isScalar = false }
+    if statement.isDistinct, !frame.session.legacy.hasDistinctScalars { result.isScalar = false }
     try frame.session.checkCancellation()
     let names = plan.uniqueNames(result.names)
     if let rows = result.spilled { return Cell(object: SpilledResult(names: names, rows), kind: .resource) }

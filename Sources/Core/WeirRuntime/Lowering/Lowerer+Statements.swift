@@ -18,7 +18,8 @@ extension Lowerer {
   func lowerStatement(_ written: Statement, _ scope: Scope) -> Action {
     switch written.kind {
     case .update, .delete:
-      guard !written.legacy.skipsChangeChecks else { return lowerChecked(written, scope) }
+      let legacy = written.legacy.combined(with: session.rules(at: written.span))
+      guard !legacy.skipsChangeChecks else { return lowerChecked(written, scope) }
       let reading = ChangeReading(
         isVariable: { self.isVariable($0, scope) },
         isElementwise: { name in

@@ -1,4 +1,5 @@
 import WeirSyntax
+import WeirTables
 
 /// The version marks of function views and partition functions. Code without one keeps the reading of format 4.
 enum StoredCode {
@@ -14,9 +15,12 @@ enum StoredCode {
 }
 
 extension SessionContext {
+  /// The rules of the running code and of the text that contains `span`.
+  package func rules(at span: SourceSpan) -> LegacyRules { legacy.combined(with: sources[span]?.legacy ?? .current) }
+
   /// Runs a time-series statement by the rules of the code that it stands in.
   package func followingRules<Value: ~Copyable>(at span: SourceSpan, _ body: () throws -> Value) rethrows -> Value {
-    try following(legacy.combined(with: sources[span]?.legacy ?? .current), body)
+    try following(rules(at: span), body)
   }
 
   /// Runs `body` with `rules` as those of the session.
@@ -44,6 +48,9 @@ final class LegacyBodyAction: Action, GuardingAction {
 
   func run(_ body: Action, _ frame: Frame) throws -> Completion {
     let session = frame.session
-    return try session.following(session.legacy.combined(with: rules)) { try body.run(frame) }
+    return try session.following(session.legacy.combined(with: rules)) {
+      guard rules.usesFormerKernels else { return try body.run(frame) }
+      return try FormerKernels.ofTask.withValue(FormerKernels.marker) { try body.run(frame) }
+    }
   }
 }

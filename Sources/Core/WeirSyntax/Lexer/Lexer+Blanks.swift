@@ -95,6 +95,7 @@ extension Lexer {
   /// Whether a `--` within a line of an `update` or `delete` opens a comment; nil where the general rules decide. The
   /// parser rejects two minuses that may be meant as a comment.
   private func isCommentInChange(_ sql: SQLTracker, isBetweenBlanks: Bool) -> Bool? {
+    guard !legacy.lacksCommentsInChanges else { return nil }
     guard let part = sql.changePart, let last = tokens.last, !flags.contains(.newlineBefore) else { return nil }
     if SQLTracker.needsOperand(last) || last.kind == .leftParenthesis { return isBetweenBlanks ? true : nil }
     let text = DashText(bytes, after: position)

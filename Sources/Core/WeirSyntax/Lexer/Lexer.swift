@@ -16,6 +16,7 @@ struct Lexer {
   var sql: SQLTracker?
   /// In such a file `--` opens a comment everywhere.
   let isSQLFile: Bool
+  let legacy: LegacyRules
   /// Nil for a text that is only read as a script.
   var seriesScope: SeriesScope?
   /// Nil while the rules of scripts hold.
@@ -42,7 +43,8 @@ struct Lexer {
     seriesScope = source.reading.triesSeriesSQL ? SeriesScope(options.timeSeries) : nil
     var names = options.timeSeries
     names.isDatabaseInUse = names.isDatabaseInUse || isSQLFile
-    sql = options.legacy.lexesSQLAsScript ? nil : SQLTracker(names)
+    legacy = options.legacy.combined(with: source.legacy)
+    sql = legacy.lexesSQLAsScript ? nil : SQLTracker(names)
   }
 
   mutating func run(_ options: ParserOptions, toSemicolon: Bool = false) {

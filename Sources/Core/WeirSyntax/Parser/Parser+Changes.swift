@@ -106,6 +106,7 @@ extension Parser {
 
   /// Rejects `id < 3 -- 42` and `--2024-03-15` in the text of one expression, which may become part of a change.
   func refuseDashComments() throws(SyntaxError) {
+    guard !options.legacy.skipsChangeChecks else { return }
     var isCondition = false
     for offset in 0..<index {
       if BinaryOperator(tokens[offset].kind)?.level == .comparison || tokens[offset].kind == .assign

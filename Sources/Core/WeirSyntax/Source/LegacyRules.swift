@@ -46,10 +46,6 @@ extension LegacyRules {
   package var readsDefinitionsAsScript: Bool { isUpTo2 }
   /// Ambiguous texts such as `f -x` are neither recorded nor reported.
   package var ignoresAmbiguities: Bool { isUpTo2 }
-  /// `update` and `delete` are not checked for layouts, names and numbers that may select unexpected rows.
-  package var skipsChangeChecks: Bool { isUpTo2 }
-  /// A line that begins with a minus does not continue a query.
-  package var endsQueryBeforeLeadingMinus: Bool { isUpTo2 }
   /// The options of a statement end with its line.
   package var endsOptionsAtLineEnd: Bool { isUpTo2 }
   /// The column of `t.a` is always called `t.a`.
@@ -65,6 +61,13 @@ extension LegacyRules {
   package var bindsNotBeforeTests: Bool { isUpTo4 }
   /// `count (*)` among the items is a prefix call, which takes everything to its right.
   package var readsSpacedCallAsPrefix: Bool { isUpTo4 }
+
+  /// `update` and `delete` are not checked for layouts, names and numbers that may select unexpected rows.
+  package var skipsChangeChecks: Bool { isUpTo5 }
+  /// `update` and `delete` have no rules of their own for `--`, so `set v = v -- w` adds `w`.
+  package var lacksCommentsInChanges: Bool { isUpTo5 }
+  /// A line that begins with a minus does not continue a query.
+  package var endsQueryBeforeLeadingMinus: Bool { isUpTo5 }
 }
 
 // MARK: Functions of scripts
@@ -87,6 +90,16 @@ extension LegacyRules {
   package var overflowsBarsOfDay: Bool { isUpTo5 }
   /// `businessMonthEnd` and similar functions keep a weekend at the border of a period in that period.
   package var keepsWeekendsInPeriod: Bool { isUpTo5 }
+  /// Kernels have the results that `FormerKernels` lists.
+  package var usesFormerKernels: Bool { isUpTo5 }
+  /// `exec distinct` of an aggregate is a scalar.
+  package var hasDistinctScalars: Bool { isUpTo5 }
+  /// `asis` under `pivot by` keeps only the last value of a cell.
+  package var pivotsLastDuplicate: Bool { isUpTo5 }
+  /// Anomaly metrics and `keyPurgeFilter` need not be BOOL.
+  package var acceptsNumericConditions: Bool { isUpTo5 }
+  /// `keyPath` of a backup, `encryptMode` of `create table` and `keepDuplicates` under PKEY are no errors.
+  package var ignoresStorageOptions: Bool { isUpTo5 }
 
   /// Equal parts of an engine or stream share a state only if they are spelt alike. Its saved state has that layout.
   package var sharesStatesBySpelling: Bool { isUpTo6 }
@@ -100,7 +113,7 @@ extension LegacyRules {
   /// Table options are neither checked nor stored.
   package var ignoresTableOptions: Bool { isUpTo2 }
   /// `create index` does not check its table and tag.
-  package var skipsIndexCheck: Bool { isUpTo2 }
+  package var skipsIndexCheck: Bool { isUpTo5 }
   /// A JSON tag may hold lists and objects, and may stand beside other tags.
   package var acceptsAnyJSONTag: Bool { isUpTo2 }
   /// The name of a stream is unique among all databases.

@@ -151,7 +151,7 @@ package enum Indexing {
         return .string(character(of: text, at: index.rawInteger))
       }
     }
-    if index.elementType.category == .integral {
+    if index.elementType.category == .integral, !FormerKernels.areInUse {
       if index.isScalar { return value.copy() }
       if let positions = index.vector, positions.storage.isFixedWidth {
         return .vector(try Vector.repeating(value, count: positions.count))

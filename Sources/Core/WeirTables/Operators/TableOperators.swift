@@ -14,7 +14,9 @@ enum TableOperators {
       var first = try column(left, index, left.table == nil ? nil : shape)
       var second = try column(right, index, other)
       // The sum of two times is no time.
-      if case .add = operation, first.elementType.isTemporal, first.elementType == second.elementType {
+      if case .add = operation, first.elementType.isTemporal, first.elementType == second.elementType,
+        !FormerKernels.areInUse
+      {
         let type: ElementType = first.elementType.storage == .int64 ? .long : .int
         first = try first.cast(to: type)
         second = try second.cast(to: type)

@@ -13,7 +13,8 @@ package struct NonKeyColumns {
   /// - Parameter passesKeys: false for a function such as an aggregate, whose result has other rows.
   package init(_ table: Table, passesKeys: Bool = true) {
     let snapshot = table.snapshot
-    let key = passesKeys && table.kind.overwrites ? snapshot.key.map { TableKey($0.columns) } : nil
+    let key =
+      passesKeys && table.kind.overwrites && !FormerKernels.areInUse ? snapshot.key.map { TableKey($0.columns) } : nil
     indices = snapshot.names.indices.filter { key?.contains(snapshot.names[$0]) != true }
     kind = table.kind.isIndexed ? .indexed : .keyed
     source = ObjectIdentifier(table)

@@ -47,7 +47,8 @@ enum BackupCall {
     _ call: borrowing Call, _ database: Database, _ names: [String]?, _ scope: DatabaseBackup.Scope,
     isForced: Bool = false
   ) throws -> Int {
-    guard try call.string(call.index(of: "keyPath"), default: "").isEmpty else {
+    guard try call.string(call.index(of: "keyPath"), default: "").isEmpty || call.session.legacy.ignoresStorageOptions
+    else {
       throw KernelError.unsupported("copies are not encrypted: leave out `keyPath`")
     }
     let folder = try call.string(0)

@@ -18,7 +18,7 @@ final class StatePurging {
     let builder = try RowProgramBuilder(results, author: session)
     let samples = try builder.add(filter)
     guard samples.count == 1 else { throw KernelError.value("a filter must be one condition") }
-    try RowConditions.requireTruthValues(samples, of: filter)
+    try RowConditions.requireTruthValues(samples, of: filter, in: session)
     condition = builder.program()
     latest = try results.columns.map { try $0.emptyLike(capacity: 16) }
     unknown = results.columns.indices.filter { results.columns[$0].type == .void }
@@ -57,7 +57,8 @@ final class StatePurging {
 enum RowConditions {
   /// - Parameter samples: of the values of `code`; VOID where only real rows can tell the type.
   /// - Throws: `.type` for values of another type than BOOL.
-  static func requireTruthValues(_ samples: [Vector], of code: CodeObject) throws {
+  static func requireTruthValues(_ samples: [Vector], of code: CodeObject, in session: SessionContext) throws {
+    guard !session.legacy.acceptsNumericConditions else { return }
     guard let other = samples.first(where: { $0.type != .bool && $0.type != .void }) else { return }
     throw KernelError.type("`\(code.plainText)` must be a condition, got \(other.type.name)")
   }

@@ -105,7 +105,7 @@ final class CreateDatabaseTableAction: CatalogAction {
     let shape = try TableSnapshot(names: columns.map(\.name), columns: try columns.map { try $0.nulls(0) })
     let partitioning = try frame.session.partitioning(partitionColumns, of: shape)
     let stored = try storedOptions(frame, database)
-    let warnings = try stored.check(for: name, in: database)
+    let warnings = try stored.check(for: name, in: database, frame.session)
     let definition = try TableDefinition(
       shape: shape, partitionColumns: partitioning.columns, functions: partitioning.functions,
       sortColumns: stored.keyColumns, duplicates: stored.duplicates ?? .all,
@@ -130,6 +130,7 @@ final class CreateDatabaseTableAction: CatalogAction {
     stored.sortColumns = try options.texts("sortColumns", frame) ?? []
     stored.primaryKey = try options.texts("primaryKey", frame) ?? []
     stored.duplicates = try duplicates(frame)
+    guard !frame.session.legacy.ignoresStorageOptions else { return stored }
     stored.encryptMode = try options.text("encryptMode", frame) ?? stored.encryptMode
     return stored
   }

@@ -17,7 +17,7 @@ package struct StoredTableOptions {
 
   /// - Returns: warnings about options that have another effect than their name says, or none.
   /// - Throws: `.unsupported` for encryption, `.value` for a `keepDuplicates` that the engine cannot honour.
-  package func check(for table: String, in database: Database) throws -> [String] {
+  package func check(for table: String, in database: Database, _ session: SessionContext) throws -> [String] {
     guard encryptMode.lowercased() == "plaintext" else {
       throw KernelError.unsupported("tables on disk are not encrypted, `encryptMode` can only be plaintext")
     }
@@ -25,7 +25,7 @@ package struct StoredTableOptions {
       guard let duplicates, duplicates != .all, sortColumns.isEmpty else { return [] }
       return ["`keepDuplicates=\(duplicates.name)` has no effect without `sortColumns`: \(table) keeps all rows"]
     }
-    if let duplicates, duplicates != .last {
+    if let duplicates, duplicates != .last, !session.legacy.ignoresStorageOptions {
       throw KernelError(
         .value, "the engine PKEY keeps the last row of each key, so `keepDuplicates` cannot be \(duplicates.name)",
         hint: "the engine TSDB keeps duplicates")

@@ -53,7 +53,9 @@ final class AnomalyCore: SavedCore {
   ) throws -> RowProgram? {
     guard !conditions.isEmpty else { return nil }
     let builder = try RowProgramBuilder(shape, author: author)
-    for condition in conditions { try RowConditions.requireTruthValues(try builder.add(condition), of: condition) }
+    for condition in conditions {
+      try RowConditions.requireTruthValues(try builder.add(condition), of: condition, in: author)
+    }
     return builder.program()
   }
 
