@@ -25,6 +25,13 @@ final class ChangeGuard {
       column: { columns.index(of: $0) }, isVariable: { lowerer.isVariable($0, scope) },
       isUnusedParameter: { [span] in scope.isParameter($0, namedOnlyAt: span) }
     ).check(conditions: conditions, settings: settings)
+    guard !settings.isEmpty, let source = session.sources[span],
+      let dashes = FormerSubtraction(inUpdateAt: span, of: source, session),
+      dashes.operands.allSatisfy({ columns.index(of: $0) != nil || lowerer.isVariable($0, scope) })
+    else { return }
+    try session.warn(
+      .changedMeaning, at: dashes.span, "`--` begins a comment here, but subtracted a negative value in Weir 0.4",
+      hint: "write `//` for a comment, or `a - -b` to subtract")
   }
 
   /// Checks the values of conditions that may be numbers.

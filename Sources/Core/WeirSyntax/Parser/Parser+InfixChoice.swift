@@ -15,7 +15,7 @@ extension Parser {
   /// Inside a query a line may begin with an operator, unless the line has the form of a statement.
   private func continuesOverNewline(_ token: Token) -> Bool {
     guard mode.isQuery else { return false }
-    if continuesTimeSeries(token) || token.kind == .subtract && mode.bareAliases && isBeforeSource() { return true }
+    if continuesInAllReleases(token) { return true }
     switch token.kind {
     case .identifier: return isOperatorWord() || isNamedOperator()
     case .subtract: return peek(1).hasBlankBefore && !options.legacy.endsQueryBeforeLeadingMinus
@@ -25,6 +25,22 @@ extension Parser {
     case .assign, .colon: return true
     default: return BinaryOperator(token.kind) != nil
     }
+  }
+
+  private func continuesInAllReleases(_ token: Token) -> Bool {
+    continuesTimeSeries(token) || token.kind == .subtract && mode.bareAliases && isBeforeSource()
+  }
+
+  /// Records the operator that begins this line, if it is a minus before which a query used to end.
+  mutating func noteLeadingMinus() {
+    if isAt(.subtract), mode.newlinesEnd, !continuesInAllReleases(current) { leadingMinus = index }
+  }
+
+  /// The `Statement.formerEnd` of the statement that ends here. With a later clause, it had no former reading.
+  mutating func takeFormerEnd() -> UInt32? {
+    guard let minus = leadingMinus.take(), minus < index else { return nil }
+    let hasClause = tokens[minus..<index].contains { Self.clauseWords.contains($0.keyword) || $0.keyword == .by }
+    return hasClause ? nil : tokens[minus].start
   }
 
   /// The functions that conditions use between two operands.

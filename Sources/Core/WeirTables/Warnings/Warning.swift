@@ -29,4 +29,5 @@ package enum Warning: String, CaseIterable, Sendable {
   case indexRange = "index-range"
   case unusedResult = "unused-result"
   case closureCopy = "closure-copy"
+  case changedMeaning = "changed-meaning"
 }
