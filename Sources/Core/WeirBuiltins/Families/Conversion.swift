@@ -30,6 +30,7 @@ extension StandardCatalog {
       try Interruption.check(atRow: index)
       texts.push(try call.withFirst(tuple.cell(at: index)) { try converted($0, to: type) })
     }
+    if tuple.count == 0 { texts.typeIfEmpty = type }
     texts.isColumnar = tuple.isColumnar
     return .vector(texts)
   }

@@ -64,11 +64,11 @@ extension StandardCatalog {
         keyType: key.type, keyScale: key.scale, valueType: valueType, valueScale: value.scale, isOrdered: isOrdered,
         isSynchronized: isSynchronized)
     }
-    let keys = try plain(call.vectorOrScalar(0))
+    let keys = try plain(call.vectorOrScalar(0).typedIfEmpty())
     guard keys.storage != .any, keys.storage != .array else {
       throw call.expected(0, "a vector of scalars of one type")
     }
-    guard let values = call[1].vector else {
+    guard let values = try call[1].vector?.typedIfEmpty() else {
       let one = AnyVector(capacity: 1)
       one.push(call[1].copy())
       return try DictionaryObject(

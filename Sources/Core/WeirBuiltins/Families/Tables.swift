@@ -155,7 +155,7 @@ extension StandardCatalog {
     if call[index].isScalar, call[index].elementType.category != .other {
       return try Vector.repeating(call[index], count: rows)
     }
-    guard let vector = call[index].vector else { throw call.expected(index, "a vector, tuple, matrix or scalar") }
+    guard let vector = try call[index].vector?.typedIfEmpty() else { throw call.expected(index, "a vector, tuple, matrix or scalar") }
     guard let tuple = vector as? AnyVector else { return vector.sharingHeader() }
     let collapsed = try tuple.collapsed()
     if collapsed !== tuple { return collapsed }

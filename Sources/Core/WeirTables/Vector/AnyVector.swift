@@ -73,6 +73,8 @@ package final class AnyVector: Vector, @unchecked Sendable {
   private var start: Int
   /// Whether it is a columnar tuple: the elements are the rows of one column, and `x[i]` selects columns.
   package var isColumnar = false
+  /// The type that `string`, `symbol` or `blob` gave to an empty tuple; see `typedIfEmpty`.
+  package var typeIfEmpty: ElementType?
   /// The depth of nested tuples and dictionaries, this one included; an upper bound.
   package private(set) var nesting = 1
 
@@ -128,6 +130,7 @@ package final class AnyVector: Vector, @unchecked Sendable {
   package override func sharingHeader() -> Vector {
     let header = AnyVector(block: block, start: start, count: count)
     header.isColumnar = isColumnar
+    header.typeIfEmpty = typeIfEmpty
     header.nesting = nesting
     return header
   }
@@ -241,5 +244,14 @@ extension Cell {
     case .function: return true
     default: return false
     }
+  }
+}
+
+extension Vector {
+  /// An empty vector of strings for the tuple `string([])`, which declares a column or the keys or values of a
+  /// dictionary. Any other vector is returned unchanged.
+  package func typedIfEmpty() throws -> Vector {
+    guard count == 0, let type = (self as? AnyVector)?.typeIfEmpty else { return self }
+    return try Vector.empty(type)
   }
 }
