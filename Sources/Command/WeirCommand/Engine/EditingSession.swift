@@ -93,13 +93,28 @@ final class EditingSession {
     handlerCode = earlier.filter { $0.key.node != node }
     return (StreamHub.existing(at: session.site)?.scriptHandlers ?? []).compactMap { handler in
       let key = HandlerKey(node: node, number: handler.number)
-      let present = Dictionary(session.definitions(namedIn: handler.text).map { ($0.name, $0.text) }) { first, _ in
-        first
-      }
+      let present = Self.texts(ofFunctionsIn: handler.text, session)
       handlerCode[key] = present
       let names = (earlier[key] ?? [:]).filter { name, text in present[name].map { $0 != text } ?? false }.keys
       return names.isEmpty ? nil : (handler.topic, Array(names))
     }
+  }
+
+  /// The texts of the script functions that a text names, at any depth, by their names.
+  private static func texts(ofFunctionsIn text: String, _ session: SessionContext) -> [String: String] {
+    let known = session.modules.imported.reduce(session.functions) { $0.merging($1.functions) { $1 } }
+    var found: [String: String] = [:]
+    var waiting = [text]
+    while let text = waiting.popLast() {
+      let words = Set(text.lowercased().split { !$0.isLetter && !$0.isNumber && $0 != "_" })
+      for (name, function) in known where found[name] == nil && words.contains(name.lowercased()[...]) {
+        let methods: [Function]? = (function as? ClassObject)?.methods.sorted { $0.key < $1.key }.map(\.value)
+        let own = (methods ?? [function]).map(Self.text(of:)).joined(separator: "\n")
+        found[name] = own
+        waiting.append(own)
+      }
+    }
+    return found
   }
 
   private static func text(of function: Function) -> String {

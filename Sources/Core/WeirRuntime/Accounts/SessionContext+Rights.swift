@@ -47,7 +47,9 @@ extension SessionContext {
   /// as a function view that an administrator calls, nor as a function that the view of another user calls.
   func limited(_ body: Action, of definition: FunctionDefinition, isOfModule: Bool) -> Action {
     guard AccessGate.isActive else { return body }
-    if let view = functionView(defining: definition) { return limited(body, of: definition, in: view) }
+    if let header = definition.source.storedUnit?.header, !header.owner.isEmpty {
+      return limited(body, of: definition, in: header)
+    }
     var writer = principal.identity
     writer.viewOwner = nil
     // The files of modules are the operator's.

@@ -55,7 +55,7 @@ package final class FunctionCode {
 
   package init(_ definition: FunctionDefinition, module: String?) {
     self.definition = definition
-    self.module = module
+    self.module = module == "" ? nil : module
     requiredParameters = definition.parameters.count
   }
 }

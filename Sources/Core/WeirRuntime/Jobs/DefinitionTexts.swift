@@ -3,52 +3,30 @@ import WeirTables
 
 // Functions and classes as texts, for what outlives the process.
 extension SessionContext {
-  /// The functions and classes of scripts that a text names, in any case, and those that they name in turn. For
-  /// remote code the first entry is `RemoteCode.mark`. An `AuthorMark` follows for a user with limited rights.
-  /// - Parameter annotated: whether a function has its annotations, such as `@jit`.
-  package func definitions(namedIn text: String, annotated: Bool = true) -> [(name: String, text: String)] {
-    let known = Set(functions.keys).union(received.keys).union(receivedClasses.keys)
-      .union(modules.imported.flatMap(\.functions.keys))
-    let spellings = Dictionary(grouping: known) { $0.lowercased() }
-    var seen: Set<String> = []
+  /// The texts to store with a statement or partition function: `RemoteCode.mark` for remote code, an `AuthorMark` for
+  /// a user with limited rights, and the archive of the code that `text` names.
+  package func definitions(namedIn text: String) throws -> [(name: String, text: String)] {
+    let unit = try storedUnit(for: text)
     var found: [(name: String, text: String)] = []
-    var waiting: [(text: String, module: Module?)] = [(text, nil)]
-    while let (text, module) = waiting.popLast() {
-      let words = Set(text.lowercased().split(whereSeparator: { !$0.isLetter && !$0.isNumber && $0 != "_" }))
-      let own = module.map { $0.functions.keys.filter { words.contains($0.lowercased()[...]) } } ?? []
-      let named = own + words.flatMap { spellings[String($0)] ?? [] }
-      for name in named.sorted() where seen.insert(name).inserted {
-        let function = module?.functions[name] ?? function(named: name)
-        guard let definition = definitionText(of: function, annotated: annotated) else { continue }
-        found.append((name, definition.text))
-        waiting.append(definition)
-      }
+    if unit.header.isRemote || unit.links.values.contains(where: \.header.isRemote) {
+      found.append(("remote session", RemoteCode.mark))
     }
-    let hasRemoteCode = found.contains { name, _ in
-      (functions[name] as? ScriptFunction).map { sources.isRemote($0.definition.span) } == true
-    }
-    if let author = identityOfStoredCode.author { found.insert(("stored by", AuthorMark.line(for: author)), at: 0) }
-    return isRemote || hasRemoteCode ? [("remote session", RemoteCode.mark)] + found : found
-  }
-
-  /// Nil for what no script defines.
-  private func definitionText(of function: Function?, annotated: Bool) -> (text: String, module: Module?)? {
-    switch function {
-    case let function as ScriptFunction:
-      let definition = function.definition
-      let mark = definition.source.legacy == .current ? "" : StoredCode.mark(definition.source.legacy)
-      let text = annotated ? definition.annotatedText : definition.source.text(definition.span)
-      return (mark + text, function.code.module.flatMap { modules.module($0) })
-    case let function as ClassObject: return (text(of: function.definition.span), nil)
-    default: return nil
-    }
+    if let author = identityOfStoredCode.author { found.append(("stored by", AuthorMark.line(for: author))) }
+    if !unit.text.isEmpty || !unit.links.isEmpty { found.append(("stored code", unit.archive)) }
+    return found
   }
 
   /// Takes in the functions and classes that a text defines, in place of others with their names. Each is lowered when
   /// it is first named. A text with `RemoteCode.mark` makes the session a remote one, and one with an `AuthorMark`
-  /// gives it the rights of the author.
+  /// gives it the rights of the author. Releases before 0.6.0 stored a text for each function, and no archive.
   /// - Parameter names: those of the functions, which may call each other.
-  package func receive(definitions text: String, of names: Set<String>, calledAs source: String) {
+  package func receive(definitions text: String, of names: Set<String>, calledAs source: String) throws {
+    if StoredUnit.isArchive(text) {
+      guard let unit = StoredUnit(archive: text) else {
+        throw KernelError(.io, "the functions of \(source) were stored by a newer Weir")
+      }
+      return try adopt(unit)
+    }
     if RemoteCode.isMarked(text) { isRemote = true }
     if let author = AuthorMark.author(in: text) {
       AccessGate.activate()

@@ -155,6 +155,9 @@ package struct Definitions: Sendable {
   fileprivate let moduleDirectories: [String]
   fileprivate let moduleTexts: [String: String]
   fileprivate let scriptName: String?
+  /// The stored code whose names the session has.
+  fileprivate let adopted: [StoredUnit]
+  fileprivate let carried: [String: StoredUnit]
 
   package init(of session: SessionContext) {
     for (name, function) in session.functions {
@@ -170,6 +173,8 @@ package struct Definitions: Sendable {
     moduleDirectories = session.modules.directories
     moduleTexts = session.modules.texts
     scriptName = session.scriptName
+    adopted = session.modules.imported.compactMap { $0.isScript ? $0.text.unit : nil }
+    carried = session.modules.carried
   }
 }
 
@@ -192,12 +197,15 @@ extension SessionContext {
       if let arrived = arrivals[name], arrived != definition.name.span { functions[name] = nil }
       if functions[name] == nil { receivedClasses[name] = definition }
     }
+    for (name, unit) in definitions.carried { modules.carried[name] = unit }
+    for unit in definitions.adopted { try adopt(unit) }
   }
 
   /// The function called `name` that came with others from another session, lowered when it is first asked for.
   func receivedFunction(named name: String) -> Function? {
     if let definition = receivedClasses.removeValue(forKey: name) { return receivedClass(definition) }
     guard let definition = received.removeValue(forKey: name) else { return nil }
+    if let unit = definition.source.storedUnit { return define(name, from: unit, arrival: definition.span) }
     let lowerer = Lowerer(session: self, isReceived: true)
     let function = ScriptFunction(
       name: name, parameters: lowerer.parameters(definition), code: FunctionCode(definition, module: nil))
@@ -230,11 +238,18 @@ extension SessionContext {
   fileprivate func receive(
     _ definition: FunctionDefinition, name: String, of module: String?, captures: [(name: String, value: EmbeddedValue)]
   ) throws -> Function {
+    let stored = try definition.source.storedUnit.map(open)
+    // Each session parses stored code for itself.
+    if let known = stored?.functions[definition.name?.text ?? ""] as? ScriptFunction, captures.isEmpty,
+      known.definition.span.range == definition.span.range
+    {
+      return known
+    }
     if captures.isEmpty, let known = function(named: name) as? ScriptFunction, known.definition.span == definition.span
     {
       return known
     }
-    let home = module.flatMap { modules.module($0) }
+    let home = stored ?? module.flatMap { modules.module($0) }
     let lowerer = Lowerer(session: self, module: home, isReceived: true)
     lowerer.allowsLateNames = true
     let code = FunctionCode(definition, module: module)

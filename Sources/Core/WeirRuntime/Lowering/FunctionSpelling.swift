@@ -65,7 +65,8 @@ extension Lowerer {
     let lowered = name.lowercased()
     if QueryFunction(rawValue: lowered) != nil { return lowered }
     if let known = Lowerer.standardNames[lowered] ?? session.catalog.name(inAnyCase: name) { return known }
-    let scripted = module == nil ? session.functionName(lowered: lowered) : nil
+    if let own = module?.functions.keys.filter({ $0.lowercased() == lowered }).min() { return own }
+    let scripted = module?.isScript != false ? session.functionName(lowered: lowered) : nil
     let imported = imports.flatMap(\.functions.keys).filter { $0.lowercased() == lowered }
     return (imported + [unitSpellings[lowered], scripted].compactMap { $0 }).min()
   }

@@ -187,9 +187,13 @@ package final class Lowerer {
   /// A function that belongs to no module. A module does not see functions of scripts, so that it works alike in every
   /// session.
   func rootFunction(named name: String) -> Function? {
-    guard module == nil else { return session.catalog.function(name) }
+    guard module?.isScript != false else { return session.catalog.function(name) }
+    // Stored functions prefer a built-in to a function of their caller. That of a host program has no text to store.
+    if module != nil, !(session.functions[name] is BuiltinFunction), let builtin = session.catalog.function(name) {
+      return builtin
+    }
     return unitFunctions[name] ?? session.functions[name] ?? session.catalog.function(name) ?? session.receivedFunction(
-      named: name) ?? session.functionView(named: name)
+      named: name) ?? session.storedFunction(named: name)
   }
 
   /// The modules in use that have a function `name`, when there are several and none is meant.

@@ -7,20 +7,18 @@ import WeirTables
 
 /// A function view: a function, or the functions of a module, stored for all sessions.
 package struct FunctionView: Sendable {
-  /// The name of the function or module.
-  package let name: String
-  package let isModule: Bool
+  /// The function with the session's functions and classes that it may call, or the text of a module.
+  fileprivate let unit: StoredUnit
   /// The functions of the module that are views; nil for all.
   fileprivate var chosen: Set<String>?
-  package let owner: String
   /// Wall-clock time in nanoseconds.
   package let created: Int64
-  /// The source text: the function and the session's functions that it may call, or the file of a module.
-  package let text: String
-  /// Whether a remote session wrote it. Its file then has `RemoteCode.mark` before the text.
-  fileprivate let isRemote: Bool
-  /// `unmarkedFunctions` when its file lacks `StoredCode.mark` as its last line.
-  fileprivate var legacy = LegacyRules.current
+
+  /// The name of the function or module.
+  package var name: String { unit.header.view }
+  package var isModule: Bool { !unit.header.module.isEmpty }
+  package var owner: String { unit.header.owner }
+  package var text: String { unit.text }
 }
 
 /// The function views of a process. Each is a text file in the home directory, so that they survive the process.
@@ -131,52 +129,64 @@ package final class FunctionViews: Sendable {
 extension FunctionView {
   fileprivate static let fileEnding = ".dos"
   fileprivate static let mark: FormatMark = "// function view"
-  /// The name of the text in errors.
-  fileprivate var sourceName: String { Self.sourcePrefix + name }
-  fileprivate static let sourcePrefix = "function view "
 
-  /// A script: the first line is a comment that says the rest, such as `module:f1,f2` for two functions of a module.
+  /// A script. The first line is a comment with the kind of view, such as `module:f1,f2` for two functions of a module.
+  /// With `+9` after the kind, the nine lines after the text are an archive of its dependencies. `RemoteCode.mark`
+  /// stands before the text, and `StoredCode.mark` at the end.
   fileprivate var fileText: String {
-    let kind = isModule ? "module" + (chosen.map { ":" + $0.sorted().joined(separator: ",") } ?? "") : "function"
+    var kind = isModule ? "module" + (chosen.map { ":" + $0.sorted().joined(separator: ",") } ?? "") : "function"
+    var body = (unit.header.isRemote ? RemoteCode.mark : "") + text
+    if !unit.links.isEmpty {
+      let archive = StoredUnit(StoredUnit.Header(), text: "", links: unit.links).archive
+      kind += "+\(StoredUnit.lines(of: archive).count)"
+      body += "\n" + archive
+    }
     let mark = String(decoding: FunctionView.mark.bytes, as: UTF8.self)
-    return "\(mark) \(name) \(kind) \(created) \(owner)\n\(isRemote ? RemoteCode.mark : "")\(text)\n"
-      + (legacy == .unmarkedFunctions ? "" : StoredCode.mark(legacy))
+    return "\(mark) \(name) \(kind) \(created) \(owner)\n\(body)\n"
+      + (unit.header.legacy == .unmarkedFunctions ? "" : StoredCode.mark(unit.header.legacy))
   }
 
   fileprivate init?(fileText: String) {
     let rules = StoredCode.rules { fileText.hasSuffix($0) }
-    let parts = fileText.dropLast(rules.map { StoredCode.mark($0).count } ?? 0).split(separator: "\n", maxSplits: 1)
-    guard parts.count == 2 else { return nil }
-    let words = parts[0].dropFirst(FunctionView.mark.bytes.count).split(separator: " ", maxSplits: 3)
-    guard words.count == 4, let created = Int64(words[2]) else { return nil }
-    let kind = words[1].split(separator: ":")
-    let isRemote = RemoteCode.isMarked(String(parts[1]))
+    var lines = StoredUnit.lines(of: String(fileText.dropLast(rules.map { StoredCode.mark($0).count } ?? 0)))
+    let words = lines.removeFirst().dropFirst(FunctionView.mark.bytes.count).split(separator: " ", maxSplits: 3)
+    if lines.last == "" { lines.removeLast() }
+    guard words.count == 4, let created = Int64(words[2]), let first = lines.first else { return nil }
+    let kind = words[1].prefix { $0 != "+" }.split(separator: ":")
+    let header = StoredUnit.Header(
+      module: kind.first == "module" ? String(words[0]) : "", view: String(words[0]), owner: String(words[3]),
+      legacy: rules ?? .unmarkedFunctions, isRemote: RemoteCode.isMarked(first + "\n"))
+    if header.isRemote { lines.removeFirst() }
+    var links: [String: StoredUnit] = [:]
+    if let count = Int(words[1].drop { $0 != "+" }) {
+      guard count < lines.count, let archived = StoredUnit(archive: lines.suffix(count).joined(separator: "\n")) else {
+        return nil
+      }
+      links = archived.links
+      lines.removeLast(count)
+    }
     self.init(
-      name: String(words[0]), isModule: kind.first == "module",
-      chosen: kind.count > 1 ? Set(kind[1].split(separator: ",").map(String.init)) : nil, owner: String(words[3]),
-      created: created,
-      text: String(decoding: parts[1].utf8.dropFirst(isRemote ? RemoteCode.mark.utf8.count : 0), as: UTF8.self),
-      isRemote: isRemote, legacy: rules ?? .unmarkedFunctions)
+      unit: StoredUnit(header, text: lines.joined(separator: "\n"), links: links),
+      chosen: kind.count > 1 ? Set(kind[1].split(separator: ",").map(String.init)) : nil, created: created)
   }
 }
 
 extension SessionContext {
-  /// Stores a script function for all sessions, with the functions that it calls; one of a module with the module's
-  /// text.
+  /// Stores a script function for all sessions, with the functions, classes and modules that it needs.
   /// - Throws: `.type` for an anonymous function, and for one that no script defined; `.io`.
   package func addFunctionView(_ function: Function) throws {
     if let script = function as? ScriptFunction, let module = script.code.module, let name = script.definition.name {
       return try addFunctionView(ofModule: module, only: name.text)
     }
-    guard let script = function as? ScriptFunction, let name = script.definition.name?.text, functions[name] === script
+    guard let script = function as? ScriptFunction, let name = script.definition.name?.text,
+      try (home(of: script)?.functions ?? functions)[name] === script
     else {
       throw KernelError.type("only a function that a script defines under a name can be kept, got `\(function.name)`")
     }
     try requireControl(ofView: name, by: "addFunctionView")
-    var texts: [String] = []
-    var seen: Set<String> = []
-    collect(script.definition, &texts, &seen)
-    let view = view(name, isModule: false, texts.joined(separator: "\n"))
+    let collector = DependencyCollector(self, owner: principal.identity.name)
+    try collector.add(script, as: name)
+    let view = view(name, of: script.definition.source.storedUnit ?? collector.unit())
     try site.functionViews.add(view, on: site.host.disk)
     script.lendRights(of: view.owner, asView: name)
   }
@@ -185,10 +195,10 @@ extension SessionContext {
   package func addFunctionView(ofModule name: String, only function: String? = nil) throws {
     try requireControl(ofView: name, by: "addFunctionView")
     try modules.load(name, from: nil, self)
-    guard let module = modules.module(name), let text = text(of: module) else {
-      throw KernelError(.name, "the text of the module `\(name)` is not known")
-    }
-    var view = view(name, isModule: true, text)
+    guard let module = modules.module(name), !module.text.isBuiltIn,
+      let unit = try DependencyCollector(self, owner: principal.identity.name).unit(of: module)
+    else { throw KernelError(.name, "the text of the module `\(name)` is not known") }
+    var view = view(name, of: unit)
     if let function {
       let older = keptView(name)
       view.chosen = older == nil ? [function] : older?.chosen?.union([function])
@@ -197,22 +207,23 @@ extension SessionContext {
     lendRights(to: module)
   }
 
-  private func source(of module: Module) -> SourceText? { module.text.statements.first.flatMap { sources[$0.span] } }
-
-  private func text(of module: Module) -> String? {
-    source(of: module).map { String(decoding: $0.bytes, as: UTF8.self) }
-  }
-
-  /// Lets the functions of a module that are views run with the rights of the view's owner, if the module has the same
-  /// text. A module that has no other source than the view has no other functions.
+  /// Lets the functions of a module or unit that are views run with the rights of the view's owner, if the view has
+  /// the same text.
   func lendRights(to module: Module) {
-    guard let view = keptView(module.name), view.isModule, view.text == text(of: module) else { return }
-    if let chosen = view.chosen, source(of: module)?.name == view.sourceName {
-      module.functions = module.functions.filter { chosen.contains($0.key) }
+    guard let view = keptView(module.text.unit?.header.view ?? module.name), view.isModule != module.isScript else {
+      return
     }
-    for (name, function) in module.functions where view.chosen?.contains(name) ?? true {
+    let isSame = module.text.unit.map { $0 === view.unit || $0.archive == view.unit.archive }
+    guard isSame ?? (view.text == text(of: module)) else { return }
+    for (name, function) in module.functions
+    where view.isModule ? view.chosen?.contains(name) ?? true : name == view.name {
       (function as? ScriptFunction)?.lendRights(of: view.owner, asView: module.qualified(name))
     }
+  }
+
+  /// Whether scripts may call a function of a module that has no other source than a view.
+  func isCallable(_ function: String, ofView module: String) -> Bool {
+    keptView(module)?.chosen?.contains(function) ?? true
   }
 
   /// Removes a function view, one function of a module, `a::f`, or with its name a whole module.
@@ -229,6 +240,7 @@ extension SessionContext {
       return try site.functionViews.add(view, on: site.host.disk)
     }
     try site.functionViews.remove(name, on: site.host.disk)
+    modules.carried[name] = nil
     if arrivals.removeValue(forKey: name) != nil { functions[name] = nil }
   }
 
@@ -238,49 +250,34 @@ extension SessionContext {
     return definitions(in: view).map { (view.name + "::" + ($0.name?.text ?? ""), $0.source.text($0.span)) }
   }
 
-  private func view(_ name: String, isModule: Bool, _ text: String) -> FunctionView {
-    FunctionView(
-      name: name, isModule: isModule, owner: principal.identity.name, created: host.clock.wallNanoseconds(),
-      text: text, isRemote: isRemote)
+  private func view(_ name: String, of unit: StoredUnit) -> FunctionView {
+    var header = unit.header
+    header.view = name
+    header.owner = principal.identity.name
+    header.isRemote = header.isRemote || isRemote
+    return FunctionView(
+      unit: StoredUnit(header, text: unit.text, links: unit.links), created: host.clock.wallNanoseconds())
   }
 
   /// The functions in the text of a view; of a module those that are views.
   private func definitions(in view: FunctionView) -> [FunctionDefinition] {
-    parseUnit(source(of: view), options: parserOptions()).unit.statements.compactMap { statement in
+    parse(view.unit).unit.statements.compactMap { statement in
       guard case .function(let definition) = statement.kind, let name = definition.name?.text else { return nil }
       return view.chosen?.contains(name) ?? true ? definition : nil
     }
   }
 
-  /// Adds the text of a function behind those of the session's functions whose names occur in it.
-  private func collect(_ definition: FunctionDefinition, _ texts: inout [String], _ seen: inout Set<String>) {
-    guard let name = definition.name?.text, seen.insert(name).inserted else { return }
-    let text = definition.source.text(definition.span)
-    for word in text.split(whereSeparator: { !($0.isLetter || $0.isNumber || $0 == "_") }) {
-      guard let called = functions[String(word)] as? ScriptFunction else { continue }
-      // A view of an earlier format is read by its own rules, so it is found by its name.
-      if called.definition.source.legacy != .current, keptView(String(word)) != nil { continue }
-      collect(called.definition, &texts, &seen)
-    }
-    texts.append(definition.annotatedText)
-  }
-
-  /// The function that was kept for all sessions under `name`.
-  func functionView(named name: String) -> Function? {
-    guard let view = keptView(name), !view.isModule else { return nil }
-    for definition in definitions(in: view) {
-      if let own = definition.name?.text, functions[own] == nil { received[own] = definition }
-    }
-    let function = receivedFunction(named: name)
-    (function as? ScriptFunction)?.lendRights(of: view.owner, asView: name)
-    return function
+  /// The function view called `name`, or else a function that stored code has brought along.
+  func storedFunction(named name: String) -> Function? {
+    guard let view = keptView(name), !view.isModule else { return carrier(of: name)?.functions[name] }
+    return define(name, from: view.unit)
   }
 
   /// The hint for the name of a function view whose text an earlier release accepted, and this one rejects; nil for any
   /// other name.
   func hint(forRejectedView name: String) -> String? {
     guard let view = keptView(name), !view.isModule else { return nil }
-    let text = source(of: view)
+    let text = source(of: view.unit)
     guard let error = parseUnit(text, options: parserOptions()).diagnostics.first else { return nil }
     return "the function view has an error in line \(text.position(of: error.span.start).line): \(error.message); "
       + "`getFunctionViews()` has its text"
@@ -289,11 +286,7 @@ extension SessionContext {
   /// The text of a module that was kept for all sessions.
   func moduleView(named name: String) -> SourceText? {
     guard let view = keptView(name), view.isModule else { return nil }
-    return source(of: view)
-  }
-
-  private func source(of view: FunctionView) -> SourceText {
-    sources.add(view.text, name: view.sourceName, isRemote: view.isRemote, legacy: view.legacy)
+    return source(of: view.unit)
   }
 
   /// Nil also where the home directory cannot be read: a name that is not known is then the error to tell.
@@ -314,10 +307,11 @@ extension SessionContext {
     } catch { return "it may be a stored name, but \(error)" }
   }
 
-  /// The module called `name`, if it is loaded or kept for all sessions.
+  /// The module called `name`, if it is loaded, kept for all sessions, or a part of stored code.
   func knownModule(_ name: String) -> Module? {
     if let module = modules.module(name) { return module }
-    guard let view = keptView(name), view.isModule else { return nil }
+    for adopted in modules.imported { if let module = adopted.linked[name] { return module } }
+    guard let view = keptView(name), view.isModule else { return carrier(of: name + "::") }
     do { return try modules.load(name.split(separator: ":").map(String.init), self, at: .none) } catch { return nil }
   }
 }
@@ -327,9 +321,12 @@ extension SessionContext {
 private final class ViewAction: Action, GuardingAction {
   private let name: String
   fileprivate var owner: String
+  /// Whether it belongs to a module that a view needs. `VIEW_EXEC` does not allow a direct call of it.
+  private let isDependency: Bool
   let body: Action
 
-  init(_ name: String, owner: String, _ body: Action) {
+  init(_ name: String, owner: String, isDependency: Bool = false, _ body: Action) {
+    self.isDependency = isDependency
     (self.name, self.owner, self.body) = (name, owner, body)
     super.init(span: body.span)
   }
@@ -340,7 +337,8 @@ private final class ViewAction: Action, GuardingAction {
     let session = frame.session
     let caller = session.principal.identity
     guard AccessGate.isActive, caller.name != owner else { return try body.run(frame) }
-    if session.site.users.hasRight("VIEW_EXEC", to: name, for: caller) {
+    let users = session.site.users
+    if isDependency ? !users.isLimited(caller) : users.hasRight("VIEW_EXEC", to: name, for: caller) {
       return try session.withViewOwner(owner) { try body.run(frame) }
     }
     // The caller's own rights apply, so the code must be that of a user who has them all.
@@ -352,20 +350,11 @@ private final class ViewAction: Action, GuardingAction {
 }
 
 extension SessionContext {
-  /// The function view whose stored text has a definition; nil for other functions.
-  func functionView(defining definition: FunctionDefinition) -> FunctionView? {
-    let source = definition.source
-    guard source.name.hasPrefix(FunctionView.sourcePrefix),
-      let view = keptView(String(source.name.dropFirst(FunctionView.sourcePrefix.count)))
-    else { return nil }
-    return source.bytes.elementsEqual(view.text.utf8) ? view : nil
-  }
-
-  /// Keeps each function in the text of a view within the rights of the owner, also in jobs and in `peach`.
-  func limited(_ body: Action, of definition: FunctionDefinition, in view: FunctionView) -> Action {
-    guard isLimited(viewOwner: view.owner) else { return body }
-    let name = view.isModule ? view.name + "::" + (definition.name?.text ?? "") : view.name
-    return ViewAction(name, owner: view.owner, body)
+  /// Keeps each function that was stored with a view within the rights of the owner, also in jobs and in `peach`.
+  func limited(_ body: Action, of definition: FunctionDefinition, in header: StoredUnit.Header) -> Action {
+    guard isLimited(viewOwner: header.owner) else { return body }
+    let name = header.module.isEmpty ? header.view : header.module + "::" + (definition.name?.text ?? "")
+    return ViewAction(name, owner: header.owner, isDependency: header.view.isEmpty, body)
   }
 
   fileprivate func isLimited(viewOwner: String) -> Bool {

@@ -71,7 +71,9 @@ extension Lowerer {
   /// A function that is named with its module, `a::b::f`, or with the root, `::f`.
   func qualifiedFunction(_ name: Name, at span: SourceSpan) -> Node {
     guard !name.modulePath.isEmpty else {
-      if let function = rootFunction(named: name.text) ?? session.catalog.unbuilt.function(name.text) {
+      // A stored unit also has the functions of modules, under their plain names.
+      let own = functionOfModule(named: name.text).flatMap { $0.name == name.text ? $0 : nil }
+      if let function = own ?? rootFunction(named: name.text) ?? session.catalog.unbuilt.function(name.text) {
         return ConstantNode(.function(function), span: span)
       }
       return failed(.unknownName("::\(name.text)", at: span))
@@ -80,7 +82,9 @@ extension Lowerer {
     if moduleName == module?.name, let own = functionOfModule(named: name.text) {
       return ConstantNode(.function(own), span: span)
     }
-    guard let named = moduleName == module?.name ? module : session.knownModule(moduleName) else {
+    // Metacode is lowered outside of the stored code that it stands in, so the text decides.
+    let stored = session.sources[span]?.storedUnit?.links[moduleName + "::"].flatMap(session.usable)
+    guard let named = moduleName == module?.name ? module : stored ?? session.knownModule(moduleName) else {
       if failedModules.contains(moduleName) { return ConstantNode(.void, span: span) }
       if let function = session.catalog.function("\(moduleName)::\(name.text)") {
         return ConstantNode(.function(function), span: span)

@@ -10,6 +10,10 @@ package struct ModuleText: Sendable {
   var errors: [ScriptError] = []
   /// Whether it stands for built-ins such as `mqtt::connect`, and has no statements.
   var isBuiltIn = false
+  /// The stored code that it was read from.
+  var unit: StoredUnit?
+  /// Keeps the text in the `SourceLibrary`, even if it defines no function.
+  var source: SourceText?
 
   /// A module without statements.
   package static func empty(_ name: String) -> ModuleText { ModuleText(path: [name], statements: []) }
@@ -25,6 +29,8 @@ package final class Module {
   package internal(set) var functions: [String: Function] = [:]
   /// The modules whose functions are found here without their module's name.
   var imports: [Module] = []
+  /// The modules that were stored with it, by name. They hide those of the session.
+  var linked: [String: Module] = [:]
   /// The errors of a module that an analysis has loaded; each `use` reports them.
   var errors: [ScriptError] = []
 
@@ -36,5 +42,16 @@ package final class Module {
   package var name: String { text.name }
 
   /// The name that a function of this module has everywhere.
-  func qualified(_ function: String) -> String { name + "::" + function }
+  func qualified(_ function: String) -> String { isScript ? function : name + "::" + function }
+
+  /// Whether it has the stored functions of a script. It has no name then.
+  var isScript: Bool { path.isEmpty }
+
+  /// Whether it uses another module, at any depth.
+  func uses(_ other: Module) -> Bool {
+    var seen: Set<String> = []
+    var waiting: [Module] = imports
+    while let next = waiting.popLast() { if seen.insert(next.name).inserted { waiting += next.imports } }
+    return seen.contains(other.name)
+  }
 }

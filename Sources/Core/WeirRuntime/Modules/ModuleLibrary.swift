@@ -29,8 +29,16 @@ package final class ModuleLibrary {
   /// The time-series databases that a text creates before it uses the module that is being loaded, in small letters.
   /// Modules are loaded before that text runs.
   var expectedDatabases: Set<String> = []
+  /// The lowered `StoredUnit`s.
+  var opened: [ObjectIdentifier: Module] = [:]
+  /// The functions and modules of those units, with keys as in `StoredUnit.links`. They are the last choice for a name,
+  /// and serve the strings and the metacode that stored code evaluates.
+  var carried: [String: StoredUnit] = [:]
 
   package init() {}
+
+  /// The queries of a function refer back to its unit.
+  deinit { for module in opened.values where module.isScript { module.functions = [:] } }
 
   package func module(_ name: String) -> Module? { loaded[name] }
 
@@ -72,11 +80,34 @@ package final class ModuleLibrary {
     var text = received.removeValue(forKey: name)
     var file: ModuleFile?
     if text == nil, let source = try source(name, path, &file, session, at: span) {
-      text = try read(source, path, session)
+      text = try source.storedUnit.map { try session.open($0).text } ?? read(source, path, session)
+    }
+    if let text, let unit = text.unit {
+      let module = Module(text)
+      module.functions = try session.open(unit).functions.filter { session.isCallable($0.key, ofView: name) }
+      register(module)
+      return module
     }
     let module = try lower(text ?? ModuleText(path: path, statements: [], isBuiltIn: true), session)
     module.file = file
     session.lendRights(to: module)
+    return module
+  }
+
+  /// Lowers a stored module. The session keeps its own modules of the same names.
+  func lower(_ unit: StoredUnit, with linked: [String: Module], _ session: SessionContext) throws -> Module {
+    let before = (loaded: loaded, imported: imported)
+    defer {
+      for name in linked.keys + [unit.header.module] { loaded[name] = before.loaded[name] }
+      imported = before.imported
+    }
+    for (name, module) in linked { loaded[name] = module }
+    let path = unit.header.module.split(separator: ":").map(String.init)
+    var text = ModuleText(path: path, statements: [], isBuiltIn: true)
+    if !unit.text.isEmpty { text = try read(session.source(of: unit), path, session) }
+    text.unit = unit
+    let module = try lower(text, session)
+    module.linked = linked
     return module
   }
 
@@ -236,7 +267,7 @@ package final class ModuleLibrary {
     let (statements, errors) = UnitReader(session, isModule: true).readSound(source)
     lastSources[path.joined(separator: "::")] = source
     guard errors.isEmpty || analysis != nil else { throw UnitErrors(errors) }
-    return ModuleText(path: path, statements: statements, errors: errors)
+    return ModuleText(path: path, statements: statements, errors: errors, source: source)
   }
 
   /// The words after `def`, `defg` and `class` in the text of a module, which need not parse.
@@ -258,7 +289,9 @@ package final class ModuleLibrary {
       register(module)
       return module
     }
-    let lowerer = Lowerer(session: session, module: module)
+    let lowerer = Lowerer(session: session, module: module, isReceived: text.unit != nil)
+    // A function that is never called may name a table that is not shared any more.
+    lowerer.allowsLateNames = text.unit != nil
     lowerer.unitDatabases = expectedDatabases
     if !text.errors.isEmpty { lowerer.noteFailure(ofModule: text.name) }
     lowerer.lowerModule(text.statements)

@@ -32,9 +32,8 @@ struct DefinitionSources {
   mutating func add(_ function: Function) throws {
     try NestingLimit.checkStack()
     if function is BuiltinFunction && !isOfHost(function) || function is UnbuiltFunction { return }
-    if let module = session.modules.module(Name(qualified: function.name).modulePath.joined(separator: "::")) {
-      return try add(module)
-    }
+    let home = try session.home(of: function)
+    if let home, !home.isScript { return try add(home) }
     switch function {
     case let script as ScriptFunction:
       guard try visit(script.name, at: script.definition.span) else {
@@ -46,7 +45,7 @@ struct DefinitionSources {
     case let type as ClassObject:
       guard try visit(type.name, at: type.definition.span) else { return }
       let text = session.text(of: type.definition.span)
-      try addFunctions(namedIn: text)
+      try addFunctions(namedIn: text, in: home)
       definitions.append(text)
     default: throw KernelError.type("the function `\(function.name)` has no source text to send to a server")
     }
@@ -68,19 +67,23 @@ struct DefinitionSources {
     }
     path.append(function.name)
     defer { path.removeLast() }
-    let home = function.code.module.flatMap { session.modules.module($0) }
-    for module in home.map({ [$0] + $0.imports }) ?? [] { try use(module) }
-    try addFunctions(namedIn: function.definition.source.text(function.definition.span), except: function.code)
+    let home = try session.home(of: function)
+    if let home, !home.isScript { for module in [home] + home.imports { try use(module) } }
+    try addFunctions(
+      namedIn: function.definition.source.text(function.definition.span), except: function.code, in: home)
   }
 
-  /// - Parameter code: the function of the text, whose variables hide functions.
-  mutating func addFunctions(namedIn text: String, except code: FunctionCode? = nil) throws {
+  /// - Parameters:
+  ///   - code: the function of the text, whose variables hide functions.
+  ///   - home: the module or stored unit of the text.
+  mutating func addFunctions(namedIn text: String, except code: FunctionCode? = nil, in home: Module? = nil) throws {
     for name in names(in: text) {
       if let code, code.slots[name] != nil || code.definition.name?.text == name { continue }
-      if let module = session.modules.imported.first(where: { $0.functions[name] != nil }) {
-        try use(module)
-      } else if let function = session.function(named: name) ?? functionInAnyCase(name) {
+      if let module = home?.linked[Name(qualified: name).modulePath.joined(separator: "::")] {
+        try add(module)
+      } else if let function = home?.functions[name] ?? session.function(named: name) ?? functionInAnyCase(name) {
         try add(function)
+        if function.name != name, let module = try session.home(of: function), !module.isScript { try use(module) }
       }
     }
   }
@@ -88,19 +91,19 @@ struct DefinitionSources {
   /// Queries find functions in any case.
   private func functionInAnyCase(_ name: String) -> Function? {
     let lowered = name.lowercased()
-    return session.functions.filter { $0.key.lowercased() == lowered }.min { $0.key < $1.key }?.value
+    let known = session.modules.imported.reduce(session.functions) { $0.merging($1.functions) { $1 } }
+    return known.filter { $0.key.lowercased() == lowered }.min { $0.key < $1.key }?.value
   }
 
   /// Adds a module after the modules that it needs.
   mutating func add(_ module: Module) throws {
     guard !module.text.isBuiltIn, moduleNames.insert(module.name).inserted else { return }
-    let definitions = module.functions.values.lazy.compactMap { ($0 as? ScriptFunction)?.definition.source }
-    guard let source = module.text.statements.first.flatMap({ session.sources[$0.span] }) ?? definitions.first else {
-      throw KernelError(.name, "the text of the module `\(module.name)` is not known")
-    }
-    let text = String(decoding: source.bytes, as: UTF8.self)
+    let module = try module.text.unit.map(session.open) ?? module
+    let text = session.text(of: module)
     let named = names(in: text).map { Name(qualified: $0).modulePath.joined(separator: "::") }
-    for needed in module.imports + named.compactMap({ session.modules.module($0) }) { try add(needed) }
+    for needed in module.imports + named.compactMap({ module.linked[$0] ?? session.modules.module($0) }) {
+      try add(needed)
+    }
     modules.append(text)
   }
 

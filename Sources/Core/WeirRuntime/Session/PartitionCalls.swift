@@ -29,7 +29,7 @@ enum PartitionCalls {
     // Rows lie where the function put them, so it has to keep its meaning.
     session.legacy = StoredCode.rules { $0 == function.definitions.last } ?? .unmarkedFunctions
     for text in function.definitions {
-      session.receive(definitions: text, of: Set(function.definedNames), calledAs: function.call)
+      try session.receive(definitions: text, of: Set(function.definedNames), calledAs: function.call)
     }
     return (try session.function(of: [function.column], giving: try session.partitionCall(function.call)), session)
   }
@@ -61,8 +61,7 @@ extension SessionContext {
       guard named.count == 1, let column = named.first else {
         throw KernelError.value("the partition function `\(text)` must have one column among its arguments")
       }
-      // A backup compares these texts with those of earlier releases, which had no annotations.
-      let definitions = definitions(namedIn: text, annotated: false)
+      let definitions = try definitions(namedIn: text)
       let function = PartitionFunction(
         call: text, column: column, definedNames: definitions.map(\.name),
         definitions: definitions.map(\.text) + [StoredCode.mark(legacy)])

@@ -195,7 +195,7 @@ package final class SessionContext: TableReader {
   package func function(named name: String) -> Function? {
     for module in modules.imported { if let function = module.functions[name] { return function } }
     return functions[name] ?? moduleFunction(name) ?? catalog.function(name) ?? receivedFunction(named: name)
-      ?? functionView(named: name) ?? catalog.unbuilt.function(name)
+      ?? storedFunction(named: name) ?? catalog.unbuilt.function(name)
   }
 
   /// A value where only a function can stand: a shared object then means the built-in that its name hides.

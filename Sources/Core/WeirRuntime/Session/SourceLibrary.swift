@@ -72,11 +72,11 @@ package final class SourceLibrary: Sendable {
 
   func add(
     _ text: String, name: String, linesBefore: Int = 0, isRemote: Bool = false, legacy: LegacyRules = .current,
-    reading: TextReading? = nil
+    reading: TextReading? = nil, origin: StoredUnit? = nil
   ) -> SourceText {
     let file = state.withLock { $0.takeNumber() }
     let source = SourceText(
-      name: name, text: text, file: file, linesBefore: linesBefore, legacy: legacy, reading: reading)
+      name: name, text: text, file: file, linesBefore: linesBefore, legacy: legacy, reading: reading, origin: origin)
     state.withLock { $0.keep(source, isRemote: isRemote) }
     return source
   }

@@ -103,6 +103,8 @@ extension LegacyRules {
   /// `keyPath` of a backup, `encryptMode` of `create table` and `keepDuplicates` under PKEY are no errors.
   package var ignoresStorageOptions: Bool { isUpTo5 }
 
+  /// A function view has no copies of modules, and calls those that its caller uses.
+  package var usesModulesOfCaller: Bool { isUpTo6 }
   /// Equal parts of an engine or stream share a state only if they are spelt alike. Its saved state has that layout.
   package var sharesStatesBySpelling: Bool { isUpTo6 }
 }

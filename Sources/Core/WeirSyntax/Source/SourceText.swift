@@ -10,12 +10,15 @@ package final class SourceText: Sendable {
   /// The former meanings that the text keeps, if it is stored code.
   package let legacy: LegacyRules
   package let reading: TextReading
+  /// The stored code that the text was read from, which gives its names their meaning; nil for other texts.
+  package let origin: (any AnyObject & Sendable)?
 
   /// - Parameter reading: nil to choose it by the name.
   package init(
     name: String, text: String, file: UInt32 = 0, linesBefore: Int = 0, legacy: LegacyRules = .current,
-    reading: TextReading? = nil
+    reading: TextReading? = nil, origin: (any AnyObject & Sendable)? = nil
   ) {
+    self.origin = origin
     self.reading = reading ?? Self.reading(ofFile: name)
     self.legacy = legacy
     self.linesBefore = linesBefore
@@ -27,6 +30,7 @@ package final class SourceText: Sendable {
 
   package init(name: String, bytes: [UInt8], file: UInt32 = 0) {
     linesBefore = 0
+    origin = nil
     legacy = .current
     reading = Self.reading(ofFile: name)
     self.name = name

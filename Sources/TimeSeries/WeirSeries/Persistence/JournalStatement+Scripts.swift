@@ -3,7 +3,7 @@ import WeirSyntax
 import WeirTables
 
 // What a statement takes from the script is kept as vectors of one element: a variable under its name, the members of
-// a vector under `name[]`, the type of an empty one under `name[0]`, and the text of a function under `name()`.
+// a vector under `name[]`, the type of an empty one under `name[0]`, and each text of its functions under `name()`.
 // A setting of the configuration that the statement depends on is kept under `name=`.
 extension JournalStatement {
   private static let (memberMark, emptyMark, functionMark) = ("[]", "[0]", "()")
@@ -23,7 +23,7 @@ extension JournalStatement {
         values += try parts(of: members, name)
       }
     }
-    for function in session.definitions(namedIn: text) {
+    for function in try session.definitions(namedIn: text) {
       values.append((function.name + functionMark, try single(.string(function.text))))
     }
     return values
@@ -82,12 +82,12 @@ extension JournalStatement {
 
   /// Makes the functions of the statement known to a session.
   /// - Returns: their names.
-  func defineFunctions(in session: SessionContext) -> Set<String> {
+  func defineFunctions(in session: SessionContext) throws -> Set<String> {
     let functions = variables.filter { $0.name.hasSuffix(JournalStatement.functionMark) }
     let names = Set(functions.map { String($0.name.dropLast(JournalStatement.functionMark.count)) })
     defineHostFunctions(in: session, besides: names)
     for function in functions {
-      session.receive(definitions: function.value.text(at: 0), of: names, calledAs: "journal")
+      try session.receive(definitions: function.value.text(at: 0), of: names, calledAs: "journal")
     }
     return names
   }

@@ -230,7 +230,7 @@ extension SeriesSite {
     session.legacy = legacy.ofSession
     session.ignoresPortability = true
     let variables = try recorded.scriptVariables()
-    var options = session.parserOptions(knowing: recorded.defineFunctions(in: session))
+    var options = session.parserOptions(knowing: try recorded.defineFunctions(in: session))
     options.legacy = legacy
     let source = session.addSource(recorded.text, name: "journal", reading: reading)
     guard let statement = parseUnit(source, options: options).unit.statements.first else {

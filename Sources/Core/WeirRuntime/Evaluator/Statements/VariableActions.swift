@@ -36,6 +36,8 @@ final class UndefAction: Action {
     guard let names else {
       for name in session.globals.definedNames { session.globals.remove(name) }
       session.functions.removeAll()
+      session.modules.opened = [:]
+      session.modules.carried = [:]
       return .normal
     }
     for name in names {

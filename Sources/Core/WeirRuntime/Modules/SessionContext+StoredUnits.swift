@@ -1,0 +1,111 @@
+import WeirHost
+import WeirSyntax
+import WeirTables
+
+// Lowers stored code. Each unit becomes a `Module` that is not among the loaded ones, so a session can have several
+// versions of a module or function at once.
+extension SessionContext {
+  /// Lowers a unit and its dependencies, once for each session.
+  /// - Throws: the errors of a module. The functions of a script fail only when they are called.
+  package func open(_ unit: StoredUnit) throws -> Module {
+    if let known = modules.opened[ObjectIdentifier(unit)] { return known }
+    try NestingLimit.checkStack()
+    return unit.header.module.isEmpty ? openScript(unit) : try openModule(unit)
+  }
+
+  func source(of unit: StoredUnit, text: String? = nil) -> SourceText {
+    sources.add(
+      text ?? unit.text, name: unit.sourceName, isRemote: unit.header.isRemote, legacy: unit.header.legacy, origin: unit)
+  }
+
+  /// - Parameter text: a text to read in place of that of the unit.
+  func parse(_ unit: StoredUnit, text: String? = nil) -> ParsedUnit {
+    var options: ParserOptions = parserOptions(knowing: Set(unit.links.keys))
+    options.legacy = unit.header.legacy
+    return parseUnit(source(of: unit, text: text), options: options)
+  }
+
+  /// Parses an anonymous or inner function whose names belong to a unit.
+  package func definition(_ text: String, in unit: StoredUnit) throws -> FunctionDefinition {
+    let kind: Statement.Kind? = parse(unit, text: text).unit.statements.first?.kind
+    if case .function(let definition)? = kind { return definition }
+    if case .expression(let expression)? = kind, case .lambda(let definition) = expression.kind { return definition }
+    throw KernelError.value("the text of a stored function cannot be read")
+  }
+
+  /// Makes a function view one of the session's functions.
+  /// - Parameter arrival: the location of its definition in the session that has sent it.
+  func define(_ name: String, from unit: StoredUnit, arrival: SourceSpan = .none) -> Function? {
+    let module: Module = modules.opened[ObjectIdentifier(unit)] ?? openScript(unit)
+    functions[name] = module.functions[name]
+    arrivals[name] = arrival
+    return functions[name]
+  }
+
+  /// Gives all code of this session the names of a unit.
+  func adopt(_ unit: StoredUnit) throws {
+    let module: Module = try open(unit)
+    if !modules.imported.contains(where: { $0 === module }) { modules.imported.append(module) }
+  }
+
+  /// The unit that has brought a function or module into this session; see `ModuleLibrary.carried`.
+  func carrier(of name: String) -> Module? {
+    // The stored code that needs a faulty module reports its error.
+    do { return try modules.carried[name].map(open) } catch { return nil }
+  }
+
+  private func linkedModules(of unit: StoredUnit) throws -> [String: Module] {
+    var linked: [String: Module] = [:]
+    for (name, target) in unit.links where name.hasSuffix("::") { linked[target.header.module] = try open(target) }
+    return linked
+  }
+
+  private func openModule(_ unit: StoredUnit) throws -> Module {
+    let module: Module = try modules.lower(unit, with: try linkedModules(of: unit), self)
+    modules.opened[ObjectIdentifier(unit)] = module
+    if unit.header.view.isEmpty { modules.carried[module.name + "::"] = unit }
+    lendRights(to: module)
+    return module
+  }
+
+  private func openScript(_ unit: StoredUnit) -> Module {
+    let parsed: ScriptUnit = parse(unit).unit
+    let module: Module = Module(ModuleText(path: [], statements: parsed.statements, unit: unit, source: parsed.source))
+    modules.opened[ObjectIdentifier(unit)] = module
+    if unit.header.legacy.usesModulesOfCaller { module.imports = modules.imported }
+    var failure: ScriptError?
+    do {
+      module.linked = try linkedModules(of: unit)
+      for (name, target) in unit.links { module.functions[name] = try open(target).functions[name] }
+    } catch { failure = ScriptError(error, at: .none) }
+
+    // All functions are declared before the first body is lowered, because they may call each other.
+    let lowerer: Lowerer = Lowerer(session: self, module: module, isReceived: true)
+    var bodies: [FunctionCode] = []
+    for statement in parsed.statements {
+      guard case .function(let definition) = statement.kind, let name = definition.name?.text else { continue }
+      let code: FunctionCode = FunctionCode(definition, module: nil)
+      module.functions[name] = ScriptFunction(name: name, parameters: lowerer.parameters(definition), code: code)
+      bodies.append(code)
+    }
+    // Methods may name tables that are shared later.
+    lowerer.allowsLateNames = true
+    lowerer.announce(parsed.statements)
+    for statement in parsed.statements {
+      guard case .classDefinition(let definition) = statement.kind else { continue }
+      _ = lowerer.defineClass(definition, Scope(enclosing: nil, isTopLevel: true), at: statement.span)
+      module.functions[definition.name.text] = lowerer.unitFunctions[definition.name.text]
+    }
+    methodNames.formUnion(lowerer.methodNames)
+    for name in module.functions.keys where name != unit.header.view && unit.links[name]?.header.view.isEmpty != false { modules.carried[name] = unit }
+    for code in bodies {
+      let own: Lowerer = Lowerer(session: self, module: module, isReceived: true)
+      own.lowerBody(code.definition, into: code, Scope(enclosing: nil, isTopLevel: false, module: module))
+      guard let error = failure ?? lowerer.errors.first ?? own.errors.first else { continue }
+      code.body = FailAction(error)
+      hasFailedDefinitions = true
+    }
+    lendRights(to: module)
+    return module
+  }
+}
