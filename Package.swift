@@ -55,8 +55,7 @@ let package = Package(
       name: "WeirAdmin",
       dependencies: [
         "WeirBuiltins", "WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirTables",
-        "WeirHost",
-        "CKernels",
+        "WeirHost", "WeirLog", "CKernels",
       ]),
     .target(name: "WeirDistributed", dependencies: ["WeirQueries", "WeirRuntime", "WeirSyntax", "WeirTables"]),
     .target(
@@ -115,7 +114,7 @@ let package = Package(
       name: "WeirServer",
       dependencies: [
         "Weir", "WeirWire", "WeirSearch", "WeirSeries", "WeirRuntime", "WeirTables", "WeirHost", "CTLS", "CPBKDF2",
-        "WeirAnalytics", "WeirCluster", "WeirLog", "WeirStorage", "WeirStreams", "WeirWide",
+        "WeirAnalytics", "WeirCluster", "WeirLog", "WeirStorage", "WeirStreams", "WeirWide", "WeirAdmin",
       ]
         + ["NIOCore", "NIOPosix", "NIOHTTP1"].map { .product(name: $0, package: "swift-nio") }),
     .target(

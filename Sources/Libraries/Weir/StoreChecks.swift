@@ -1,3 +1,4 @@
+import WeirAdmin
 import WeirCluster
 import WeirHost
 import WeirRuntime
@@ -18,6 +19,7 @@ package enum StoreChecks {
       try StreamHub.verifyOffset(in: $0, on: check.disk)
     } stores: {
       try DefinitionCheck.run(check)
+      try JobFolder(in: check.directory, on: check.disk).check(check)
       try WideCheck.run(check)
       try StreamCheck.run(check)
       try SearchCheck.run(check)
@@ -33,6 +35,7 @@ package enum StoreChecks {
   package static func completeInventory(of home: DatabaseHome) throws {
     try home.addUnlistedDatabases()
     try DefinitionCheck.addUnlisted(in: home)
+    try JobFolder(in: home.directory, on: home.disk).addUnlisted()
     try WideCheck.addUnlisted(in: home)
     try StreamCheck.addUnlisted(in: home)
     try SeriesCheck.addUnlisted(in: home)

@@ -146,6 +146,7 @@ extension CommandLineTool {
       var status = openSearch(at: engine.session.site, starting: options.searchFolder)
       if status == .success, let unit { status = runFirst(unit, on: engine) }
       if status == .success, !isEnding.isRaised {
+        server.resumeScheduledJobs()
         status = open(server, native: native, rest: rest, tablestore: tablestore)
       }
       if status == .success { takeRequestsInHome(server, until: isEnding) }

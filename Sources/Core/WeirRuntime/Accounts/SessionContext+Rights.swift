@@ -10,7 +10,7 @@ extension SessionContext {
     set { changeIdentity { $0.user = newValue } }
   }
 
-  func changeIdentity(_ change: (inout Identity) -> Void) {
+  package func changeIdentity(_ change: (inout Identity) -> Void) {
     change(&principal.identity)
     // A shared table that was looked up for one user must be looked up again for the next.
     leases.end()

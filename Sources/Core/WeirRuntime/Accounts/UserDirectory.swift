@@ -59,7 +59,7 @@ package final class UserDirectory: Sendable {
     if site.remote.password != nil { AccessGate.activate() }
   }
 
-  var isDurable: Bool { file != nil }
+  package var isDurable: Bool { file != nil }
 
   /// Calls `observer` after each change of accounts or rights.
   package func observe(_ observer: @escaping @Sendable () -> Void) { observers.withLock { $0.append(observer) } }

@@ -3,8 +3,8 @@ import WeirTables
 /// The composition `second(first(…))` as a function.
 package final class ComposedFunction: Function, @unchecked Sendable {
   // Unchecked: as `Function`.
-  var first: Function { firstCell.unsafeObject(as: Function.self) }
-  var second: Function { secondCell.unsafeObject(as: Function.self) }
+  package var first: Function { firstCell.unsafeObject(as: Function.self) }
+  package var second: Function { secondCell.unsafeObject(as: Function.self) }
   // Cells, so that a long chain of functions is released without recursion: see `ReleaseQueue`.
   private let firstCell: Cell
   private let secondCell: Cell

@@ -36,13 +36,30 @@ package final class Job: @unchecked Sendable {
 
   fileprivate var host: Host { request.call.host }
 
-  fileprivate init(_ request: JobRequest, id: String) {
+  fileprivate init(_ request: JobRequest, id: String, outcome: JobOutcome? = nil) {
     self.id = id
     self.request = request
     let host = request.call.host
     var random = host.entropy.makeRandom(for: "job")
-    root = Wide(low: random.next(), high: random.next())
-    received = host.clock.wallNanoseconds()
+    root = outcome?.root ?? Wide(low: random.next(), high: random.next())
+    received = outcome?.received ?? host.clock.wallNanoseconds()
+    guard let outcome else { return }
+    started = outcome.started
+    ended = outcome.ended
+    messages = outcome.messages
+    state = outcome.state
+  }
+
+  fileprivate func outcome(_ state: State, at time: Int64) -> JobOutcome {
+    var outcome = JobOutcome()
+    outcome.id = id
+    outcome.root = root
+    outcome.received = received
+    outcome.started = started ?? time
+    outcome.ended = time
+    outcome.messages = messages
+    outcome.state = state
+    return outcome
   }
 
   package var description: String { request.description }
@@ -144,6 +161,8 @@ package struct JobRequest: Sendable {
   package var parallelism = 2
   /// Called at the end of the job with its id, description, success, and its value or error.
   package var whenOver: Parcel?
+  /// Stores the results; nil for a job that ends with the process.
+  package var store: (any JobStore)?
 
   package init(_ call: PortableCall, description: String) {
     self.call = call
@@ -199,6 +218,15 @@ package final class JobBoard: @unchecked Sendable {
     return job.id
   }
 
+  /// Adds a run that has finished in an earlier process.
+  package func restore(_ outcome: JobOutcome, of request: JobRequest) {
+    monitor.withLock {
+      let job = Job(request, id: freeID(outcome.id), outcome: outcome)
+      jobs.insert(job, at: jobs.lastIndex { $0.received <= job.received }.map { $0 + 1 } ?? 0)
+      byID[job.id] = job
+    }
+  }
+
   /// Starts a thread for the next job of the queue, if there is one and not too many are at work.
   /// - Throws: `.io` when the system refuses the thread and no other will come to that job.
   private func startWorker(_ host: Host) throws {
@@ -240,10 +268,12 @@ package final class JobBoard: @unchecked Sendable {
 
   private func work(on host: Host) {
     while let job = nextJob(for: host) {
-      let state = job.run(on: self)
+      let state = canceledOrNot(job, job.run(on: self))
+      let end = job.host.clock.wallNanoseconds()
+      job.request.store?.record(monitor.withLock { job.outcome(state, at: end) }, of: job.request)
       monitor.withLock {
-        job.state = canceledOrNot(job, state)
-        job.ended = job.host.clock.wallNanoseconds()
+        job.state = state
+        job.ended = end
         noteFailure(of: job)
         monitor.wakeAll()
       }

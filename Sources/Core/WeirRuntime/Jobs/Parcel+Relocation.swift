@@ -6,6 +6,12 @@ package protocol NamedObject: AnyObject, Sendable {
   func counterpart(in session: SessionContext) throws -> Cell
 }
 
+/// A handle that a built-in function can open again in a later process.
+package protocol ReopenableObject {
+  /// The name of that function, and its arguments.
+  var openingCall: [String] { get }
+}
+
 /// The name of a shared object.
 private final class SharedName: NamedObject {
   let name: String

@@ -9,7 +9,7 @@ package struct PortableCall: @unchecked Sendable {
   private let definitions: Definitions
   let host: Host
   /// Makes the session of a job that runs the call.
-  let factory: SessionFactory
+  package let factory: SessionFactory
 
   /// - Parameter host: whose threads a job takes; nil for that of the session.
   /// - Throws: `.type` when the function or an argument cannot leave the session.
@@ -23,14 +23,19 @@ package struct PortableCall: @unchecked Sendable {
     factory = SessionFactory(inheriting: session)
   }
 
-  /// A function that is called beside the session, and whose fixed arguments stay the session's own.
-  /// - Throws: `.type` when the function or an argument cannot leave the session.
-  package init(sharing function: Function, of session: SessionContext) throws {
-    self.function = try Parcel(sharing: function, of: session)
+  /// A call without arguments, with the user and the settings of `session`.
+  package init(of function: Parcel, as session: SessionContext) {
+    self.function = function
     arguments = []
     definitions = Definitions(of: session)
     host = session.host
     factory = SessionFactory(inheriting: session)
+  }
+
+  /// A function that is called beside the session, and whose fixed arguments stay the session's own.
+  /// - Throws: `.type` when the function or an argument cannot leave the session.
+  package init(sharing function: Function, of session: SessionContext) throws {
+    self.init(of: try Parcel(sharing: function, of: session), as: session)
   }
 
   /// The same call for other sites: it uses what they have under the names of shared objects and engines of `site`.
@@ -62,7 +67,7 @@ package struct PortableCall: @unchecked Sendable {
 
 extension Parcel {
   /// Calls a function that came to `session`.
-  func called(with arguments: [Parcel], in session: SessionContext) throws -> Cell {
+  package func called(with arguments: [Parcel], in session: SessionContext) throws -> Cell {
     guard let callee = try copy().unpack(in: session).function else {
       throw KernelError.type("a function was expected")
     }

@@ -15,7 +15,7 @@ package struct TreeRewriter {
     self.expand = expand
   }
 
-  func rewrite(_ metacode: Metacode) throws -> Metacode {
+  package func rewrite(_ metacode: Metacode) throws -> Metacode {
     switch metacode {
     case .expression(let expression): return .expression(try rewrite(expression))
     case .item(let item):

@@ -31,7 +31,7 @@ package final class Module {
   var imports: [Module] = []
   /// The modules that were stored with it, by name. They hide those of the session.
   var linked: [String: Module] = [:]
-  /// The errors of a module that an analysis has loaded; each `use` reports them.
+  /// The errors of a module that an analysis has loaded, which each `use` reports, or those of stored functions.
   var errors: [ScriptError] = []
 
   /// The file that this session has read the module from; nil for a module from anywhere else.

@@ -13,9 +13,13 @@ extension SessionContext {
     return unit.header.module.isEmpty ? openScript(unit) : try openModule(unit)
   }
 
+  /// The error of a stored function that could not be lowered.
+  package var storedCodeFailure: ScriptError? { modules.opened.values.lazy.compactMap(\.errors.first).first }
+
   func source(of unit: StoredUnit, text: String? = nil) -> SourceText {
     sources.add(
-      text ?? unit.text, name: unit.sourceName, isRemote: unit.header.isRemote, legacy: unit.header.legacy, origin: unit)
+      text ?? unit.text, name: unit.sourceName, isRemote: unit.header.isRemote, legacy: unit.header.legacy, origin: unit
+    )
   }
 
   /// - Parameter text: a text to read in place of that of the unit.
@@ -49,9 +53,11 @@ extension SessionContext {
   }
 
   /// The unit that has brought a function or module into this session; see `ModuleLibrary.carried`.
-  func carrier(of name: String) -> Module? {
-    // The stored code that needs a faulty module reports its error.
-    do { return try modules.carried[name].map(open) } catch { return nil }
+  func carrier(of name: String) -> Module? { modules.carried[name].flatMap(usable) }
+
+  /// Returns nil for a faulty module. The stored code that needs it reports the error.
+  func usable(_ unit: StoredUnit) -> Module? {
+    do { return try open(unit) } catch { return nil }
   }
 
   private func linkedModules(of unit: StoredUnit) throws -> [String: Module] {
@@ -97,12 +103,15 @@ extension SessionContext {
       module.functions[definition.name.text] = lowerer.unitFunctions[definition.name.text]
     }
     methodNames.formUnion(lowerer.methodNames)
-    for name in module.functions.keys where name != unit.header.view && unit.links[name]?.header.view.isEmpty != false { modules.carried[name] = unit }
+    for name in module.functions.keys where name != unit.header.view && unit.links[name]?.header.view.isEmpty != false {
+      modules.carried[name] = unit
+    }
     for code in bodies {
       let own: Lowerer = Lowerer(session: self, module: module, isReceived: true)
       own.lowerBody(code.definition, into: code, Scope(enclosing: nil, isTopLevel: false, module: module))
       guard let error = failure ?? lowerer.errors.first ?? own.errors.first else { continue }
       code.body = FailAction(error)
+      module.errors.append(error)
       hasFailedDefinitions = true
     }
     lendRights(to: module)

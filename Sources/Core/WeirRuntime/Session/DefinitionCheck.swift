@@ -8,23 +8,27 @@ package enum DefinitionCheck {
   package static func run(_ check: HomeCheck) throws {
     let databases = DatabaseCatalog(DatabaseHome(check.directory, on: check.disk, isReadOnly: true))
     let inventory = databases.home.inventory
-    func attempt(_ path: String, of owner: String, loss: String = "lost", _ read: () throws -> Void) throws {
-      check.cover(path)
-      try check.attempt(of: owner) {
-        if try check.disk.status(of: path)?.kind == .file { try read() }
-      } rescue: { rescue in
-        guard try !rescue.correct(manifest: path) else { return }
-        try inventory.remove(path)
-        try rescue.leaveOut(path, consequence: loss)
-      }
-    }
     for path in try FunctionViews.files(in: check.path("functionViews"), on: check.disk) {
-      try attempt(path, of: FunctionViews.owner(ofFile: path)) { _ = try FunctionViews.read(path, inventory) }
+      try attempt(path, of: FunctionViews.owner(ofFile: path), check) { _ = try FunctionViews.read(path, inventory) }
     }
-    try attempt(check.path("catalogs"), of: SchemaCatalogs.owner) { _ = try databases.schemas.names() }
+    try attempt(check.path("catalogs"), of: SchemaCatalogs.owner, check) { _ = try databases.schemas.names() }
     let accounts = AccountFile(besides: databases)
-    try attempt(accounts.path, of: AccountFile.owner, loss: "lost with all users, grants and denials") {
+    try attempt(accounts.path, of: AccountFile.owner, loss: "lost with all users, grants and denials", check) {
       _ = try accounts.read()
+    }
+  }
+
+  /// Checks a file that is either whole or lost.
+  package static func attempt(
+    _ path: String, of owner: String, loss: String = "lost", _ check: HomeCheck, _ read: () throws -> Void
+  ) throws {
+    check.cover(path)
+    try check.attempt(of: owner) {
+      if try check.disk.status(of: path)?.kind == .file { try read() }
+    } rescue: { rescue in
+      guard try !rescue.correct(manifest: path) else { return }
+      try Inventory(of: check.directory, on: check.disk).remove(path)
+      try rescue.leaveOut(path, consequence: loss)
     }
   }
 

@@ -29,5 +29,6 @@ package enum Warning: String, CaseIterable, Sendable {
   case indexRange = "index-range"
   case unusedResult = "unused-result"
   case closureCopy = "closure-copy"
+  case unstoredJob = "unstored-job"
   case changedMeaning = "changed-meaning"
 }

@@ -14,7 +14,9 @@ extension AdminCatalog {
       return .table(try scheduleTable(visible.filter { Wildcards.match(pattern, Array($0.id.utf8)) }))
     },
     Builtin("deleteScheduledJob(jobId)") { call in
-      try call.session.site.schedules.remove(try call.string(0))
+      let (id, schedules) = (try call.string(0), call.session.site.schedules)
+      let store = schedules.store as? StoredJobs
+      if try store?.removeUnloaded(id, for: call.session) != true { try schedules.remove(id) }
       return .missing
     },
   ]
@@ -33,8 +35,13 @@ extension AdminCatalog {
     let (first, last) = (try date(call, 4), try date(call, 5))
     guard first <= last else { throw call.invalid(5, "must not lie before `startDate`") }
     let schedule = Schedule(times: try timesOfDay(call, 3), days: try days(call), from: first, through: last)
-    return .string(
-      try call.session.site.schedules.add(request, id: try call.string(0), schedule, at: call.session.site))
+    let job = ScheduledJob(id: try call.string(0), request, schedule)
+    let site = call.session.site
+    var code: [UInt8]?
+    if call.session.peer != nil, let store = site.schedules.store as? StoredJobs {
+      code = try store.code(of: [function] + (call.has(8) ? [try call.function(8)] : []), for: job.id, call)
+    }
+    return .string(try site.schedules.add(job, code: code, at: site))
   }
 
   private static func completion(_ call: borrowing Call) throws -> Parcel {

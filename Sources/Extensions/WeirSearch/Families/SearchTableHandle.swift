@@ -149,3 +149,7 @@ private struct SearchTableView: PartitionView {
   func rowCount(of partition: Int) -> Int { parts[partition].rowCount }
   func open(_ partition: Int) -> any PartitionRows { parts[partition] }
 }
+
+extension SearchTableHandle: ReopenableObject {
+  var openingCall: [String] { ["loadSearchTable", name] }
+}

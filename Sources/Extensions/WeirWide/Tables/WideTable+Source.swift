@@ -1,5 +1,6 @@
 import Synchronization
 import WeirHost
+import WeirRuntime
 import WeirTables
 
 // Queries read a wide table as a partitioned table with one row for each stored version.
@@ -163,4 +164,8 @@ private final class WideRows: PartitionRows {
     decoded.withLock { $0[index] = column }
     return column
   }
+}
+
+extension WideTable: ReopenableObject {
+  var openingCall: [String] { ["loadWideTable", schema.instance, schema.name] }
 }

@@ -120,6 +120,7 @@ package final class NodePorts: ClusterPorts {
     let (node, controller) = state.withLock { ($0.nodes[alias], $0.controller) }
     guard let controller, let gate = node?.gate, let listener = node?.listener else { return }
     let server = controller.server.server(behind: gate)
+    server.resumeScheduledJobs()
     let port = NativePort(server, beside: controller)
     state.withLock { $0.nodes[alias]?.server = server }
     try listener.serve { [self] channel in

@@ -1,6 +1,7 @@
 import NIOCore
 import Synchronization
 import Weir
+import WeirAdmin
 import WeirCluster
 import WeirRuntime
 
@@ -38,6 +39,14 @@ package final class WorkspaceServer: Sendable {
   /// A server for a node of the cluster that this one controls.
   func server(behind gate: NodeGate) -> WorkspaceServer {
     WorkspaceServer(gate.site, resources, moduleDirectories: moduleDirectories, gate: gate)
+  }
+
+  /// Restores the jobs that clients have scheduled, and stores new ones from now on.
+  package func resumeScheduledJobs() {
+    let peer = RemotePeer(address: "", port: 0, localAddress: site.address.host, localPort: site.address.port)
+    StoredJobs.start(
+      at: site,
+      sessions: SessionFactory(catalog: LanguageCatalog.functions, moduleDirectories: moduleDirectories, serving: peer))
   }
 
   /// Begins to accept connections.

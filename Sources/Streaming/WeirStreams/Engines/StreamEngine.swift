@@ -425,6 +425,10 @@ extension StreamEngine: NamedObject {
   func counterpart(in session: SessionContext) throws -> Cell { .engine(try EngineBoard.of(session).engine(name)) }
 }
 
+extension StreamEngine: ReopenableObject {
+  var openingCall: [String] { ["getStreamEngine", name] }
+}
+
 extension EngineInput: NamedObject {
   func counterpart(in session: SessionContext) throws -> Cell {
     Cell(object: EngineInput(try EngineBoard.of(session).engine(engine.name), index), kind: .resource)

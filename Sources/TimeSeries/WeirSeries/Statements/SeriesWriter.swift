@@ -160,3 +160,7 @@ extension SeriesWriter: InstantTarget {
       })
   }
 }
+
+extension SeriesWriter: ReopenableObject {
+  package var openingCall: [String] { ["seriesTable", name.parts.map(\.text).joined(separator: ".")] }
+}
