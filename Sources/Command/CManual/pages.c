@@ -138,6 +138,9 @@ static const WeirManualPage pages[] = {
   {"rights", (const unsigned char[]){
 #embed "../../../docs/rights.md" suffix(, 0)
   }},
+  {"deploying", (const unsigned char[]){
+#embed "../../../docs/deploying.md" suffix(, 0)
+  }},
   {"operations", (const unsigned char[]){
 #embed "../../../docs/operations.md" suffix(, 0)
   }},
