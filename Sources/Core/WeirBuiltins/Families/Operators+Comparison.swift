@@ -37,9 +37,20 @@ extension StandardCatalog {
 
   static let choices: [Builtin] = [
     Builtin("iif(cond, trueResult, falseResult)", rowwiseFrom: 1) { call in
-      try Conditional.select(call[0], call[1], call[2])
+      let chosen: Cell = try Conditional.select(call[0], call[1], call[2])
+      guard chosen.isVoid, !call.session.legacy.choosesUntypedNull else { return chosen }
+      return null(like: call[call[1].isVoid ? 2 : 1])
     }.fusing.usingScalars(.condition)
   ]
+
+  /// The null of the elements of a scalar, vector or matrix; `NULL` for other values.
+  private static func null(like value: borrowing Cell) -> Cell {
+    if let elements = value.vector ?? value.matrix?.values {
+      guard !elements.storage.isNested, elements.type != .void, elements.type.category != .other else { return .void }
+      return .null(elements.type == .symbol ? .string : elements.type, scale: elements.scale)
+    }
+    return value.heapKind == nil ? .null(value.elementType, scale: value.scale) : .void
+  }
 
   private static func isBetween(_ call: borrowing Call) throws -> Cell {
     guard let ends = call[1].pair?.elements else { throw call.expected(1, "a pair") }

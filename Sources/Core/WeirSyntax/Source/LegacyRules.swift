@@ -105,6 +105,8 @@ extension LegacyRules {
 
   /// A function view has no copies of modules, and calls those that its caller uses.
   package var usesModulesOfCaller: Bool { isUpTo6 }
+  /// `iif` with a scalar condition returns `NULL` without the type of the other alternative.
+  package var choosesUntypedNull: Bool { isUpTo6 }
   /// Equal parts of an engine or stream share a state only if they are spelt alike. Its saved state has that layout.
   package var sharesStatesBySpelling: Bool { isUpTo6 }
 }
