@@ -30,6 +30,20 @@ package enum WindowPlaces {
     }
   }
 
+  /// `first` or `last`, where only values that are not null count for the minimum of a window.
+  package static func countingValues(_ function: WindowFunction) -> WindowFunction {
+    WindowFunction(ofWindow: { values, extent in
+      let ends: Vector = try function(values, extent)
+      guard values.hasNull else { return ends }
+      var countsBefore: [Int] = [0]
+      return try ends.gather(
+        (0..<values.count).mapRows { row in
+          countsBefore.append(countsBefore[row] + (values.isNull(at: row) ? 0 : 1))
+          return countsBefore[row + 1] - countsBefore[extent.start(row)] >= extent.least ? row : -1
+        })
+    })
+  }
+
   /// The results for the first `count` rows.
   @inline(__always)
   private static func picked(

@@ -64,8 +64,8 @@ extension StandardCatalog {
     .moving("mimin", WindowExtremes.minimumIndex),
     .moving("mimaxLast", WindowExtremes.lastMaximumIndex),
     .moving("miminLast", WindowExtremes.lastMinimumIndex),
-    .moving("mfirst", WindowPlaces.first),
-    .moving("mlast", WindowPlaces.last),
+    windowEnd("mfirst", WindowPlaces.first),
+    windowEnd("mlast", WindowPlaces.last),
     .moving("mfirstNot(X, window, [k], [minPeriods=1])", minPeriods: 3, isNumeric: false) { call in
       let excluded = try excludedValue(call, 2)
       return WindowFunction(ofWindow: { try WindowPlaces.firstNot($0, excluded, $1) })
@@ -83,6 +83,14 @@ extension StandardCatalog {
       try StreakCounting.range($0, $1, ofLess: false)
     },
   ]
+
+  private static func windowEnd(_ name: String, _ function: WindowFunction) -> Builtin {
+    .moving("\(name)(X, window, [minPeriods])", minPeriods: 2) { call in
+      // A window without any value has null at both ends, so a minimum of 1 needs no count.
+      let least: Int = try WindowArguments.minimum(call, 2) ?? 1
+      return least == 1 || call.session.legacy.countsNullsAtWindowEnds ? function : WindowPlaces.countingValues(function)
+    }
+  }
 
   /// A value that is passed over, as a vector of one; nil for nothing but nulls.
   static func excludedValue(_ call: borrowing Call, _ index: Int) throws -> Vector? {

@@ -107,6 +107,8 @@ extension LegacyRules {
   package var usesModulesOfCaller: Bool { isUpTo6 }
   /// `iif` with a scalar condition returns `NULL` without the type of the other alternative.
   package var choosesUntypedNull: Bool { isUpTo6 }
+  /// Nulls count for the `minPeriods` of `mfirst` and `mlast`.
+  package var countsNullsAtWindowEnds: Bool { isUpTo6 }
   /// Equal parts of an engine or stream share a state only if they are spelt alike. Its saved state has that layout.
   package var sharesStatesBySpelling: Bool { isUpTo6 }
 }
