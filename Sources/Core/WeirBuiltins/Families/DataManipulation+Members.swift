@@ -7,6 +7,7 @@ extension StandardCatalog {
     Builtin("member(obj|X, keys|Y)") { call in
       let name = try call.string(1)
       if let instance = call[0].instance { return try instance.member(name) }
+      if let table = try call.session.table(name, ofDatabase: call[0]) { return table }
       guard let member = try Indexing.member(call[0], name) else {
         throw KernelError(.name, "member: \(ValueDescription.short(call[0])) has no member `\(name)`")
       }

@@ -1,6 +1,7 @@
 import WeirAnalytics
 import WeirHost
 import WeirRuntime
+import WeirStorage
 import WeirTables
 
 // Open files.
@@ -16,8 +17,8 @@ extension StandardCatalog {
         kind: .resource)
     },
     Builtin("close(X)") { call in
-      // A connection within this process has nothing to release.
-      if call[0].function is Connection { return .missing }
+      // A database and a connection within this process have nothing to release.
+      if call[0].function is Connection || call[0].databaseHandle != nil { return .missing }
       if let server = call[0].function as? ServerConnection { try server.close() } else { try call.file(0).close() }
       return .missing
     },

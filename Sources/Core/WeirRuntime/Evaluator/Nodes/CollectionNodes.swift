@@ -412,6 +412,7 @@ final class MemberNode: PartNode {
         }
         return member
       }
+      if let table = try frame.session.table(name, ofDatabase: value) { return table }
       throw ScriptError(
         .name, "\(ValueDescription.short(value)) has no member `\(name)`", at: span,
         hint: TextAsTable.hint(value, member: name) ?? frame.session.hint(for: name, asMemberOf: value, at: target.span)
