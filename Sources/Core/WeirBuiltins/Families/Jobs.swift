@@ -59,7 +59,9 @@ extension StandardCatalog {
     let first = call.has(1) && call[1].stringValue != nil ? 1 : 2
     var account: ServerAccount?
     if call.has(first), let user = call[first].stringValue, !user.isEmpty {
-      account = ServerAccount(user: user, password: (call.has(first + 1) ? call[first + 1].stringValue : nil) ?? "")
+      // A password of digits may be written as a number.
+      let hasPassword: Bool = call.has(first + 1) && call[first + 1].isScalar
+      account = ServerAccount(user: user, password: hasPassword ? call[first + 1].text : "")
     }
     if var server = call.session.site.server(named: address) {
       server.usesTLS = try call.bool(first + 2, default: false) || call.bool(4, default: false)
