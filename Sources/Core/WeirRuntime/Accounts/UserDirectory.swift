@@ -244,9 +244,14 @@ package final class UserDirectory: Sendable {
 
   // MARK: Rights
 
+  /// Whether a user has all rights for good, as `admin` does.
+  package func hasFixedRights(_ name: String) -> Bool {
+    name == Self.administrator || isFixed(name) || user(name)?.isBuiltIn == true
+  }
+
   /// Changes the rights of a user or group.
   package func changeRights(of name: String, _ body: (inout Rights) throws -> Void) throws {
-    guard name != Self.administrator, !isFixed(name), user(name)?.isBuiltIn != true else {
+    guard !hasFixedRights(name) else {
       throw KernelError.value("The rights of the user [\(name)] cannot be changed.")
     }
     try change { state in

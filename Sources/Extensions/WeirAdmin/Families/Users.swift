@@ -124,7 +124,8 @@ extension AdminCatalog {
 
   private static let userRights: [Builtin] = [
     Builtin("grant(userId|groupId, accessType, [objs])") { call in
-      try AccessChange(call).run { try $0.grant($1, $2) }
+      let change = try AccessChange(call)
+      return change.isAlwaysGranted ? .missing : try change.run { try $0.grant($1, $2) }
     },
     Builtin("deny(userId|groupId, accessType, [objs])") { call in try AccessChange(call).run { $0.deny($1, $2) } },
     Builtin("revoke(userId|groupId, accessType, [objs])") { call in try AccessChange(call).run { $0.revoke($1, $2) } },
@@ -208,6 +209,9 @@ private struct AccessChange {
     rights = right.hasSuffix("_WRITE") ? ["INSERT", "UPDATE", "DELETE"].map { right.dropLast(5) + $0 } : [right]
     objects = names == ["*"] ? nil : names
   }
+
+  /// Whether a grant would change nothing. The grant of a limit takes something away.
+  var isAlwaysGranted: Bool { limit == nil && session.site.users.hasFixedRights(name) }
 
   func run(_ change: (inout Rights, String, [String]?) throws -> Void) throws -> Cell {
     try session.site.users.changeRights(of: name) { rights in
