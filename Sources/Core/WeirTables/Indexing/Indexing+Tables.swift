@@ -83,7 +83,7 @@ extension Indexing {
   }
 
   static func columnIndex(_ table: TableSnapshot, _ name: String) throws -> Int {
-    guard let index = table.columnIndex(name) else {
+    guard let index = table.existingColumnIndex(name) else {
       let list: String = table.names.prefix(12).joined(separator: ", ") + (table.names.count > 12 ? ", …" : "")
       throw KernelError(.name, "the table has no column `\(name)`", hint: list.isEmpty ? nil : "it has \(list)")
     }

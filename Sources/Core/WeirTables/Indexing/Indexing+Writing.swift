@@ -90,8 +90,9 @@ extension Indexing {
     case .table:
       let table = value.unsafeObject(as: Table.self)
       let snapshot = table.snapshot
-      if snapshot.columnIndex(name) != nil { try requireDirectAccess(table) }
-      return snapshot.columnIndex(name).map { .vector(snapshot.columns[$0].sharingHeader()) }
+      guard let index = snapshot.existingColumnIndex(name) else { return nil }
+      try requireDirectAccess(table)
+      return .vector(snapshot.columns[index].sharingHeader())
     case .dictionary:
       let dictionary = value.unsafeObject(as: DictionaryObject.self)
       if let value = dictionary.value(named: name) { return value }

@@ -89,6 +89,14 @@ package struct TableSnapshot: Sendable {
     ColumnFinder.scan(names, for: name)
   }
 
+  /// The index of a column that has to exist. `col0` also finds `C0`: releases of DolphinDB differ in which of these
+  /// names `table` gives to the columns of a matrix.
+  package func existingColumnIndex(_ name: String) -> Int? {
+    if let index = columnIndex(name) { return index }
+    guard name.hasPrefix("col"), let number = UInt(name.dropFirst(3)) else { return nil }
+    return names.firstIndex(of: "C\(number)")
+  }
+
   /// Keeps the rows with these numbers, in this order.
   package mutating func keep(_ positions: [Int]) throws {
     columns = try columns.map { try $0.gather(positions) }

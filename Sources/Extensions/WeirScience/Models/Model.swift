@@ -96,9 +96,9 @@ struct Prediction {
       return try NumberColumn.matrix(call, 1)
     }
     let wanted = names.vector.map { names in (0..<names.count).map { names.text(at: $0) } } ?? [names.text]
-    let found = wanted.compactMap { table.columnIndex($0) }
+    let found = wanted.compactMap { table.existingColumnIndex($0) }
     guard found.count == wanted.count || table.names.count == wanted.count else {
-      let missing = wanted.filter { table.columnIndex($0) == nil }
+      let missing = wanted.filter { table.existingColumnIndex($0) == nil }
       throw KernelError(.name, "\(call.name): the model needs the column `\(missing[0])`, which `X` does not have")
     }
     let columns = found.count == wanted.count ? found : Array(wanted.indices)

@@ -34,7 +34,7 @@ struct TrainingData {
   func column(_ name: String) throws -> [Double] {
     var values: [Double] = []
     for part in parts {
-      guard let index = part.columnIndex(name) else {
+      guard let index = part.existingColumnIndex(name) else {
         throw KernelError(
           .name, "\(function): there is no column `\(name)`; the table has \(part.names.joined(separator: ", "))")
       }
