@@ -62,6 +62,9 @@ struct ServerCall {
     if value.isUseDefault { return "DFLT" }
     if let function = value.function { return try text(function) }
     if let code = value.code { return try text(code) }
+    if value.heapKind == .resource, let packed = value.object as? any CompressedValue {
+      return "compress(\(try text(try packed.value())))"
+    }
     if try isData(value) {
       arguments.append(EmbeddedValue(value.copy()))
       return "weirArgument\(arguments.count - 1)"
@@ -118,4 +121,9 @@ struct ServerCall {
     assignments.append("weirFunction\(assignments.count) = def(\(names)) { return \(printed) }")
     return "weirFunction\(assignments.count - 1)(\(values))"
   }
+}
+
+/// A result of `compress`. Its bytes are Weir's own, so a server gets the plain value and compresses it again.
+package protocol CompressedValue: HeapObject {
+  func value() throws -> Cell
 }
