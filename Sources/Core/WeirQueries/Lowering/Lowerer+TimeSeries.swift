@@ -393,8 +393,9 @@ final class TimeSeriesQueryNode: Node, SpillingNode {
     do {
       guard query.hints.contains("HINT_EXPLAIN") else { return try select(frame) }
       return .string(
-        try frame.session.profiled {
-          _ = try frame.session.step("select from time-series tables") { try select(frame) }
+        try frame.session.profiled(hints: query.hints) {
+          let value: Cell = try frame.session.step("select from time-series tables") { try select(frame) }
+          frame.session.profile?.add(rows: value.table?.snapshot.rowCount ?? value.vector?.count ?? 1)
         })
     } catch { throw placed(error) }
   }

@@ -107,7 +107,7 @@ package final class QueryNode: Node {
         ?? run(frame, from: table)
     }
     guard statement.hasHint("HINT_EXPLAIN") else { return try value(frame) }
-    return .string(try frame.session.profiled { _ = try value(frame) })
+    return .string(try frame.session.profiled(hints: statement.hints) { _ = try value(frame) })
   }
 
   /// The result of a `select`.

@@ -50,12 +50,14 @@ package struct SegmentSource {
   /// How much of the table is read.
   func describe(in profile: QueryProfile) {
     profile.add(rows: rowCount)
-    profile.note(share)
+    profile.note(share, partitionCount: chosen.count)
   }
 
   package var rowCount: Int { chosen.reduce(0) { $0 + view.rowCount(of: $1) } }
 
   package var share: String { "\(chosen.count) of \(view.count) partitions" }
+
+  func noteShare(in profile: QueryProfile?) { profile?.note(share, partitionCount: chosen.count) }
 
   /// - Parameter chosen: nil for all partitions.
   init(_ view: any PartitionView, name: String?, chosen: [Int]? = nil) {

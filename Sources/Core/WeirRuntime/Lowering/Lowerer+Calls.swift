@@ -122,7 +122,7 @@ extension Lowerer {
   /// Adds `HINT_EXPLAIN` to a query; other arguments stay unchanged.
   private func explained(_ argument: Argument) -> Argument {
     guard let value = argument.value, case .select(var query) = value.kind else { return argument }
-    query.hints.append("HINT_EXPLAIN")
+    query.hints += ["HINT_EXPLAIN", QueryProfile.textHint]
     return Argument(
       keyword: argument.keyword, value: Expression(.select(query), span: value.span), aliases: argument.aliases)
   }

@@ -4,10 +4,11 @@ import WeirTables
 /// The profile of a query: a tree of steps in the order of their start. A repeated step is added to the first one with
 /// its name.
 package final class QueryProfile {
-  private final class Step {
+  final class Step {
     let name: String
     var runs = 0
     var rows: Int?
+    var partitionCount: Int?
     var nanoseconds: Int64 = 0
     var bytes = 0
     var note = ""
@@ -15,9 +16,14 @@ package final class QueryProfile {
     var children: [Step] = []
 
     init(_ name: String) { self.name = name }
+
+    var detail: String { ([note] + remarks).filter { !$0.isEmpty }.joined(separator: "; ") }
   }
 
-  private let root = Step("")
+  /// The hint by which `explain` asks for text instead of JSON.
+  package static var textHint: String { "explain as text" }
+
+  let root = Step("")
   private var path: [Step]
   private let clock: any Clock
 
@@ -68,6 +74,12 @@ package final class QueryProfile {
     step.rows = (step.rows ?? 0) + rows
   }
 
+  /// Records how many partitions the present step reads.
+  package func note(_ text: String, partitionCount count: Int) {
+    path[path.count - 1].partitionCount = count
+    note(text)
+  }
+
   /// Says how the present step does its work.
   package func note(_ text: String) { path[path.count - 1].note = text }
 
@@ -96,7 +108,7 @@ package final class QueryProfile {
     let times = step.runs > 1 ? " (\(step.runs) times)" : ""
     lines.append([
       first + step.name + times, step.rows.map { String($0) } ?? "", time(step.nanoseconds), memory(step.bytes),
-      ([step.note] + step.remarks).filter { !$0.isEmpty }.joined(separator: "; "),
+      step.detail,
     ])
     for (index, child) in step.children.enumerated() {
       let isLast = index == step.children.count - 1
@@ -135,13 +147,14 @@ extension SessionContext {
     try profile.resume(depth, body)
   }
 
-  /// Profiles the queries that `body` runs, and gives the profile as text.
-  package func profiled(_ body: () throws -> Void) rethrows -> String {
+  /// Profiles the queries that `body` runs, and gives the profile as text or JSON.
+  /// - Parameter hints: those of the query, which decide the form.
+  package func profiled(hints: [String] = [QueryProfile.textHint], _ body: () throws -> Void) rethrows -> String {
     let around = profile
     let own = QueryProfile(host.clock)
     profile = own
     defer { profile = around }
     try body()
-    return own.text()
+    return hints.contains(QueryProfile.textHint) || legacy.explainsHintAsText ? own.text() : own.json()
   }
 }

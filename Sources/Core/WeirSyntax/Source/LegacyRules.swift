@@ -109,6 +109,8 @@ extension LegacyRules {
   package var choosesUntypedNull: Bool { isUpTo6 }
   /// Nulls count for the `minPeriods` of `mfirst` and `mlast`.
   package var countsNullsAtWindowEnds: Bool { isUpTo6 }
+  /// `HINT_EXPLAIN` gives the text of `explain`, and not JSON.
+  package var explainsHintAsText: Bool { isUpTo6 }
   /// Equal parts of an engine or stream share a state only if they are spelt alike. Its saved state has that layout.
   package var sharesStatesBySpelling: Bool { isUpTo6 }
 }

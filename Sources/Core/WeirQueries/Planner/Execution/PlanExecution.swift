@@ -76,7 +76,7 @@ package struct PlanExecution {
     case .segments(let view):
       let tests = try PartitionPruning.tests(plan.filters, view, firstColumn: first, frame)
       let segments = try SegmentSource(view, name: source.name, tests, session)
-      session.profile?.note(segments.share)
+      segments.noteShare(in: session.profile)
       rows = try segments.rows()
       if let attempt = session.attempt, let streams = attempt.streamsJoins {
         try attempt.require(bytes: rows.rowCount * PlanExecution.bytesOfJoinedRow, if: streams)
