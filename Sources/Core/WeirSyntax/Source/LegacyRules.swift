@@ -111,6 +111,9 @@ extension LegacyRules {
   package var countsNullsAtWindowEnds: Bool { isUpTo6 }
   /// `HINT_EXPLAIN` gives the text of `explain`, and not JSON.
   package var explainsHintAsText: Bool { isUpTo6 }
+  /// A backtest reports several changes in one call, shows the day's limit as the price of a market order, and passes
+  /// `indicator` also when none is subscribed. Its details have no column `orderInfo`.
+  package var hasFormerBacktestReports: Bool { isUpTo6 }
   /// Equal parts of an engine or stream share a state only if they are spelt alike. Its saved state has that layout.
   package var sharesStatesBySpelling: Bool { isUpTo6 }
 }

@@ -26,10 +26,10 @@ struct ReportLayouts {
     profit = try RecordLayout([
       .text("symbol") { $0.symbol }, .double("pnl") { $0.profit }, .double("todayPnl") { $0.profit - $0.lastDayProfit },
     ])
-    openOrder = try Self.openOrder()
+    openOrder = try Self.openOrder(settings)
     details = try Self.details(settings)
     orderReport = try Self.orderReport(settings)
-    tradeReport = try Self.tradeReport()
+    tradeReport = try Self.tradeReport(settings)
     portfolio = try Self.portfolio(settings)
     summary = try Self.summary(settings)
   }
@@ -81,12 +81,12 @@ struct ReportLayouts {
     return try RecordLayout(fields)
   }
 
-  private static func openOrder() throws -> RecordLayout<Order> {
+  private static func openOrder(_ settings: BacktestSettings) throws -> RecordLayout<Order> {
     try RecordLayout([
       .long("orderId") { Int64($0.id) },
       .long("timestamp", .timestamp) { $0.sendTime },
       .text("symbol") { $0.request.symbol },
-      .double("price") { $0.limit ?? $0.request.price },
+      .double("price") { settings.shownPrice(of: $0) },
       .long("totalQty") { $0.request.quantity },
       .long("openQty") { $0.openQuantity },
       .int("direction") { $0.direction.rawValue },
@@ -101,7 +101,7 @@ struct ReportLayouts {
       .text("symbol") { $0.element.order.request.symbol },
       .int("direction") { $0.element.order.direction.rawValue },
       .long("sendTime", .timestamp) { $0.element.order.sendTime },
-      .double("orderPrice") { $0.element.order.limit ?? $0.element.order.request.price },
+      .double("orderPrice") { settings.shownPrice(of: $0.element.order) },
       .long("orderQty") { $0.element.order.request.quantity },
       .long("tradeTime", .timestamp) { $0.element.time },
       .double("tradePrice") { $0.element.price },
@@ -111,6 +111,8 @@ struct ReportLayouts {
     ]
     if settings.showsReasons { fields.append(.text("outputOrderInfo") { $0.element.reason }) }
     if settings.showsSequence { fields.append(.long("seqNum") { Int64($0.offset) }) }
+    // DolphinDB's tutorials call the column of reasons so.
+    if settings.showsReasons, !settings.hasFormerReports { fields.append(.text("orderInfo") { $0.element.reason }) }
     return try RecordLayout(fields)
   }
 
@@ -121,7 +123,7 @@ struct ReportLayouts {
       .text("symbol") { $0.order.request.symbol },
       .long("timestamp", .timestamp) { $0.order.sendTime },
       .long("qty") { $0.order.request.quantity },
-      .double("price") { $0.order.limit ?? $0.order.request.price },
+      .double("price") { settings.shownPrice(of: $0.order) },
       .int("status") { $0.status.rawValue },
       .int("direction") { $0.order.direction.rawValue },
       .long("tradeQty") { $0.status == .cancelled ? $0.order.openQuantity : $0.filledSoFar.quantity },
@@ -133,7 +135,7 @@ struct ReportLayouts {
     return try RecordLayout(fields)
   }
 
-  private static func tradeReport() throws -> RecordLayout<OrderChange> {
+  private static func tradeReport(_ settings: BacktestSettings) throws -> RecordLayout<OrderChange> {
     try RecordLayout([
       .long("orderId") { Int64($0.order.id) },
       .text("symbol") { $0.order.request.symbol },
@@ -145,7 +147,7 @@ struct ReportLayouts {
       .double("totalValue") { $0.filledSoFar.value },
       .int("direction") { $0.order.direction.rawValue },
       .long("tradeTime", .timestamp) { $0.time },
-      .double("orderPrice") { $0.order.limit ?? $0.order.request.price },
+      .double("orderPrice") { settings.shownPrice(of: $0.order) },
       .text("label") { $0.order.request.label },
     ])
   }

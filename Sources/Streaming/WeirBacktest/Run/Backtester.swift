@@ -223,13 +223,14 @@ final class Backtester: @unchecked Sendable {
       keys = try SharedKeys(part.names)
     }
     let arguments = ArgumentSlab(count: 3)
+    let passesIndicators: Bool = indicators.count > 0 || settings.hasFormerReports
     if settings.passesTables {
       arguments[1] = .table(Table(part))
-      arguments[2] = .table(try Table(names: indicators.names, columns: values))
+      arguments[2] = passesIndicators ? .table(try Table(names: indicators.names, columns: values)) : .void
     } else {
       let symbols = try values[0].cast(to: .string)
       arguments[1] = try Backtester.bySymbol(symbols, part.columns, keys)
-      arguments[2] = try Backtester.bySymbol(symbols, values, indicators.keys)
+      arguments[2] = passesIndicators ? try Backtester.bySymbol(symbols, values, indicators.keys) : .void
     }
     try call(.onBar, arguments)
     try settle()
@@ -303,8 +304,10 @@ final class Backtester: @unchecked Sendable {
     _ changes: [OrderChange], to callback: Strategy.Callback, as layout: RecordLayout<OrderChange>
   ) throws {
     guard !changes.isEmpty, strategy.has(callback) else { return }
-    let arguments = ArgumentSlab(count: 2)
-    arguments[1] = layout.tuple(changes)
-    try call(callback, arguments)
+    for batch in settings.hasFormerReports ? [changes] : changes.map({ [$0] }) {
+      let arguments = ArgumentSlab(count: 2)
+      arguments[1] = layout.tuple(batch)
+      try call(callback, arguments)
+    }
   }
 }
