@@ -12,7 +12,7 @@ extension StandardCatalog {
       UnbuiltNames.Group(
         advice: "\(UnbuiltFunction.noPlugIns); `help(loadPlugin)` lists the built-in ones",
         names: """
-          createExternalTable getLoadedPlugins listPluginsByCluster listRemotePlugins
+          createExternalTable listPluginsByCluster listRemotePlugins
           """),
       UnbuiltNames.Group(
         advice: "`getBackupList` shows the copies",
@@ -38,13 +38,12 @@ extension StandardCatalog {
         names: """
           cancelPKEYCompactionTask clearAllIOTDBLatestKeyCache clearAllIOTDBStaticTableCache disableQueryMonitor
           disableTSDBAsyncSorting enableQueryMonitor enableTSDBAsyncSorting flushIotCache
-          getAllDBGranularity
-          getCachedSymbolBaseMemSize getCacheEngineStat getLevelFileData
-          getLevelFileIndexCacheStatus getLocalIOTDBStaticTable getOLAPCachedSymbolBaseMemSize 
-          getOLAPCacheEngineStat getPKEYCompactionTaskStatus getPKEYMetaData 
+          getCachedSymbolBaseMemSize getLevelFileData
+          getLocalIOTDBStaticTable getOLAPCachedSymbolBaseMemSize
+          getPKEYMetaData
           getTSDBCachedSymbolBaseMemSize getTSDBDataStat
-          getTSDBMetaData getTSDBSortKeyEntry getTSDBTableIndexCacheStatus getUnresolvedTxn setAtomicLevel
-          setCacheEngineMemSize setMaxTransactionSize 
+          getTSDBMetaData getTSDBSortKeyEntry getTSDBTableIndexCacheStatus setAtomicLevel
+          setCacheEngineMemSize setMaxTransactionSize
           """),
       UnbuiltNames.Group(
         advice: "there are other stream engines, such as `createReactiveStateEngine` and `createTimeSeriesEngine`",
@@ -88,17 +87,17 @@ extension StandardCatalog {
       UnbuiltNames.Group(
         advice: "the system's own tools show it, such as `top` and `iostat`",
         names: """
-          getDiskIOStat getSystemCpuUsage getSystemLoadAvg
+          getDiskIOStat
           """),
       UnbuiltNames.Group(
         advice: "Ctrl-C stops a statement, `getRecentJobs` lists jobs and `cancelJob` stops them",
         names: """
-          closeSessions getCompletedQueries getQueryStatus
+          closeSessions
           """),
       UnbuiltNames.Group(
         advice: "run programs in the shell that starts `weir`, which can pass on their output: `weir FILE $(ls)`",
         names: """
-          getExecDir shell
+          shell
           """),
       UnbuiltNames.Group(
         advice: "use `submitJobEx`",
@@ -116,16 +115,16 @@ extension StandardCatalog {
         names: """
           addCacheRulesForComputeGroup addNode addVolumes cancelRebalanceTask cancelRecoveryTask clearComputeNodeCache
           clearComputeNodeDiskCache copyReplicas deleteChunkMetaOnMasterById deleteReplicas disableActivePartition
-          enableActivePartition enableTransferCompressionToComputeNode flushComputeNodeMemCache getActiveMaster
-          getAllClusters getCatalogsByCluster getCacheRulesForComputeGroup getChunkPath getClusterChunksStatus
-          getClusterStatus getClusterVolumeUsage getComputeGroupChunksStatus getComputeNodeCacheDetails
+          enableActivePartition enableTransferCompressionToComputeNode flushComputeNodeMemCache
+          getAllClusters getCatalogsByCluster getCacheRulesForComputeGroup getChunkPath
+          getClusterStatus getComputeGroupChunksStatus getComputeNodeCacheDetails
           getComputeNodeCacheStat getComputeNodeCacheWarmupJobStatus getComputeNodeCachingDelay getConnections
-          getControllerElectionTick getDatabaseClusterReplicationStatus getDatabasesByCluster
+          getControllerElectionTick getDatabasesByCluster
           getDfsRebalanceConcurrency getDfsRecoveryConcurrency getMasterReplicationStatus getPrefetchComputeNodeData
-          getRaftElectionTick getRecentSlaveReplicationInfo getRecoveryTaskStatus
+          getRaftElectionTick getRecentSlaveReplicationInfo
           getSchemasByCluster getSlaveReplicationExecutionStatus getSlaveReplicationQueueStatus
-          getSlaveReplicationStatus getTablesByCluster getTableSchemaByCluster getTablesOfAllClusters 
-          isChunkNodeInit isControllerInitialized isDataNodeInitialized isTransferCompressionToComputeNodeEnabled
+          getSlaveReplicationStatus getTablesByCluster getTableSchemaByCluster getTablesOfAllClusters
+          isTransferCompressionToComputeNodeEnabled
           moveChunksAcrossVolume moveHotDataToColdVolume moveReplicas rebalanceChunksAmongDataNodes
           rebalanceChunksWithinDataNode removeCacheRulesForComputeGroup removeNode resetDBDirMeta
           resetDfsRebalanceConcurrency resetDfsRecoveryConcurrency restoreDislocatedTablet
@@ -140,7 +139,7 @@ extension StandardCatalog {
         names: """
           backupSettings disableDynamicScriptOptimization disableResourceTracking dumpHeapSample
           enableDynamicScriptOptimization enableResourceTracking generateMachineFingerprint
-          getLicenseExpiration getMachineFingerprint
+          getMachineFingerprint
           getRawScriptLog getSupportBundle restoreSettings
           startHeapSample stopHeapSample updateLicense
           """),

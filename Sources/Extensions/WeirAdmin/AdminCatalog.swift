@@ -7,7 +7,7 @@ package enum AdminCatalog {
     let topics = [
       FunctionTopic("Databases and data sources", databaseBackups, catalogs).forEveryone,
       FunctionTopic("Jobs", runningJobs, scheduledJobs).forEveryone,
-      FunctionTopic("Servers and clients", nodes, server, serverSettings).forEveryone,
+      FunctionTopic("Servers and clients", nodes, server, serverSettings, serverStatus).forEveryone,
       FunctionTopic("Users and rights", users),
       FunctionTopic("Sessions, modules and classes", functionViews).forEveryone,
     ]
@@ -16,6 +16,8 @@ package enum AdminCatalog {
 
   private static let runningJobs: [Builtin] = [
     Builtin("getConsoleJobs()") { call in .table(try ServerReport(call.session).consoleJobs()) },
-    Builtin("getRunningQueries()") { call in .table(try ServerReport(call.session).runningQueries()) }.givingWay,
+    Builtin("getRunningQueries()") { call in
+      .table(try ServerReport(call.session).queries(ConsoleJobs.of(call.session.site).list(for: call.session)))
+    }.givingWay,
   ]
 }

@@ -65,10 +65,16 @@ struct ServerReport {
       return .double((MemoryLimit.bytes < .max ? Double(MemoryLimit.bytes) : available) / 1_073_741_824)
     case "avgLoad": return .double(Double(jobs.running) / Double(session.host.threads.parallelism))
     case "isLeader": return .bool(true)
-    case "jobLoad", "cpuUsage", "diskFreeSpaceRatio": return .null(.double)
+    case "diskCapacity": return .integer(space.map { Int64($0.capacity) } ?? .null, .long)
+    case "diskFreeSpace": return .integer(space.map { Int64($0.free) } ?? .null, .long)
+    case "diskFreeSpaceRatio": return .double(space.map { Double($0.free) / Double(max($0.capacity, 1)) } ?? .null)
+    case "jobLoad", "cpuUsage": return .null(.double)
     default: return .null(.long)
     }
   }
+
+  /// The bytes of the file system of the data directory; nil before that exists.
+  var space: (free: Int, used: Int, capacity: Int)? { session.site.host.disk.space(at: session.site.settings.directory) }
 
   /// A row for all shared objects, one for this session, and one for each `ListedSession`.
   func sessions() throws -> Table {
@@ -101,56 +107,45 @@ struct ServerReport {
   func consoleJobs() throws -> Table {
     let jobs = ConsoleJobs.of(session.site).list(for: session)
     let toLocal = session.host.clock.localNanoseconds() - session.host.clock.monotonicNanoseconds()
-    var (names, columns) = ([String](), [Vector]())
-    func add(_ name: String, _ type: ElementType, _ value: (ConsoleJob) -> Cell) throws {
-      let column = try Vector.empty(type, capacity: jobs.count)
-      for job in jobs { try column.append(value(job)) }
-      names.append(name)
-      columns.append(column)
-    }
+    let report = ReportTable(jobs)
     func start(_ job: ConsoleJob) -> Cell { .integer((job.startNanoseconds + toLocal) / 1_000_000, .timestamp) }
-    try add("node", .string) { _ in .string(session.site.alias) }
-    try add("userID", .string) { .string($0.user) }
+    try report.add("node", .string) { _ in .string(session.site.alias) }
+    try report.add("userID", .string) { .string($0.user) }
     // The JDBC driver casts this column to strings when a statement times out.
-    try add("rootJobId", .string) { .string($0.idText) }
-    try add("jobType", .string) { _ in .string("unknown") }
-    try add("desc", .string) { .string(String($0.text.prefix(200))) }
-    try add("priority", .int) { .int($0.priority) }
-    try add("parallelism", .int) { .int($0.parallelism) }
-    try add("receiveTime", .timestamp, start)
-    try add("sessionId", .long) { .long($0.client.id) }
-    try add("remoteIP", .ipAddress) { .wide(WideParser.parse($0.client.address, as: .ipAddress) ?? .null, .ipAddress) }
-    try add("remotePort", .int) { .int($0.client.port) }
+    try report.add("rootJobId", .string) { .string($0.idText) }
+    try report.add("jobType", .string) { _ in .string("unknown") }
+    try report.add("desc", .string) { .string(String($0.text.prefix(200))) }
+    try report.add("priority", .int) { .int($0.priority) }
+    try report.add("parallelism", .int) { .int($0.parallelism) }
+    try report.add("receiveTime", .timestamp, start)
+    try report.add("sessionId", .long) { .long($0.client.id) }
+    try report.add("remoteIP", .ipAddress) { .wide(WideParser.parse($0.client.address, as: .ipAddress) ?? .null, .ipAddress) }
+    try report.add("remotePort", .int) { .int($0.client.port) }
     for (name, count) in [("totalTasks", 1), ("finishedTasks", 0), ("runningTask", 1)] {
-      try add(name, .int) { _ in .int(count) }
+      try report.add(name, .int) { _ in .int(count) }
     }
-    try add("firstTaskStartTime", .timestamp, start)
-    try add("latestTaskStartTime", .timestamp, start)
-    try add("queue", .string) { _ in .string("normal") }
-    return try Table(names: names, columns: columns)
+    try report.add("firstTaskStartTime", .timestamp, start)
+    try report.add("latestTaskStartTime", .timestamp, start)
+    try report.add("queue", .string) { _ in .string("normal") }
+    return try report.table()
   }
 
-  /// The running requests of clients, with the columns of `getRunningQueries`.
-  func runningQueries() throws -> Table {
-    let jobs = ConsoleJobs.of(session.site).list(for: session)
+  /// Requests of clients, with the columns of `getRunningQueries`.
+  func queries(_ jobs: [ConsoleJob]) throws -> Table {
     let toLocal = session.host.clock.localNanoseconds() - session.host.clock.monotonicNanoseconds()
-    var (names, columns) = ([String](), [Vector]())
-    func add(_ name: String, _ type: ElementType, _ value: (ConsoleJob) -> Cell) throws {
-      let column = try Vector.empty(type, capacity: jobs.count)
-      for job in jobs { try column.append(value(job)) }
-      names.append(name)
-      columns.append(column)
+    let report = ReportTable(jobs)
+    try report.add("userID", .string) { .string($0.user) }
+    try report.add("sessionID", .long) { .long($0.client.id) }
+    for name in ["jobID", "rootID"] { try report.add(name, .uuid) { .wide($0.id, .uuid) } }
+    try report.add("level", .int) { _ in .int(0) }
+    try report.add("startTime", .nanotimestamp) { .integer($0.startNanoseconds + toLocal, .nanotimestamp) }
+    try report.add("endTime", .nanotimestamp) { job in
+      .integer(job.endNanoseconds.map { $0 + toLocal } ?? .null, .nanotimestamp)
     }
-    try add("userID", .string) { .string($0.user) }
-    try add("sessionID", .long) { .long($0.client.id) }
-    for name in ["jobID", "rootID"] { try add(name, .uuid) { .wide($0.id, .uuid) } }
-    try add("level", .int) { _ in .int(0) }
-    try add("startTime", .nanotimestamp) { .integer($0.startNanoseconds + toLocal, .nanotimestamp) }
-    try add("endTime", .nanotimestamp) { _ in .null(.nanotimestamp) }
-    try add("jobDesc", .string) { .string($0.text) }
-    try add("errorMsg", .string) { _ in .string("") }
-    try add("remoteIP", .ipAddress) { .wide(WideParser.parse($0.client.address, as: .ipAddress) ?? .null, .ipAddress) }
-    return try Table(names: names, columns: columns)
+    try report.add("jobDesc", .string) { .string($0.text) }
+    try report.add("errorMsg", .string) { .string($0.errorText) }
+    try report.add("remoteIP", .ipAddress) { .wide(WideParser.parse($0.client.address, as: .ipAddress) ?? .null, .ipAddress) }
+    return try report.table()
   }
 
   private func bytes(_ value: consuming Cell?) throws -> Int {

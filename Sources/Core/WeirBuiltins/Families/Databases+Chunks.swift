@@ -15,6 +15,12 @@ extension StandardCatalog {
       Builtin("getChunksMeta([chunkPath], [top=1024])") { call in
         .table(try ChunkListing(call, top: 1).chunks(on: call.session.site.alias))
       },
+      Builtin("getAllChunks()") { call in
+        .table(try ChunkListing(call, top: nil).chunks(on: call.session.site.alias))
+      }.givingWay,
+      Builtin("getClusterChunksStatus()") { call in
+        .table(try ChunkListing(call, top: nil).status(on: call.session.site))
+      }.givingWay,
     ] + databaseUpkeep
 
   private static let databaseUpkeep: [Builtin] = [
@@ -29,13 +35,8 @@ extension StandardCatalog {
       for _ in 0..<4 { sizes.push(.long(0)) }
       return .vector(sizes)
     },
-    emptyReport(
-      "getTSDBCompactionTaskStatus([count])",
-      [
-        ("volume", .string), ("level", .int), ("chunkId", .uuid), ("tableName", .string), ("files", .string),
-        ("force", .bool), ("receivedTime", .timestamp), ("startTime", .timestamp), ("endTime", .timestamp),
-        ("errorMessage", .string),
-      ]),
+    emptyReport("getTSDBCompactionTaskStatus([count])", compactionColumns),
+    emptyReport("getPKEYCompactionTaskStatus([count])", compactionColumns).givingWay,
     emptyReport(
       "getTransactionStatus()",
       [
@@ -48,6 +49,12 @@ extension StandardCatalog {
         ("physicalName", .string), ("txnCount", .int), ("numOfTxnPendingGC", .int), ("minTidPendingGC", .long),
         ("numOfTxnPendingFlush", .int), ("minTidPendingFlush", .long),
       ]),
+  ]
+
+  private static let compactionColumns: [(name: String, type: ElementType)] = [
+    ("volume", .string), ("level", .int), ("chunkId", .uuid), ("tableName", .string), ("files", .string),
+    ("force", .bool), ("receivedTime", .timestamp), ("startTime", .timestamp), ("endTime", .timestamp),
+    ("errorMessage", .string),
   ]
 
   private static func setRetentionPolicy(_ call: borrowing Call) throws {
@@ -72,8 +79,10 @@ extension StandardCatalog {
     try call.session.databases.dropExpiredPartitions(of: database, by: site.host.clock)
   }
 
-  static func emptyReport(_ signature: String, _ columns: [(name: String, type: ElementType)]) -> Builtin {
-    Builtin(signature) { _ in
+  package static func emptyReport(
+    _ signature: String, aliases: [String] = [], _ columns: [(name: String, type: ElementType)]
+  ) -> Builtin {
+    Builtin(signature, aliases: aliases) { _ in
       .table(try Table(names: columns.map(\.name), columns: try columns.map { try Vector.empty($0.type) }))
     }
   }
@@ -102,9 +111,9 @@ private struct ChunkListing {
   private let rows: [(path: String, listing: PartitionListing)]
 
   /// - Parameters:
-  ///   - top: the argument that says how many there may be.
+  ///   - top: the argument that says how many there may be; nil for all.
   ///   - table: nil for all tables.
-  init(_ call: borrowing Call, top: Int, table: String? = nil, withBytes: Bool = false) throws {
+  init(_ call: borrowing Call, top: Int?, table: String? = nil, withBytes: Bool = false) throws {
     let pattern = Array(try call.string(0, default: "*").utf8)
     let databases = call.session.databases
     var rows: [(path: String, listing: PartitionListing)] = []
@@ -118,7 +127,8 @@ private struct ChunkListing {
         }
       }
     }
-    let count = try call.int(top, default: 1024)
+    var count: Int = -1
+    if let top { count = try call.int(top, default: 1024) }
     self.rows = count >= 0 ? Array(rows.prefix(count)) : rows
   }
 
@@ -155,6 +165,19 @@ private struct ChunkListing {
       ("size", try same(.long(0))), ("version", try numbers(\.version)), ("state", try same(.int(0))),
       ("versionList", try texts { "cid : \($0.version),\($0.folder):\($0.rowCount); " }),
       ("resolved", try same(.bool(false))),
+    ]
+    return try Table(names: columns.map(\.name), columns: columns.map(\.values))
+  }
+
+  /// The controller's view, in which this process has the only replica. Only committed versions are listed.
+  func status(on site: Site) throws -> Table {
+    let same = { (value: consuming Cell) throws in try Vector.repeating(value, count: rows.count) }
+    let columns: [(name: String, values: Vector)] = [
+      ("chunkId", try identities()), ("file", try StringVector(rows.map(\.path))), ("size", try same(.long(0))),
+      ("version", try numbers(\.version)), ("vcLength", try same(.null(.int))), ("versionChain", try same(.string(""))),
+      ("state", try same(.string("COMPLETE"))), ("replicas", try texts { "\(site.alias):\($0.version):0" }),
+      ("replicaCount", try same(.int(1))), ("lastUpdated", try same(.null(.timestamp))),
+      ("permission", try same(.string(site.settings.isReadOnly ? "READ_ONLY" : "READ_WRITE"))),
     ]
     return try Table(names: columns.map(\.name), columns: columns.map(\.values))
   }

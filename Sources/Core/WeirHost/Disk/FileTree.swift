@@ -56,10 +56,15 @@ extension Disk {
   }
 
   /// The bytes that can still be written to the file system of a path; nil when that is not known.
-  package func freeBytes(at path: String) -> Int? {
+  package func freeBytes(at path: String) -> Int? { space(at: path)?.free }
+
+  /// The bytes of the file system of a path; nil when they are not known.
+  package func space(at path: String) -> (free: Int, used: Int, capacity: Int)? {
     var status = statvfs()
     guard self is LocalDisk, statvfs(LocalDisk.native(path), &status) == 0 else { return nil }
-    return Int(status.f_bavail) * Int(status.f_frsize)
+    let unit = Int(status.f_frsize)
+    let capacity: Int = Int(status.f_blocks) * unit
+    return (Int(status.f_bavail) * unit, capacity - Int(status.f_bfree) * unit, capacity)
   }
 }
 

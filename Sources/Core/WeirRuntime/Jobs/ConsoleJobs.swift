@@ -10,12 +10,24 @@ package struct ConsoleJob: Sendable {
   package let id: Wide
   package let client: RemotePeer
   package let user: String
-  fileprivate let script: String
+  fileprivate var script: String
   package let priority: Int
   package let parallelism: Int
   /// On the monotonic clock.
   package let startNanoseconds: Int64
   fileprivate let cancellation: Cancellation
+  /// Nil while it runs.
+  package fileprivate(set) var endNanoseconds: Int64?
+  package fileprivate(set) var errorText: String = ""
+
+  /// Whether its text begins with `select` or `exec`.
+  package var isQuery: Bool {
+    let rest = script.utf8.drop { $0 <= 0x20 }
+    func begins(with word: String) -> Bool {
+      rest.starts(with: word.utf8) { $0 | 0x20 == $1 } && rest.dropFirst(word.utf8.count).first ?? 0 <= 0x20
+    }
+    return begins(with: "select") || begins(with: "exec")
+  }
 
   /// The script without the passwords of connections, or the name of the function.
   package var text: String { Secrets.masked(script) }
@@ -26,6 +38,9 @@ package struct ConsoleJob: Sendable {
 /// The running requests of all clients of a site.
 package final class ConsoleJobs: SiteService {
   private let jobs = Mutex<[Wide: ConsoleJob]>([:])
+  private let completed = Mutex<[ConsoleJob]>([])
+  private static let completedMax: Int = 100
+  private static let completedBytesMax: Int = 4096
   private let count = Atomic<UInt64>(0)
 
   package static func of(_ site: Site) -> ConsoleJobs { site.services.service { ConsoleJobs() } }
@@ -37,13 +52,37 @@ package final class ConsoleJobs: SiteService {
   ) rethrows -> Value {
     guard let client = session.peer else { return try body() }
     let id = Wide(low: count.wrappingAdd(1, ordering: .relaxed).newValue, high: UInt64(client.id))
-    let job = ConsoleJob(
+    var job = ConsoleJob(
       id: id, client: client, user: session.user, script: text, priority: priority, parallelism: parallelism,
       startNanoseconds: session.host.clock.monotonicNanoseconds(), cancellation: session.cancellation)
     jobs.withLock { $0[id] = job }
-    defer { jobs.withLock { $0[id] = nil } }
-    return try body()
+    defer { finish(job, by: session.host.clock) }
+    do { return try body() } catch {
+      job.errorText = ScriptError(error, at: .none).text
+      throw error
+    }
   }
+
+  private func finish(_ job: ConsoleJob, by clock: any Clock) {
+    jobs.withLock { $0[job.id] = nil }
+    guard job.isQuery else { return }
+    var job: ConsoleJob = job
+    job.endNanoseconds = clock.monotonicNanoseconds()
+    if job.script.utf8.count > Self.completedBytesMax {
+      job.script = String(decoding: job.script.utf8.prefix(Self.completedBytesMax), as: UTF8.self)
+    }
+    completed.withLock { list in
+      if list.count == 2 * Self.completedMax { list.removeFirst(Self.completedMax) }
+      list.append(job)
+    }
+  }
+
+  /// The last queries that have ended and that the user of `session` may see, newest first.
+  package func completedQueries(for session: SessionContext) -> [ConsoleJob] {
+    completed.withLock { $0 }.suffix(Self.completedMax).reversed().filter { session.controlsClients(of: $0.user) }
+  }
+
+  package func release(_ check: LeakCheck) { completed.withLock { $0 = [] } }
 
   /// The requests that the user of `session` may see, oldest first.
   package func list(for session: SessionContext) -> [ConsoleJob] {

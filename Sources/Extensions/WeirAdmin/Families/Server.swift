@@ -41,9 +41,8 @@ extension AdminCatalog {
     Builtin("getWorkDir()") { call in
       .string(try workingDirectory(call))
     },
-    Builtin("getControllerAlias()") { call in
-      .string(call.session.servedSites.first?.alias ?? call.session.site.alias)
-    },
+    controllerAlias("getControllerAlias()"),
+    controllerAlias("getActiveMaster()").givingWay,
     Builtin("getNodeHost()")
     { call in .string(call.session.servedSite?.host ?? call.session.site.address.host) },
     Builtin("getNodePort()") {
@@ -70,6 +69,10 @@ extension AdminCatalog {
       return .string(try call.string(1, default: ""))
     },
   ]
+
+  private static func controllerAlias(_ signature: String) -> Builtin {
+    Builtin(signature) { call in .string(call.session.servedSites.first?.alias ?? call.session.site.alias) }
+  }
 
   private static func configuration(_ call: borrowing Call) throws -> Cell {
     let values = call.session.site.settings.effectiveValues
@@ -122,7 +125,7 @@ extension AdminCatalog {
     Builtin("getSessionMemoryStat()") { call in .table(try ServerReport(call.session).sessions()) },
   ]
 
-  private static func dictionary(_ names: [String], _ numbers: [Int]) throws -> Cell {
+  static func dictionary(_ names: [String], _ numbers: [Int]) throws -> Cell {
     let values = try FixedVector(.long, count: numbers.count)
     for (index, number) in numbers.enumerated() { values.pointer(Int64.self)[index] = Int64(number) }
     return .dictionary(try DictionaryObject(keys: try StringVector(names), values: values, isOrdered: true))

@@ -66,11 +66,12 @@ package enum ParquetCatalog {
         "parquet", "feather", "backtest", "matchingenginesimulator", "mqtt", "mqttclient", "httpclient", "odbc",
         "mysql",
       ]
-      guard builtIn.contains(where: { file == $0 || file == "plugin\($0).txt" }) else {
+      guard let plugIn = builtIn.first(where: { file == $0 || file == "plugin\($0).txt" }) else {
         throw KernelError(
           .unsupported, "\(call.name): \(UnbuiltFunction.noPlugIns); \(plugIns) are built in, got '\(name)'",
           cause: .notBuilt)
       }
+      if call.name == "loadPlugin" { LoadedPlugIns.of(call.session.site).add(plugIn, by: call.session) }
       return .missing
     }.givingWay
   }
