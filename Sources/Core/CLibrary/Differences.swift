@@ -98,23 +98,36 @@ extension stat {
 }
 
 /// Starts `/bin/sh -c command`, with these descriptors as its standard input and output.
+/// - Parameter isApart: the shell leads a new process group, and inherits no blocked or ignored signals.
 /// - Returns: nil when the system refuses it.
-package func startShell(_ command: String, input: Int32, output: Int32) -> pid_t? {
+package func startShell(_ command: String, input: Int32, output: Int32, isApart: Bool = false) -> pid_t? {
   #if canImport(Darwin)
     var actions: posix_spawn_file_actions_t?
+    var attributes: posix_spawnattr_t?
     let environment = _NSGetEnviron().pointee
   #else
     var actions = posix_spawn_file_actions_t()
+    var attributes = posix_spawnattr_t()
     let environment = environ
   #endif
   posix_spawn_file_actions_init(&actions)
   defer { posix_spawn_file_actions_destroy(&actions) }
   posix_spawn_file_actions_adddup2(&actions, input, 0)
   posix_spawn_file_actions_adddup2(&actions, output, 1)
+  posix_spawnattr_init(&attributes)
+  defer { posix_spawnattr_destroy(&attributes) }
+  if isApart {
+    var signals = sigset_t()
+    sigemptyset(&signals)
+    posix_spawnattr_setsigmask(&attributes, &signals)
+    sigfillset(&signals)
+    posix_spawnattr_setsigdefault(&attributes, &signals)
+    posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF))
+  }
   let words: [UnsafeMutablePointer<CChar>?] = (["/bin/sh", "-c", command] as [String]).map { strdup($0) }
   defer { for word in words { free(word) } }
   var process = pid_t()
-  return posix_spawn(&process, "/bin/sh", &actions, nil, words + [nil], environment) == 0 ? process : nil
+  return posix_spawn(&process, "/bin/sh", &actions, &attributes, words + [nil], environment) == 0 ? process : nil
 }
 
 #if !canImport(Darwin)

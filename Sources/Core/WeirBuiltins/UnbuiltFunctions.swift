@@ -95,11 +95,6 @@ extension StandardCatalog {
           closeSessions
           """),
       UnbuiltNames.Group(
-        advice: "run programs in the shell that starts `weir`, which can pass on their output: `weir FILE $(ls)`",
-        names: """
-          shell
-          """),
-      UnbuiltNames.Group(
         advice: "use `submitJobEx`",
         names: """
           submitJobEx2

@@ -7,7 +7,7 @@ package enum AdminCatalog {
     let topics = [
       FunctionTopic("Databases and data sources", databaseBackups, catalogs).forEveryone,
       FunctionTopic("Jobs", runningJobs, scheduledJobs).forEveryone,
-      FunctionTopic("Servers and clients", nodes, server, serverSettings, serverStatus).forEveryone,
+      FunctionTopic("Servers and clients", nodes, server, serverSettings, serverStatus, shell).forEveryone,
       FunctionTopic("Users and rights", users),
       FunctionTopic("Sessions, modules and classes", functionViews).forEveryone,
     ]

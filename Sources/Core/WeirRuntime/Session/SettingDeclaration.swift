@@ -39,6 +39,7 @@ package struct SettingDeclaration: Sendable {
     Self(
       "openFunctions", "",
       "The [functions that change the whole process](rights.md#functions-for-administrators) that all users may call."),
+    Self("enableShellFunction", "false", "Whether [`shell`](connections.md#shell-commands) runs commands."),
     Self("logFile", "", "The file that `writeLog` appends to. Without it the lines are dropped."),
     Self("logLevel", "INFO", "The lowest level that is logged: `DEBUG`, `INFO`, `WARNING` or `ERROR`."),
     Self(

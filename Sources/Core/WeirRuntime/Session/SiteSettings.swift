@@ -97,6 +97,8 @@ package struct Configuration: Sendable {
   package private(set) var plansQueries = true
   /// Whether `setRetentionPolicy` and `ttl` delete data: `enableRetention`.
   package private(set) var enablesRetention = false
+  /// Whether `shell` runs commands: `enableShellFunction`.
+  package private(set) var enablesShell = false
   /// The most memory that the process may hold, in GB: `maxMemSize`.
   package private(set) var memoryMax: Double?
   /// `spillThreshold` in bytes.
@@ -214,6 +216,7 @@ package struct Configuration: Sendable {
           throw KernelError.value(place + "there is no shortcut `\(word)`; disabledShortcuts lists some of \(names)")
         }
       case "enableQueryPlanner": plansQueries = try flag()
+      case "enableShellFunction": enablesShell = try flag()
       case "enableRetention": enablesRetention = try flag()
       case "logLevel":
         guard let level = ProcessLog.Level.allCases.first(where: { $0.name == value }) else {
