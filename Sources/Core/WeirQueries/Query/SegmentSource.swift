@@ -50,7 +50,7 @@ package struct SegmentSource {
   /// How much of the table is read.
   func describe(in profile: QueryProfile) {
     profile.add(rows: rowCount)
-    profile.note(share, partitionCount: chosen.count)
+    noteShare(in: profile)
   }
 
   package var rowCount: Int { chosen.reduce(0) { $0 + view.rowCount(of: $1) } }

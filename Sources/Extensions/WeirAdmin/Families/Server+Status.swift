@@ -12,7 +12,7 @@ extension AdminCatalog {
     Builtin("getLoadedPlugins()") { call in
       let report = ReportTable(LoadedPlugIns.of(call.session.site).entries)
       try report.add("plugin", .string) { .string($0.name) }
-      try report.add("version", .string) { _ in .string(WeirVersion.number) }
+      try report.add("version", .string) { _ in .string(WeirVersion.text) }
       try report.add("user", .string) { .string($0.user) }
       try report.add("time", .timestamp) { .integer($0.localNanoseconds / 1_000_000, .timestamp) }
       return .table(try report.table())
@@ -70,7 +70,7 @@ extension AdminCatalog {
         try report.add(name, .long) { _ in .integer(bytes.map { Int64($0) } ?? .null, .long) }
       }
       return .table(try report.table())
-    }.callable(by: .operators),
+    }.callable(by: .administrators),
     Builtin("getAllDBGranularity()") { call in
       let all: [Database] = try call.session.databases.all()
       return .dictionary(
@@ -83,7 +83,7 @@ extension AdminCatalog {
       try report.add("enabled", .bool) { _ in .bool(false) }
       try report.addNulls("executionSet", .int)
       return .table(try report.table())
-    }.callable(by: .operators),
+    }.callable(by: .administrators),
   ]
 
   /// The reports on caches and kinds of work that Weir does not have.

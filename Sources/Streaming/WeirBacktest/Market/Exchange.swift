@@ -84,7 +84,7 @@ final class Exchange {
     for order in orders where order.isOpen && isDayOpen && order.instrument.bar.day == day {
       let before = order.filled.quantity
       meetBar(order)
-      if rules.isDaily, rules.mode.rawValue == 1, order.filled.quantity > before { note(.sameDay) }
+      if rules.isDaily, rules.mode == .later, order.filled.quantity > before { note(.sameDay) }
     }
   }
 
