@@ -79,7 +79,7 @@ import WeirRuntime
   /// Functions that end the script or its login, wait, or connect to a server.
   private static let skipped: Set = [
     "exit", "login", "logout", "sleep", "xdb", "hape", "mqtt::connect", "mqtt::subscribe", "httpClient::httpGet",
-    "httpClient::httpPost", "httpClient::httpPut", "httpClient::httpDelete",
+    "httpClient::httpPost", "httpClient::httpPut", "httpClient::httpDelete", "httpClient::sendEmail",
     "mysql::connect", "odbc::connect", "odbc::query", "odbc::execute", "odbc::append",
   ]
 

@@ -6,7 +6,9 @@
 package enum Secrets {
   /// The functions whose strings may be passwords or tokens, without their modules. A script's own function of such
   /// a name counts too: a text does not show whether its session has run `use mqtt`.
-  private static let functions: Set<String> = ["connect", "subscribe", "httpGet", "httpPost", "httpPut", "httpDelete"]
+  private static let functions: Set<String> = [
+    "connect", "subscribe", "httpGet", "httpPost", "httpPut", "httpDelete", "sendEmail",
+  ]
   private static let words = ["pass", "pwd", "secret", "token", "authorization", "key=", "signature=", "sig="].map {
     Array($0.utf8)
   }

@@ -15,6 +15,7 @@ final class CurlLibrary: Sendable {
     case writeData = 10001, proxy = 10004, errorBuffer = 10010, userAgent = 10018, headers = 10023
     case headerData = 10029, method = 10036, authorityFile = 10065, body = 10165, noProxy = 10177, url = 10282
     case proxyUser = 10175, proxyPassword = 10176
+    case upload = 46, useTLS = 119, readData = 10009, sender = 10186, recipients = 10187, readFunction = 20012
     case writeFunction = 20011, headerFunction = 20079
   }
 

@@ -11,7 +11,7 @@ package enum HTTPCatalog {
     function("Post"),
     function("Put"),
     function("Delete"),
-  ]
+  ] + MailCatalog.declarations
 
   private static let usualMilliseconds = 60_000
 
@@ -37,15 +37,21 @@ package enum HTTPCatalog {
     exchange.authorityFile = try config.file("caFile")
     exchange.followsRedirects = try config.flag("followRedirects") ?? false
     if hasBody { exchange.body = ForeignBytes.bytes(of: parameters) }
-    let start = call.session.host.clock.monotonicNanoseconds()
-    let reply = try exchange.run(milliseconds: timeout == 0 ? usualMilliseconds : timeout)
-    let elapsed = Double(call.session.host.clock.monotonicNanoseconds() - start) / 1e9
+    let milliseconds: Int = timeout == 0 ? usualMilliseconds : timeout
+    return .dictionary(try response(in: call.session) { try exchange.run(milliseconds: milliseconds) })
+  }
+
+  /// Runs a transfer, and returns the dictionary that scripts get for it.
+  static func response(in session: SessionContext, _ transfer: () throws -> HTTPExchange.Reply) throws -> DictionaryObject {
+    let start = session.host.clock.monotonicNanoseconds()
+    let reply = try transfer()
+    let elapsed = Double(session.host.clock.monotonicNanoseconds() - start) / 1e9
     let result = try DictionaryObject(keyType: .string, valueType: .any)
     try result.set(.string("responseCode"), .int(reply.status))
     try result.set(.string("headers"), .string(ForeignBytes.text(reply.headers)))
     try result.set(.string("text"), .string(ForeignBytes.text(reply.body)))
     try result.set(.string("elapsed"), .double(elapsed))
-    return .dictionary(result)
+    return result
   }
 
   /// Appends parameters to the query of a URL, before libcurl parses it. Setting the query of a parsed URL would change

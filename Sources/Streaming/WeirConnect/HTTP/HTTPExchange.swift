@@ -55,6 +55,9 @@ struct HTTPExchange {
   var body: [UInt8]?
   /// Lines without their ends.
   var headers: [String] = []
+  /// The options of another protocol than HTTP.
+  var numberOptions: [(CurlLibrary.Option, Int)] = []
+  var textOptions: [(CurlLibrary.Option, String)] = []
   var proxy: String?
   var proxyUser: String?
   var proxyPassword: String?
@@ -116,7 +119,7 @@ struct HTTPExchange {
     return url[.url] ?? ""
   }
 
-  private func send(to address: ServerAddress, milliseconds: Int?) throws -> Reply {
+  func send(to address: ServerAddress, milliseconds: Int?) throws -> Reply {
     typealias Writer = @convention(c) (UnsafePointer<UInt8>?, Int, Int, UnsafeRawPointer) -> Int
     let writeBody: Writer = { Unmanaged<Reply>.fromOpaque($3).takeUnretainedValue().add($0, $2, toBody: true) }
     let writeHeader: Writer = { Unmanaged<Reply>.fromOpaque($3).takeUnretainedValue().add($0, $2, toBody: false) }
@@ -172,6 +175,8 @@ struct HTTPExchange {
     for option in [CurlLibrary.Option.writeData, .headerData] {
       try set(option, Int(bitPattern: Unmanaged.passUnretained(reply).toOpaque()))
     }
+    for (option, number) in numberOptions { try set(option, number) }
+    for (option, text) in textOptions { try set(option, text: text) }
     if let body {
       try set(.bodySize, body.count)
       // An empty body needs an address, too.
