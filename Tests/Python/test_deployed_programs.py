@@ -1,0 +1,84 @@
+"""The needs of deployed DolphinDB programs: `shell`, the status of a server, and compressed arguments."""
+
+import json
+import os
+import shutil
+import subprocess
+
+import pytest
+
+ENABLED = ("--config", "shell.cfg")
+TOUCH = 'shell("touch made")'
+
+
+@pytest.fixture(autouse=True)
+def configuration(server):
+    (server.directory / "shell.cfg").write_text("enableShellFunction=true\n")
+
+
+def run(server, *words):
+    command = [server.binary, *words, "--home", "local"]
+    return subprocess.run(command, cwd=server.directory, capture_output=True, text=True, timeout=30)
+
+
+def test_a_local_shell_needs_the_setting(server):
+    assert "enableShellFunction" in run(server, "-c", TOUCH).stderr
+    assert "--read-only" in run(server, *ENABLED, "--read-only", "-c", TOUCH).stderr
+    assert not (server.directory / "made").exists()
+    script = 'def both() { print("a"); return [shell("cat; echo b"), shell("exit 3")] }\nboth()'
+    assert run(server, *ENABLED, "-c", script).stdout == "a\nb\n[0,768]\n"
+
+
+def test_cancelling_a_job_kills_its_command_and_the_children(server):
+    script = """job = submitJob("j", "", shell, "sleep 100 & touch made; wait")
+        do { sleep(10) } while (!exists("made"))
+        cancelJob(job)"""
+    # A child that survives keeps the output open beyond the timeout.
+    run(server, *ENABLED, "-c", script)
+    assert (server.directory / "made").exists()
+
+
+def test_a_server_without_a_password_file_has_no_shell(server):
+    assert "--password-file" in server.start(*ENABLED).sql(TOUCH)["desc"]
+
+
+def test_only_admin_and_root_have_the_shell_of_a_server(server):
+    server.start(*ENABLED, password="secret1")
+    server.rows('createUser("second", "secret1", , true); createUser("reader", "secret1")')
+    server.rows(f'def touch() {{ return {TOUCH} }}\naddFunctionView(touch); grant("reader", VIEW_EXEC, "touch")')
+    for user in ("second", "reader"):
+        for script in (TOUCH, "touch()", 'getJobReturn(submitJob("j", "", touch), true)', "rpc(getNodeAlias(), touch)"):
+            assert "NoPrivilege" in server.sql(script, user=user)["desc"], (user, script)
+    assert not (server.directory / "made").exists()
+    assert server.rows('getJobReturn(submitJob("j", "", touch), true)') == [[0]]
+    assert server.sql('shell("ls -l /dev/fd/ > made")', user="admin")["data"] == [[0]]
+    assert "socket" not in (server.directory / "made").read_text()
+
+
+def test_an_assistant_has_no_shell(server):
+    call = {"name": "run_script", "arguments": {"script": 'login("admin", "123456"); ' + TOUCH}}
+    command = [server.binary, "mcp", *ENABLED, "--home", "local"]
+    with subprocess.Popen(command, cwd=server.directory, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as mcp:
+        print(json.dumps({"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": call}), file=mcp.stdin, flush=True)
+        assert "shell: " in mcp.stdout.readline()
+    assert not (server.directory / "made").exists()
+
+
+def test_the_status_is_that_of_the_server(server):
+    server.start(password="secret1")
+    server.rows('createUser("reader", "secret1"); loadPlugin("backtest"); loadPlugin("plugins/PluginBacktest.txt")')
+    queries = ["select plugin, user from getLoadedPlugins()", "select query from getQueryStatus()", "select * from gone"]
+    assert [server.sql(query).get("data") for query in queries] == [[["Backtest", "root"]], [[queries[1]]], None]
+    listed = server.rows("select jobDesc, strlen(errorMsg) > 0 from getCompletedQueries() where endTime >= startTime")
+    assert listed == [[queries[2], True], [queries[1], False], [queries[0], False]]
+    assert server.sql("size(getCompletedQueries())", user="reader")["data"] == [[0]]
+    assert server.rows("getClusterVolumeUsage().capacity") == [[shutil.disk_usage(server.directory).total]]
+    assert server.rows("getExecDir()") == [[os.path.dirname(os.path.realpath(server.binary))]]
+
+
+def test_compressed_arguments_and_a_password_of_digits(server):
+    script = f"""h = xdb("127.0.0.1", {server.start(password="246810").port}, `admin, 246810)
+        def total(rows, more) {{ return sum(decompress(rows).q) + sum(decompress(more[0])) }}
+        remoteRun(h, total{{compress(table(1 2 3 as q))}}, [compress(10 20, "delta"), 0])"""
+    ended = run(server, "-c", script)
+    assert ended.stdout == "36\n", ended.stderr
