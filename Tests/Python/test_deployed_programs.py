@@ -58,8 +58,12 @@ def test_only_admin_and_root_have_the_shell_of_a_server(server):
 def test_an_assistant_has_no_shell(server):
     call = {"name": "run_script", "arguments": {"script": 'login("admin", "123456"); ' + TOUCH}}
     command = [server.binary, "mcp", *ENABLED, "--home", "local"]
-    with subprocess.Popen(command, cwd=server.directory, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as mcp:
-        print(json.dumps({"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": call}), file=mcp.stdin, flush=True)
+    with subprocess.Popen(
+        command, cwd=server.directory, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
+    ) as mcp:
+        print(
+            json.dumps({"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": call}), file=mcp.stdin, flush=True
+        )
         assert "shell: " in mcp.stdout.readline()
     assert not (server.directory / "made").exists()
 
@@ -67,7 +71,11 @@ def test_an_assistant_has_no_shell(server):
 def test_the_status_is_that_of_the_server(server):
     server.start(password="secret1")
     server.rows('createUser("reader", "secret1"); loadPlugin("backtest"); loadPlugin("plugins/PluginBacktest.txt")')
-    queries = ["select plugin, user from getLoadedPlugins()", "select query from getQueryStatus()", "select * from gone"]
+    queries = [
+        "select plugin, user from getLoadedPlugins()",
+        "select query from getQueryStatus()",
+        "select * from gone",
+    ]
     assert [server.sql(query).get("data") for query in queries] == [[["Backtest", "root"]], [[queries[1]]], None]
     listed = server.rows("select jobDesc, strlen(errorMsg) > 0 from getCompletedQueries() where endTime >= startTime")
     assert listed == [[queries[2], True], [queries[1], False], [queries[0], False]]

@@ -74,7 +74,9 @@ struct ServerReport {
   }
 
   /// The bytes of the file system of the data directory; nil before that exists.
-  var space: (free: Int, used: Int, capacity: Int)? { session.site.host.disk.space(at: session.site.settings.directory) }
+  var space: (free: Int, used: Int, capacity: Int)? {
+    session.site.host.disk.space(at: session.site.settings.directory)
+  }
 
   /// A row for all shared objects, one for this session, and one for each `ListedSession`.
   func sessions() throws -> Table {

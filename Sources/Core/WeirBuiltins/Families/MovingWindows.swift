@@ -88,7 +88,8 @@ extension StandardCatalog {
     .moving("\(name)(X, window, [minPeriods])", minPeriods: 2) { call in
       // A window without any value has null at both ends, so a minimum of 1 needs no count.
       let least: Int = try WindowArguments.minimum(call, 2) ?? 1
-      return least == 1 || call.session.legacy.countsNullsAtWindowEnds ? function : WindowPlaces.countingValues(function)
+      if least == 1 || call.session.legacy.countsNullsAtWindowEnds { return function }
+      return WindowPlaces.countingValues(function)
     }
   }
 

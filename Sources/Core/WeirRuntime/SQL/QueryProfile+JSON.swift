@@ -39,7 +39,8 @@ extension QueryProfile {
   @inline(never)
   private static func list(_ steps: [Step], indent: String) -> String {
     let objects: [String] = steps.map { step in
-      var text: String = "\(indent){\"step\": \(JSONDisplay.string(step.name)), \(measures(step.rows, step.nanoseconds))"
+      var text: String =
+        "\(indent){\"step\": \(JSONDisplay.string(step.name)), \(measures(step.rows, step.nanoseconds))"
       if !step.detail.isEmpty { text += ", \"detail\": " + JSONDisplay.string(step.detail) }
       if !step.children.isEmpty { text += ", " + list(step.children, indent: indent + "  ") }
       return text + "}"

@@ -32,7 +32,8 @@ extension AdminCatalog {
     // A function view lends nobody this right. A client's stored stream or view has no connection, and so no login.
     let identity: Identity = session.principal.identity
     let users: [String] = [identity.user, identity.author, identity.viewOwner].compactMap { $0 }
-    guard users.allSatisfy({ RemoteLogins.defaultPasswords[$0] != nil }), session.peer != nil || !session.isRemote else {
+    guard users.allSatisfy({ RemoteLogins.defaultPasswords[$0] != nil }), session.peer != nil || !session.isRemote
+    else {
       throw KernelError.noPrivilege("Only a client that is logged in as admin or root runs commands")
     }
   }

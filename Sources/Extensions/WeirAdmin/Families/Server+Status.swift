@@ -29,7 +29,9 @@ extension AdminCatalog {
     Builtin("getSystemLoadAvg()") { call in
       .double((call.session.host.isSimulated ? nil : SystemProcess.loadAverage) ?? .null)
     },
-    Builtin("getExecDir()") { call in .string(FilePath.parent(of: try naming(call.name) { try DetachedProcess.program() })) },
+    Builtin("getExecDir()") { call in
+      .string(FilePath.parent(of: try naming(call.name) { try DetachedProcess.program() }))
+    },
     // A process runs scripts only when it can open its databases.
     Builtin("isDataNodeInitialized()", aliases: ["isChunkNodeInit"]) { _ in .bool(true) },
     Builtin("isControllerInitialized()") { _ in .bool(true) },
@@ -75,7 +77,8 @@ extension AdminCatalog {
       let all: [Database] = try call.session.databases.all()
       return .dictionary(
         try DictionaryObject(
-          keys: try StringVector(all.map(\.chunkPath)), values: try StringVector(all.map(\.granularity)), isOrdered: true))
+          keys: try StringVector(all.map(\.chunkPath)), values: try StringVector(all.map(\.granularity)),
+          isOrdered: true))
     },
     Builtin("getDatabaseClusterReplicationStatus()") { call in
       let report = ReportTable(try call.session.databases.all())

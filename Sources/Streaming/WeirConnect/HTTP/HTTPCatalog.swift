@@ -6,12 +6,13 @@ import WeirTables
 ///
 /// - Source: DolphinDB documentation, the plug-in httpClient.
 package enum HTTPCatalog {
-  package static let declarations: [Builtin] = [
-    function("Get"),
-    function("Post"),
-    function("Put"),
-    function("Delete"),
-  ] + MailCatalog.declarations
+  package static let declarations: [Builtin] =
+    [
+      function("Get"),
+      function("Post"),
+      function("Put"),
+      function("Delete"),
+    ] + MailCatalog.declarations
 
   private static let usualMilliseconds = 60_000
 
@@ -42,7 +43,9 @@ package enum HTTPCatalog {
   }
 
   /// Runs a transfer, and returns the dictionary that scripts get for it.
-  static func response(in session: SessionContext, _ transfer: () throws -> HTTPExchange.Reply) throws -> DictionaryObject {
+  static func response(
+    in session: SessionContext, _ transfer: () throws -> HTTPExchange.Reply
+  ) throws -> DictionaryObject {
     let start = session.host.clock.monotonicNanoseconds()
     let reply = try transfer()
     let elapsed = Double(session.host.clock.monotonicNanoseconds() - start) / 1e9

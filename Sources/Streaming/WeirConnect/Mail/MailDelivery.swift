@@ -24,14 +24,16 @@ final class MailDelivery {
     typealias Reader = @convention(c) (UnsafeMutableRawPointer?, Int, Int, UnsafeRawPointer) -> Int
     let read: Reader = { Unmanaged<MailDelivery>.fromOpaque($3).takeUnretainedValue().fill($0, capacity: $1 * $2) }
     let curl: CurlLibrary = try CurlLibrary.shared()
-    let url = try CurlURL("\(server.port == Self.securePort ? "smtps" : "smtp")://\(server)", called: "the mail server", curl)
+    let url = try CurlURL(
+      "\(server.port == Self.securePort ? "smtps" : "smtp")://\(server)", called: "the mail server", curl)
     var list: CurlLibrary.Handle = nil
     for recipient in recipients { list = curl.append(list, "<\(recipient)>") }
     defer { withExtendedLifetime(self) { curl.freeList(list) } }
     var exchange = HTTPExchange(curl: curl, session: session, method: "MAIL", url: url)
     // With `CURLUSESSL_TRY`, which is 1, a server that offers STARTTLS gets it.
     exchange.numberOptions = [
-      (.upload, 1), (.useTLS, 1), (.recipients, Int(bitPattern: list)), (.readFunction, unsafeBitCast(read, to: Int.self)),
+      (.upload, 1), (.useTLS, 1), (.recipients, Int(bitPattern: list)),
+      (.readFunction, unsafeBitCast(read, to: Int.self)),
       (.readData, Int(bitPattern: Unmanaged.passUnretained(self).toOpaque())),
     ]
     exchange.textOptions = [(.sender, "<\(sender)>")]

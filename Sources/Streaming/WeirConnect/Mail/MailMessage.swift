@@ -11,7 +11,9 @@ enum MailMessage {
   }
 
   /// - Parameter seconds: the present time in UTC, since 1970.
-  static func compose(from sender: String, to recipients: [String], subject: String, body: String, seconds: Int) throws -> [UInt8] {
+  static func compose(
+    from sender: String, to recipients: [String], subject: String, body: String, seconds: Int
+  ) throws -> [UInt8] {
     precondition(isAddress(sender) && recipients.allSatisfy(isAddress))
     var lines: [String] = [
       "Date: " + date(seconds), "From: " + sender, "To: " + recipients.joined(separator: ",\r\n "),
