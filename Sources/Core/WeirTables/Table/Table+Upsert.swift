@@ -11,7 +11,7 @@ extension Table {
         throw KernelError(.name, "The key column [\(name)] is named twice.")
       }
       let column = snapshot.columns[try require(name, in: snapshot)]
-      let isFloatingKey = kind.isStream && column.type.isFloating
+      let isFloatingKey = (kind.isStream || kind == .keyed) && column.type.isFloating
       guard [.integral, .temporal, .literal, .logical].contains(column.type.category) || isFloatingKey,
         column.storage != .array
       else {
