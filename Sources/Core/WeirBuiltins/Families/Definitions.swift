@@ -13,7 +13,11 @@ extension StandardCatalog {
     },
     Builtin("syntax(X)") { call in
       let function = try call[0].stringValue.flatMap { call.session.function(named: $0) } ?? call.function(0)
-      return .string(function.name + parameterText(function))
+      guard function is ScriptFunction, !call.session.legacy.bracketsScriptParameters else {
+        return .string(function.name + parameterText(function))
+      }
+      // Programs split this text at its commas to build calls.
+      return .string("\(function.name)(\(function.parameters.list.map(\.name).joined(separator: ",")))")
     },
     Builtin("objs([shared=false])") { call in
       var listing = ObjectListing()

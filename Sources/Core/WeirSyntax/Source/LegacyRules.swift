@@ -114,6 +114,8 @@ extension LegacyRules {
   /// A backtest reports several changes in one call, shows the day's limit as the price of a market order, and passes
   /// `indicator` also when none is subscribed. Its details have no column `orderInfo`.
   package var hasFormerBacktestReports: Bool { isUpTo6 }
+  /// `syntax` of a script function has blanks and brackets, like that of a built-in.
+  package var bracketsScriptParameters: Bool { isUpTo6 }
   /// Equal parts of an engine or stream share a state only if they are spelt alike. Its saved state has that layout.
   package var sharesStatesBySpelling: Bool { isUpTo6 }
 }
