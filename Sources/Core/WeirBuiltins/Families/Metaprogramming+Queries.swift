@@ -86,7 +86,7 @@ private struct QueryAssembly {
   static func select(_ call: borrowing Call) throws -> Cell {
     var parts = QueryAssembly(assembly: CodeAssembly(call.session))
     var query = SelectStatement()
-    query.items = try parts.assembly.items(call[0])
+    query.items = try parts.assembly.items(call[0]).flatMap(listed)
     query.source = TableSource(.table(try parts.table(call, 1)), span: .none)
     query.conditions = try parts.expressions(call, 2)
     query.grouping = try parts.groupings(call)
@@ -97,6 +97,14 @@ private struct QueryAssembly {
     query.isExec = try call.bool(12, default: false)
     query.isMap = try call.bool(13, default: false)
     return try parts.assembly.finish(Expression(.select(query)))
+  }
+
+  /// The items of `<select a, b>`, which has no table of its own; any other item as it is.
+  private static func listed(_ item: SelectItem) -> [SelectItem] {
+    guard item.aliases.isEmpty, case .select(let list) = item.expression.kind, list.source == nil, !list.isDistinct,
+      list.conditions.isEmpty, list.setOperations.isEmpty, list.limit == nil
+    else { return [item] }
+    return list.items
   }
 
   private static func given(_ call: borrowing Call, _ index: Int) -> Bool { call.has(index) && !call[index].isVoid }
