@@ -54,6 +54,7 @@ int(2.6); int("10.9"); double(" 1e3 "); date(now()); decimal32(0.125, 1); x[0] =
 nullFill(int("none at all"), 0); y = double("?"); if (isNull(y)) y = 0; iif(isDigit(`1`a), int(`1`a), 0)
 for (i in 0:3) print(x[i - 1], x[i + 1]); (t.qty * 1103515245) % 7; x ** x; timer { sort(x); 1 }
 select * from t where (qty > 200) & (qty < 400); qty = 1; select * from t where qty > avg(qty)
+def show(v) { each(print, v); return 1 }
 hours = datehour(t.ts); tmsum(hours, x, 4h); hours + 1h
 s = ""; for (i in 0:9) { s = s + "a"; s += "b" }
 """

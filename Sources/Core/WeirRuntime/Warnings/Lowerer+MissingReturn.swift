@@ -97,7 +97,8 @@ extension Lowerer {
       guard let call = PlainCall(expression), let builtin = session.catalog.function(call.name)?.declaration else {
         return false
       }
-      return !call.name.hasSuffix("!")
+      // A higher-order function has the effects of the function that it gets.
+      return !call.name.hasSuffix("!") && session.catalog.function(call.name)?.parameters.list.first?.name != "func"
         && (builtin.goesRowByRow || builtin.isAggregate || builtin.running != nil || call.name == "table")
     }
   }
