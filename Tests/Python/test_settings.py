@@ -56,7 +56,7 @@ def test_a_comparison_with_a_null_is_null(tmp_path: Path) -> None:
 
 def test_all_types_compare_alike_as_scalars_and_as_vectors(tmp_path: Path) -> None:
     numbers = "bool char short int long float double date month second timestamp nanotimestamp string".split()
-    columns = [f"{name}(0 1 NULL)" for name in numbers] + ["symbol(`a`b`)", "decimal64(0 1 NULL, 2)"]
+    columns = [f"{name}(0 1 NULL)" for name in numbers] + ['symbol(["a", "b", ""])', "decimal64(0 1 NULL, 2)"]
     script = """def check(v) {
       for (f in [lt, le, gt, ge]) {
         for (y in v) {
