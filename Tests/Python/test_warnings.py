@@ -7,7 +7,7 @@ import pytest
 
 from test_notices import weir
 
-SETUP = """t = table(1:0, `price`qty, [DOUBLE, INT]); u = table(300 400 as qty, 5.99 6.5 as price)
+SETUP = """t = table(1:0, `price`qty, [DOUBLE, INT]); u = table(300 400 as qty, 5.0 6.0 as price)
 ticks = table(1:0, `time`sym`price`qty, [TIMESTAMP, SYMBOL, DOUBLE, INT]); limits = {"amount": 100, "bid1": 1}
 late = table(timestamp(5000 1000) as time, `A`A as sym, 1.0 2.0 as price, 1 2 as qty)
 def out(names) { return table(1:0, `time`sym <- names, [TIMESTAMP, SYMBOL] <- take(DOUBLE, size(names))) }
@@ -29,14 +29,14 @@ MISTAKES = [
     ("k = keyedTable(`qty, t); @upsert!(k, u)", ORDER),
     ("@unionAll(t, u)", ORDER),
     ("@each(append!{t}, [u, u])", ORDER),
-    ("qty = 1; price = 2.5; for (i in 0:40) @insert into t values (qty, price)", ORDER),
+    ("qty = 1; price = 2.0; for (i in 0:40) @insert into t values (qty, price)", ORDER),
     ("@insert into t (price, qty) values (u.qty, u.price)", ORDER),
     ("select price, qty from u union all @select * from u", ORDER),
     ("select count(*) from (select price, qty from u except @select qty, price from u)", ORDER),
     (TDENGINE + "insert into @m select ts, qty, price from m;", ORDER),
     (TDENGINE + "select price, qty from m union all @select qty, price from m;", ORDER),
     (ON_DISK + "v = table([1.0] as qty, [2] as price); @p.append!(v)", ORDER),
-    ("share(streamTable(round(u)), `s); @subscribeTable(, `s, `a, 0, append!{t}, true); flushStreaming()", ORDER),
+    ("share(streamTable(u), `s); @subscribeTable(, `s, `a, 0, append!{t}, true); flushStreaming()", ORDER),
     (SERIES.format("<[@avg(price), sum(qty)]>", "`volume`avgPrice"), METRIC),
     (SERIES.format("<[@min(price), max(price)]>", "`high`low"), METRIC),
     (SERIES.format("<[@sum(qty), avg(price)]>", "`price`qty"), METRIC),
@@ -87,7 +87,7 @@ def test_a_mistake_gives_one_warning_with_its_location(tmp_path: Path, statement
 def test_scripts_that_mean_what_they_say_get_no_warning(tmp_path: Path) -> None:
     bars = SERIES.format("<[first(price), max(price), avg(qty), wavg(price, qty)]>", "`open`high`size`avgPrice")
     script = f"""
-    t.append!(table([1.0] as PRICE, [2] as n)); insert into t select qty as price, int(price) as qty from u
+    t.append!(table([1.0] as PRICE, [2] as n)); insert into t select qty as price, price as qty from u
     unionAll(t, u, true); table(1:0, `col1`col2, [INT, INT]).append!(table([1] as col0, [2] as col1))
     e = {bars}; e.append!(select * from late order by time)
     dropped(1); x = effect(1); each(stored, 1 2); def find1(v) {{ for (a in v) if (a > 1) return a }}; find1(1 2) + 1
@@ -102,6 +102,11 @@ def test_scripts_that_mean_what_they_say_get_no_warning(tmp_path: Path) -> None:
     """
     run = weir(tmp_path, SETUP + script)
     assert (run.returncode, run.stderr) == (0, "")
+
+
+def test_swapped_columns_hide_no_later_loss(tmp_path: Path) -> None:
+    run = weir(tmp_path, SETUP + "for (rows in [u, table([1.0] as price, [2.5] as qty)]) t.append!(rows)")
+    assert re.findall(r"\[(.*)\]", run.stderr) == ["column-order", "lost-fraction"]
 
 
 def test_a_warning_leaves_the_result_as_it_is(tmp_path: Path) -> None:

@@ -16,10 +16,6 @@ extension SessionContext {
     for (name, target) in zip(names, targetNames) {
       let lowered = name.lowercased()
       guard lowered != target.lowercased(), known.contains(lowered), !Self.isGenerated(lowered) else { continue }
-      // The losses of swapped columns need no second warning.
-      if !failsOnWarnings, !silences(.columnOrder, at: span) {
-        expect([.lostFraction, .lostValue, .lostTime], at: span)
-      }
       return try warn(
         .columnOrder,
         at: span, "the column `\(name)` goes into `\(target)`, because columns are matched by position", hint: hint)
