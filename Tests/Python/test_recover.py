@@ -150,6 +150,32 @@ def test_an_old_spare_manifest_costs_no_table(harm) -> None:
         assert contents(Path("home/dfs")) == before
 
 
+@pytest.mark.parametrize(
+    "harm", [flip, lambda path: flip(path, 2), truncate, Path.unlink], ids="bit mark cut gone".split()
+)
+def test_an_old_spare_manifest_costs_no_partition(harm) -> None:
+    keys = ["-9 -2 3 4 10", '["a", "b.c", "d_e", "f g", "ü"]', "2024.01.30 + 0..4", "2024.11M + 0..4"]
+    keys += ["datehour(0..4)", "09:58m + 0..4"]
+    cases = [(kind, key) for kind in ("VALUE", "RANGE") for key in keys]
+    creation, growth = "", ""
+    for number, (kind, key) in enumerate(cases):
+        start = f"k = {key}; rows = table(k[0 3] as k, 1 2 as v); name = 'dfs://d{number}'\n"
+        creation += f"{start}database(name, {kind}, k[0:2]).createPartitionedTable(rows, `t, `k)\n"
+        growth += start + "addRangePartitions(database(name), k[1:])\n" * (kind == "RANGE")
+        growth += "loadTable(name, `t).append!(rows).append!(table(k[1:2] as k, [4] as v))\n"
+    run(creation)
+    shutil.copytree("home/.inventory", "older")
+    run(growth)
+    shutil.copytree("older", "home/.inventory", dirs_exist_ok=True)
+    query = "\n".join(f"select * from loadTable('dfs://d{number}', `t) order by v" for number in range(len(cases)))
+    whole = run(query)
+    for manifest in Path("home").glob("dfs/*/database.manifest"):
+        harm(manifest)
+    report = succeed("recover", "home", "new")
+    assert "lost" not in report and ("spare copy" in report) == (harm in (truncate, Path.unlink))
+    assert run(query, "new") == whole
+
+
 def test_rmdir_counts_as_a_drop() -> None:
     run(SERIES + ENABLE + DFS + DFS.replace("://m", "://m2"))
     removals = (

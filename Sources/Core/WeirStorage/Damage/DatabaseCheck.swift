@@ -54,6 +54,21 @@ final class DatabaseCheck {
     try state.write(to: manifest, on: disk)
   }
 
+  /// A spare copy of the manifest may also be older than the newest partitions.
+  private func completeScheme(for table: DatabaseTableVersion, _ rescue: HomeRescue) throws -> [DatabaseLevel] {
+    var state: DatabaseState = try DatabaseState(reading: manifest, on: disk)
+    let earlier: [DatabaseLevel] = state.levels
+    for partition in table.partitions.all {
+      for (index, label) in zip(earlier.indices, partition.labels) where state.levels[index].place(of: label) == nil {
+        if let level = try state.levels[index].restoring(label) { state.levels[index] = level }
+      }
+    }
+    guard !earlier.elementsEqual(state.levels, by: ===) else { return earlier }
+    try state.write(to: manifest, on: disk)
+    rescue.report("its scheme is completed from the names of its partitions", of: "the database \(state.directory)")
+    return state.levels
+  }
+
   private func checkTable(_ table: Int, named name: String, _ database: DatabaseState) throws {
     let (owner, file) = ("the table \(name) of \(database.directory)", Database.manifestPath(of: table, in: path))
     var found: DatabaseTableVersion?
@@ -69,12 +84,13 @@ final class DatabaseCheck {
       try rescue.leaveOut(consequence: "lost with all its partitions")
     }
     guard var next = found else { return }
+    let levels: [DatabaseLevel] = try check.rescue.map { try completeScheme(for: next, $0) } ?? []
     var isChanged = false
     for partition in next.partitions.all {
       let place = owner + (partition.path.isEmpty ? "" : ", partition /\(partition.path)")
       var bad = try damagedSegments(of: partition, in: table, owner: place)
       guard let rescue = check.rescue else { continue }
-      if zip(database.levels, partition.labels).contains(where: { $0.place(of: $1) == nil }) {
+      if zip(levels, partition.labels).contains(where: { $0.place(of: $1) == nil }) {
         rescue.begin(place, reason: "the scheme in '\(manifest)' lacks the partition")
         bad = Array(partition.segments.indices)
       }

@@ -31,7 +31,8 @@ extension HomeCheck {
     try FramedFile.verify(entry.path, as: .manifest, on: disk)
     // No checksum covers the mark. Its next version may have the same contents.
     let isNextVersion = bytes.prefix(7) == entry.spare.prefix(7) && bytes[7] &- 1 == entry.spare.dropFirst(7).first
-    if bytes != entry.spare, !isNextVersion, bytes.dropFirst(8) == entry.spare.dropFirst(8) {
+    let wrongBits: Int = entry.differingBits(in: bytes.prefix(8))
+    if !isNextVersion, wrongBits == 1 || wrongBits > 1 && bytes.dropFirst(8) == entry.spare.dropFirst(8) {
       throw FilePlace(entry.path).damaged("it is no file of this kind")
     }
   }
@@ -47,8 +48,19 @@ extension HomeCheck {
       if !entry.isOfLoss { rescue.lostPaths.append(entry.path) }
       return rescue.report("lost with '\(entry.path)'" + (entry.isOfLoss ? ", and created again since" : ""))
     }
+    if entry.kind == .manifest, try repair(manifest: entry, rescue) { return }
     try disk.makeDirectories(FilePath.parent(of: entry.path))
     try disk.replace(entry.path, with: entry.spare)
     rescue.report("'\(entry.path)' is restored from its spare copy")
+  }
+
+  /// Keeps the contents of a manifest where its checksum confirms them, because the spare copy may be older.
+  private func repair(manifest entry: Inventory.Entry, _ rescue: HomeRescue) throws -> Bool {
+    guard try disk.exists(entry.path) else { return false }
+    if try rescue.correct(manifest: entry.path), try failure(of: { try check(entry) }) == nil { return true }
+    try disk.replace(entry.path, with: Array(entry.spare.prefix(8) + disk.copiedContents(of: entry.path).dropFirst(8)))
+    guard try failure(of: { try check(entry) }) == nil else { return false }
+    rescue.report("the format mark of '\(entry.path)' is corrected")
+    return true
   }
 }

@@ -34,6 +34,11 @@ package struct Inventory: Sendable {
     /// Whether the object was lost, and a new one has taken its place.
     var isOfLoss: Bool { location.hasSuffix(Inventory.lossSuffix) }
 
+    /// The number of bits in which the start of a file differs from the copy.
+    func differingBits(in bytes: ArraySlice<UInt8>) -> Int {
+      zip(bytes, spare).reduce(0) { $0 + ($1.0 ^ $1.1).nonzeroBitCount }
+    }
+
     /// Whether a text differs from the copy. Users may edit it, so only the usual results of a fault count.
     func contradicts(_ bytes: [UInt8]) -> Bool {
       guard bytes != spare else { return false }
