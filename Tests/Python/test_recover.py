@@ -333,3 +333,23 @@ def test_folders_that_are_refused(server: Server) -> None:
         done = weir("recover", source, target)
         assert done.returncode == 3 and cause in done.stderr
     assert weir("recover", "home").returncode == 2
+
+
+@pytest.mark.parametrize("moved", [[], ["dfs"]])
+def test_the_target_of_an_interrupted_rescue_is_refused(moved: list[str]) -> None:
+    import weir as library
+
+    run(SERIES + DFS)
+    shutil.copytree("home", "new/recovery.unfinished")
+    for name in moved:
+        shutil.move(f"new/recovery.unfinished/{name}", "new")
+    before = contents(Path("new"))
+    for command in [
+        *("verify new", "recover new other", "recover home new", "backup copy --home new"),
+        *("--home new -c 1", "--read-only --home new -c 1", "serve --home new --port off --rest-port 0"),
+    ]:
+        done = weir(*command.split())
+        assert done.returncode == 3 and "has not finished writing 'new'" in done.stderr, done
+    with pytest.raises(library.Error, match="has not finished"):
+        library.connect(home="new")
+    assert contents(Path("new")) == before

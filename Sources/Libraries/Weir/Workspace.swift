@@ -58,6 +58,7 @@ public final class Workspace: Sendable {
       try configuration.applyToProcess()
       return configuration
     }
+    try WeirError.catching { try settings.requireCompleteHome(on: host.disk) }
     for warning in settings.configuration.warnings { messages("weir: \(warning)") }
     self.init(settings, moduleDirectories: moduleDirectories, on: host)
   }

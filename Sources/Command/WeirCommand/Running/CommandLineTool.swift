@@ -82,6 +82,7 @@ package struct CommandLineTool: Sendable {
       if let path = settings.configurationPath { site.configuration = try configuration(at: path) }
       if settings.isPlain { site.configuration.executionMode = .plain }
       try site.configuration.applyToProcess()
+      try site.requireCompleteHome(on: host.disk)
       return nil
     } catch let error as KernelError {
       streams.report("weir: \(error.text)")

@@ -6,7 +6,7 @@ struct RescueCopy {
   private let source: String
   private let target: String
   private let disk: any Disk
-  var draft: String { FilePath.join(target, "recovery.unfinished") }
+  var draft: String { FilePath.join(target, HomeRescue.draftName) }
 
   private static let chunkBytes = 1 << 20
   private static let pageBytes = 4096
@@ -19,6 +19,7 @@ struct RescueCopy {
     guard try !BackupFolder(source, on: disk).hasPendingCommit() else {
       throw KernelError(.io, "the last backup into '\(source)' was interrupted", hint: "`weir verify` completes it")
     }
+    for home in [source, target] { try HomeRescue.requireFinished(home, on: disk) }
     self.source = FilePath.normalized(source)
     self.target = try HomeBackup.resolved(target, beside: try disk.canonical(source), on: disk)
     self.disk = disk
@@ -43,6 +44,8 @@ struct RescueCopy {
       throw KernelError(.io, namingOriginals(in: KernelError(converting: error).text))
     }
     for name in try disk.list(draft) { try disk.rename(FilePath.join(draft, name), to: FilePath.join(target, name)) }
+    // The folder marks the target as incomplete, so it goes last.
+    try disk.syncDirectory(target)
     try disk.removeDirectory(draft)
     try disk.syncDirectory(target)
   }
@@ -69,6 +72,7 @@ struct RescueCopy {
 
   private func copyFiles(_ rescue: HomeRescue) throws {
     try disk.makeDirectory(draft)
+    try disk.syncDirectory(target)
     var chunk = [UInt8](repeating: 0, count: Self.chunkBytes)
     try PresentFiles(on: disk).walk(source) { path, file in
       guard !HomeBackup.isSkipped(path, isDirectory: file == nil) else { return false }

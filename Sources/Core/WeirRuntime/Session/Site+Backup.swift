@@ -34,3 +34,8 @@ extension Site {
     do { try folder.prepareForUse(isReadOnly: settings.isReadOnly) } catch { settings.notify("weir: \(error)") }
   }
 }
+
+extension SiteSettings {
+  /// - Throws: `.io` if `weir recover` has not finished writing the home.
+  package func requireCompleteHome(on disk: any Disk) throws { try HomeRescue.requireFinished(directory, on: disk) }
+}

@@ -89,6 +89,7 @@ package final class HomeCheck {
   /// - Parameter other: checks a file that is no manifest, log or column.
   /// - Throws: `.io` when the directory cannot be read.
   package func checkFiles(other: (String) throws -> Void, stores: () throws -> Void = {}) throws {
+    try HomeRescue.requireFinished(directory, on: disk)
     try checkCopy()
     try checkInventory(of: directory)
     try stores()

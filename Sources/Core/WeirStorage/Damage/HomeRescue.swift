@@ -20,6 +20,19 @@ package final class HomeRescue {
     disk = host.disk
   }
 
+  /// The folder in the new home that has the files until the rescue is complete.
+  package static let draftName: String = "recovery.unfinished"
+
+  /// - Throws: `.io` for the target of a rescue that was interrupted, which would look like a home with less data.
+  package static func requireFinished(_ home: String, on disk: any Disk) throws {
+    do { guard try disk.exists(FilePath.join(home, draftName)) else { return } } catch {
+      // A script that stores nothing needs no access to its home. Any other gets this error again.
+      return
+    }
+    throw KernelError(
+      .io, "`weir recover` has not finished writing '\(home)': remove that directory, and run the command again")
+  }
+
   func begin(_ owner: String?, reason: String) {
     self.owner = owner
     self.reason = reason

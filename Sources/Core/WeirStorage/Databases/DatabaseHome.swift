@@ -73,6 +73,7 @@ package final class DatabaseHome: Sendable {
 
   static func take(_ directory: String, _ disk: any Disk) throws -> any FileLock {
     try onDisk {
+      try HomeRescue.requireFinished(directory, on: disk)
       try disk.makeDirectories(directory)
       let path = FilePath.join(directory, "lock")
       var attempt = try disk.lock(path)
