@@ -3,12 +3,13 @@
 import json
 import os
 import shutil
+import subprocess
 import tarfile
 from pathlib import Path
 
 import pytest
 
-from conftest import Server
+from conftest import BINARY, Server
 from damaged_home import ENABLE, SEARCH, contents, flip, succeed, truncate, weir
 
 SAMPLES = Path(__file__).parents[1] / "StoredFormats"
@@ -37,6 +38,11 @@ def error(script: str) -> str:
     done = weir("--home", "home", "-c", script)
     assert done.returncode == 1, done
     return done.stderr
+
+
+def limited(limit: str, *words: str) -> subprocess.CompletedProcess[str]:
+    command = ["bash", "-c", f'trap "" XFSZ; ulimit {limit}; exec "$@"', "-", str(BINARY), *words]
+    return subprocess.run(command, capture_output=True, text=True, timeout=60)
 
 
 def file(pattern: str) -> Path:
@@ -239,6 +245,20 @@ def test_an_empty_successor_of_a_lost_table_replaces_no_copy() -> None:
     assert str(mark) in weir("backup", "copy", "--home", "home").stderr
     mark.unlink()
     succeed("backup", "copy", "--home", "home")
+
+
+def test_a_failed_creation_does_not_end_the_report_of_a_loss() -> None:
+    columns = "`v <- 'column' + string(1..300), take(LONG, 301)"
+    creation = f"{SEARCH}t = createSearchTable(`n, table(1:0, {columns}), `v)"
+    run(creation)
+    for folder in list(Path("home/search").rglob("n/")):
+        shutil.rmtree(folder)
+    # The files of the topic fit, and the manifest of the table does not.
+    assert "File too large" in limited("-f 8", "--home", "home", "-c", creation).stderr
+    assert len(list(Path("home/.inventory").glob("*.lost"))) == 2
+    assert "the search table n" in weir("verify", "home").stderr
+    run(creation + "; hape('delete table -t n')")
+    succeed("verify", "home")
 
 
 @pytest.mark.parametrize("name", ["database.manifest", "1.manifest"])

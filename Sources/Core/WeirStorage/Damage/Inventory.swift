@@ -140,12 +140,14 @@ package struct Inventory: Sendable {
   }
 
   /// Removes an entry durably, before a drop.
-  package func remove(_ path: String) throws {
+  /// - Parameter keepsLoss: the record of `noteCreation` stays, because only a failed creation is undone.
+  package func remove(_ path: String, keepsLoss: Bool = false) throws {
     guard let location = location(of: path) else { return }
     try onDisk {
       try Simulation.keepingTurn {
         guard try disk.exists(folder) else { return }
-        for file in [location, location + Self.lossSuffix] { try disk.removeTree(file) }
+        try disk.removeTree(location)
+        if !keepsLoss { try disk.removeTree(location + Self.lossSuffix) }
         try disk.syncDirectory(folder)
       }
     }

@@ -125,6 +125,7 @@ package final class SearchStore {
   /// Removes all tables and their topics.
   func removeTables() throws {
     for name in try tableNames() {
+      try removeFromInventory(table: name)
       try removeTable(name)
       try removeTopic(name)
     }
@@ -142,7 +143,7 @@ package final class SearchStore {
   }
 
   private func remove(_ directory: String) throws {
-    if try isInUse(directory) { try inventory.remove("\(directory)/\(SearchTopic.manifestName)") }
+    if try isInUse(directory) { try inventory.remove("\(directory)/\(SearchTopic.manifestName)", keepsLoss: true) }
     try files(in: directory).remove()
   }
 
@@ -162,7 +163,9 @@ package final class SearchStore {
   }
 
   /// Called before a table is deleted, whose topic may be lost.
-  func removeFromInventory(table name: String) throws { try manifests(ofTable: name).forEach(inventory.remove) }
+  func removeFromInventory(table name: String) throws {
+    for path in manifests(ofTable: name) { try inventory.remove(path) }
+  }
 
   /// Adds a table and its topic to the inventory of the home.
   func addToInventory(table name: String) throws {
