@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from conftest import BINARY, Server
-from damaged_home import ENABLE, SEARCH, contents, flip, succeed, truncate, weir
+from damaged_home import ENABLE, SEARCH, WRITE, contents, flip, succeed, truncate, weir
 
 SAMPLES = Path(__file__).parents[1] / "StoredFormats"
 SERIES = "create database d; create table d.t (ts timestamp, v int);"
@@ -373,3 +373,14 @@ def test_the_target_of_an_interrupted_rescue_is_refused(moved: list[str]) -> Non
     with pytest.raises(library.Error, match="has not finished"):
         library.connect(home="new")
     assert contents(Path("new")) == before
+
+
+def test_a_lack_of_file_descriptors_is_no_damage() -> None:
+    run(SEARCH + WRITE)
+    statuses = set()
+    for count in range(4, 13):
+        for words in [("verify", "home"), ("recover", "home", f"new{count}")]:
+            done = limited(f"-n {count}", *words)
+            assert "lost" not in done.stdout and (done.returncode == 0 or "Too many open files" in done.stderr), done
+            statuses.add(done.returncode)
+    assert statuses == {0, 3}

@@ -10,6 +10,8 @@ package enum ErrorCause: Sendable, Equatable {
   case corruption
   /// The disk or the quota has no room for a write.
   case diskFull
+  /// The process lacks a resource or a permission of the system, such as a file descriptor.
+  case systemLimit
   /// A spill file cannot be made, written or read.
   case spillFailure
   /// `FileRules` reject the path.

@@ -68,6 +68,11 @@ package struct HostError: CausedError, Equatable, CustomStringConvertible {
   package var isMissingFile: Bool { code == ENOENT }
 
   package var cause: ErrorCause? {
-    code == ENOSPC || code == EDQUOT ? .diskFull : code == HostError.notAllowed ? .forbiddenPath : nil
+    switch code {
+    case ENOSPC, EDQUOT: .diskFull
+    case EMFILE, ENFILE, ENOMEM, ENOBUFS, ENOLCK, EAGAIN, EFBIG, EACCES, EPERM, EROFS: .systemLimit
+    case HostError.notAllowed: .forbiddenPath
+    default: nil
+    }
   }
 }

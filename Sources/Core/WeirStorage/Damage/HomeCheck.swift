@@ -34,7 +34,7 @@ package final class HomeCheck {
   /// Runs one check, and records its error or runs its rescue.
   /// - Parameter owner: the object that is checked, such as "the table t of dfs://a".
   /// - Returns: whether the check has passed.
-  /// - Throws: `.interrupted`, and the errors of a rescue.
+  /// - Throws: `.interrupted`, a lack of resources, and the errors of a rescue.
   @discardableResult
   package func attempt(
     of owner: @autoclosure () -> String? = nil, _ check: () throws -> Void,
@@ -61,8 +61,8 @@ package final class HomeCheck {
       } catch {
         try Interruption.check()
         let known = KernelError(converting: error)
-        // A lack of memory or room says nothing about the file, so it must not cost any rows.
-        if rescue != nil, known.kind == .memory || known.cause == .diskFull { throw error }
+        // A lack of resources says nothing about the file, so it is no damage and must not cost any rows.
+        if known.kind == .memory || known.cause == .diskFull || known.cause == .systemLimit { throw error }
         text = known.text
       }
     }
