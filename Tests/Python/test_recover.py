@@ -88,6 +88,14 @@ def test_rows_after_a_skipped_record_reach_no_other_child() -> None:
     assert values("exec g * 10 + v from d.s", "new") == [11, 33]
 
 
+def test_a_table_whose_name_is_damaged_is_reported() -> None:
+    run(f"""{SERIES} create table d.second (ts timestamp, v int)
+        insert into d.t values (1, 1) d.second values (1, 1); insert into d.t values (2, 2)""")
+    flip(file("series/*.log"), file("series/*.log").read_bytes().rindex(b"second"))
+    report = succeed("recover", "home", "new", "--skip-bad-records")
+    assert values("exec v from d.second", "new") == [] and "d.second" in report and "d.t" in report
+
+
 def test_a_bad_block_costs_only_its_rows() -> None:
     run(f"""{SERIES} create stream s into d.o as select _wstart, count(*) n from d.t interval(1s)
         seriesTable("d.t").append!(table(timestamp(0..9999) as ts, rand(1000000, 10000) as v)); flush database d

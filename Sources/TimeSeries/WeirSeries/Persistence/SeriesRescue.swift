@@ -23,8 +23,8 @@ final class SeriesRescue {
   /// The tables whose heads the image has restored.
   private var restored: Set<String> = []
   private var harmedDatabases: Set<String> = []
-  /// The bytes of each gap, and whether they are only a part of the loss.
-  private var gaps: [(bytes: [UInt8], isOpenEnded: Bool, isInImage: Bool, time: Int64?)] = []
+  /// The bytes of each gap, and the time of the last change before it.
+  private var gaps: [(bytes: [UInt8], isInImage: Bool, time: Int64?)] = []
   private var lastTime: Int64?
   /// Whether a gap that may have had changes lies directly before the next record.
   private var mayFollowLostChange = false
@@ -62,7 +62,7 @@ final class SeriesRescue {
   }
 
   private func noteGap(_ bytes: [UInt8], isOpenEnded: Bool) {
-    gaps.append((bytes, isOpenEnded, isInImage, lastTime))
+    gaps.append((bytes, isInImage, lastTime))
     hasImageGap = hasImageGap || isInImage
     mayFollowLostChange = !isInImage || isOpenEnded
   }
@@ -226,7 +226,8 @@ final class SeriesRescue {
       for table in named { rescue.report("a bad record names it, so it has lost \(loss)", of: "the table \(table)") }
       let known = Set(named.map(\.description))
       let others = tables.map(\.description).filter { !known.contains($0) }
-      guard gap.isOpenEnded || named.isEmpty, !others.isEmpty else { continue }
+      // A record may change several tables, and the damage may have hit any of their names.
+      guard !others.isEmpty else { continue }
       rescue.report("these tables may have lost \(loss): \(others.joined(separator: ", "))", of: SeriesCheck.owner)
     }
   }
