@@ -202,12 +202,16 @@ def test_rmdir_counts_as_a_drop() -> None:
     run("backupHome('copy')")
 
 
-def test_an_edited_view_is_no_damage() -> None:
+@pytest.mark.parametrize("new", [[1, 2], [2], [3]])
+def test_an_edited_view_is_no_damage(new: list[int]) -> None:
     run("def f() { return [1] }; addFunctionView(f)")
     view = file("functionViews/f.dos")
-    view.write_text(view.read_text().replace("[1]", "[1, 2]"))
-    assert values("f()") == [1, 2]
-    succeed("verify", "home")
+    view.write_text(view.read_text().replace("[1]", str(new)))
+    succeed("backup", "copy", "--home", "home")
+    succeed("recover", "home", "new")
+    assert values("f()") == values("f()", "new") == new
+    for done in weir("verify", "home"), weir("--home", "home", "-c", "f()"):
+        assert done.returncode == 0 and ("one changed bit" in done.stderr) == (new == [3])
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs a home of another user")
@@ -290,11 +294,19 @@ def test_a_wide_table_with_a_bad_snapshot() -> None:
     assert 1 < len(rows) < 200 and rows[-1] == 200
 
 
-def test_an_edited_calendar_is_no_damage() -> None:
-    run("addMarketHoliday('MINE', [2027.01.01])")
-    with file("marketHoliday/*").open("a") as calendar:
-        calendar.write("2027.01.04\n")
-    succeed("verify", "home")
+@pytest.mark.parametrize(
+    ("end", "notice"),
+    [("2027.01.04\n2027.01.05\n", ""), ("2027.01.07\n", ""), ("2027.01.05\n", "one changed bit"), ("", "lost its end")],
+)
+def test_an_edited_calendar_is_no_damage(end: str, notice: str) -> None:
+    run("addMarketHoliday('MINE', 2027.01.01 2027.01.04)")
+    calendar = file("marketHoliday/*")
+    calendar.write_text(calendar.read_text().replace("2027.01.04\n", end))
+    done = weir("verify", "home")
+    assert done.returncode == 0 and notice in done.stderr and bool(notice) == bool(done.stderr)
+    succeed("backup", "copy", "--home", "home")
+    succeed("recover", "home", "new")
+    assert Path("new/marketHoliday/MINE.csv").read_text() == calendar.read_text()
 
 
 @pytest.mark.parametrize("pattern", ["series/*.log", "persistence/*/data0.log"])

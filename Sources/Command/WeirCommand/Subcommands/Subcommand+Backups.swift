@@ -114,7 +114,7 @@ extension CommandLineTool {
   private func reportDamage(in folder: String) throws -> HomeCheck {
     let check = HomeCheck(FilePath.normalized(folder), on: host.disk)
     try StoreChecks.run(check, series: openSeries)
-    for failure in check.failures { streams.report("weir: \(failure)") }
+    for text in check.notices + check.failures { streams.report("weir: \(text)") }
     return check
   }
 

@@ -25,12 +25,14 @@ package struct FunctionView: Sendable {
 package final class FunctionViews: Sendable {
   private let directory: String
   private let isReadOnly: Bool
+  private let notify: @Sendable (String) -> Void
   /// Views by name, or the errors of their files; nil until they are first read.
   private let known = Mutex<[String: Result<FunctionView, KernelError>]?>(nil)
 
   init(_ settings: SiteSettings) {
     directory = FilePath.join(FilePath.normalized(settings.home ?? HomeDirectory.path), "functionViews")
     isReadOnly = settings.isReadOnly
+    notify = settings.notify
   }
 
   /// All views in alphabetical order.
@@ -47,7 +49,7 @@ package final class FunctionViews: Sendable {
       var views: [String: Result<FunctionView, KernelError>] = [:]
       for path in try Self.files(in: directory, on: disk) {
         do {
-          let view = try Self.read(path, inventory(disk))
+          let view = try Self.read(path, inventory(disk)) { notify("weir: \($0)") }
           views[view.name] = .success(view)
         } catch let error as KernelError where error.cause == .corruption {
           views[Self.name(ofFile: path)] = .failure(error)
@@ -64,8 +66,8 @@ package final class FunctionViews: Sendable {
     try disk.paths(in: directory, of: .file).filter { $0.hasSuffix(FunctionView.fileEnding) }
   }
 
-  static func read(_ path: String, _ inventory: Inventory) throws -> FunctionView {
-    let bytes = try inventory.checkedContents(of: path)
+  static func read(_ path: String, _ inventory: Inventory, notify: (String) -> Void) throws -> FunctionView {
+    let bytes = try inventory.checkedContents(of: path, isValid: FunctionView.isValidEdit, notify: notify)
     guard try FunctionView.mark.matches(bytes, in: path),
       let view = FunctionView(fileText: String(decoding: bytes, as: UTF8.self))
     else { throw KernelError.corruption("'\(path)' is no function view") }
@@ -144,6 +146,19 @@ extension FunctionView {
     let mark = String(decoding: FunctionView.mark.bytes, as: UTF8.self)
     return "\(mark) \(name) \(kind) \(created) \(owner)\n\(body)\n"
       + (unit.header.legacy == .unmarkedFunctions ? "" : StoredCode.mark(unit.header.legacy))
+  }
+
+  /// Whether a changed file still has the same view, and no new syntax error.
+  static func isValidEdit(_ bytes: [UInt8], of original: [UInt8]) -> Bool {
+    guard !bytes.contains(0), bytes.starts(with: original.prefix { $0 != UInt8(ascii: "\n") }),
+      let new = FunctionView(fileText: String(decoding: bytes, as: UTF8.self)),
+      let old = FunctionView(fileText: String(decoding: original, as: UTF8.self)),
+      new.unit.header.legacy == old.unit.header.legacy, new.unit.header.isRemote == old.unit.header.isRemote
+    else { return false }
+    let errorCounts: [Int] = [new, old].map {
+      parseUnit(SourceText(name: $0.name, text: $0.text), options: ParserOptions(.withoutSession)).diagnostics.count
+    }
+    return errorCounts[0] <= errorCounts[1]
   }
 
   fileprivate init?(fileText: String) {

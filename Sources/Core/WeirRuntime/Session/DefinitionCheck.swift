@@ -3,13 +3,17 @@ import WeirLog
 import WeirStorage
 import WeirTables
 
-/// Checks the stored definitions of a home: function views, catalogs and accounts. The inventory covers calendars.
+/// Checks the stored definitions of a home: function views, calendars, catalogs and accounts.
 package enum DefinitionCheck {
   package static func run(_ check: HomeCheck) throws {
     let databases = DatabaseCatalog(DatabaseHome(check.directory, on: check.disk, isReadOnly: true))
     let inventory = databases.home.inventory
+    try check.checkTexts(ending: ".dos", isValid: FunctionView.isValidEdit)
+    try check.checkTexts(ending: ".csv") { bytes, _ in try HolidayFiles.isCalendar(bytes) }
     for path in try FunctionViews.files(in: check.path("functionViews"), on: check.disk) {
-      try attempt(path, of: FunctionViews.owner(ofFile: path), check) { _ = try FunctionViews.read(path, inventory) }
+      try attempt(path, of: FunctionViews.owner(ofFile: path), check) {
+        _ = try FunctionViews.read(path, inventory) { _ in }
+      }
     }
     try attempt(check.path("catalogs"), of: SchemaCatalogs.owner, check) { _ = try databases.schemas.names() }
     let accounts = AccountFile(besides: databases)
@@ -59,7 +63,8 @@ struct CalendarInventory: HolidayFileObserver {
     guard try inventory.entry(of: path) != nil else { return }
     do {
       guard try disk.exists(path) else { throw FilePlace(path).missing }
-      _ = try inventory.checkedContents(of: path)
+      _ = try inventory.checkedContents(
+        of: path, isValid: { bytes, _ in try HolidayFiles.isCalendar(bytes) }, notify: notify)
     } catch let error as KernelError where error.cause == .corruption {
       notify("\(Self.owner(ofFile: path)): \(error)")
     }

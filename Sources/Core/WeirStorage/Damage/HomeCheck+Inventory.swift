@@ -15,6 +15,19 @@ extension HomeCheck {
     }
   }
 
+  /// Compares the text files with an ending with their spare copies. See `Inventory.checkedContents`.
+  package func checkTexts(ending: String, isValid: ([UInt8], [UInt8]) throws -> Bool) throws {
+    let inventory: Inventory = Inventory(of: directory, on: disk)
+    for entry in try inventory.entries() where entry.kind == .text && entry.path.hasSuffix(ending) {
+      try attempt(of: entry.owner) {
+        guard try disk.exists(entry.path) else { return }
+        _ = try inventory.checkedContents(of: entry.path, isValid: isValid) { notices.append($0) }
+      } rescue: { [self] rescue in
+        try restore(entry, rescue)
+      }
+    }
+  }
+
   private func check(_ entry: Inventory.Entry) throws {
     let advice = "to accept the loss, remove '\(entry.location)'"
     guard !entry.isOfLoss else {
@@ -24,10 +37,8 @@ extension HomeCheck {
       let missing = FilePlace(entry.path).missing
       throw try hasRemains(entry) && entry.kind == .manifest ? missing : .corruption("\(missing.text) (\(advice))")
     }
-    guard entry.kind != .presence else { return }
-    let bytes = try disk.copiedContents(of: entry.path)
-    if entry.contradicts(bytes) { throw entry.mismatch }
     guard entry.kind == .manifest else { return }
+    let bytes = try disk.copiedContents(of: entry.path)
     try FramedFile.verify(entry.path, as: .manifest, on: disk)
     // No checksum covers the mark. Its next version may have the same contents.
     let isNextVersion = bytes.prefix(7) == entry.spare.prefix(7) && bytes[7] &- 1 == entry.spare.dropFirst(7).first

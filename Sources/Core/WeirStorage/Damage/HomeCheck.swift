@@ -14,6 +14,8 @@ package final class HomeCheck {
   /// Set if the directory is a private copy, in which each failed check is followed by its rescue.
   package let rescue: HomeRescue?
   package private(set) var failures: [String] = []
+  /// The changes of files that may be either edits or damage.
+  package internal(set) var notices: [String] = []
   package private(set) var fileCount = 0
   package private(set) var byteCount = 0
   /// The files that an earlier backup has checked. Of column files and segments among them, no byte is read.
@@ -80,6 +82,7 @@ package final class HomeCheck {
     part.checkedFiles = checkedFiles
     part.covered = covered
     try body(part)
+    notices += part.notices
     failures += part.failures.filter { !failures.contains($0) }
     cover(folder)
   }

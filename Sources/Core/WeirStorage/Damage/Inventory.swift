@@ -38,17 +38,6 @@ package struct Inventory: Sendable {
     func differingBits(in bytes: ArraySlice<UInt8>) -> Int {
       zip(bytes, spare).reduce(0) { $0 + ($1.0 ^ $1.1).nonzeroBitCount }
     }
-
-    /// Whether a text differs from the copy. Users may edit it, so only the usual results of a fault count.
-    func contradicts(_ bytes: [UInt8]) -> Bool {
-      guard bytes != spare else { return false }
-      let isFault = bytes.count == spare.count || spare.starts(with: bytes) || bytes.contains(0)
-      return kind == .text && isFault
-    }
-
-    var mismatch: KernelError {
-      .corruption("the file '\(path)' is damaged: Weir wrote other contents (if you edited it, remove '\(location)')")
-    }
   }
 
   package static let folderName = ".inventory"
@@ -105,13 +94,29 @@ package struct Inventory: Sendable {
     }
   }
 
-  /// Reads a text file.
-  /// - Throws: `.io` if its entry contradicts it.
-  package func checkedContents(of path: String) throws -> [UInt8] {
+  /// Reads a text file that users may edit.
+  /// - Parameters:
+  ///   - isValid: tells whether contents that differ from the copy can be the result of an edit.
+  ///   - notify: gets the text for a change that may be either an edit or a fault.
+  /// - Throws: `.io` for invalid contents that are the usual result of a fault.
+  package func checkedContents(
+    of path: String, isValid: (_ bytes: [UInt8], _ spare: [UInt8]) throws -> Bool, notify: (String) -> Void
+  ) throws -> [UInt8] {
     let known = try entry(of: path)
     let bytes = try disk.copiedContents(of: path)
     // Another process may be replacing both.
-    if let known, known.contradicts(bytes), try entry(of: path) == known { throw known.mismatch }
+    guard let known, known.kind == .text, bytes != known.spare, try entry(of: path) == known else { return bytes }
+    let isCut: Bool = known.spare.starts(with: bytes)
+    guard isCut || bytes.count == known.spare.count || bytes.contains(0) else { return bytes }
+    let advice: String = "if you edited it, remove '\(known.location)'"
+    guard try isValid(bytes, known.spare) else {
+      throw KernelError.corruption("the file '\(path)' is damaged: Weir wrote other contents (\(advice))")
+    }
+    if isCut || known.differingBits(in: bytes[...]) == 1 {
+      notify(
+        "\(known.owner): the file '\(path)' \(isCut ? "has lost its end" : "has one changed bit") since Weir wrote it "
+          + "(\(advice); if not, remove the file, and `weir recover` restores it)")
+    }
     return bytes
   }
 

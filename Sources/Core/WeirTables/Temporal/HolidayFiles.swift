@@ -41,8 +41,23 @@ package struct HolidayFiles: Sendable {
     let path = try path(names)
     try observer.willRead(path)
     guard try disk.exists(path) else { return nil }
+    return try Self.calendar(names[0], from: try disk.copiedContents(of: path), path: path)
+  }
+
+  /// Whether the contents of a file are a header followed by dates.
+  package static func isCalendar(_ bytes: [UInt8]) throws -> Bool {
+    do {
+      let kind: TradingCalendar.Kind = try calendar("", from: bytes, path: "").kind
+      let header: String = try DecodedText.string(bytes, path: "").prefix { !$0.isNewline }.filter(\.isLetter)
+      return header.lowercased() == kind.rawValue.lowercased()
+    } catch let error as KernelError where error.kind == .value || error.kind == .io {
+      return false
+    }
+  }
+
+  private static func calendar(_ name: String, from bytes: [UInt8], path: String) throws -> TradingCalendar {
     var (kind, days) = (TradingCalendar.Kind.holidayDate, [Int]())
-    let text = try DecodedText.string(try disk.copiedContents(of: path), path: path)
+    let text = try DecodedText.string(bytes, path: path)
     for (index, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
       let cell = line.filter { !" \t\",".contains($0) }
       if let day = HolidayFiles.day(cell[...]) {
@@ -53,7 +68,7 @@ package struct HolidayFiles: Sendable {
         throw KernelError.value("\(path):\(index + 1): a date such as 2027.01.01 is expected, got '\(line.prefix(40))'")
       }
     }
-    return TradingCalendar(names[0], kind, days: days)
+    return TradingCalendar(name, kind, days: days)
   }
 
   /// Parses `2027.01.01`, `2027-1-1`, `2027/01/01` or `20270101`.
