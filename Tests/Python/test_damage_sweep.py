@@ -2,8 +2,10 @@
 
 import os
 import random
+import re
 import shutil
 import traceback
+from collections import Counter
 from collections.abc import Callable
 from fnmatch import fnmatch
 from pathlib import Path
@@ -36,6 +38,25 @@ def without_locks(folder: Path) -> dict[str, bytes]:
     return {name: data for name, data in contents(folder).items() if not name.endswith("lock")}
 
 
+def admits_loss(stored: str, report: str) -> bool:
+    """Whether a line of `recover` says that this object, or all of its database, has lost data."""
+    name = re.escape(stored)
+    patterns = [rf"the [^:]*\b{name}(, partition \S+)?: (lost|a bad record names it)"]
+    if stored[1] == ".":
+        patterns.append(rf"the time-series databases: (lost with all|these tables may have lost .* {name}\b)")
+    else:
+        patterns.append(rf"the database {re.escape(stored.split()[-1])}: lost")
+    # The view has the rows of its table.
+    return any(re.search(f"^{pattern}", report, re.M) for pattern in patterns) or (
+        stored == "b.w" and admits_loss("b.t", report)
+    )
+
+
+def check_rescued(stored: str, rows: list[int] | None, report: str) -> None:
+    assert not Counter(rows) - Counter(WHOLE[stored]), f"{stored} has new or repeated rows"
+    assert rows == WHOLE[stored] or admits_loss(stored, report), (stored, report)
+
+
 def trial(sample: Path, name: str, harm: Callable[[Path], None]) -> None:
     work = sample.with_name("work")
     shutil.rmtree(work, ignore_errors=True)
@@ -54,6 +75,10 @@ def trial(sample: Path, name: str, harm: Callable[[Path], None]) -> None:
 
     damaged = contents(home)
     verified = weir("verify", home)
+    if affected and verified.returncode == 0 and name.startswith(("marketHoliday/", "functionViews/")):
+        # The text is still valid, so it may be an edit. The notice says how to get the former one back.
+        assert all(f"{stored}: the file" in text for stored in affected for text in (verified.stderr, use(home)[2]))
+        return trial(sample, name, Path.unlink)
     report = succeed("recover", home, new)
     assert contents(home) == damaged
     if affected:
@@ -65,8 +90,8 @@ def trial(sample: Path, name: str, harm: Callable[[Path], None]) -> None:
     rescued, refusing, _ = use(new, writes=True)
     assert not refusing & rescued.keys()
     for stored, rows in WHOLE.items():
-        assert set(rescued.get(stored, [])) <= set(rows)
-        assert rescued.get(stored) == rows or (stored in affected and is_named(stored, report)), (stored, report)
+        assert rescued.get(stored) == rows or stored in affected, (stored, report)
+        check_rescued(stored, rescued.get(stored), report)
 
     found, refusing, notices = use(home, writes=True)
     assert refusing <= affected and WHOLE.keys() - found.keys() <= affected
@@ -125,5 +150,4 @@ def test_each_record_of_the_journal(sample: Path, tmp_path: Path, options: list[
         rescued, refusing, _ = use(tmp_path / str(number), writes=True, objects=tables)
         assert not refusing & rescued.keys()
         for table in tables:
-            assert set(rescued.get(table.name, [])) <= set(table.rows)
-            assert rescued.get(table.name) == WHOLE[table.name] or f"the table {table.name}" in report, report
+            check_rescued(table.name, rescued.get(table.name), report)
