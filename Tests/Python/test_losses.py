@@ -183,3 +183,45 @@ def test_a_stream_keeps_its_results_when_warnings_are_errors(tmp_path: Path) -> 
     assert weir(tmp_path, f"{TEXTS}def f(x) {{ return int(x) }}\n{stream}").returncode == 0
     run = weir(tmp_path, "insert into d.m values (now, '5 kg'); select v from d.o;", "--warnings-as-errors")
     assert run.stdout.split() == ["v", "-", "5"], run.stderr
+
+
+# The type of a column, a value that it keeps, and one that it does not.
+SERIES_VALUES = [
+    ("decimal(10, 2)", "1.25", "1.255"),
+    ("decimal(10, 2)", "'1.2500'", "'1.251'"),
+    ("decimal(10, 2)", "'1250e-3'", "'1251e-3'"),
+    ("decimal(30, 2)", "'12345678901234567.25'", "'12345678901234567.251'"),
+    ("int", "'2.5e1'", "'2.5'"),
+    ("timestamp", "'2024-03-15 09:30:01.500000'", "'2024-03-15 09:30:01.5001'"),
+    ("timestamp", "'2024-03-15T09:30:01.5+08:00'", "'2024-03-15T09:30:01.5001+08:00'"),
+    ("timestamp", "1000.0", "1000.5"),
+]
+SERIES_CASTS = [
+    ("decimal(4, 2)", "cast(99.994 as decimal(4, 2))", "cast(99.996 as decimal(4, 2))"),
+    ("decimal(4, 2)", "cast('1.255' as decimal(4, 2))", "cast('3 kg' as decimal(4, 2))"),
+    ("timestamp", "cast('2024-03-15' as timestamp)", "cast('soon' as timestamp)"),
+]
+
+
+@pytest.mark.parametrize("options", [[], ["--warnings-as-errors"]])
+@pytest.mark.parametrize(
+    "write",
+    [
+        "insert into {table} values (now, {value});",
+        "insert into {table} select ts, {value} from m;",
+        "seriesTable('d.{table}').append!(table([now()] as ts, [{value}] as v))",
+    ],
+)
+def test_a_series_insert_reports_decimals_and_times(tmp_path: Path, write: str, options: list[str]) -> None:
+    cases = SERIES_VALUES + SERIES_CASTS * write.startswith("insert")
+    # A query reads a literal with the precision of its database.
+    cases += [("timestamp", "2024.03.15T09:30:01.500000000", "2024.03.15T09:30:01.500000007")] * ("select" not in write)
+    script = SERIES
+    for number, (kind, value) in enumerate((kind, value) for kind, *values in cases for value in values):
+        statement = write.format(table=f"t{number}", value=value)
+        script += f"\ncreate table t{number} (ts timestamp, v {kind}); try {{ {statement} }} catch (e) {{}}; "
+        script += f"x = select * from t{number}; print(size(x))"
+    run = weir(tmp_path, script, *options)
+    assert run.stdout.split() == ["1", "0" if options else "1"] * len(cases), run.stderr
+    warned = [int(line) for line in re.findall(r"-c:(\d+):\d+: warning", run.stderr)]
+    assert warned == ([] if options else list(range(3, 2 * len(cases) + 2, 2)))

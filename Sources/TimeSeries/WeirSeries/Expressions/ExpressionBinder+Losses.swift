@@ -5,28 +5,46 @@ import WeirSyntax
 import WeirTables
 
 extension ExpressionBinder {
-  /// The operand of a cast to a number, which reports its strings that are no numbers.
-  func countingLosses(_ operand: VectorExpression, as type: DataType, at span: SourceSpan) -> VectorExpression {
+  /// The operand of a cast to a number or a time, which reports the strings that the cast cannot read, and the values
+  /// that are too large for a decimal.
+  func countingLosses(_ operand: VectorExpression, as type: DataType, at span: SourceSpan) throws -> VectorExpression {
+    let form: ValueForm = type.form
     // A statement that is replayed has no receiver.
-    guard operand.type.form == .text, !operand.isConstant, type.form.isInteger || type.form == .real,
+    guard form.isDecimal || operand.type.form == .text && form != .text && form != .boolean,
       let session = caller?.statementSession, LossReceiver.ofTask.value != nil
     else { return operand }
-    return operand.mapped(to: operand.type) { values in
-      guard let strings = values as? StringVector else { return values }
-      var (count, first): (Int, Int) = (0, 0)
-      for row in 0..<strings.count {
-        let text: TextBytes = strings.bytes(at: row)
-        if Loss.isPlainNumber(text) || TextNumber.exact(text) != nil { continue }
-        if count == 0 { first = row }
-        count += 1
+    let (clock, source): (SeriesClock, DataType) = (clock, operand.type)
+    let check: (Vector) throws -> Vector = { values in
+      func report(_ kind: Warning, _ rows: [Int], hint: String) throws {
+        guard let first = rows.first.map(values.text(at:)) else { return }
+        let example: String = source.form == .text ? Loss.quoted(first) : first
+        try session.report(Loss(kind, count: rows.count, target: type.name, example: example, hint: hint), at: span)
       }
-      guard count > 0 else { return values }
-      let loss: Loss = Loss(
-        .cutString, count: count, target: type.name, example: Loss.quoted(strings.text(at: first)),
-        hint: "such a string counts as the number that it begins with, or as 0, so clean it first")
-      try session.report(loss, at: span)
+      if let strings = values as? StringVector {
+        let unread: [Int] = (0..<strings.count).filter { row in
+          let text: TextBytes = strings.bytes(at: row)
+          return !Loss.isPlainNumber(text) && (form != .time || clock.ticks(ofText: text) == nil)
+            && TextNumber.exact(text) == nil
+        }
+        let meaning: String = form == .time ? "the start of 1970" : "the number that it begins with, or as 0"
+        try report(
+          form == .time ? .lostValue : .cutString, unread, hint: "such a string counts as \(meaning), so clean it first"
+        )
+      }
+      guard case .decimal(let scale) = type.kind else { return values }
+      let end: Int128 = DecimalValue.power(type.length)
+      let nearEnd: Double = Double(DecimalValue.power(type.length - scale)) * 0.4
+      let large: [Int] = (0..<values.count).filter { row in
+        let value: Scalar = Scalar(values, at: row)
+        return abs(value.number ?? 0) >= nearEnd
+          && abs(value.converted(to: form, clock).exactNumber?.units ?? end) >= end
+      }
+      try report(.lostValue, large, hint: "the result is null, so use a wider type")
       return values
     }
+    guard let known = operand.known else { return operand.mapped(to: source, check) }
+    _ = try check(try Vector.repeating(known, source.form, count: 1))
+    return operand
   }
 
   /// Silences the casts in the branches of `case` and `if`.

@@ -123,7 +123,7 @@ struct ExpressionBinder {
     case .cast(let operand, let type):
       let (value, type) = (try bind(operand), try DataType(type))
       try requireNoTicks(between: [value.type, type])
-      let checked = countingLosses(value, as: type, at: expression.span)
+      let checked = try countingLosses(value, as: type, at: expression.span)
       return exact(SeriesFunctions.cast(checked, to: type, clock), of: [value])
     case .lambda(let function):
       guard let (table, column, member) = function.jsonMember else { break }

@@ -148,7 +148,9 @@ final class UpdateRun {
     let shown = try result.table(clock).snapshot.columns
     let values = try settings.enumerated().map { offset, setting in
       let tag = column(setting.index)
-      return try tag.values(of: try tag.fitting(shown[offset + 1], clock), source.precision)
+      let stored: Vector = try tag.fitting(shown[offset + 1], clock)
+      try tag.checkLosses(shown[offset + 1], source.precision)
+      return try tag.values(of: stored, source.precision)
     }
     let effects = (0..<result.count).compactMap { row -> SeriesEffect? in
       guard let table = found.database.table(result.values[0].text(at: row)) else { return nil }

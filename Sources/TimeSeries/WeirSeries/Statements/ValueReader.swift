@@ -47,6 +47,8 @@ struct ValueReader {
         if column.type.isDecimal, literal.duration == nil {
           return .text((literal.isNegative ? "-" : "") + literal.text)
         }
+      case .temporal(let literal) where column.type.form == .time && context.clock.ticks(ofText: literal.text) != nil:
+        return .text(literal.text)
       case .string(let literal) where literal.style == .single || literal.style == .double:
         guard column.type.form == .time, literal.text.utf8.count <= 7,
           let word = ["now", "today"].first(where: { [$0, $0 + "()"].contains(literal.text.lowercased()) })
