@@ -86,7 +86,7 @@ protocol GrowingCore: EngineCore {
 protocol SavedStates {
   /// All states as columns, which need not be as long as each other.
   func encode() throws -> [Vector]
-  /// Takes the states that `encode` gave, of states that were made in the same way and have seen no rows.
+  /// Replaces the states by those that `encode` gave, of states that were made in the same way.
   /// - Throws: `.io` for columns that are no such states.
   func decode(_ columns: [Vector]) throws
   /// The metrics that release 0.5.0 computed wrongly: see `SlotMetrics.formerCollisions`.

@@ -62,6 +62,11 @@ final class EngineOutput {
   /// The table in memory that takes results; nil for another engine, a function, and a table that others change.
   private let table: Table?
 
+  /// Whether the results go to a table that stores them without a conversion.
+  func hasTypes(of core: any EngineCore) -> Bool {
+    table?.snapshot.columns.elementsEqual(core.resultColumns) { $0.scalarTag == $1.scalarTag } ?? false
+  }
+
   /// - Throws: `.shape` when a table has not a column for each result, `.type` when a column does not take the results.
   func check(_ core: any EngineCore) throws {
     guard case .table(let value) = receiver, let target = value.cell.rowTarget else { return }

@@ -104,8 +104,10 @@ final class NarrowStateCore: SavedCore {
   func decode(_ columns: [Vector]) throws {
     guard let count = columns.first, count.type == .long, count.count == 1 else { throw RunningFunction.damaged }
     var states = try RunningFunction.split(Array(columns.dropFirst()), into: Int(count.pointer(Int64.self)[0]))[...]
-    guard let own = states.popFirst() else { throw RunningFunction.damaged }
-    try parts[0].decode(own)
+    for part in parts {
+      guard let own = states.popFirst() else { throw RunningFunction.damaged }
+      try part.decode(own)
+    }
     restored = Array(states)
   }
 }

@@ -65,7 +65,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   private var singleRow: SingleRow?
   /// The number of values in a row; nil for a join, which takes no rows without their side.
   private let rowWidth: Int?
-  /// Whether the core may get rows as scalars: snapshots and timings count batches.
+  /// Whether the core may get rows as scalars: snapshots and timings count batches, and only batches are undone.
   private let takesScalars: Bool
   private let results = EngineResults()
   private let waits = PostponedWaits()
@@ -99,7 +99,9 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     rowCounts = definition.inputs.map { _ in 0 }
     (snapshots, signature, pipeline) = (definition.snapshots, definition.signature, definition.pipeline)
     rowWidth = definition.kind.isJoin ? nil : definition.inputs.first?.columns.count
-    takesScalars = definition.snapshots == nil && !definition.output.isTimed
+    takesScalars =
+      definition.snapshots == nil && !definition.output.isTimed
+      && (!definition.origin.isFatal || definition.output.hasTypes(of: core))
     super.init()
     target = self
     nextWake.store(core.wakeTime ?? .max, ordering: .relaxed)
@@ -252,14 +254,13 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     try lineage.requireRead(and: output.destination?.table, unless: author)
     let rows = try rows(columns, of: inputs[0])
     return try hold {
-      // Headers of their own, because keys are added to some of these columns.
-      let saved = try core.encode().map { $0.sharingHeader() }
+      let checkpoint: Checkpoint? = try makeCheckpoint()
       let results = EngineResults()
       let outcome = Result {
         if rows.rowCount > 0 { try core.take(rows, input: 0, at: clock, results) }
         try core.showUnfinished(results)
       }
-      try core.decode(saved)
+      try checkpoint.map(restore)
       try outcome.get()
       return try output.table(results.columns.isEmpty ? core.resultColumns : results.columns)
     }
@@ -304,21 +305,51 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   ) throws {
     var hasDropped = false
     try running {
+      let checkpoint: Checkpoint? = origin.isFatal && rowCount > 0 ? try makeCheckpoint() : nil
       defer {
-        hasDropped = core.droppedRowCount > toleratedDropCount
-        if hasDropped { toleratedDropCount = origin.isFatal ? core.droppedRowCount : .max }
+        hasDropped = !origin.isFatal && core.droppedRowCount > toleratedDropCount
+        if hasDropped { toleratedDropCount = .max }
       }
-      if try quietStep() { return nil }
+      if checkpoint == nil, try quietStep() { return nil }
       return try waits.collecting {
         let start = output.isTimed ? clock.monotonicNanoseconds() : 0
         results.removeAll()
-        try compute(step, results)
-        if writesResults { try output.write(results, of: core, rowCount: rowCount, since: start, clock, on: threads) }
+        do {
+          try compute(step, results)
+          if let checkpoint, core.droppedRowCount > checkpoint.droppedRowCount { try warnOfDroppedRows() }
+          if writesResults { try output.write(results, of: core, rowCount: rowCount, since: start, clock, on: threads) }
+        } catch {
+          if let checkpoint, ErrorCause.of(error) == .warning { try restore(checkpoint) }
+          throw error
+        }
         guard let snapshots, let states else { return }
         try snapshots.took(rowCount, message: message, states, signature: signature, rowCounts: rowCounts)
       }
     }
     if hasDropped { try warnOfDroppedRows() }
+  }
+
+  /// The engine before a batch. Late rows and lost results show only while the core computes, so a warning that is an
+  /// error has to undo the batch.
+  private struct Checkpoint {
+    let states: [Vector]
+    let rowCounts: [Int]
+    let droppedRowCount: Int
+  }
+
+  /// Nil where the states cannot be saved. Such a core drops no rows.
+  @inline(never)
+  private func makeCheckpoint() throws -> Checkpoint? {
+    guard let core = core as? any SavedCore else { return nil }
+    // Headers of their own, because keys are added to some of these columns.
+    let states: [Vector] = try core.encode().map { $0.sharingHeader() }
+    return Checkpoint(states: states, rowCounts: rowCounts, droppedRowCount: core.droppedRowCount)
+  }
+
+  @inline(never)
+  private func restore(_ checkpoint: Checkpoint) throws {
+    try (core as? any SavedCore)?.decode(checkpoint.states)
+    rowCounts = checkpoint.rowCounts
   }
 
   /// Runs `body` as the only task and records its error. Then it waits for the queues that `body` has filled.

@@ -104,6 +104,7 @@ final class AsofJoinCore: SavedCore {
     for side in sides.indices { try sides[side].decode(&reader) }
     let numbers = try reader.numbers(2)
     (newestRight, droppedRowCount) = (numbers[0], Int(numbers[1]))
+    timeouts?.keep(rowsOf: sides[0])
     hasOldRows = true
   }
 

@@ -38,6 +38,14 @@ struct JoinTimeouts {
     while first < entries.count, isSettled(entries[first].place, entries[first].time) { removeFirst() }
   }
 
+  /// Forgets the rows that the queues no longer have, after their batch was undone.
+  mutating func keep(rowsOf side: JoinSide) {
+    entries = entries[first...].filter {
+      $0.place < side.queues.count && $0.time <= side.queues[$0.place].lastTime ?? .min
+    }
+    first = 0
+  }
+
   private mutating func removeFirst() {
     first += 1
     guard first >= 32, first * 2 >= entries.count else { return }

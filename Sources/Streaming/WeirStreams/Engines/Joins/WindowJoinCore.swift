@@ -166,6 +166,7 @@ final class WindowJoinCore: SavedCore {
     let numbers = try reader.numbers(3)
     (newestRight, droppedRowCount) = (numbers[0], Int(numbers[2]))
     waiting.invalidate()
+    timeouts?.keep(rowsOf: sides[0])
     hasOldRows = true
   }
 

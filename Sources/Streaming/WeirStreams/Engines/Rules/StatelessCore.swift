@@ -131,6 +131,7 @@ final class StatelessCore: SavedCore {
       columns.dropFirst().allSatisfy({ $0.type == .string && $0.count == values.count })
     else { throw RunningFunction.damaged }
     let words = try columns.dropFirst().map { try $0.literals() ?? [] }
+    latest = [:]
     for row in 0..<values.count { latest[words.map { $0[row] }] = values.pointer(Double.self)[row] }
   }
 

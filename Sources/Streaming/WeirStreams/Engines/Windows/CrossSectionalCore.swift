@@ -237,6 +237,7 @@ final class CrossSectionalCore: SavedCore {
     try contexts.restore(try reader.columns(like: contexts.keys))
     changed = Set(try reader.integers())
     let numbers = try reader.numbers(6)
+    state = CrossSectionTrigger.State()
     (state.latestTime, state.rowCount, state.isPending) = (numbers[0], Int(numbers[1]), numbers[2] != 0)
     droppedRowCount = Int(numbers[3])
     if case .interval(let makeGrid) = definition.trigger, numbers[4] != .min {

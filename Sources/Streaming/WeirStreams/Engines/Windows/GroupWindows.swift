@@ -157,6 +157,10 @@ class GroupWindows {
       if updateRule != nil { updates[entry.id] = entry.update }
     }
     (droppedCount, dueTime, day) = (journal.droppedCount, journal.dueTime, journal.day)
+    forgetBatch()
+  }
+
+  private func forgetBatch() {
     retired.removeAll()
     touched.removeAll()
     removeClosed()
@@ -199,7 +203,7 @@ class GroupWindows {
     groups.exchange(with: try reader.plain(Group()))
     updates.exchange(with: try reader.plain(GroupUpdate()))
     try chains.decode(&reader)
-    invalidateDueGroups()
+    forgetBatch()
     let numbers = try reader.numbers(4)
     (droppedCount, dueTime, day, hasForgotten) = (Int(numbers[0]), numbers[1], numbers[2], numbers[3] != 0)
     // The clock of the former run tells nothing: rows that waited then have waited long enough.

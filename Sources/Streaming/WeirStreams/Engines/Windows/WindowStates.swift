@@ -95,6 +95,12 @@ final class WindowStates {
   }
 
   func decode(_ reader: inout StateReader) throws {
+    failure = nil
+    // The saved states may have fewer slots, and new slots have to be empty.
+    for metrics in metrics {
+      metrics.reserve(windows.chains.slotCount)
+      metrics.clear(Array(1..<Int32(windows.chains.slotCount)))
+    }
     resetQuietRows()
     try windows.decode(&reader)
     for metrics in metrics { try metrics.decode(try reader.group(), slotCount: windows.chains.slotCount) }
