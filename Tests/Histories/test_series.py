@@ -8,13 +8,19 @@ Beside operations and features, `WEIR_HISTORY_WITHOUT` takes the checks `status`
 """
 
 from running import check
-from series.history import CHECKED, SeriesHistory
+from series.history import PREDICTED, WRITTEN, SeriesHistory
 from series.operations import LOGICAL, PHYSICAL, VIRTUAL
+
+LEAST_SHARE = 0.8
+"""The share of the results of each kind of stream that the model must predict."""
 
 
 def test_histories_of_time_series():
     coverage = check(SeriesHistory, LOGICAL | PHYSICAL | VIRTUAL, count=40)
-    print(f"{coverage}; results of streams: {dict(CHECKED)}")
+    shares = {label: PREDICTED[label] / count for label, count in sorted(WRITTEN.items()) if count}
+    print(coverage)
+    for label, share in shares.items():
+        print(f"{label}: {PREDICTED[label]} of {WRITTEN[label]} results predicted ({share:.0%})")
     if coverage.histories >= 40:
         assert not coverage.unseen_operations()
-        assert CHECKED["predicted"] > 10 * coverage.histories, "the model has doubts about nearly all"
+        assert not {label: share for label, share in shares.items() if share < LEAST_SHARE}

@@ -6,6 +6,7 @@ So a stream can read the target of another one as it reads a source table.
 
 import random
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from .tables import NEVER, Row, Scale, is_virtual
 
@@ -55,7 +56,7 @@ class Definition:
     history_start: int = NEVER
     query: str = "%%trows"
     variant: str = ""
-    """A form of the newer syntax that the model does not know."""
+    """A rarer option or query of the newer syntax."""
     flags: set[str] = field(default_factory=set)
 
     def __getattr__(self, name):
@@ -64,7 +65,7 @@ class Definition:
             return name[4:] in self.flags
         raise AttributeError(name)
 
-    @property
+    @cached_property
     def label(self) -> str:
         return f"{'newer' if self.is_newer else 'older'} {self.kind}"
 
@@ -101,8 +102,33 @@ class Definition:
         """
         return self.is_chained and not self.has_one_table
 
+    @property
+    def ignores_late(self) -> bool:
+        """A sliding trigger, and a count window with a step above 1, always do ("Operations and Limits")."""
+        return self.has_ignore_late or self.kind == "sliding" or ("count" in (self.kind, self.inner) and self.step > 1)
+
+    @property
+    def seen_sources(self) -> list[int]:
+        """The indices of the sources of a virtual table whose rows the stream sees.
+
+        A trigger that ignores late rows and names columns sees only the sources of those.
+        """
+        named = [0] * (self.kind in ("state", "nested")) + [1] * bool(self.least_value or self.kind == "event")
+        return named if named and self.is_newer and self.has_ignore_late else [0, 1]
+
+    @cached_property
+    def shift(self) -> int:
+        """The spans of a sliding trigger include their end, and not their start."""
+        return int(self.kind == "sliding")
+
+    def starts_over(self, time: int) -> range:
+        """The starts of the intervals that contain a time."""
+        unit, time = self.scale.unit, time - self.shift
+        length, step, offset = self.length * unit, self.step * unit, self.offset * unit
+        return range((time - length - offset) // step * step + step + offset, time + 1, step)
+
     def partition(self, row: Row) -> tuple:
-        return tuple(KEYS[key](row) for key in self.keys)
+        return tuple([KEYS[key](row) for key in self.keys])
 
     def passes(self, row: Row) -> bool:
         return not self.least_value or (row.v is not None and row.v >= self.least_value)
@@ -116,6 +142,7 @@ class Definition:
         word = "" if not words else words[-1] if self._takes_last else max(words)
         return len(rows), sum(values) if values else None, word
 
+    @cached_property
     def reading(self) -> str:
         """The query for the target's rows: child, keys, start, end, and the other columns."""
         names = [f"k{index}" for index in range(len(self.keys))]
@@ -134,7 +161,7 @@ class Definition:
             return [f"create stable {self.target} ({', '.join([columns, *keys])}) tags (group_id bigint)", create]
         return [f"create table {self.target} ({columns})" + (f" tags ({', '.join(keys)})" if keys else ""), create]
 
-    @property
+    @cached_property
     def _takes_last(self) -> bool:
         return self.has_one_table and not self.has_ignore_update
 

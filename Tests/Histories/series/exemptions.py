@@ -1,4 +1,4 @@
-"""The exemptions from the checks, each with the rule behind it. `streams.py` explains the doubts of the model."""
+"""The exemptions from the checks, each with the rule behind it. `doubts.py` explains the doubts of the model."""
 
 from .definitions import Definition
 from .tables import Change, Database

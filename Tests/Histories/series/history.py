@@ -12,17 +12,19 @@ from functools import lru_cache
 from running import SWITCHED_OFF, Mismatch
 
 from . import exemptions
+from .clocked import ForcedModel, PeriodModel
 from .definitions import Definition
 from .drivers import Poll, Refusal, ScriptDriver, ServerDriver
 from .newer import NewerModel
 from .older import OlderModel
 from .operations import Plan, Step
-from .streams import UNCHANGED
+from .streams import UNCHANGED, StreamModel
 from .tables import NEVER, Change, Row, belongs
+from .windowless import PointModel, RowModel
 
 STATUS = "select stream_name, status, message from information_schema.ins_streams"
-CHECKED = Counter()
-"""How many results the model has predicted, and of how many it had doubts."""
+WRITTEN, PREDICTED = Counter(), Counter()
+"""How many results each kind of stream has written or removed, and for how many the model allowed nothing else."""
 
 
 @lru_cache(maxsize=1)
@@ -77,8 +79,8 @@ class Run:
                     # A paused stream shows what it showed before the pause.
                     latest |= plain.answers.get(self.index) or {}
                     for stream in step.streams:
-                        if stream.reading() in latest and stream.name not in step.paused:
-                            expected[stream.reading()] = latest[stream.reading()]
+                        if stream.reading in latest and stream.name not in step.paused:
+                            expected[stream.reading] = latest[stream.reading]
                     lagging = lagging_streams(step, lagging)
                     compare_runs(step, expected, answers, lagging)
                 elif "model" not in SWITCHED_OFF:
@@ -126,7 +128,7 @@ class Run:
         requests = [step.request] * (step.request is not None) + [*step.readings.values()]
         is_look = step.operation == "look" or step.request is None and not step.is_physical
         if is_look or not self.is_disturbed:
-            requests += [stream.reading() for stream in step.streams]
+            requests += [stream.reading for stream in step.streams]
         if is_look and step.streams:
             requests.append(STATUS)
         if index == len(self.plan.steps) - 1 and self.is_disturbed:
@@ -266,7 +268,7 @@ def check_notices(plan: Plan, notices: str) -> None:
 
 def visible(stream: Definition, step: Step, answers: dict) -> list[tuple]:
     """The rows of a target, without those that its own database hides or may hide."""
-    rows, start = rows_of(answers, stream.reading(), "a target"), 1 + len(stream.keys)
+    rows, start = rows_of(answers, stream.reading, "a target"), 1 + len(stream.keys)
     return [row for row in rows if row[start] >= step.first_kept] if stream.database == "d" else rows
 
 
@@ -285,10 +287,10 @@ def compare_runs(step: Step, plain: dict, disturbed: dict, lagging: set[str]) ->
     for stream in step.streams:
         if stream.name in lagging or (stream.name in step.paused and stream.has_delete_output):
             continue
-        if stream.reading() in disturbed:
+        if stream.reading in disturbed:
             expected, found = visible(stream, step, plain), visible(stream, step, disturbed)
             if Counter(expected) != Counter(found):
-                details = difference(stream.reading(), expected, found)
+                details = difference(stream.reading, expected, found)
                 raise Mismatch(f"physical operations change a target, {stream.label}", details)
 
 
@@ -308,66 +310,90 @@ def kind_of(stream: Definition, wrong: dict, found: dict) -> str:
     return f"a target differs from the model, {stream.label}"
 
 
+def is_seen(stream: Definition, step: Step, row: Row, keys) -> bool:
+    """Whether a trigger sees a row, which for a virtual table needs a row of its sources among `keys`."""
+    if not stream.is_on_virtual_table:
+        return True
+    return any((row.time, step.sources[row.tbname][index], 0) in keys for index in stream.seen_sources)
+
+
+def key_of(stream: Definition, cells: tuple) -> tuple:
+    """The partition and the start of a row of a target."""
+    first = 1 + len(stream.keys)
+    return tuple(["" if cell is None else cell for cell in cells[1:first]]), cells[first]
+
+
+def model_of(stream: Definition) -> StreamModel:
+    if stream.trigger == "force_window_close":
+        return ForcedModel(stream)
+    models = {"rows": RowModel, "interp": PointModel, "period": PeriodModel}
+    return models.get(stream.kind, NewerModel if stream.is_newer else OlderModel)(stream)
+
+
 class StreamCheck:
     """Feeds the models of the streams, and checks how each statement has changed their targets."""
 
     def __init__(self):
-        self.models: dict[str, OlderModel | NewerModel] = {}
+        self.models: dict[str, StreamModel] = {}
         self.unseen: dict[str, set] = {}
         """The keys of the rows that had expired before each stream was created."""
         self.target_rows: dict[str, dict[tuple, Row]] = {}
+        self.target_tables: dict[str, dict[str, Row]] = {}
+        self.readings: dict[str, list[tuple]] = {}
         self.cuts: set[str] = set()
         self.rows: dict[tuple, Row] = {}
         self.aligned: dict[tuple, Row] = {}
-        self.unmodelled: list[Definition] = []
-        """The streams on virtual tables for which only the two runs are compared."""
 
     def check(self, step: Step, answers: dict) -> None:
         changes: dict[str, Change] = {}
         for stream in step.streams:
             rows = visible(stream, step, answers)
-            if self._is_modelled(stream, step):
-                self._check(stream, step, *self._input(stream, step, changes), rows)
+            change, stored = self._input(stream, step, changes)
+            computed = self._check(stream, step, change, stored, rows)
             changes[stream.target] = self._change_of_target(stream, step, rows)
+            if change != Change() and any(
+                other.source == stream.target and other.has_ignore_update for other in step.streams
+            ):
+                changes[stream.target].repeated = self._repeated(stream, change, changes[stream.target], rows, computed)
             if STATUS in answers and stream.name in self.cuts and "cuts" not in SWITCHED_OFF:
                 if not any(name == stream.name and message for name, _, message in answers[STATUS]):
                     raise Mismatch("a string is cut in silence", f"{STATUS}\n{stream.name} has no message")
         self.rows, self.aligned = step.rows, step.aligned
 
-    def _is_modelled(self, stream: Definition, step: Step) -> bool:
-        """The model knows neither the rows of former sources, nor a trigger that sees only some of the sources."""
-        if not stream.is_on_virtual_table:
-            return True
-        ignores_late = stream.has_ignore_late or stream.kind in ("sliding", "count", "nested")
-        is_narrow = (
-            stream.is_newer and ignores_late and (stream.least_value or stream.kind in ("state", "event", "nested"))
-        )
-        if any(stream.source in (name, "vm") for name in step.change.relinked):
-            self.unmodelled.append(stream)
-            self.cuts.discard(stream.name)
-        return not is_narrow and not any(other is stream for other in self.unmodelled)
-
     def _virtual_input(self, stream: Definition, step: Step) -> tuple[Change, list[Row]]:
         """A write of a source is a change only if the stream reads another value, or the row has expired."""
 
         def values(row: Row | None) -> tuple | None:
-            return row and (row.s if stream.reads_state else None, row.v, row.w)
+            return row and (row.s if stream.reads_state else None, row.v, None if stream.kind == "interp" else row.w)
 
-        change = replace(step.change, inserted=[], deleted=[])
+        def seen(row: Row | None, rows: dict) -> Row | None:
+            return row if row and is_seen(stream, step, row, rows) else None
+
+        change = replace(step.change, inserted=[], deleted=[], uncertain=[])
+        written = {row.key for row in step.change.inserted + step.change.deleted}
         for key in step.touched if not change.dropped else ():
-            old, new = self.aligned.get(key), step.aligned.get(key)
+            old, new = seen(self.aligned.get(key), self.rows), seen(step.aligned.get(key), step.rows)
             if key[0] < step.first_kept and step.change.deleted and not stream.has_windows:
                 # The expired rows of the other sources are hidden.
                 new = None
-            if belongs(old or new, stream.source) and (values(old) != values(new) or key[0] < step.first_kept):
-                (change.inserted if new else change.deleted).append(new or old)
+            if seen(old or new, written) and belongs(old or new, stream.source):
+                if any(step.sources[(old or new).tbname][index] is None for index in stream.seen_sources):
+                    # The table cannot be read while a source is missing.
+                    change.uncertain.append(old or new)
+                elif values(old) != values(new) or key[0] < step.first_kept:
+                    (change.inserted if new else change.deleted).append(new or old)
+        for key in self.aligned.keys() | step.aligned.keys() if change.relinked else ():
+            # The stream does not process the rows again, but it may read them when it recomputes a window.
+            old, new = self.aligned.get(key), step.aligned.get(key)
+            if values(old) != values(new) and belongs(old or new, stream.source):
+                change.uncertain.append(old or new)
         return change, [row for row in step.aligned.values() if belongs(row, stream.source)]
 
     def _input(self, stream: Definition, step: Step, changes: dict) -> tuple[Change, list[Row]]:
         if stream.is_chained:
             return changes[stream.source], [*self.target_rows[stream.source].values()]
         if stream.name in step.orphans:
-            return Change(dropped=step.change.dropped), []
+            return Change(), []
         if stream.is_on_virtual_table:
             return self._virtual_input(stream, step)
         change, source = step.change, stream.source
@@ -379,60 +405,118 @@ class StreamCheck:
         own = Change(inserted, deleted, change.retagged, change.dropped, change.has_waited, change.recalculated)
         return own, [row for row in step.rows.values() if belongs(row, source)]
 
+    def _repeated(
+        self, stream: Definition, cause: Change, effect: Change, rows: list[tuple], computed: set
+    ) -> list[Row]:
+        """The results that a stream may have written more often than the changes of its target show."""
+        first, doubts, repeated = 1 + len(stream.keys), self.models[stream.name].doubts, []
+        causes = [(stream.partition(row), row.time) for row in cause.inserted + cause.deleted + cause.repeated]
+        for cells in rows:
+            key, row = key_of(stream, cells), self.target_rows[stream.target][cells[first], cells[0]]
+            is_reached = key in computed or doubts.covers(*key) or bool(cause.retagged)
+            is_reached |= any(
+                (partition == key[0] or "s" in stream.keys) and key[1] <= time <= cells[first + 1]
+                for partition, time in causes
+            )
+            # Gaps, openings and windows that share a result can write it twice in one statement.
+            may_be_double = (
+                stream.fill or stream.has_open_events or stream.variant or stream.has_composite_key or stream.has_delay
+            )
+            if (is_reached or stream.fill) and (may_be_double or stream.kind == "nested" or row not in effect.inserted):
+                repeated.append(row)
+        return repeated
+
+    def _tables(self, stream: Definition, step: Step) -> list[Row]:
+        if stream.is_chained:
+            return [*self.target_tables[stream.source].values()]
+        return [row for row in step.tables if belongs(row, stream.source)]
+
     def _change_of_target(self, stream: Definition, step: Step, rows: list[tuple]) -> Change:
         before, first = self.target_rows.get(stream.target, {}), 1 + len(stream.keys)
+        change = Change(has_waited=step.change.has_waited, recalculated=step.change.recalculated)
+        if rows == self.readings.get(stream.target):
+            return change
+        self.readings[stream.target] = rows
         after = {(row[first], row[0]): Row(row[first], *row[first + 2 : first + 5], row[0], row[0]) for row in rows}
         self.target_rows[stream.target] = after
-        change = Change(has_waited=step.change.has_waited, recalculated=step.change.recalculated)
         change.inserted = sorted((row for key, row in after.items() if before.get(key) != row), key=lambda row: row.key)
         gone = [row for key, row in before.items() if key not in after]
         if step.change.dropped:
             change.dropped = {row.table: row.tbname for row in gone}
         else:
             change.deleted = gone
+        tables = self.target_tables.get(stream.target, {}) | {row.table: row for row in change.inserted}
+        self.target_tables[stream.target] = {table: row for table, row in tables.items() if table not in change.dropped}
         return change
 
-    def _check(self, stream: Definition, step: Step, change: Change, stored: list[Row], rows: list[tuple]) -> None:
+    def _check(self, stream: Definition, step: Step, change: Change, stored: list[Row], rows: list[tuple]) -> set:
+        """Returns the keys of the results that the stream may have computed."""
         model, first = self.models.get(stream.name), 1 + len(stream.keys)
         first_kept = NEVER if stream.is_chained else step.first_kept
+        found = {key_of(stream, row): row[first + 1 : -1] for row in rows}
+        first_shown = step.first_kept if stream.database == "d" else NEVER
         limits = {}
         if model is None or model.stream is not stream:
-            model = self.models[stream.name] = (NewerModel if stream.is_newer else OlderModel)(stream)
-            model.first_kept, before, final = first_kept, {}, []
+            model = self.models[stream.name] = model_of(stream)
+            model.first_kept, model.now = first_kept, step.now
+            before, final = {}, set()
+            self.target_tables[stream.target] = {}
+            self.target_rows[stream.target], self.readings[stream.target] = {}, []
             self.cuts.discard(stream.name)
             self.unseen[stream.name] = {row.key for row in stored if row.time < first_kept}
-            allowed = model.start([row for row in stored if row.time >= first_kept])
+            kept = [row for row in stored if row.time >= first_kept]
+            allowed = model.start([row for row in kept if is_seen(stream, step, row, step.rows)], kept)
+        elif (
+            change == Change()
+            and found.items() <= model.shown.items()
+            and all(key[1] < first_shown for key in model.shown.keys() - found.keys())
+        ):
+            model.shown = found
+            return set()
         else:
-            model.first_kept, before, unseen = first_kept, model.shown, self.unseen[stream.name]
+            model.first_kept, model.now = first_kept, step.now
+            model.tables = self._tables(stream, step)
+            before, unseen = model.shown, self.unseen[stream.name]
+            for row in change.uncertain:
+                model.doubts.add_row(row)
+            model.doubts.begin_statement()
             unseen -= {row.key for row in change.inserted}
-            final = model.final_keys()
-            limits = {key: model.threshold(key[0]) for key in final}
+            final = model.final = set(model.final_keys())
+            limits = {partition: model.threshold(partition) for partition in {key[0] for key in final}}
             allowed = model.take(change, [row for row in stored if row.key not in unseen])
-        found = {(tuple("" if k is None else k for k in row[1:first]), row[first]): row[first + 1 : -1] for row in rows}
+        model.doubts.update()
+        if stream.is_newer and any(
+            None in sources and stream.source in (name, "vm") for name, sources in step.sources.items()
+        ):
+            # A query fails if it needs a missing source.
+            allowed = {key: (UNCHANGED, *results) for key, results in allowed.items()}
         model.shown = found
         if stream.has_delete_output and stream.name not in step.orphans:
             dropped = {key: (None,) for key in before if key[0][0] in change.dropped.values()}
-            allowed, final = allowed | dropped, [key for key in final if key not in dropped]
-        first_shown = step.first_kept if stream.database == "d" else NEVER
+            allowed, final = allowed | dropped, final - dropped.keys()
         for key in final:
             if found.get(key) == before[key] or key[1] < first_shown:
                 continue
-            if not exemptions.may_change_expired(stream, key, change, first_kept, limits[key]):
-                details = f"\n{stream.reading()}\n{key} was {before[key]}, and is {found.get(key)}"
+            if not exemptions.may_change_expired(stream, key, change, first_kept, limits[key[0]]):
+                details = f"\n{stream.reading}\n{key} was {before[key]}, and is {found.get(key)}"
                 raise Mismatch(f"a final result has changed, {stream.label}", details)
         wrong = {}
         for key in allowed.keys() | {key for key in before.keys() | found.keys() if before.get(key) != found.get(key)}:
-            if key[1] < first_shown or key in final:
+            has_changed = found.get(key) != before.get(key)
+            if key[1] < first_shown or (key in final and not has_changed):
                 continue
-            CHECKED["doubtful" if model.has_doubts(key) else "predicted"] += 1
-            results = [before.get(key) if each is UNCHANGED else each for each in allowed.get(key, (UNCHANGED,))]
-            if found.get(key) not in results and not model.has_doubts(key):
+            results = {before.get(key) if each is UNCHANGED else each for each in allowed.get(key, (UNCHANGED,))}
+            is_doubtful = model.doubts.covers(*key)
+            WRITTEN[stream.label] += has_changed
+            PREDICTED[stream.label] += has_changed and len(results) == 1 and not is_doubtful
+            if found.get(key) not in results and not is_doubtful:
                 wrong[key] = results
         if wrong and not ("strings" in SWITCHED_OFF and kind_of(stream, wrong, found) == "a string is truncated"):
             lines = [f"{key}: expected {' or '.join(map(str, wrong[key]))}, found {found.get(key)}" for key in wrong]
-            raise Mismatch(kind_of(stream, wrong, found), "\n".join(["", stream.reading(), *sorted(lines)[:8]]))
+            raise Mismatch(kind_of(stream, wrong, found), "\n".join(["", stream.reading, *sorted(lines)[:8]]))
         if change.recalculated and change.recalculated[0] == stream.name:
             self.cuts.discard(stream.name)
         # Only a cut gives this string, which no row of a source table has.
         if not stream.is_chained and any(row[3] == "cd" and row != before.get(key) for key, row in found.items()):
             self.cuts.add(stream.name)
+        return set(allowed)

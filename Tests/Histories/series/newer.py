@@ -1,15 +1,14 @@
 """The model of `create stream` in the syntax of TDengine 3.4: a query runs when a window of the trigger closes."""
 
 from collections import defaultdict
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import pairwise
 
 from trigger_model import Window
 
-from .streams import UNCHANGED, StreamModel
+from .streams import UNCHANGED, StreamModel, in_order
 from .tables import END_OF_TIME, NEVER, Change, Row
-
-EMPTY_WINDOWS_MAX = 400
+from .windows import intervals, runs
 
 
 @dataclass
@@ -21,7 +20,15 @@ class Group:
     """A row of each table, for its tags."""
     latest: int = NEVER
     first_time: int = END_OF_TIME
-    windows: dict[int, Window] = field(default_factory=dict)
+    windows: dict[tuple, Window] = field(default_factory=dict)
+    """The windows by their start, and their number among those with that start. Final runs are left out."""
+    final_end: int = NEVER
+    retired: list[Row] = field(default_factory=list)
+    """The rows that lie only in final sessions, states, events or counts."""
+    fresh: set[tuple] = field(default_factory=set)
+    """The keys of the rows that have come since `max_delay` last passed, and since the last removal of rows."""
+    has_lost_rows: bool = False
+    """Whether a removal of rows without an event may have begun a window, which then opens later."""
     unsettled: set[int] = field(default_factory=set)
     """The starts of open windows that a removal of rows has closed without an event. They may still get one."""
 
@@ -39,18 +46,19 @@ class NewerModel(StreamModel):
         self.stored: list[Row] = []
         """The rows of the source before the statement."""
         self.is_interval = stream.kind in ("interval", "sliding")
-        # A sliding trigger, and a count window with a step above 1, ignore late rows ("Operations and Limits").
-        always_ignores = stream.kind == "sliding" or (stream.kind == "count" and stream.step > 1)
-        self.ignores_late = stream.has_ignore_late or always_ignores
-        if stream.kind in ("period", "nested") or stream.has_open_events or stream.has_previous or stream.variant:
-            self.doubt()
+        self.allowed: dict[tuple, tuple] = {}
+        """The results of the events of the statement."""
+
+    def rows_of(self, partition: tuple) -> list[Row]:
+        group = self.groups.get(partition, Group())
+        return group.retired + in_order(group.counted.values())
 
     def threshold(self, partition: tuple) -> int:
         return self.groups[partition].latest - self.stream.watermark * self.unit
 
     def final_keys(self) -> list[tuple]:
         """Leaves out the windows that had been opened again before they expired."""
-        windows = {(part, start): one for part, group in self.groups.items() for start, one in group.windows.items()}
+        windows = {(part, one.start): one for part, group in self.groups.items() for one in group.windows.values()}
         closed = (key for key in super().final_keys() if key not in windows or windows[key].is_closed)
         return [key for key in closed if key not in self.reopened and not self._may_await_closing(key)]
 
@@ -60,10 +68,12 @@ class NewerModel(StreamModel):
         if stream.kind in ("session", "state", "event") and stream.has_open_events:
             # A late row moves the start of an open window, and the result of its former opening stays.
             return self._is_open(key, self.stored)
+        if not stream.has_composite_key or stream.kind not in ("count", "state", "event"):
+            return False
         # Windows that start at rows with one timestamp write the same row of the target.
         times = sorted(row.time for row in self._rows_from(key, self.stored))
         last = times.count(key[1]) - 1
-        if last < 1 or stream.kind not in ("count", "state", "event"):
+        if last < 1:
             return False
         if stream.kind == "count":
             return min(times[last + stream.length - 1 :], default=END_OF_TIME) >= self.threshold(key[0])
@@ -87,82 +97,94 @@ class NewerModel(StreamModel):
             return len(later) < stream.length
         return len({row.s for row in later} - {None}) < 2
 
-    def start(self, stored: list[Row]) -> dict[tuple, tuple]:
+    def start(self, history: list[Row], stored: list[Row]) -> dict[tuple, tuple]:
         self.stored = stored
         if not self.stream.has_history:
             self.earlier_ends = {row.table: row.time for row in sorted(stored, key=lambda row: row.time)}
             return {}
-        allowed = self.take(Change(inserted=stored), stored)
+        self.take(Change(inserted=history), stored)
         # The last intervals of the history are computed although they are open.
-        return allowed | (self._open_windows(stored) if self.is_interval else {})
+        for partition, window in self._all_windows() if self.is_interval or self.stream.inner == "interval" else ():
+            if not window.is_closed and window.is_long_enough:
+                self._compute(partition, window)
+        return self.allowed
 
     def take(self, change: Change, stored: list[Row]) -> dict[tuple, tuple]:
-        stream, allowed, early = self.stream, {}, {}
-        is_run = stream.kind in ("session", "state", "event", "count")
-        if is_run and self.doubts and (change.deleted or change.inserted or change.retagged):
-            self.reopened = {key for key in self.shown.keys() - self.final_keys() if self._is_open(key, stored)}
-        if change.retagged and stream.reads_tag(change.retagged[1]):
-            allowed = self._retag(*change.retagged, stored)
-        for partition in [*self.groups] if change.dropped else ():
-            self._forget(partition, change.dropped, stored)
+        stream, self.allowed = self.stream, {}
+        if stream.kind in ("session", "state", "event", "count") and self.first_kept != NEVER:
+            if change.deleted or change.inserted or change.retagged:
+                self.reopened = {key for key in self.shown.keys() - self.final if self._is_open(key, stored)}
+            for partition in self.groups:
+                self._retire(partition)
         if stream.has_delay and change.has_waited and stream.kind != "sliding":
-            allowed = {key: (UNCHANGED, *results) for key, results in self._open_windows(stored).items()}
-            allowed |= self._unsettled_windows(stored)
             # The timers of one wait run before their output is written, so they read a target as it was before.
-            early = self._open_windows(self.stored) if stream.is_chained else {}
-            if stream.true_for:
-                self.doubt()
+            self._pass_delay()
+        self.stored = stored
+        if change.retagged and stream.reads_tag(change.retagged[1]):
+            self._retag(*change.retagged)
+        for partition in [*self.groups] if change.dropped else ():
+            self._forget(partition, change.dropped)
         if change.recalculated and change.recalculated[0] == stream.name:
-            allowed = self._recalculate(*change.recalculated[1:], stored)
+            self._recalculate(*change.recalculated[1:])
         for partition in {stream.partition(row) for row in change.inserted + change.deleted}:
             own = [
                 [row for row in rows if stream.partition(row) == partition]
                 for rows in (change.inserted, change.deleted)
             ]
-            allowed |= self._take(partition, *own, stored)
-        for key, results in early.items():
-            allowed[key] += results * (UNCHANGED in allowed[key])
-        self.stored = stored
-        return allowed
+            self._take(partition, *own)
+        return self.allowed
 
-    def _retag(self, table: int, tag: str, value: str, stored: list[Row]) -> dict:
+    def _retire(self, partition: tuple) -> None:
+        """Sets the final runs aside. A window that is too short for `true_for` becomes final, too."""
+        group = self.groups[partition]
+        end, final = self.final_rows([*group.windows.values()], in_order(group.counted.values()))
+        if final:
+            for window in group.windows.values():
+                if window.start in group.unsettled:
+                    self.doubts.add_row(window.rows[0])
+            group.final_end = end
+            group.retired += [group.counted.pop(row.key) for row in final]
+            group.windows = self._windows(partition)
+
+    def _retag(self, table: int, tag: str, value: str) -> None:
         """Open windows go on under the new tags, and closed ones stay."""
-        stream, allowed = self.stream, {}
+        stream = self.stream
         for partition in [partition for partition, group in self.groups.items() if table in group.tables]:
             group = self.groups[partition]
             retagged = {key: row._replace(**{tag: value}) for key, row in group.counted.items() if row.table == table}
             new = stream.partition(group.tables[table]._replace(**{tag: value}))
-            if partition in self.doubts:
-                # If it is open whether a row counts, it is also open whether it moves.
-                self.doubt(new, self.doubts[partition])
             if "tbname" in stream.keys:
+                self.doubts.uncertain[new] |= self.doubts.uncertain.pop(partition, set())
                 self.groups[new] = self.groups.pop(partition)
                 group.counted, group.tables = retagged, {table: group.tables[table]._replace(**{tag: value})}
                 group.windows = self._windows(new)
                 continue
+            for row in self.stored:
+                if row.table == table and self.doubts.covers(partition, row.time):
+                    # If it is open whether a row counts, it is also open whether it moves.
+                    self.doubts.add_row(row)
             moved = {row.key for window in group.windows.values() if not window.is_closed for row in window.rows}
-            rows = [row for key, row in retagged.items() if key in moved] + self._filtered(partition, table, stored)
-            self._forget(partition, {table: ""}, stored)
+            rows = [row for key, row in retagged.items() if key in moved] + self._filtered(partition, table)
+            self._forget(partition, {table: ""})
             if rows:
-                allowed |= self._take(new, rows, [], stored)
-        return allowed
+                self._take(new, rows, [])
 
-    def _filtered(self, partition: tuple, table: int, stored: list[Row]) -> list[Row]:
+    def _filtered(self, partition: tuple, table: int) -> list[Row]:
         """The rows of a table in open windows that `pre_filter` leaves out. They still advance a watermark."""
         limit = self.threshold(partition)
         starts = [window.start for window in self.groups[partition].windows.values() if not window.is_closed]
-        first = self._starts(limit + 1)[0] + self._shift if self.is_interval else min([limit, *starts])
+        first = self.stream.starts_over(limit + 1)[0] + self.stream.shift if self.is_interval else min([limit, *starts])
         first = max(first, self.first_kept, self.earlier_ends.get(table, NEVER) + 1)
-        return [row for row in stored if row.table == table and row.time >= first and not self.stream.passes(row)]
+        return [row for row in self.stored if row.table == table and row.time >= first and not self.stream.passes(row)]
 
-    def _forget(self, partition: tuple, tables: dict, stored: list[Row]) -> None:
+    def _forget(self, partition: tuple, tables: dict) -> None:
         """A partition ends with its last table."""
         group = self.groups[partition]
         if not group.tables.keys() & tables.keys():
             return
         group.tables = {table: row for table, row in group.tables.items() if table not in tables}
         if self.is_interval and not self.stream.has_ignore_empty:
-            first_open = self._starts(self.threshold(partition))[0]
+            first_open = self.stream.starts_over(self.threshold(partition))[0]
             for key in self.released([*group.counted.values()], tables, first_open):
                 del group.counted[key]
         group.counted = {key: row for key, row in group.counted.items() if row.table not in tables}
@@ -170,193 +192,245 @@ class NewerModel(StreamModel):
         if self.stream.keys and not group.tables:
             self.dropped_ends[partition] = max(group.latest, self.dropped_ends.get(partition, NEVER))
             del self.groups[partition]
-            if "tbname" not in self.stream.keys:
-                # A table without rows may still have these tags.
-                self.doubt(partition)
 
-    def _take(self, partition: tuple, inserted: list[Row], deleted: list[Row], stored: list[Row]) -> dict:
+    def _take(self, partition: tuple, inserted: list[Row], deleted: list[Row]) -> None:
         stream, group, limit = self.stream, self.groups[partition], self.threshold(partition)
-        before, latest, old_runs = group.windows, group.latest, self._runs(partition)
+        before, latest = group.windows, group.latest
         oldest = max(stream.history_start, latest - stream.expired_time * self.unit if stream.expired_time else NEVER)
-        final_end = NEVER if self.is_interval else self.final_end(before.values())
-        if any(row.time <= final_end for row in inserted + deleted) and stream.length > stream.step:
-            self.doubt(partition)
+        self.spread_doubts(inserted + deleted if stream.kind != "nested" else [], limit)
         for row in deleted:
-            if row.time > final_end and not (self.is_interval and self._is_final(self._starts(row.time)[-1], limit)):
+            if not self._is_final_row(row, group, limit):
                 group.counted.pop(row.key, None)
         if deleted and not stream.has_delete_recalc:
             before = self._without_event(partition)
+        open_starts = [window.start for window in before.values() if not window.is_closed and window.is_long_enough]
         for row in inserted:
             group.tables[row.table] = row
-            if row.time < oldest or row.time <= final_end or self._is_ignored(row, partition, limit):
+            if row.time < oldest or self._is_final_row(row, group, limit) or self._is_ignored(row, group, limit):
                 continue
-            if self.is_interval and self._is_final(self._starts(row.time)[-1], limit):
-                continue
-            open_starts = [window.start for window in before.values() if not window.is_closed]
             if not self.is_interval and self.is_expired_and_late(row, limit, open_starts):
-                self.doubt(partition)
-            if stream.kind == "state" and row.s is None:
-                self.doubt(partition)
+                continue
             group.latest = max(group.latest, row.time)
             group.counted.pop(row.key, None)
             if stream.passes(row):
                 group.counted[row.key] = row
+                group.fresh.add(row.key)
                 group.first_time = min(group.first_time, row.time)
-        if self.doubts.get(None) == END_OF_TIME:
-            return {}
-        group.windows, new_runs = self._windows(partition), self._runs(partition)
-        changed = [window for start, window in group.windows.items() if before.get(start) != window]
-        times, allowed = [row.time for row in inserted + deleted], {}
-        # A window that is too short for `true_for` becomes final, too.
-        for start in old_runs.keys() | new_runs.keys():
-            old, new = old_runs.get(start), new_runs.get(start)
-            if start < self.first_kept and old != new and (old.is_closed if old else new.end < limit):
-                self.doubt(partition)
+        if stream.kind == "nested":
+            self._doubt_rereading(partition, inserted, deleted, limit)
+        group.windows = self._windows(partition)
+        self._close(partition, before, inserted, deleted, limit)
+        if stream.has_open_events:
+            self._open(partition, before, is_sure=not deleted and all(row.time > latest for row in inserted))
+        if self.is_interval:
+            self._compute_emptied(partition, before, bool(deleted), limit)
+
+    def _doubt_rereading(self, partition: tuple, inserted: list[Row], deleted: list[Row], limit: int) -> None:
+        """Nested windows may read the table again, which also has rows that they have not counted."""
+        stream, group = self.stream, self.groups[partition]
+        counted = group.counted
+        first = min(
+            (row.time for row in inserted + deleted if row.time >= limit or deleted or not stream.ignores_late),
+            default=END_OF_TIME,
+        )
+        starts = {window.outer_start for window in group.windows.values()}
+        sure_starts = starts - self.doubts.uncertain.get(partition, set())
+        for row in [row for row in inserted + deleted if row.time <= limit]:
+            start = max((start for start in sure_starts if start < row.time), default=min([row.time, *starts]))
+            # Reading begins at the row before the outer window.
+            start = max((one.time for one in self.stored if one.table == row.table and one.time < start), default=start)
+            # The manual says neither when an outer window becomes final, nor whether a row on the watermark is late.
+            may_be_final = start - stream.length * self.unit < self.first_kept
+            if deleted:
+                is_uncertain = may_be_final or (not stream.has_delete_recalc and row.time <= max(starts, default=NEVER))
+            else:
+                is_same = any(
+                    one.key == row.key and one.s == row.s for window in group.windows.values() for one in window.rows
+                )
+                is_uncertain = (
+                    (row.time == limit and not (is_same and stream.passes(row)))
+                    if stream.ignores_late
+                    else may_be_final
+                )
+            if is_uncertain:
+                self.doubts.add_row(row)
+        for row in self.stored:
+            if self.stream.partition(row) == partition and counted.get(row.key) != row:
+                is_earlier = first <= row.time <= self.earlier_ends.get(row.table, NEVER)
+                if (row.s != counted[row.key].s or not stream.passes(row)) if row.key in counted else is_earlier:
+                    self.doubts.add_row(row)
+
+    def _open(self, partition: tuple, before: dict, is_sure: bool) -> None:
+        """Computes the openings. The manual does not say whether a window opens again when its start moves."""
+        for key, window in self.groups[partition].windows.items():
+            is_new = key not in before or not self._is_long_enough(before[key])
+            if (
+                self._is_long_enough(window)
+                and not window.is_closed
+                and (is_new or not is_sure or self.groups[partition].has_lost_rows)
+            ):
+                first = min((row.time for row in self._read(partition, window)), default=window.start)
+                end = window.end if "interval" in (self.stream.kind, self.stream.inner) else window.start
+                if self.stream.query in ("table", "%%tbname"):
+                    first = end - self.is_interval
+                is_first = (partition, window.start) not in self.shown.keys() | self.allowed.keys()
+                self._compute(
+                    partition, replace(window, end=end, times=(window.times[0], first)), is_sure and is_new and is_first
+                )
+
+    def _close(self, partition: tuple, before: dict, inserted: list[Row], deleted: list[Row], limit: int) -> None:
+        """Computes the windows that have closed, and the closed ones that have changed."""
+        stream, group = self.stream, self.groups[partition]
+        times = [row.time for row in inserted + deleted]
         first_time = min((row.time for row in group.counted.values()), default=END_OF_TIME)
-        for window in group.windows.values():
-            is_reached = any(window.times[0] <= time <= window.times[1] for time in times)
-            # A change moves the numbers of all later rows, or begins the intervals before the first remaining one.
-            is_shifted = stream.kind == "count" and stream.step > 1 and bool(deleted)
-            # A result of the history may be from a time at which its window was open.
-            is_new = (partition, window.start) not in self.shown or stream.has_history
-            is_begun = self.is_interval and not window.rows and is_new
-            follows = min(times) < window.start
-            is_reached |= is_shifted and follows
-            if window.start in group.unsettled and window.is_closed and (partition, window.start) not in self.shown:
-                allowed[partition, window.start] = (UNCHANGED, self._compute(partition, window, stored))
-            if self._is_final(window.start, limit) if self.is_interval else window.end <= final_end:
+        recomputes = stream.has_delete_recalc if deleted else not stream.ignores_late
+        is_early = stream.has_history or stream.has_delay or stream.has_open_events
+        # A change moves the numbers of all later rows, or the previous window of a later one.
+        moves_later = (stream.kind == "count" and stream.step > 1 and bool(deleted)) or stream.has_previous
+        for key, window in group.windows.items():
+            if not self._is_long_enough(window):
                 continue
-            is_shown = (partition, window.start) in self.shown
+            if not window.is_closed:
+                if self._ends_in_tie(partition, window):
+                    self.doubts.add_row(window.rows[-1])
+                continue
+            is_shown, follows = (partition, window.start) in self.shown, min(times) < window.start
+            if window.start in group.unsettled and not is_shown:
+                self._compute(partition, window, is_sure=False)
+            if self.is_interval and self._is_final(window.start, limit):
+                continue
             is_old = is_shown or window.start <= self.dropped_ends.get(partition, NEVER)
             if window.start < self.first_kept and not window.rows and is_old:
                 # The result may be the final one of a dropped table.
-                may_change = stream.has_history or stream.has_delay or not is_shown
-                results = (self._compute(partition, window, stored),) * may_change
-                allowed[partition, window.start] = (UNCHANGED, *results)
-                continue
-            if window.is_closed and window in changed:
-                # It is open whether intervals before the first remaining row are events.
-                is_optional = self.is_interval and not window.rows and window.start < first_time
-                results = (self._compute(partition, window, stored),) + (UNCHANGED,) * is_optional
-                allowed[partition, window.start] = results
-            elif window.is_closed and (window.start in group.unsettled or (is_begun and follows and inserted)):
-                allowed[partition, window.start] = (UNCHANGED, self._compute(partition, window, stored))
-            elif window.is_closed and is_reached and (stream.has_delete_recalc if deleted else not self.ignores_late):
-                allowed[partition, window.start] = (UNCHANGED, self._compute(partition, window, stored))
-        is_early = stream.has_delay or stream.has_history
-        for start, window in before.items() if is_early and stream.has_delete_recalc and self.is_interval else ():
+                if is_early or not is_shown:
+                    self._compute(partition, window, is_sure=False)
+            elif before.get(key) != window:
+                # It is open whether intervals before the first remaining row are events, and whether a row of an open
+                # window counts as late for the closed windows that overlap it.
+                is_late = (
+                    stream.ignores_late
+                    and not deleted
+                    and window.times[1] < limit + (stream.kind == "nested")
+                    and (self.is_interval or (key in before and before[key].is_closed))
+                )
+                self._compute(partition, window, not is_late and (bool(window.rows) or window.start >= first_time))
+            elif window.start in group.unsettled or (
+                not window.rows and follows and inserted and (is_early or not is_shown)
+            ):
+                self._compute(partition, window, is_sure=False)
+            elif recomputes and (
+                (moves_later and follows) or any(window.times[0] <= t <= window.times[1] for t in times)
+            ):
+                self._compute(partition, window, is_sure=False)
+            elif recomputes and stream.kind == "nested" and min(times) <= limit:
+                self._compute(partition, window, is_sure=False)
+
+    def _ends_in_tie(self, partition: tuple, window: Window) -> bool:
+        """Whether the next state begins at the last timestamp of a window, which is also the event time."""
+        if self.stream.kind != "state" or window.end != self.threshold(partition):
+            return False
+        return any(row.time == window.end and row.key > window.rows[-1].key for row in self.rows_of(partition))
+
+    def _compute_emptied(self, partition: tuple, before: dict, has_deleted: bool, limit: int) -> None:
+        stream, windows = self.stream, self.groups[partition].windows
+        for key, window in (
+            before.items() if (stream.has_delay or stream.has_history) and stream.has_delete_recalc else ()
+        ):
             # `max_delay` or the history has computed this open window, and `delete_recalc` computes it again.
             # An update also empties it if `pre_filter` leaves out the new row.
-            is_emptied = bool(window.rows) and not (start in group.windows and group.windows[start].rows)
-            if (deleted or is_emptied) and not window.is_closed and (partition, start) in self.shown:
-                allowed.setdefault((partition, start), (UNCHANGED, self._compute(partition, window, stored)))
-        if self.is_interval and stream.has_ignore_empty:
-            # A window that has lost its last row may be computed once more.
-            for start in [start for start in before.keys() - group.windows.keys() if not self._is_final(start, limit)]:
-                allowed[partition, start] = (UNCHANGED, self._compute(partition, before[start], stored))
-        return allowed
+            is_emptied = bool(window.rows) and not (key in windows and windows[key].rows)
+            if (has_deleted or is_emptied) and not window.is_closed and (partition, window.start) in self.shown:
+                self._compute(partition, window, is_sure=False)
+        # A window that has lost its last row may be computed once more.
+        for key in before.keys() - windows.keys():
+            if (stream.has_ignore_empty or before[key].is_closed) and not self._is_final(key[0], limit):
+                self._compute(partition, before[key], is_sure=False)
 
-    def _without_event(self, partition: tuple) -> dict[int, Window]:
+    def _without_event(self, partition: tuple) -> dict[tuple, Window]:
         """Returns the windows after a removal of rows that triggers nothing."""
         group, windows = self.groups[partition], self._windows(partition)
-        first_open = min(
-            (start for start, window in group.windows.items() if not window.is_closed), default=END_OF_TIME
-        )
-        group.unsettled |= {start for start, window in windows.items() if window.is_closed and window.end >= first_open}
+        group.fresh.clear()
+        group.has_lost_rows = True
+        first_open = min((one.start for one in group.windows.values() if not one.is_closed), default=END_OF_TIME)
+        group.unsettled |= {one.start for one in windows.values() if one.is_closed and one.end >= first_open}
         return windows
 
     def _is_final(self, start: int, limit: int) -> bool:
-        return start < self.first_kept and start + self.stream.length * self.unit - 1 + self._shift <= limit
+        return start < self.first_kept and start + self.stream.length * self.unit - 1 + self.stream.shift <= limit
 
-    def _is_ignored(self, row: Row, partition: tuple, limit: int) -> bool:
+    def _is_final_row(self, row: Row, group: Group, limit: int) -> bool:
+        if self.is_interval:
+            return self._is_final(self.stream.starts_over(row.time)[-1], limit)
+        return row.time <= group.final_end
+
+    def _is_long_enough(self, window: Window) -> bool:
+        return window.end - window.start >= self.stream.true_for * self.unit
+
+    def _is_ignored(self, row: Row, group: Group, limit: int) -> bool:
         """Whether a row belongs to closed windows only, and the trigger ignores such rows."""
-        if not self.ignores_late or row.time >= limit:
+        stream = self.stream
+        if not stream.ignores_late or row.time >= limit:
             return False
         if self.is_interval:
-            ends = [start + self.stream.length * self.unit - 1 + self._shift for start in self._starts(row.time)]
-            if min(ends) < limit <= max(ends):
-                self.doubt(partition, row.time)
-            return max(ends) < limit
-        windows = self.groups[partition].windows.values()
-        closed_end = max((window.end for window in windows if window.is_closed), default=NEVER)
-        open_start = min((window.start for window in windows if not window.is_closed), default=END_OF_TIME)
-        if closed_end < row.time < open_start or open_start <= row.time <= closed_end or self.stream.true_for:
-            self.doubt(partition)
-        # A state or count window ends at its last row. A later row behind the watermark lies in no window.
-        is_after = self.stream.kind in ("state", "count") and all(window.end < row.time for window in windows)
-        return row.time < open_start or is_after
+            return stream.starts_over(row.time)[-1] + stream.length * self.unit - 1 + stream.shift < limit
+        return stream.kind == "nested" or not self.joins_open_window(row, group.windows.values())
 
-    @property
-    def _shift(self) -> int:
-        """The spans of a sliding trigger include their end, and not their start."""
-        return int(self.stream.kind == "sliding")
-
-    def _starts(self, time: int) -> range:
-        return self.starts_over(time - self._shift)
-
-    def _runs(self, partition: tuple) -> dict[int, Window]:
-        if self.stream.kind not in ("session", "state", "event", "count"):
-            return {}
-        rows = sorted(self.groups[partition].counted.values(), key=lambda row: row.key)
-        return {window.start: window for window in self.runs(rows, self.threshold(partition))}
-
-    def _windows(self, partition: tuple) -> dict[int, Window]:
+    def _windows(self, partition: tuple) -> dict[tuple, Window]:
         stream, group, limit = self.stream, self.groups[partition], self.threshold(partition)
-        if not self.is_interval:
-            least = stream.true_for * self.unit
-            return {start: run for start, run in self._runs(partition).items() if run.end - start >= least}
-        rows = sorted(group.counted.values(), key=lambda row: row.key)
-        members, length, step = defaultdict(list), stream.length * self.unit, stream.step * self.unit
-        for row in rows:
-            for start in self._starts(row.time):
-                members[start].append(row)
-        if not stream.has_ignore_empty and group.first_time != END_OF_TIME:
-            first_open = limit - length + 2 - self._shift
-            starts = range(self._starts(group.first_time)[0], max([first_open, *members]), step)
-            if len(starts) > EMPTY_WINDOWS_MAX:
-                # The gap before a far row is too long to fill, and later rows are late within it.
-                self.doubt(partition)
-            else:
-                members |= {start: [] for start in starts if start not in members}
-        spans = {start: (start + self._shift, start + self._shift + length - 1) for start in members}
-        return {s: Window(s, s + length, tuple(members[s]), span, span[1] <= limit) for s, span in spans.items()}
+        rows, windows = in_order(group.counted.values()), {}
+        found = intervals(stream, rows, group.first_time, limit) if self.is_interval else runs(stream, rows, limit)
+        if stream.variant == "extend(2)" and found and group.retired:
+            start = min(found[0].start, group.final_end + 1)
+            found[0] = replace(found[0], start=start, times=(start, found[0].end))
+        for window in found:
+            number = 0
+            while (window.start, number) in windows:
+                number += 1
+            windows[window.start, number] = window
+        return windows
 
-    def _compute(self, partition: tuple, window: Window, stored: list[Row]) -> tuple:
+    def _all_windows(self) -> list[tuple[tuple, Window]]:
+        return [(partition, window) for partition, group in self.groups.items() for window in group.windows.values()]
+
+    def _read(self, partition: tuple, window: Window) -> list[Row]:
         stream, (first, last) = self.stream, window.times
-        rows = [row for row in stored if first <= row.time <= last and stream.partition(row) == partition]
+        rows = [row for row in self.stored if first <= row.time <= last and stream.partition(row) == partition]
         if stream.query == "table" and "" in partition:
             # `g = %%1` holds for no row if the tag is null.
             rows = []
-        if any(row.time < self.first_kept and row not in window.rows for row in filter(stream.passes, rows)):
-            # An expired row is only retained for the windows that count it.
-            self.doubt(partition, window.start)
-        return self.result(window.end, sorted(filter(stream.passes, rows), key=lambda row: row.key))
+        # An expired row is only retained for the windows that count it. It is open which version they see,
+        # and whether they see the rows of other keys or sources.
+        counted = self.groups[partition].counted
+        is_joined = stream.has_composite_key or stream.is_on_virtual_table
+        for row in rows:
+            if (
+                row.time < self.first_kept
+                and counted.get(row.key) != row
+                and (row.key in counted or (is_joined and stream.passes(row)))
+            ):
+                self.doubts.add_range(partition, window.start, last if stream.variant == "each_row" else window.start)
+        rows = [row for row in rows if row.time >= self.first_kept or row.key in counted]
+        return in_order(row for row in rows if stream.passes(row))
 
-    def _open_windows(self, stored: list[Row]) -> dict:
-        return {
-            (partition, start): (self._compute(partition, window, stored),)
-            for partition, group in self.groups.items()
-            for start, window in group.windows.items()
-            if not window.is_closed
-        }
+    def _compute(self, partition: tuple, window: Window, is_sure: bool = True) -> None:
+        """Runs the query for an event. Unless the event is sure, the earlier results are allowed too."""
+        for start, result in self.outputs(window.start, window.end, self._read(partition, window)).items():
+            earlier = () if is_sure else self.allowed.get((partition, start), (UNCHANGED,))
+            self.allowed[partition, start] = (*earlier, result)
 
-    def _unsettled_windows(self, stored: list[Row]) -> dict:
-        """A timer of `max_delay` also writes the windows that a removal of rows has closed."""
-        return {
-            (partition, start): (UNCHANGED, self._compute(partition, window, stored))
-            for partition, group in self.groups.items()
-            for start, window in group.windows.items()
-            if window.is_closed and start in group.unsettled
-        }
-
-    def _recalculate(self, first: int, last: int, stored: list[Row]) -> dict:
-        allowed = {}
+    def _pass_delay(self) -> None:
+        """A timer of `max_delay` writes the open windows, and those that a removal of rows has closed."""
         for partition, group in self.groups.items():
-            for start, window in group.windows.items():
-                if window.is_closed and self.first_kept <= start <= last and window.end >= first:
-                    results = (self._compute(partition, window, stored),)
-                    # It is open whether intervals before the first remaining row are events.
-                    has_begun = any(row.time <= window.times[1] for row in group.counted.values())
-                    is_sure = window.times[0] <= last and window.times[1] >= first and has_begun
-                    allowed[partition, start] = results if is_sure else (UNCHANGED, *results)
-        return allowed
+            for window in group.windows.values():
+                if window.is_long_enough and (not window.is_closed or window.start in group.unsettled):
+                    has_grown = any(row.key in group.fresh for row in window.rows)
+                    self._compute(partition, window, is_sure=has_grown and not window.is_closed)
+            group.fresh.clear()
+
+    def _recalculate(self, first: int, last: int) -> None:
+        for partition, window in self._all_windows():
+            overlaps = self.first_kept <= window.start <= last and window.end >= first
+            if overlaps and window.is_closed and self._is_long_enough(window):
+                # It is open whether intervals before the first remaining row are events.
+                has_begun = any(row.time <= window.times[1] for row in self.groups[partition].counted.values())
+                self._compute(partition, window, window.times[0] <= last and window.times[1] >= first and has_begun)

@@ -4,10 +4,11 @@ from collections import defaultdict
 from dataclasses import dataclass
 from itertools import pairwise
 
-from .streams import UNCHANGED, StreamModel
-from .tables import END_OF_TIME, NEVER, Change, Row
+from trigger_model import Window
 
-GAP_MAX = 1_000_000
+from .streams import UNCHANGED, StreamModel, in_order, interpolated
+from .tables import END_OF_TIME, NEVER, Change, Row
+from .windows import GAP_MAX, ends_event, runs
 
 
 @dataclass
@@ -24,55 +25,79 @@ class OlderModel(StreamModel):
         super().__init__(stream)
         self.counted: list[Counted] = []
         self.latest = NEVER
-        self.earlier_end = NEVER
-        """The last time of the rows that were there before the stream, and that it does not count."""
+        self.history_end = NEVER
+        """The last time of the history under `continuous_window_close`."""
+        self.earlier: set[tuple] = set()
+        """The keys of the rows that were there before the stream, and that it does not count."""
+        self.runs: dict[tuple, list[Window]] = {}
+        """The sessions, states, events or counts of each partition that are not final."""
+        self.final_ends: dict[tuple, int] = {}
+        self.retired: dict[tuple, list[Row]] = defaultdict(list)
+        """The rows that lie only in the final ones."""
         self.windows: dict[tuple, tuple[tuple, bool]] = {}
         """The result of each window, and whether the window is closed."""
         self.stale: set[tuple] = set()
         """Windows that still show rows of dropped tables."""
+        self.owed: dict[tuple, tuple] = {}
+        """The allowed results of the stale windows that have become final."""
+        self.filled: set[tuple] = set()
+        """The windows without rows."""
+        self.seen: dict[tuple, Row] = {}
+        """The rows of the source before the statement."""
         self.known: set[tuple] = set()
+        self.new: set[tuple] = set()
+        """The partitions that begin with the statement."""
         self.loading: dict[tuple, int] = {}
         """The last time of each partition that began with expired rows. It decides which of its windows are final."""
-        if stream.kind == "interp" or stream.trigger == "force_window_close" or stream.fill == "linear":
-            self.doubt()
-        if stream.is_chained and stream.has_ignore_update:
-            # A result that is written again with the same values counts twice, but reading cannot tell that.
-            self.doubt()
+
+    def rows_of(self, partition: tuple) -> list[Row]:
+        return self.retired[partition] + self._live_rows(partition)
+
+    def _live_rows(self, partition: tuple) -> list[Row]:
+        stream = self.stream
+        return in_order(
+            each.row for each in self.counted if stream.partition(each.row) == partition and stream.passes(each.row)
+        )
 
     def threshold(self, partition: tuple | None = None) -> int:
         return self.loading.get(partition, self.latest) - self.stream.watermark * self.unit
 
-    def start(self, stored: list[Row]) -> dict[tuple, tuple]:
+    def start(self, history: list[Row], stored: list[Row]) -> dict[tuple, tuple]:
         if not self.stream.has_history:
-            self.earlier_end = max((row.time for row in stored), default=NEVER)
-            return {}
-        if self.stream.trigger == "continuous_window_close" and stored:
-            self.doubt(until=max(row.time for row in stored))
-        return self.take(Change(inserted=stored), stored)
+            self.earlier = {row.key for row in stored}
+        allowed = super().start(history, stored)
+        if self.stream.trigger == "continuous_window_close":
+            # The history also has results for its open windows.
+            self.history_end = self.latest
+            self.windows = self._windows()
+            allowed = {key: (self._shown(key),) for key in self.windows}
+        return allowed
 
     def take(self, change: Change, stored: list[Row]) -> dict[tuple, tuple]:
+        owed = self._retire()
         stream, limit, before = self.stream, self.threshold(), self.windows
         retagged = [row for row in stored if change.retagged and row.table == change.retagged[0]]
         moved = retagged if change.retagged and stream.reads_tag(change.retagged[1]) else []
-        touched = [row.time for row in change.inserted if row.time < limit or row.time <= self.earlier_end]
-        touched += [row.time for row in change.deleted + moved]
-        if touched and min(touched) - stream.length * self.unit <= self.earlier_end:
-            # A window that is computed again may also count the rows from before the stream.
-            self.doubt(until=self.earlier_end)
-        known = set(self.known)
+        self._doubt_earlier_rows(change, moved, stored)
+        for row in change.repeated if stream.has_ignore_update else ():
+            if not self._is_late(row, limit) or self.doubts.covers(stream.partition(row), row.time):
+                self.doubts.add_row(row)
+        self.spread_doubts(change.inserted + change.deleted, limit)
         arrived = change.inserted + (self._moving_rows(change) if moved else [])
+        self.new = {*map(stream.partition, arrived)} - self.known if stream.keys else set()
         self._note_loading(arrived, may_begin=not moved)
         limits = {partition: self.threshold(partition) for partition in self.loading}
         self._count(change, limit, bool(moved))
         self._advance_loading(arrived)
-        if self.doubts.get(None) == END_OF_TIME:
-            return {}
+        self.seen = {row.key: row for row in stored}
         self.windows = self._windows()
         changed = [key for key in before.keys() | self.windows.keys() if before.get(key) != self.windows.get(key)]
         if change.dropped:
             self.stale.update(changed)
-            return {}
-        allowed = {key: (UNCHANGED, self._shown(key)) for key in self.stale if change.inserted or touched}
+            return owed
+        allowed = {
+            key: (UNCHANGED, self._shown(key)) for key in self.stale if change.inserted or change.deleted or moved
+        }
         for key in changed:
             if key in self.stale and stream.trigger == "at_once" and before.get(key, [0])[0] == self._shown(key):
                 continue
@@ -85,48 +110,84 @@ class OlderModel(StreamModel):
             # The timers of a script run at the end of its wait, so the delay for their output only begins then.
             for key, (result, is_closed) in self.windows.items():
                 allowed[key] = (result,) + (UNCHANGED,) * (key in self.stale or (key in changed and not is_closed))
-        for key in [key for key in allowed if key[1] < self.first_kept]:
+        for key in [key for key in allowed if key[1] < self.first_kept and stream.kind == "interval"]:
             results = allowed[key]
-            self._spare_if_final(key, allowed, before, limits.get(key[0], limit), change)
-            if stream.keys and key[0] not in known and key not in self.shown and results != allowed[key]:
+            self._spare_if_final(key, allowed, limits.get(key[0], limit), change)
+            if key[0] in self.new and key not in self.shown and results != allowed[key]:
                 # A new partition has lost no rows, so its first statement may write windows that start before `keep`.
                 allowed[key] += results
-        return allowed
+        if stream.fill and stream.has_delay:
+            self._doubt_open_gaps(before)
+            for key, (result, is_closed) in self.windows.items():
+                # A window beside a gap may be written before its delay has passed.
+                allowed[key] = allowed.get(key, (UNCHANGED,)) + (result,) * (not is_closed)
+        return owed | allowed
 
-    def _spare_if_final(self, key: tuple, allowed: dict, before: dict, limit: int, change: Change) -> None:
-        stream = self.stream
-        if stream.kind == "rows":
-            if key[1] not in (row.time for row in change.inserted):
-                allowed[key] = (UNCHANGED,)
-        elif stream.kind == "interval":
-            if key[1] + stream.length * self.unit > limit:
-                return
-            if stream.fill and key not in self.shown and not change.deleted and not change.retagged:
-                # A gap before the next window is filled although it has expired.
-                allowed[key] += (UNCHANGED,) * any(row.time < limit for row in change.inserted)
+    def _retire(self) -> dict:
+        """Sets the final runs aside. Returns the results that a drop has changed, and that may still be written."""
+        for partition, windows in self.runs.items():
+            if not windows or windows[0].start >= self.first_kept:
+                continue
+            rows = self._live_rows(partition)
+            end, final = self.final_rows(self._runs(rows, self.threshold(partition)), rows)
+            if final:
+                self.final_ends[partition] = end
+                self.retired[partition] += final
+                self.counted = [each for each in self.counted if each.row not in final]
+                self.runs[partition] = [window for window in windows if window.start > final[-1].time]
+                for key in {(partition, window.start) for window in windows if window.start <= final[-1].time}:
+                    result, _ = self.windows.pop(key)
+                    if key in self.stale:
+                        self.stale.remove(key)
+                        self.owed[key] = (UNCHANGED, result)
+        return self.owed
+
+    def _doubt_earlier_rows(self, change: Change, moved: list[Row], stored: list[Row]) -> None:
+        """A window that is computed again may also count the rows from before the stream."""
+        if not self.earlier:
+            return
+        touched = [row for row in change.inserted if row.time < self.threshold() or row.key in self.earlier]
+        touched += change.deleted + moved
+        stream, length = self.stream, self.stream.length * self.unit
+        for row in [row for row in stored if row.key in self.earlier] if touched else ():
+            if stream.kind == "interval" and not stream.fill:
+                starts = set(stream.starts_over(row.time))
+                is_near = any(starts.intersection(stream.starts_over(other.time)) for other in touched)
             else:
-                allowed[key] = (UNCHANGED,)
-            if (stream.fill and allowed[key][0] is UNCHANGED) or len(allowed[key]) > 1:
-                self.doubt(key[0])
-        elif before.get(key) != self.windows.get(key):
-            result, is_closed = self.windows.get(key, (None, False))
-            is_final = before[key][1] if key in before else (is_closed and result[0] < limit)
-            if is_final:
-                self.doubt(key[0])
+                is_near = min(other.time for other in touched) - length <= max(self.earlier)[0]
+            if is_near:
+                self.doubts.add_row(row)
+
+    def _doubt_open_gaps(self, before: dict) -> None:
+        """The manual does not say when `max_delay` fills the gap before an open window."""
+        for windows in (before, self.windows):
+            for partition, start in [key for key, (_, is_closed) in windows.items() if not is_closed]:
+                earlier = [key[1] for key in windows if key[0] == partition and key[1] < start]
+                self.doubts.add_range(partition, max(earlier, default=start) + 1, start - 1)
+
+    def _spare_if_final(self, key: tuple, allowed: dict, limit: int, change: Change) -> None:
+        stream = self.stream
+        if key[1] + stream.length * self.unit > limit:
+            return
+        if stream.fill and key not in self.shown and not change.deleted:
+            # A gap before the next window is filled although it has expired.
+            allowed[key] += (UNCHANGED,) * (bool(change.retagged) or any(row.time < limit for row in change.inserted))
+        elif stream.fill in ("next", "linear") and key in self.filled and change.inserted:
+            allowed[key] += (UNCHANGED,)
+        else:
+            allowed[key] = (UNCHANGED,)
 
     def _moving_rows(self, change: Change) -> list[Row]:
         """The rows that a change of tags brings into another partition, with their new tags."""
         stream, (table, tag, value) = self.stream, change.retagged
         if not stream.moves_rows:
             return []
-        rows = [each.row for each in self.counted if each.row.table == table and not self._is_final(each.row)]
-        if stream.kind == "interval":
-            rows = [row for row in rows if not self._is_in_final_intervals(row)]
-        return [row._replace(**{tag: value}) for row in rows]
+        rows = [each.row for each in self.counted if each.row.table == table and each.ceiling == END_OF_TIME]
+        return [row._replace(**{tag: value}) for row in rows if not self._is_final(row)]
 
-    def _is_in_final_intervals(self, row: Row) -> bool:
-        start, limit = self.starts_over(row.time)[-1], self.threshold(self.stream.partition(row))
-        return start < self.first_kept and start + self.stream.length * self.unit <= limit
+    def _floor(self, row: Row) -> int:
+        """The time up to which the ends of the final intervals of a row's partition go."""
+        return min(self.threshold(self.stream.partition(row)), self.first_kept - 1 + self.stream.length * self.unit)
 
     def _note_loading(self, rows: list[Row], may_begin: bool) -> None:
         for partition in {self.stream.partition(row) for row in rows} if self.stream.keys else ():
@@ -136,41 +197,38 @@ class OlderModel(StreamModel):
                 self.loading[partition] = NEVER
             if partition in self.loading and not (all(expired) and all(map(self.stream.passes, own))):
                 # It is open at which row the loading ends.
-                self.doubt(partition, self.first_kept)
+                for row in own:
+                    if row.time < min(self.first_kept, self.threshold()):
+                        self.doubts.add_row(row)
             if any(map(self.stream.passes, own)):
                 self.known.add(partition)
 
     def _count(self, change: Change, limit: int, moves_rows: bool) -> None:
         stream, gone = self.stream, {row.key for row in change.deleted}
-        self.counted = [each for each in self.counted if each.row.key not in gone or self._is_final(each.row)]
+        self._remove([each for each in self.counted if each.row.key in gone])
         for partition in (
             {stream.partition(each.row) for each in self.counted} if change.dropped and stream.fill else ()
         ):
             rows = [each.row for each in self.counted if stream.partition(each.row) == partition]
-            released = self.released(rows, change.dropped, self.starts_over(self.threshold(partition))[0])
+            released = self.released(rows, change.dropped, self.stream.starts_over(self.threshold(partition))[0])
             self.counted = [each for each in self.counted if each.row.key not in released]
         self.counted = [each for each in self.counted if each.row.table not in change.dropped]
-        if moves_rows and stream.moves_rows and stream.kind != "rows":
+        arrived = change.inserted
+        if moves_rows and stream.moves_rows:
             table, tag, value = change.retagged
-            for row in [each.row for each in self.counted if each.row.table == table]:
-                if stream.partition(row) in self.doubts:
+            arrived = self._moving_rows(change)
+            for row in self.seen.values():
+                if row.table == table and self.doubts.covers(stream.partition(row), row.time):
                     # If it is open whether a row counts, it is also open whether it moves.
-                    self.doubt(stream.partition(row._replace(**{tag: value})), self.doubts[stream.partition(row)])
-                if stream.kind != "interval" and stream.partition(row) in self.loading:
-                    # The last window of a loading partition is not final, although other tables have closed it.
-                    self.doubt(stream.partition(row._replace(**{tag: value})))
-            for each in [each for each in self.counted if each.row.table == table and not self._is_final(each.row)]:
-                each.row = each.row._replace(**{tag: value})
-                if each.row.time < self.first_kept or self._is_final(each.row):
-                    self.doubt(stream.partition(each.row), self.first_kept)
-        admitted = [row for row in change.inserted if not self._is_late(row, limit) and not self._is_final(row)]
-        for row in change.inserted if stream.has_ignore_late and stream.kind != "interval" else ():
-            if row.time < limit and self.has_doubts((stream.partition(row), row.time)):
-                # If the update may count or not, its version under former tags may go or stay.
-                for each in self.counted:
-                    if each.row.key == row.key:
-                        self.doubt(stream.partition(each.row))
-        for row in admitted:
+                    self.doubts.add_row(row)
+                    self.doubts.add_row(row._replace(**{tag: value}))
+        for row in arrived + change.deleted if stream.fill else ():
+            if not self._is_final(row) and stream.starts_over(row.time)[0] + stream.length * self.unit <= self._floor(
+                row
+            ):
+                # It is open whether `fill` sees the change in those of its intervals that are final.
+                self.doubts.add_row(row)
+        for row in arrived:
             self._add(row, limit)
         for row in change.inserted:
             self.latest = max(self.latest, row.time)
@@ -184,107 +242,100 @@ class OlderModel(StreamModel):
                 del self.loading[partition]
 
     def _is_final(self, row: Row) -> bool:
-        """Whether a row lies in a final session, state, event or count, or before one."""
-        stream, partition = self.stream, self.stream.partition(row)
-        if stream.kind in ("interval", "rows", "interp") or self.first_kept == NEVER:
-            return False
-        gap = stream.length * self.unit if stream.kind == "session" else 0
-        closed = [
-            (key[1], result[0])
-            for key, (result, is_closed) in self.windows.items()
-            if key[0] == partition and is_closed
-        ]
-        is_final = any(start < self.first_kept and row.time <= end - gap for start, end in closed)
-        if is_final and (stream.length > stream.step or partition in self.loading or "s" in stream.keys):
-            self.doubt(None if "s" in stream.keys else partition)
-        return is_final
+        """Whether a row lies only in final intervals, or before the end of the last final run."""
+        if self.stream.kind == "interval":
+            return self.stream.starts_over(row.time)[-1] + self.stream.length * self.unit <= self._floor(row)
+        return row.time <= self.final_ends.get(self.stream.partition(row), NEVER)
 
     def _shown(self, key: tuple) -> tuple | None:
         result, is_closed = self.windows.get(key, (None, False))
-        return result if is_closed or self.stream.trigger == "at_once" else None
+        return result if is_closed or self._shows_open(key[1]) else None
+
+    def _shows_open(self, start: int) -> bool:
+        return self.stream.trigger == "at_once" or start <= self.history_end
 
     def _is_late(self, row: Row, limit: int) -> bool:
         """Whether `ignore expired 1` drops a row that would join no open session, state, event or count."""
         if not self.stream.has_ignore_late or self.stream.kind == "interval" or row.time >= limit:
             return False
-        partition = self.stream.partition(row)
-        own = {key[1]: window for key, window in self.windows.items() if key[0] == partition}
-        closed_end = max((result[0] for result, is_closed in own.values() if is_closed), default=NEVER)
-        open_start = min((start for start, (_, is_closed) in own.items() if not is_closed), default=END_OF_TIME)
-        # The manual does not say whether a row counts that would join a closed session to an open one.
-        is_bridge = self.stream.kind == "session" and 0 < open_start - row.time <= self.stream.length * self.unit
-        if is_bridge:
-            self.doubt(partition)
-        if closed_end < row.time < open_start or open_start <= row.time <= closed_end or "s" in self.stream.keys:
-            self.doubt(None if "s" in self.stream.keys else partition)
-        if self.stream.kind in ("state", "count") and own and row.time > max(result[0] for result, _ in own.values()):
-            # The row is behind the watermark and lies in no window.
-            return True
-        return row.time < open_start
-
-    def _is_elsewhere(self, old: Row, new: Row) -> bool:
-        """Whether two versions of a row have other tags, and therefore other partitions."""
-        return self.stream.partition(old._replace(s=new.s)) != self.stream.partition(new)
+        return not self.joins_open_window(row, self.runs.get(self.stream.partition(row), []))
 
     def _add(self, row: Row, limit: int) -> None:
+        stream, partition = self.stream, self.stream.partition(row)
+        floor = limit if stream.has_ignore_late and stream.kind == "interval" else NEVER
+        versions = [] if stream.has_ignore_update else [each for each in self.counted if each.row.key == row.key]
+        if row.time in self.doubts.uncertain.get(partition, ()):
+            for each in versions:
+                self.doubts.add_row(each.row)
+        # A closed window of another partition keeps the version that it has counted.
+        is_ignored = (
+            self._is_late(row, limit) or (partition not in self.new and self._is_final(row)) or self._is_too_old(row)
+        )
+        self._remove([each for each in versions if not self._is_late(each.row, limit)], floor)
+        if not is_ignored:
+            spares_final = stream.kind == "interval" and partition not in self.new
+            self.counted.append(Counted(row, max(floor, self._floor(row)) if spares_final else floor))
+
+    def _is_too_old(self, row: Row) -> bool:
+        if self.stream.kind == "interval" or row.time >= self.first_kept:
+            return False
         partition = self.stream.partition(row)
-        open_starts = [key[1] for key, (_, is_closed) in self.windows.items() if key[0] == partition and not is_closed]
-        own_limit = self.threshold(partition) if partition in self.loading else limit
-        if self.stream.kind not in ("interval", "rows") and self.is_expired_and_late(row, own_limit, open_starts):
-            self.doubt(None if "s" in self.stream.keys else partition)
-        floor = limit if self.stream.has_ignore_late and self.stream.kind == "interval" else NEVER
-        if self.stream.kind == "state" and row.s is None:
-            self.doubt()
-        for each in [] if self.stream.has_ignore_update else self.counted:
-            # A closed window under former tags keeps the version that it has counted.
-            if each.row.key == row.key and not (self._is_elsewhere(each.row, row) and self._is_late(each.row, limit)):
-                each.ceiling = min(each.ceiling, floor)
-        self.counted = [each for each in self.counted if each.ceiling > each.floor]
-        self.counted.append(Counted(row, floor))
+        starts = [window.start for window in self.runs.get(partition, [])]
+        return self.is_expired_and_late(row, self.threshold(partition), starts)
+
+    def _remove(self, versions: list[Counted], floor: int = NEVER) -> None:
+        """Takes rows out of the windows that are not final, and that end after `floor`."""
+        for each in versions:
+            if self.stream.kind == "interval":
+                each.ceiling = min(each.ceiling, max(floor, self._floor(each.row)))
+            elif not self._is_final(each.row):
+                each.ceiling = NEVER
+        self.counted = [each for each in self.counted if each.ceiling > max(each.floor, each.row.time)]
 
     def _windows(self) -> dict[tuple, tuple[tuple, bool]]:
         stream, partitions, windows = self.stream, defaultdict(list), {}
+        self.runs, self.filled = {}, set()
         for each in sorted(self.counted, key=lambda each: each.row.key):
             if stream.passes(each.row):
                 partitions[stream.partition(each.row)].append(each)
         for partition, counted in partitions.items():
-            found = (
-                self._intervals(counted) if stream.kind == "interval" else self._runs([each.row for each in counted])
-            )
+            if stream.kind == "interval":
+                found = self._intervals(partition, counted)
+            else:
+                self.runs[partition] = self._runs([each.row for each in counted], self.threshold())
+                found = self._results(self.runs[partition])
             windows |= {(partition, start): window for start, window in found.items()}
         return windows
 
-    def _intervals(self, counted: list[Counted]) -> dict[int, tuple[tuple, bool]]:
-        stream, members = self.stream, defaultdict(list)
+    def _intervals(self, partition: tuple, counted: list[Counted]) -> dict[int, tuple[tuple, bool]]:
+        stream, members, limit = self.stream, defaultdict(list), self.threshold()
         length, step = stream.length * self.unit, stream.step * self.unit
         for each in counted:
-            for start in self.starts_over(each.row.time):
+            for start in stream.starts_over(each.row.time):
                 if each.floor < start + length <= each.ceiling:
                     members[start].append(each.row)
-        found = {s: (self.result(s + length, rows), s + length <= self.threshold()) for s, rows in members.items()}
-        shown = sorted(start for start in found if found[start][1] or stream.trigger == "at_once")
-        if stream.fill and stream.has_delay:
-            self.doubt()
-        for before, after in pairwise(shown) if stream.fill else ():
-            fills = {"prev": found[before][0][1:], "next": found[after][0][1:], "null": (None, None, "")}
-            values = fills.get(stream.fill, (0, 0, "z"))
+        found = {s: (self.result(s + length, rows), s + length <= limit) for s, rows in members.items()}
+        shown = sorted(start for start in found if found[start][1] or self._shows_open(start)) if stream.fill else []
+        for before, after in pairwise(shown):
+            first, last = found[before][0][1:], found[after][0][1:]
+            values = {"prev": first, "next": last, "null": (None, None, "")}.get(stream.fill, (0, 0, "z"))
             for start in range(before + step, after, step) if after - before < GAP_MAX * step else ():
+                if stream.fill == "linear":
+                    values = (*interpolated(first[:2], last[:2], start - before, after - before), "")
                 found[start] = ((start + length, *values), True)
+                self.filled.add((partition, start))
         return found
 
-    def _runs(self, rows: list[Row]) -> dict[int, tuple[tuple, bool]]:
-        kind = self.stream.kind
-        if kind == "rows":
-            return {row.time: (self.fitted((row.time, row.s, row.v, row.w)), True) for row in rows}
+    def _runs(self, rows: list[Row], limit: int) -> list[Window]:
         # An event or a count closes when the threshold is after its last row, and not on it as in 3.4.
-        windows = self.runs(rows, self.threshold() - (kind in ("event", "count")))
-        if kind == "event" and windows and not (windows[-1].rows[-1].v is not None and windows[-1].rows[-1].v < 4):
-            return self._results(windows[:-1]) | {windows[-1].start: (None, False)}
-        return self._results(windows)
+        return runs(self.stream, rows, limit - (self.stream.kind in ("event", "count")))
 
-    def _results(self, windows: list) -> dict[int, tuple[tuple, bool]]:
-        gap = self.stream.length * self.unit if self.stream.kind == "session" else 0
-        if len({window.start for window in windows}) < len(windows):
-            # Copies of a row under `ignore update 1` begin several windows at one time.
-            self.doubt()
-        return {window.start: (self.result(window.end + gap, window.rows), window.is_closed) for window in windows}
+    def _results(self, windows: list[Window]) -> dict[int, tuple[tuple | None, bool]]:
+        gap, results = self.stream.length * self.unit if self.stream.kind == "session" else 0, {}
+        for window in windows:
+            if window.start in results:
+                # Copies of a row under `ignore update 1` begin several windows at one time.
+                self.doubts.add_row(window.rows[0])
+            exists = self.stream.kind != "event" or ends_event(window.rows[-1].v)
+            results[window.start] = self.result(window.end + gap, window.rows) if exists else None, window.is_closed
+        return results

@@ -51,6 +51,10 @@ class Step:
     """The rows of the virtual tables."""
     touched: list[tuple]
     """The keys among these at which a source has changed."""
+    sources: dict[str, tuple]
+    """The identities of the two sources of each virtual table. A dropped source is None."""
+    tables: list[Row]
+    """A row without values for each table, with its tags."""
     readings: dict[str, str] = field(default_factory=dict)
     """The queries that read the source tables, if this step checks them."""
 
@@ -139,7 +143,10 @@ class Plan:
         written = change.inserted + change.deleted if database.virtual else []
         touched = {(row.time, each.identity, 0) for row in written for each in database.readers([row.tbname]).values()}
         aligned = database.aligned() if change != Change() else self.steps[-1].aligned if self.steps else {}
-        self.steps.append(Step(self._operation, request, must_fail, change, *state, *readers, aligned, sorted(touched)))
+        virtual = aligned, sorted(touched), database.sources()
+        self.steps.append(
+            Step(self._operation, request, must_fail, change, *state, *readers, *virtual, database.tables())
+        )
         for name, family in database.families.items() if reads else ():
             names = ("tbname, host, g" if name == "m" else "tbname, '', ''") + (", x" if "x" in family.spares else "")
             self.steps[-1].readings[name] = (

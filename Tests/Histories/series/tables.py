@@ -1,6 +1,7 @@
 """The model of the source tables: their schemas, their rows and the clock."""
 
 from dataclasses import dataclass, field
+from operator import attrgetter
 from typing import NamedTuple
 
 NEVER, END_OF_TIME = -(1 << 70), 1 << 70
@@ -22,9 +23,7 @@ class Row(NamedTuple):
     k: int | str = 0
     """The second column of a composite key."""
 
-    @property
-    def key(self):
-        return self.time, self.table, self.k
+    key = property(attrgetter("time", "table", "k"))
 
 
 @dataclass(frozen=True)
@@ -56,6 +55,9 @@ class Child:
     sources: tuple[str, ...] = ()
     """For a virtual table: the table of its columns `s` and `w`, and that of `v`."""
 
+    def blank_row(self, name: str, time: int) -> Row:
+        return Row(time, None, None, "", self.identity, name, self.host, self.g)
+
 
 @dataclass
 class Family:
@@ -85,6 +87,10 @@ class Change:
     """A stream, and the first and last time of `recalculate stream`."""
     relinked: frozenset = frozenset()
     """The virtual tables that show other rows without a write, because their sources have changed."""
+    repeated: list[Row] = field(default_factory=list)
+    """The results that a stream may have written once more, which reading its target cannot tell."""
+    uncertain: list[Row] = field(default_factory=list)
+    """The rows of which the manual does not say whether, or with which values, a stream counts them from now on."""
 
 
 @dataclass
@@ -121,12 +127,22 @@ class Database:
         """The virtual tables that have one of some tables as a source."""
         return {name: child for name, child in (self.virtual or {}).items() if set(child.sources) & set(tables)}
 
+    def tables(self) -> list[Row]:
+        groups = [family.children for family in self.families.values()] + [self.virtual or {}]
+        return [child.blank_row(name, NEVER) for children in groups for name, child in children.items()]
+
+    def sources(self) -> dict[str, tuple]:
+        return {
+            name: tuple(source and source.identity for source in map(self.child, child.sources))
+            for name, child in (self.virtual or {}).items()
+        }
+
     def aligned(self) -> dict[tuple, Row]:
         """The rows of the virtual tables: one for each timestamp of any of their sources."""
         rows = {}
         for name, child in (self.virtual or {}).items():
             for row in [row for row in self.rows.values() if row.tbname in child.sources]:
-                new = Row(row.time, None, None, "", child.identity, name, child.host, child.g)
+                new = child.blank_row(name, row.time)
                 new = rows.get(new.key, new)
                 new = new._replace(s=row.s, w=row.w) if row.tbname == child.sources[0] else new
                 rows[new.key] = new._replace(v=row.v) if row.tbname == child.sources[1] else new
@@ -136,7 +152,7 @@ class Database:
         """Stores a row. Columns without a value keep that of the row that it replaces."""
         child = self.child(table)
         old = self.rows.get((time, child.identity, values.get("k", 0))) if time >= self.first_kept else None
-        row = (old or Row(time, None, None, "", child.identity, table, child.host, child.g))._replace(**values)
+        row = (old or child.blank_row(table, time))._replace(**values)
         self.rows[row.key] = row
         if time < self.first_kept:
             self.too_old.add(row.key)
