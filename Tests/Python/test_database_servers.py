@@ -48,7 +48,7 @@ def test_a_round_trip(database, tmp_path, locale):
         "CHAR x",
         "SHORT -2",
         "LONG 9007199254740993",
-        "DOUBLE 0.3",
+        f"DOUBLE {0.1 + 0.2}",
         "DATE 1969.12.31",
         f"STRING {text}",
     ]
@@ -110,14 +110,14 @@ def test_a_lost_connection_names_the_stored_rows(postgresql, mariadb, tmp_path, 
     if module == "odbc":
         source, ending = postgresql.source, "select pg_terminate_backend(ID)"
         query = f"select seq, pg_backend_pid() as id from {postgresql.numbers(200000)}"
-        load = f'odbc::query("{source}", "{query}", t, 1100, cut)'
+        load = f'odbc::query("{source}", "{query}", t, 1100, sever)'
     else:
         source, ending = mariadb.source, "kill ID"
         query = f"select seq, connection_id() as id from {mariadb.numbers(10**8)}"
-        load = f'mysql::loadEx(mysql::connect({mariadb.account}), db, `t, `seq, "{query}", transform=cut)'
+        load = f'mysql::loadEx(mysql::connect({mariadb.account}), db, `t, `seq, "{query}", transform=sever)'
     script = f"""db = database("dfs://a", HASH, [LONG, 2])
         t = db.createPartitionedTable(table(1:0, [`seq], [LONG]), `t, `seq)
-        def cut(rows) {{
+        def sever(rows) {{
             if (rows.seq[0] == 1) odbc::execute("{source}", "{ending}".strReplace("ID", string(rows.id[0])))
             return table(long(rows.seq) as seq)
         }}
