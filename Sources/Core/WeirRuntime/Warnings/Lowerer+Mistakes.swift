@@ -117,7 +117,9 @@ extension Lowerer {
       guard let name = WrittenCall(expression)?.callee.plainName, !name.hasSuffix("!"), !methodNames.contains(name),
         case let hasTwin = session.catalog.function(name + "!") != nil,
         hasTwin || isFollowed && hasNoEffect(expression),
-        let builtin = function(named: name) as? BuiltinFunction, !builtin.changesArguments, !isVariable(name, scope)
+        let builtin = function(named: name) as? BuiltinFunction, !builtin.changesArguments, !isVariable(name, scope),
+        // After `use odbc`, `append` is not the twin of `append!`.
+        !builtin.name.contains(":")
       else { continue }
       warn(
         .unusedResult, at: expression.span, "`\(name)` changes nothing, and its result is not used",
