@@ -73,9 +73,10 @@ def test_an_append_is_atomic(database, tmp_path):
 
 def test_jobs_share_a_connection(database, tmp_path):
     database.execute("create table t (i int)")
-    script = """def put(c, i) { odbc::append(c, table([i] as i), `t); return size(odbc::query(c, "select 1")) }
+    script = """use odbc
+        def put(c, i) { append(c, table([i] as i), `t); return size(odbc::query(c, "select 1")) }
         print(sum(peach(put{c}, 1..8)))"""
-    assert printed(tmp_path, CONNECT + script) == ["8"]
+    assert printed(tmp_path, CONNECT + script, "--warnings-as-errors") == ["8"]
     assert database.execute("select sum(i) from t").fetchone() == (36,)
 
 
@@ -86,7 +87,7 @@ def test_jobs_share_a_connection(database, tmp_path):
         ('odbc::close(c); odbc::execute(c, "select 1")', "the connection is closed"),
         ('odbc::query(c, "select 1, 2", table([1] as a))', "2 columns, but the table has 1"),
         ("""odbc::query(c, "select 'x'", table([1] as a))""", 'the string "x" does not fit the INT column'),
-        ('odbc::query(c, "select 1", table([today()] as a))', "cannot be read as DATE"),
+        ('odbc::query(c, "select rootpage from sqlite_master", table([today()] as a))', "cannot be read as DATE"),
         ('odbc::query(c, "select 1", , 0)', "must be positive"),
         ('odbc::query(c, "select 1", , , t -> odbc::query(c, "select 2"))', "second connection"),
         ("odbc::append(c, table([complex(1, 2)] as z), `t)", "no type for the column `z`"),

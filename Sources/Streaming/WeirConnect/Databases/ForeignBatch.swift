@@ -72,7 +72,8 @@ final class ForeignBatch: @unchecked Sendable {
 
   /// The number of rows that may still be added.
   var room: Int {
-    let bytes: Int = values.reduce(0) { $0 &+ $1.byteCount &+ 8 &* $1.count }
+    var bytes: Int = 8 * rowCount * columns.count
+    values.withUnsafeBufferPointer { for index in $0.indices { bytes &+= $0[index].byteCount } }
     return bytes > bytesMax || isCancelled.load(ordering: .relaxed) ? 0 : rowsMax - rowCount
   }
 }

@@ -34,14 +34,14 @@ struct ForeignColumn: Sendable {
   }
 
   /// Asks for the type of a target table or of a schema.
-  /// - Throws: `.type` when there is no such conversion.
+  /// - Throws: `.value` when there is no such conversion.
   mutating func request(_ wanted: ElementType, scale: Int, isArray: Bool) throws {
     let isNumber: Bool = wanted.isNumeric || wanted.isDecimal || wanted == .bool
     let isRelated: Bool = declared.isTemporal ? wanted.isTimeOfDay || wanted.hasDate && declared.hasDate : isNumber
     guard !isArray, wanted.category != .other, wanted != .void, isRelated || wanted.isLiteral || declared.isLiteral
     else {
       throw KernelError(
-        .type, "the \(declared.name) column `\(name)` cannot be read as \(wanted.name)\(isArray ? "[]" : "")",
+        .value, "the \(declared.name) column `\(name)` cannot be read as \(wanted.name)\(isArray ? "[]" : "")",
         hint: "columns are matched by position; reorder or convert them in the query, or with `transform`")
     }
     switch layout {
@@ -66,7 +66,7 @@ struct ForeignColumn: Sendable {
     let target: String = "the \((widens ? decoded.type : type).name) column `\(name)`"
     if decoder.lost.count > 0, declared.isLiteral {
       throw KernelError(
-        .type, "the string \(decoder.example(decoder.lost.first)) does not fit \(target)",
+        .value, "the string \(decoder.example(decoder.lost.first)) does not fit \(target)",
         hint: "columns are matched by position; read this one as STRING")
     }
     for (kind, rows) in [(Warning.lostValue, decoder.lost), (.lostTime, decoder.truncated)] where rows.count > 0 {

@@ -7,7 +7,8 @@ import WeirTables
 protocol DatabaseLink: AnyObject, Sendable {
   func open() throws
   /// Runs a statement, and returns the columns of its result; none for a statement without one.
-  func start(_ sql: String) throws -> [ForeignColumn]
+  /// - Parameter needsTypes: false when the caller will choose the types, so that a column may be declared as STRING.
+  func start(_ sql: String, needsTypes: Bool) throws -> [ForeignColumn]
   /// Adds rows until the batch has no room or the result ends.
   func fetch(into batch: ForeignBatch) throws
   /// Discards the rest of the result.
@@ -21,7 +22,7 @@ protocol DatabaseLink: AnyObject, Sendable {
 /// The libraries cannot be interrupted, so each call gets a thread. A task that is stopped leaves the call behind, and
 /// with it the connection.
 ///
-///     try connection.exclusively { try connection.perform { try link.start("select 1") } }
+///     try connection.exclusively { try connection.run { try link.execute("delete from sales") } }
 final class ForeignConnection: SessionlessObject, TextRepresentable, @unchecked Sendable {
   // Unchecked: only the holder of `lock` uses the variables.
   typealias Pending = AbandonableCall.Outcome<Result<[ForeignColumn], any Error>>

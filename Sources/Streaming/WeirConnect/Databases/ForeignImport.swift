@@ -27,11 +27,14 @@ final class ForeignImport {
 
   func run(_ sql: String, on connection: ForeignConnection) throws -> Cell {
     let keepsRows: Bool = !target.isVoid || create != nil
+    let needsTypes: Bool = target.isVoid || transform != nil
     var note: String { keepsRows ? "; \(storedCount) \(storedCount == 1 ? "row was" : "rows were") stored" : "" }
     do {
       try connection.exclusively {
         defer { connection.finishResult() }
-        try read(try connection.perform { [link = connection.link] in try link.start(sql) }, connection)
+        try read(
+          try connection.perform { [link = connection.link] in try link.start(sql, needsTypes: needsTypes) }, connection
+        )
       }
     } catch let error as KernelError where error.kind != .interrupted {
       throw KernelError(error.kind, error.text + note, hint: error.hint, cause: error.cause)

@@ -56,7 +56,7 @@ final class MySQLLink: DatabaseLink, @unchecked Sendable {
     }
   }
 
-  func start(_ sql: String) throws -> [ForeignColumn] {
+  func start(_ sql: String, needsTypes: Bool) throws -> [ForeignColumn] {
     guard library.query(handle, sql) == 0 else { throw lastError }
     result = library.useResult(handle)
     guard library.errorCode(handle) == 0 else { throw lastError }

@@ -48,7 +48,9 @@ final class ODBCAppend: @unchecked Sendable {
 
   /// Returns the columns of the table in the database; none if it had to be created.
   func openTable(creates: Bool) throws -> [ForeignColumn] {
-    do { return try ODBCResult("select * from \(table) where 1 = 0", link).columns } catch  where creates {
+    do { return try ODBCResult("select * from \(table) where 1 = 0", needsTypes: true, link).columns } catch
+      where creates
+    {
       // Drivers have no common code for a missing table. Any other cause makes this statement fail too.
       try link.execute("create table \(table) (\(definitions.joined(separator: ", ")))\(link.dialect.tableOptions)")
       return []

@@ -61,9 +61,9 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
     }
   }
 
-  func start(_ sql: String) throws -> [ForeignColumn] {
+  func start(_ sql: String, needsTypes: Bool) throws -> [ForeignColumn] {
     if product == .postgresql { try set(.usesCursor, 1) }
-    let result: ODBCResult = try ODBCResult(sql, self)
+    let result: ODBCResult = try ODBCResult(sql, needsTypes: needsTypes, self)
     self.result = result
     return result.columns
   }
@@ -75,6 +75,8 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
   func execute(_ sql: String) throws {
     if product == .postgresql { try set(.usesCursor, 0) }
     let statement: ODBCStatement = try ODBCStatement(self)
+    // SQLite's driver would not run a query whose rows nobody fetches.
+    if product == .sqlite { try statement.holdResult() }
     try statement.execute(sql)
     while try statement.check(library.nextResult(statement.handle)) {}
   }

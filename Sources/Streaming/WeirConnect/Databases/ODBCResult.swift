@@ -37,7 +37,7 @@ final class ODBCResult {
   /// It divides the rows that PostgreSQL's driver fetches at once.
   private static let blockRowsMax: Int = 250
 
-  init(_ sql: String, _ link: ODBCLink) throws {
+  init(_ sql: String, needsTypes: Bool, _ link: ODBCLink) throws {
     statement = try ODBCStatement(link)
     library = link.library
     product = link.product
@@ -45,13 +45,13 @@ final class ODBCResult {
     fetchedCount = try statement.allocateLengths(1)
     statuses = try statement.allocate(bytes: 2 * Self.blockRowsMax)
       .initializeMemory(as: UInt16.self, repeating: 0, count: Self.blockRowsMax)
+    // SQLite's driver knows the types of expressions only when it holds the result.
+    if product == .sqlite, needsTypes { try statement.holdResult() }
     try statement.execute(sql)
     var count: Int16 = 0
     repeat {
       try statement.check(library.countColumns(statement.handle, &count))
     } while try count == 0 && statement.check(library.nextResult(statement.handle))
-    // SQLite takes the type of an expression from its first value.
-    if count > 0, product == .sqlite { try fetchBlock() }
     for index in 0..<count { try describe(UInt16(index) + 1) }
   }
 
@@ -108,6 +108,7 @@ final class ODBCResult {
         type: type, width: width, values: try statement.allocate(bytes: width * blockRows),
         lengths: try statement.allocateLengths(blockRows))
     }
+    if blockRows > 1 || rereadsBoundColumns { try bind() }
   }
 
   private func bind() throws {
@@ -133,10 +134,7 @@ final class ODBCResult {
   func fetch(into batch: ForeignBatch) throws {
     if bindings.isEmpty { try allocate(for: batch.columns) }
     while !isAtEnd, case let room = batch.room, room > 0 {
-      if unread.isEmpty {
-        if !isBound, blockRows > 1 || rereadsBoundColumns { try bind() }
-        try fetchBlock()
-      }
+      if unread.isEmpty { try fetchBlock() }
       let rows: Range<Int> = unread.prefix(room)
       try copy(rows, to: &batch.values)
       unread = rows.upperBound..<unread.upperBound

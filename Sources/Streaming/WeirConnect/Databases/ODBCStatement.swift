@@ -28,5 +28,8 @@ final class ODBCStatement {
   @discardableResult
   func check(_ status: Int16) throws -> Bool { try library.check(status, .statement, handle) }
 
+  /// Sets `SQL_ATTR_CURSOR_TYPE` to `SQL_CURSOR_STATIC`.
+  func holdResult() throws { try check(library.setStatement(handle, 6, 3, 0)) }
+
   func execute(_ sql: String) throws { try check(library.executeText(handle, sql, Int32(ODBCLibrary.terminated))) }
 }
