@@ -120,8 +120,10 @@ final class ODBCAppend: @unchecked Sendable {
         var number: Int64 = cell.rawInteger
         try values.append(&number, count: 8)
       case .double:
-        // The shortest digits of a FLOAT make 2.1f arrive as 2.1.
-        var number: Double = (source.type == .float ? Double("\(Float(cell.rawDouble))") : nil) ?? cell.rawDouble
+        // DolphinDB writes six decimal places, so 2.1f arrives as 2.1. A FLOAT that needs more keeps them.
+        var number: Double = cell.rawDouble
+        let rounded: Double = (number * 1e6).rounded() / 1e6
+        if source.type == .float, Float(rounded) == Float(number) { number = rounded }
         try values.append(&number, count: 8)
       default:
         var bytes: [UInt8] = ForeignBytes.bytes(of: source.text(at: row))
