@@ -45,8 +45,8 @@ package enum SystemMemory {
   }
 
   private static func number(of name: String, in text: String) -> Int? {
-    for line in text.split(separator: "\n") where line.hasPrefix(name) {
-      let words = line.split(separator: " ")
+    for line in text.utf8.split(separator: UInt8(ascii: "\n")) where line.starts(with: name.utf8) {
+      let words = Substring(line).split(separator: " ")
       if words.count > 1, words[0] == name { return Int(words[1]) }
     }
     return nil
