@@ -28,7 +28,7 @@ final class RowStore {
   private(set) var lines: [Line]
   /// The ordinal of each row's table; empty for a normal table.
   private(set) var owners: [Int32] = []
-  /// For a row that came behind all others of its table: the one that came before. Empty for a normal table.
+  /// For a row that is not in `order` yet: the one before it in its table. Empty for a normal table.
   private var previous: [Int32] = []
   /// The name of its database.
   let database: String
@@ -284,8 +284,9 @@ final class RowStore {
   /// - Returns: the row with the same key, which it replaces.
   private func insert(_ row: Int) -> Int? {
     let table = isFamily ? Int(owners[row]) : 0
-    collect(table)
     lines[table].isReordered = true
+    if linkBetween(row, of: table) { return nil }
+    collect(table)
     let key = key(of: row)
     let position = lines[table].order.position { self.key(of: Int($0)) < key }
     guard let next = lines[table].order[position], self.key(of: Int(next)) == key else {
@@ -295,6 +296,28 @@ final class RowStore {
     lines[table].order.replace(at: position, with: Int32(row))
     deadCount += 1
     return Int(next)
+  }
+
+  /// A row that is late by more rows is found faster in `order`.
+  private static let linkedDelayMax = 32
+
+  /// Puts a late row between two of the newest rows of its table, which are only linked.
+  /// - Returns: false, with nothing done, if its time does not lie between those of two such rows.
+  private func linkBetween(_ row: Int, of table: Int) -> Bool {
+    let column = columns[0]
+    let times = column.pointer(Int64.self)
+    var later = Int(lines[table].newest)
+    for _ in 0..<Self.linkedDelayMax {
+      guard later >= 0, times[later] > times[row] else { return false }
+      let earlier = Int(previous[later])
+      if earlier >= 0, times[earlier] < times[row] {
+        previous[row] = Int32(earlier)
+        previous[later] = Int32(row)
+        return true
+      }
+      later = earlier
+    }
+    return false
   }
 
   /// Gives columns that were not named the values that the row of the same key has.
