@@ -44,6 +44,7 @@ extension IntervalBook {
       places.reduce(0) { $0 + slices[lines[partition].slices[$1]].pointee.rowCount }
     }
     return rows.map { row in
+      if isTumbling, let place = row.place { return slices[lines[row.partition].slices[place]].pointee.rowCount }
       let own = SliceMerger.slices(of: row, in: self)
       if hasFloors, own.contains(where: { slices[$0].pointee.hasFloors }) {
         return own.reduce(0) { $0 + liveRows(of: $1, for: row.end).count }
