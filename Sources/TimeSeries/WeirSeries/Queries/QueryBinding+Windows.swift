@@ -36,10 +36,11 @@ extension QueryBinding {
     }
     // The rows of a stream that calls script code may wait, and have to bring along the tags of their time.
     let mayWait = context.caller?.isLasting == true && context.caller?.isUsed == true
-    let keysFollowFromChild = rule.isInterval && keysFollowFromChild && !mayWait
+    let keysAreTags = self.keysFollowFromChild && !mayWait
+    let keysFollowFromChild = rule.isInterval && keysAreTags
     let encoder = RowEncoder(
       keys: keys.map(\.expression), keysFollowFromChild: keysFollowFromChild, inputs: inputs, timeColumn: time,
-      secondColumn: source.hasSecondKey ? 1 : nil, pool: pool)
+      secondColumn: source.hasSecondKey ? 1 : nil, pool: pool, keysAreTags: keysAreTags)
     var query = WindowedQuery(
       source: source, used: keysFollowFromChild ? rows.used : used, keyColumns: keyColumns, filter: filter, keys: keys,
       program: program, encoder: encoder,

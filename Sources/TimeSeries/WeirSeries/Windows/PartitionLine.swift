@@ -45,7 +45,8 @@ struct PartitionLine {
 
   /// The starts of windows that are new, have changed, or are no more.
   struct Effect {
-    /// Most rows change one window, which is then `last` and needs no set.
+    /// Most rows change one window, which is then `last` and needs no collection. Most other starts ascend.
+    private var ascending = SortedTimes()
     private var others: Set<Int64>?
     private var last: Int64?
     /// `Int64.max` without starts.
@@ -62,13 +63,18 @@ struct PartitionLine {
 
     mutating func add(_ start: Int64) {
       guard start != last, !isIgnored else { return }
-      if let last, others?.insert(last) == nil { others = [last] }
+      if let last, last > ascending.times.last ?? .min {
+        ascending.insert(last)
+      } else if let last, !ascending.contains(last), others?.insert(last) == nil {
+        others = [last]
+      }
       last = start
       earliestStart = min(earliestStart, start)
     }
 
     /// A start may come twice.
     func forEachStart(_ body: (Int64) -> Void) {
+      ascending.times.forEach(body)
       others?.forEach(body)
       if let last { body(last) }
     }
@@ -77,12 +83,12 @@ struct PartitionLine {
   /// Whether the windows follow from all rows. Otherwise they need `settle`.
   var isSettled: Bool { changes.isEmpty }
 
-  /// Prefetches the memory that the next row will change.
+  /// Prefetches the memory that the next row will change. Without `mutating`, the compiler copies the whole line.
   @inline(__always)
-  func prefetchEnd() {
+  mutating func prefetchEnd() {
     rows.prefetchEnd()
     guard !windows.isEmpty else { return }
-    windows[windows.count - 1].states.withUnsafeBytes { bytes in
+    windows[windows.count - 1].states.withUnsafeMutableBytes { bytes in
       for offset in stride(from: 0, to: bytes.count, by: 64) { weir_prefetch(bytes.baseAddress?.advanced(by: offset)) }
     }
   }
@@ -276,7 +282,6 @@ struct PartitionLine {
     _ index: Int, _ row: UnsafePointer<Word>, _ program: PartitionProgram, _ effect: inout Effect
   ) {
     windows[index].add(row, program)
-    windows[index].end = max(windows[index].end, row[0])
     effect.add(windows[index].start)
   }
 

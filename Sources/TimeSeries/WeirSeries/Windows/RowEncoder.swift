@@ -3,13 +3,15 @@ import WeirTables
 /// Turns rows of a source into the words that partitions keep of them.
 struct RowEncoder {
   /// What a row belongs to the same partition by.
-  let keys: [VectorExpression]
+  var keys: [VectorExpression]
   /// Whether the keys are the same for all rows of a child table.
   var keysFollowFromChild = false
   let inputs: [VectorExpression]
   let timeColumn: Int
   let secondColumn: Int?
   let pool: TextPool
+  /// Whether the rows that a child table has in one batch have the same keys.
+  var keysAreTags = false
 
   struct Rows {
     /// `width` words for each row, stamp first.
@@ -49,26 +51,32 @@ struct RowEncoder {
       }
     }
 
-    /// Goes through the rows, within each partition in the order of their stamps.
-    /// - Parameter partitions: one for each row.
-    func forEach(
-      in partitions: [Int32], _ body: (_ row: UnsafePointer<Word>, _ partition: Int) throws -> Void
-    ) rethrows {
-      try words.withUnsafeBufferPointer { words in
-        guard let start = words.baseAddress else { return }
+    /// An order in which the rows of each partition have ascending stamps. Where partitions have several rows, these
+    /// follow each other.
+    /// - Parameter partitions: one for each row, below `partitionCount`.
+    func order(in partitions: [Int32], of partitionCount: Int) -> [Int] {
+      words.withUnsafeBufferPointer { words in
+        guard let start = words.baseAddress else { return [] }
         func precedes(_ left: Int, _ right: Int) -> Bool {
           guard partitions[left] == partitions[right] else { return partitions[left] < partitions[right] }
           return RowStamp(start + left * width) < RowStamp(start + right * width)
         }
+        var order = Array(partitions.indices)
         let later = partitions.indices.dropFirst()
-        let isOrdered =
-          later.allSatisfy { precedes($0 - 1, $0) }
-          || later.allSatisfy { RowStamp(start + ($0 - 1) * width) < RowStamp(start + $0 * width) }
-        let order = isOrdered ? [] : partitions.indices.sortedInline(by: precedes)
-        for place in partitions.indices {
-          let row = isOrdered ? place : order[place]
-          try body(start + row * width, Int(partitions[row]))
+        if later.allSatisfy({ precedes($0 - 1, $0) }) { return order }
+        let ascends = later.allSatisfy { RowStamp(start + ($0 - 1) * width) < RowStamp(start + $0 * width) }
+        if partitions.count > partitionCount {
+          // A counting sort keeps the order within each partition.
+          var next = [Int](repeating: 0, count: partitionCount + 1)
+          for partition in partitions { next[Int(partition) + 1] += 1 }
+          for partition in 0..<partitionCount { next[partition + 1] += next[partition] }
+          for (row, partition) in partitions.enumerated() {
+            order[next[Int(partition)]] = row
+            next[Int(partition)] += 1
+          }
         }
+        let isOrdered = ascends || later.allSatisfy { precedes(order[$0 - 1], order[$0]) }
+        return isOrdered ? order : order.sortedInline(by: precedes)
       }
     }
   }

@@ -79,20 +79,40 @@ final class SequenceBook: WindowBook {
   // MARK: Rows
 
   func add(_ rows: SeriesSource.Rows, _ intake: Intake) throws -> [Int64] {
-    let encoded = try encoder.encode(
-      RowBatch(rows.columns, count: rows.count, now: intake.now), tables: rows.tables, firstCopy: intake.firstCopy)
+    // Keys that are tags are computed once for each table, if the tables have several rows.
+    let tableCount = Int(rows.tables.max() ?? 0) + 1
+    let isByTable =
+      encoder.keysAreTags && !encoder.keys.isEmpty && Shortcut.blocks.pays(rows.count, from: 2 * tableCount)
+    var encoder = encoder
+    if isByTable { encoder.keys = [] }
+    let encoded = try encoder.encode(rows.batch(now: intake.now), tables: rows.tables, firstCopy: intake.firstCopy)
     if let partition = intake.partition {
       return try add(encoded, to: [Int32](repeating: Int32(partition), count: rows.count), intake)
     }
-    // Partitions have their numbers by the order in which rows come, whatever their times are.
+    let found = isByTable ? try partitions(of: rows, tableCount: tableCount, now: intake.now) : partitions(of: encoded)
+    return try add(encoded, to: found, intake)
+  }
+
+  /// Partitions get their numbers by the order in which rows come, whatever their times are.
+  private func partitions(of encoded: RowEncoder.Rows) -> [Int32] {
     var partitions: [Int32] = []
-    partitions.reserveCapacity(rows.count)
-    encoded.forEachKey { key in
-      let partition = numbers.number(of: key)
-      if partition == lines.count { lines.append(PartitionLine(program)) }
-      partitions.append(Int32(partition))
+    partitions.reserveCapacity(encoded.count)
+    encoded.forEachKey { partitions.append(Int32(numbers.number(of: $0))) }
+    if lines.count < keys.count { lines += repeatElement(PartitionLine(program), count: keys.count - lines.count) }
+    return partitions
+  }
+
+  /// Gives each row the partition of the first row of its table.
+  private func partitions(of rows: SeriesSource.Rows, tableCount: Int, now: Int64) throws -> [Int32] {
+    var (indices, firstRows) = ([Int](repeating: -1, count: tableCount), [Int]())
+    for (row, table) in rows.tables.enumerated() where indices[Int(table)] < 0 {
+      indices[Int(table)] = firstRows.count
+      firstRows.append(row)
     }
-    return try add(encoded, to: partitions, intake)
+    var first = rows
+    try first.keep(firstRows)
+    let found = partitions(of: try encoder.encode(first.batch(now: now), tables: first.tables))
+    return rows.tables.map { found[indices[Int($0)]] }
   }
 
   func add(_ rows: SeriesSource.Rows, to partitions: [Int32], now: Int64) throws {
@@ -100,48 +120,50 @@ final class SequenceBook: WindowBook {
   }
 
   private func add(_ encoded: RowEncoder.Rows, to partitions: [Int32], _ intake: Intake) throws -> [Int64] {
-    let isLate = findLateRows(encoded, partitions, intake)
-    var late: [Int64] = []
-    var seen = 0
-    let program = program
-    try encoded.forEach(in: partitions) { row, partition in
-      try Interruption.check(atRow: seen)
-      if seen % Self.prefetchedCount == 0, lines.count > Self.cachedLinesMax { prefetch(partitions, from: seen) }
-      seen += 1
-      if !isLate.isEmpty, isLate[seen - 1] {
-        late.append(row[0])
-        return
+    var (order, late) = (encoded.order(in: partitions, of: lines.count), [Int64]())
+    let (program, width) = (program, encoded.width)
+    if intake.ignoresExpired, let limit = intake.limit {
+      // The windows before a statement decide which of its rows are ignored, so that one row makes no other one late.
+      order.removeAll { row in
+        guard isExpired(encoded.words[row * width], Int(partitions[row]), limit) else { return false }
+        late.append(encoded.words[row * width])
+        return true
       }
-      touched.change(partition) { effect in
-        lines[partition].add(row, program, &effect)
-        effect.isPending = effect.isPending || !lines[partition].isSettled
+    }
+    try encoded.words.withUnsafeBufferPointer { words in
+      guard let start = words.baseAddress else { return }
+      var (next, prefetchedEnd) = (0, lines.count > Self.cachedLinesMax ? 0 : Int.max)
+      while next < order.count {
+        if next >= prefetchedEnd { prefetchedEnd = prefetch(partitions, order, from: next) }
+        let partition = partitions[order[next]]
+        func addRun(to line: inout PartitionLine, _ effect: inout PartitionLine.Effect) throws {
+          repeat {
+            try Interruption.check(atRow: next)
+            line.add(start + order[next] * width, program, &effect)
+            next += 1
+          } while next < order.count && partitions[order[next]] == partition
+          effect.isPending = effect.isPending || !line.isSettled
+        }
+        try touched.change(Int(partition)) { try addRun(to: &lines[Int(partition)], &$0) }
       }
     }
     return late.sorted()
   }
 
-  private static let prefetchedCount = 32
+  private static let prefetchedCount = 64
   /// The ends of so many partitions stay in the processor's cache.
   private static let cachedLinesMax = 1000
 
-  /// Loads the ends of the partitions of some rows, so that their cache misses overlap.
-  private func prefetch(_ partitions: [Int32], from first: Int) {
-    lines.withUnsafeBufferPointer { lines in
-      for row in first..<min(first + Self.prefetchedCount, partitions.count) {
-        lines[Int(partitions[row])].prefetchEnd()
-      }
+  /// Loads the ends of the partitions of the next rows, so that their cache misses overlap.
+  /// - Returns: the index in `order` after these rows.
+  private func prefetch(_ partitions: [Int32], _ order: [Int], from first: Int) -> Int {
+    let end = min(first + Self.prefetchedCount, order.count)
+    var last: Int32 = -1
+    for index in first..<end where partitions[order[index]] != last {
+      last = partitions[order[index]]
+      lines[Int(last)].prefetchEnd()
     }
-  }
-
-  /// The windows before a statement decide which of its rows are ignored, so that one row makes no other one late.
-  /// - Returns: a flag for each row in the order of `forEach(in:)`; none if no row is behind the watermark.
-  private func findLateRows(_ encoded: RowEncoder.Rows, _ partitions: [Int32], _ intake: Intake) -> [Bool] {
-    guard intake.ignoresExpired, let limit = intake.limit,
-      (0..<encoded.count).contains(where: { encoded.words[$0 * encoded.width] < limit })
-    else { return [] }
-    var isLate: [Bool] = []
-    encoded.forEach(in: partitions) { row, partition in isLate.append(isExpired(row[0], partition, limit)) }
-    return isLate
+    return end
   }
 
   func prepend(_ entries: [Word], to partition: Int) throws {

@@ -46,17 +46,19 @@ struct Window {
   mutating func add(_ row: UnsafePointer<Int64>, _ program: PartitionProgram) {
     let stamp = RowStamp(row)
     rowCount += 1
+    end = max(end, stamp.time)
     if program.pool.precedes(stamp, last) {
       isDisordered = true
       if program.pool.precedes(stamp, first) { first = stamp }
     } else {
       last = stamp
     }
-    for index in states.indices {
-      let aggregate = program.aggregates[index]
-      states[index].add(
-        row[RowStamp.wordCount + aggregate.input], of: row, aggregate.kind, program.inputs[aggregate.input],
-        program.pool)
+    states.withUnsafeMutableBufferPointer { states in
+      for index in states.indices {
+        // A copy of the whole aggregate would retain its function.
+        let (input, kind) = (program.aggregates[index].input, program.aggregates[index].kind)
+        states[index].add(row[RowStamp.wordCount + input], of: row, kind, program.inputs[input], program.pool)
+      }
     }
   }
 }
