@@ -8,7 +8,7 @@ from trigger_model import Window
 
 from .streams import UNCHANGED, StreamModel, in_order
 from .tables import END_OF_TIME, NEVER, Change, Row
-from .windows import intervals, runs
+from .windows import GAP_MAX, intervals, runs
 
 
 @dataclass
@@ -414,6 +414,13 @@ class NewerModel(StreamModel):
 
     def _compute(self, partition: tuple, window: Window, is_sure: bool = True) -> None:
         """Runs the query for an event. Unless the event is sure, the earlier results are allowed too."""
+        if not window.rows:
+            # It is open whether the watermark divides a gap that is too long to fill.
+            times = [row.time for row in self.groups[partition].counted.values() if row.time < window.start]
+            is_sure &= (
+                window.start - max(times, default=self.groups[partition].first_time)
+                < GAP_MAX * self.stream.step * self.unit
+            )
         for start, result in self.outputs(window.start, window.end, self._read(partition, window)).items():
             earlier = () if is_sure else self.allowed.get((partition, start), (UNCHANGED,))
             self.allowed[partition, start] = (*earlier, result)

@@ -143,8 +143,11 @@ class OlderModel(StreamModel):
         return self.owed
 
     def _doubt_earlier_rows(self, change: Change, moved: list[Row], stored: list[Row]) -> None:
-        """A window that is computed again may also count the rows from before the stream."""
-        if not self.earlier:
+        """A window that is computed again may also count the rows from before the stream.
+
+        A count window ignores late rows, so it is never computed from the table.
+        """
+        if not self.earlier or self.stream.kind == "count":
             return
         touched = [row for row in change.inserted if row.time < self.threshold() or row.key in self.earlier]
         touched += change.deleted + moved
@@ -271,7 +274,12 @@ class OlderModel(StreamModel):
         is_ignored = (
             self._is_late(row, limit) or (partition not in self.new and self._is_final(row)) or self._is_too_old(row)
         )
-        self._remove([each for each in versions if not self._is_late(each.row, limit)], floor)
+        removed = [each for each in versions if not self._is_late(each.row, limit)]
+        for each in removed if is_ignored else ():
+            if stream.partition(each.row) != partition:
+                # It is open whether an ignored update takes its row out of the former partition.
+                self.doubts.add_row(each.row)
+        self._remove(removed, floor)
         if not is_ignored:
             spares_final = stream.kind == "interval" and partition not in self.new
             self.counted.append(Counted(row, max(floor, self._floor(row)) if spares_final else floor))
