@@ -104,6 +104,11 @@ def test_scripts_that_mean_what_they_say_get_no_warning(tmp_path: Path) -> None:
     assert (run.returncode, run.stderr) == (0, "")
 
 
+def test_a_metric_may_abbreviate_its_column(tmp_path: Path) -> None:
+    engine = SERIES.format("<[firstNot(price, 0), first(oldCloPrice)]>", "`openPrice`oldClosePrice")
+    assert weir(tmp_path, f"{SETUP}ticks.rename!(`qty, `oldCloPrice); {engine}").stderr == ""
+
+
 def test_swapped_columns_hide_no_later_loss(tmp_path: Path) -> None:
     run = weir(tmp_path, SETUP + "for (rows in [u, table([1.0] as price, [2.5] as qty)]) t.append!(rows)")
     assert re.findall(r"\[(.*)\]", run.stderr) == ["column-order", "lost-fraction"]

@@ -29,7 +29,7 @@ private struct MetricWords {
     span = item.expression.span
     let column: String = if case .name(let word) = item.expression.kind { word.text } else { "" }
     name = Self.words(alias ?? column)
-    functions = names.calledNames.map { $0.lowercased() }
+    functions = names.calledNames.map { ["firstNot": "first", "lastNot": "last"][$0] ?? $0.lowercased() }
     operands = Set(names.operandNames.flatMap(Self.words) + name)
   }
 
@@ -45,13 +45,15 @@ private struct MetricWords {
   }
 
   /// How well a column is named after this metric: 2 for each function, 1 for each operand, and most for its name.
+  /// Several words of operands count twice, because they are hardly shared by chance.
   func fit(_ column: [String]) -> Int {
     if !name.isEmpty, name.joined() == column.joined() { return 100 }
-    return column.reduce(0) { sum, word in
+    let shared: Int = column.filter(operands.contains).count
+    return column.reduce(shared > 1 ? 2 * shared : shared) { sum, word in
       let function = Self.synonyms[word] ?? word
       // `mavg` and `cumsum` are an average and a sum.
       let isFunction = functions.contains { $0 == word || function.count > 2 && $0.hasSuffix(function) }
-      return sum + (isFunction ? 2 : 0) + (operands.contains(word) ? 1 : 0)
+      return sum + (isFunction ? 2 : 0)
     }
   }
 }
