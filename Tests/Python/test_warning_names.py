@@ -55,6 +55,7 @@ nullFill(int("none at all"), 0); y = double("?"); if (isNull(y)) y = 0; iif(isDi
 for (i in 0:3) print(x[i - 1], x[i + 1]); (t.qty * 1103515245) % 7; x ** x; timer { sort(x); 1 }
 select * from t where (qty > 200) & (qty < 400); qty = 1; select * from t where qty > avg(qty)
 def show(v) { each(print, v); return 1 }
+level = database(, VALUE, 1 2, engine="OLAP")
 hours = datehour(t.ts); tmsum(hours, x, 4h); hours + 1h
 s = ""; for (i in 0:9) { s = s + "a"; s += "b" }
 """

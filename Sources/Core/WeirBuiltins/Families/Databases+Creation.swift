@@ -60,7 +60,11 @@ enum DatabaseCreation {
     guard let kind, call.has(2) else {
       throw KernelError.arguments("database: a database in memory needs `partitionType` and `partitionScheme`")
     }
-    try call.warnOfIgnored(["engine", "atomic", "chunkGranularity"], "only the call that names a directory sets it")
+    for (parameter, usual) in [("engine", "OLAP"), ("atomic", "TRANS"), ("chunkGranularity", "TABLE")] {
+      let index: Int = call.index(of: parameter)
+      guard call.has(index), call[index].stringValue?.uppercased() != usual else { continue }
+      try call.warnOfIgnored([parameter], "only the call that names a directory sets it")
+    }
     switch kind {
     case .composite: throw KernelError.unsupported("Composite partitioning is not supported for in-memory tables.")
     case .sequence: throw KernelError.unsupported("SEQ is for databases on disk at a path of their own.")
