@@ -90,6 +90,7 @@ def test_scripts_that_mean_what_they_say_get_no_warning(tmp_path: Path) -> None:
     t.append!(table([1.0] as PRICE, [2] as n)); insert into t select qty as price, price as qty from u
     unionAll(t, u, true); table(1:0, `col1`col2, [INT, INT]).append!(table([1] as col0, [2] as col1))
     e = {bars}; e.append!(select * from late order by time)
+    typestr(dropped(1))
     dropped(1); x = effect(1); each(stored, 1 2); def find1(v) {{ for (a in v) if (a > 1) return a }}; find1(1 2) + 1
     limits["bid2"]; limits["other"]; best = dict(STRING, INT); for (s in `A`B) if (1 > best[s]) best[s] = 1
     r = table(`A`A`B`B as sym, 1 2 NULL 1 as time); aj(r, r, `sym`time); asof(1 1 2, 1)

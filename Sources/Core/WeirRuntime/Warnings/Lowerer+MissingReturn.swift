@@ -29,6 +29,8 @@ extension Lowerer {
 
   /// Checks the arguments of a call, and the function that a higher-order built-in gets.
   func checkReturns(in arguments: [Node?], of callee: Function) {
+    // These functions ask whether there is a result.
+    if ["type", "typestr", "isVoid"].contains(callee.name) { return }
     for argument in arguments { checkReturn(argument, use: ReturnEvidence.medium) }
     guard callee is BuiltinFunction, callee.parameters.list.first?.name == "func",
       let node = arguments.first as? ConstantNode, let function = node.value.function as? ScriptFunction
