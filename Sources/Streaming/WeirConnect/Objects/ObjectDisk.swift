@@ -63,7 +63,10 @@ final class ObjectDisk: URLDisk, @unchecked Sendable {
     return try own.lock.withLock {
       if let known = knownStatus(of: path) { return known }
       if let bucket = store as? S3Bucket {
-        own.status = .some(try bucket.status(of: path) ?? children(of: path).map { _ in .folder })
+        var status: ObjectStatus? = try bucket.status(of: path)
+        // An empty object may mark the folder of its name.
+        if (status?.file.size ?? 0) == 0, try children(of: path) != nil { status = ObjectStatus.folder }
+        own.status = .some(status)
       } else {
         // A presigned URL allows only GET, and a generated file has no size before it is sent.
         _ = try download(path)

@@ -40,8 +40,7 @@ final class S3Bucket: ObjectStore, @unchecked Sendable {
     guard !key.isEmpty else { return nil }
     // The reply to HEAD would not give the reason of a failure. An empty object has no such range.
     let reply: Reply = try send("GET", key, headers: ["Range: bytes=0-0"], accepting: [404, 416]) { _ in }
-    // SeaweedFS answers for a folder as for an empty object.
-    guard reply.status != 404, reply["content-type"] != "httpd/unix-directory" else { return nil }
+    guard reply.status != 404 else { return nil }
     let size: Int? = reply["content-range"]?.split(separator: "/").last.flatMap { Int($0) }
     return ObjectStatus(reply, size: Self.bounded(size ?? reply.passedCount))
   }
