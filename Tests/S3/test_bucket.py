@@ -60,7 +60,8 @@ def store(tmp_path_factory):
 
 
 @pytest.fixture
-def s(store):
+def s(store, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
     with weir.connect() as session:
         yield session
 
@@ -118,10 +119,11 @@ def test_the_writers(s, store):
     assert list(s.run('was = exists(at + "empty"); rm(at + "empty"); [was, exists(at + "empty")]')) == [True, False]
 
 
-def test_time_series_tables(s):
+def test_time_series_tables(s, store):
     s.run("""create database p; use p; create table m (ts timestamp, a int); create table n (ts timestamp, a int);
         insert into m values (now, 7); select * from m >> 's3://data/m.csv'; insert into n file 's3://data/m.csv';""")
     assert list(s.run("select a from n").df().a) == [7]
+    assert store.open_input_stream("data/m.csv").read().endswith(b",7\n")
 
 
 def test_an_upload_in_parts(s, store):
