@@ -260,7 +260,7 @@ def test_an_empty_successor_of_a_lost_table_replaces_no_copy() -> None:
 
 
 def test_a_failed_creation_does_not_end_the_report_of_a_loss() -> None:
-    columns = "`v <- 'column' + string(1..300), take(LONG, 301)"
+    columns = "join(`v, 'column' + string(1..300)), take(LONG, 301)"
     creation = f"{SEARCH}t = createSearchTable(`n, table(1:0, {columns}), `v)"
     run(creation)
     for folder in list(Path("home/search").rglob("n/")):

@@ -28,7 +28,7 @@ ENGINES = [
     (f"ReactiveStateEngine(name, <{RUNNING}>, t, o, `sym)", KEYED, "lossy"),
     (
         f"ReactiveStateEngine(name + `1, <[time, cumsum(x)]>, t, create{WINDOWS.format('sum(x)')}, `sym)".replace(
-            "t, o", "t[`sym`time`x], o"
+            "t, o", "(select sym, time, x from t), o"
         ),
         TIMED,
         "late lossy",
