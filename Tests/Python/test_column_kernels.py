@@ -229,3 +229,10 @@ def test_rows_are_ranked_in_groups_as_with_a_precision(call):
 def test_running_products_of_decimals_begin_anew_in_each_row():
     expected = {"double(flatten(rowCumprod(a)))": [1.5, 3, 4, 4, 2]}
     assert answers("a = arrayVector(2 5, decimal64(1.5 2 4 NULL 0.5, 2))", expected, "normal") == expected
+
+
+def test_value_changed_compares_whole_rows():
+    expected = {
+        f"valueChanged(arrayVector(2 4 6 7, {v}))": [False, False, True, True] for v in ("v", "decimal64(v, 2)")
+    }
+    assert answers("v = 1 2 1 2 1 3 1", expected, "normal") == expected

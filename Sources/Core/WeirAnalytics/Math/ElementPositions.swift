@@ -50,9 +50,8 @@ package enum ElementPositions {
       return result
     }
     // One comparison per neighbouring pair serves both of its elements.
-    let comparison = try FlatOperators.apply(
-      .notEqual, FlatOperand(vector.slice(1, count - 1), isScalar: false),
-      FlatOperand(vector.slice(0, count - 1), isScalar: false))
+    let comparison = try differencesOfNeighbours(vector)
+    defer { withExtendedLifetime(comparison) {} }
     let differences = comparison.pointer(Int8.self)
     for row in 0..<count {
       try Interruption.check(atRow: row)
@@ -68,6 +67,19 @@ package enum ElementPositions {
       result.pointer(Int8.self)[row] = changed ? 1 : 0
     }
     return result
+  }
+
+  /// A BOOL for each element but the last: whether the next one differs. Rows of an array vector compare as a whole.
+  private static func differencesOfNeighbours(_ vector: Vector) throws -> Vector {
+    let count: Int = vector.count - 1
+    guard vector.storage == .array else {
+      return try FlatOperators.apply(
+        .notEqual, FlatOperand(vector.slice(1, count), isScalar: false),
+        FlatOperand(vector.slice(0, count), isScalar: false))
+    }
+    return try FixedVector.ofIntegers(.bool, count: count) { row in
+      try ObjectEquality.equals(vector.cell(at: row), vector.cell(at: row + 1), tolerance: 0) ? 0 : 1
+    }
   }
 
   /// For each of `keys` the index of the first element of `sorted` that is not smaller.
