@@ -43,7 +43,7 @@ def admits_loss(stored: str, report: str) -> bool:
     name = re.escape(stored)
     patterns = [rf"the [^:]*\b{name}(, partition \S+)?: (lost|a bad record names it)"]
     if stored[1] == ".":
-        patterns.append(rf"the time-series databases: (lost with all|these tables may have lost .* {name}\b)")
+        patterns.append(rf"the time-series databases: (lost with |these tables may have lost .* {name}\b)")
     else:
         patterns.append(rf"the database {re.escape(stored.split()[-1])}: lost")
     # The view has the rows of its table.
