@@ -49,7 +49,7 @@ extension StandardCatalog {
       guard !elements.storage.isNested, elements.type != .void, elements.type.category != .other else { return .void }
       return .null(elements.type == .symbol ? .string : elements.type, scale: elements.scale)
     }
-    return value.heapKind == nil ? .null(value.elementType, scale: value.scale) : .void
+    return value.heapKind == nil || value.textValue != nil ? .null(value.elementType, scale: value.scale) : .void
   }
 
   private static func isBetween(_ call: borrowing Call) throws -> Cell {
