@@ -30,7 +30,7 @@ final class ChangeGuard {
       dashes.operands.allSatisfy({ columns.index(of: $0) != nil || lowerer.isVariable($0, scope) })
     else { return }
     try session.warn(
-      .changedMeaning, at: dashes.span, "`--` begins a comment here, but subtracted a negative value in Weir 0.4",
+      .changedMeaning, at: dashes.span, "`--` begins a comment here, but was two minus signs in Weir 0.4",
       hint: "write `//` for a comment, or `a - -b` to subtract")
   }
 

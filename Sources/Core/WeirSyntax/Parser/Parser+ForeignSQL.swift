@@ -84,7 +84,7 @@ extension Parser {
   func dashComment(by sign: Token) -> SyntaxError? {
     guard sign.kind == .subtract, isAt(.subtract), isAdjacent(current), sign.hasBlankBefore || sign.hasNewlineBefore,
       peek(1).hasBlankBefore, peek(1).kind == .identifier,
-      mode.isQuery || peek(2).kind == .identifier && !endsLine(peek(2))
+      mode.isQuery ? !options.legacy.lacksCommentsInChanges : peek(2).kind == .identifier && !endsLine(peek(2))
     else { return nil }
     if mode.isQuery { return ambiguousDashes(at: index - 1) }
     return SyntaxError(
