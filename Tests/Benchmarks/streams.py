@@ -107,6 +107,10 @@ SHAPES = {
     "newer, tumbling": streams([newer("interval(10s) sliding(10s)")], TUMBLING, TUMBLE),
     "newer, sliding": streams([newer("interval(10s) sliding(5s)")], SLIDING, HOP),
     "newer, states": streams([newer("state_window(phase)")], closed("phase")),
+    "newer, sessions": streams(
+        [newer("session(ts, 1500a)").replace(" into ", " stream_options(pre_filter(phase % 2 = 0)) into ")],
+        f"select {ITEMS} from rows where phase % 2 = 0 group by meter, phase",
+    ),
     "newer, counts": streams([newer("count_window(10)")], TUMBLING),
     "window engine": Shape(
         "out = table(1:0, `ts`meter`n`high`amount, [TIMESTAMP, INT, LONG, INT, LONG])\n"
