@@ -98,7 +98,7 @@ extension stat {
 }
 
 /// Starts `/bin/sh -c command`, with these descriptors as its standard input and output.
-/// - Parameter isApart: the shell leads a new process group, and inherits no blocked or ignored signals.
+/// - Parameter isApart: the shell leads a new process group, and inherits no signal settings or other descriptors.
 /// - Returns: nil when the system refuses it.
 package func startShell(_ command: String, input: Int32, output: Int32, isApart: Bool = false) -> pid_t? {
   #if canImport(Darwin)
@@ -117,6 +117,15 @@ package func startShell(_ command: String, input: Int32, output: Int32, isApart:
   posix_spawnattr_init(&attributes)
   defer { posix_spawnattr_destroy(&attributes) }
   if isApart {
+    // The sockets of swift-nio stay open across `exec`, so a command in the background would keep the server's ports.
+    if let folder = opendir("/dev/fd") {
+      while let entry = readdir(folder) {
+        let name: UnsafeRawPointer = UnsafeRawPointer(entry) + (MemoryLayout<dirent>.offset(of: \.d_name) ?? 0)
+        let descriptor: Int32 = atoi(name.assumingMemoryBound(to: CChar.self))
+        if descriptor > 2, fcntl(descriptor, F_GETFD) == 0 { posix_spawn_file_actions_addclose(&actions, descriptor) }
+      }
+      closedir(folder)
+    }
     var signals = sigset_t()
     sigemptyset(&signals)
     posix_spawnattr_setsigmask(&attributes, &signals)
