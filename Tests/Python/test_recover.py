@@ -344,7 +344,11 @@ def test_homes_of_servers_and_earlier_releases(harm, name: str, pattern: str, ow
     with tarfile.open(SAMPLES / name / "home.tar.gz") as archive:
         archive.extractall("home")
     succeed("backup", "copy", "--home", "home")
-    harm(file(pattern))
+    if harm is flip and "calendar" in owner:
+        # Another digit would be a valid edit.
+        flip_at(pattern, b"Date")
+    else:
+        harm(file(pattern))
     assert owner in weir("backup", "copy", "--home", "home").stderr
     done = weir("recover", "home", "new")
     assert done.returncode == status and owner in done.stdout + done.stderr
