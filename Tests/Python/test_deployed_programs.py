@@ -17,7 +17,7 @@ def configuration(server):
 
 
 def run(server, *words):
-    command = [server.binary, *words, "--home", "local"]
+    command = [server.binary, "--home", "local", *words]
     return subprocess.run(command, cwd=server.directory, capture_output=True, text=True, timeout=30)
 
 
@@ -90,3 +90,16 @@ def test_compressed_arguments_and_a_password_of_digits(server):
         remoteRun(h, total{{compress(table(1 2 3 as q))}}, [compress(10 20, "delta"), 0])"""
     ended = run(server, "-c", script)
     assert ended.stdout == "36\n", ended.stderr
+
+
+def test_a_view_of_format_6_keeps_its_results(server):
+    folder = server.directory / "local/functionViews"
+    folder.mkdir(parents=True)
+    (folder / "former.dos").write_text("""// function view former function 1798788860108479298 admin
+def former(x, n = 3) {
+  plan = select [HINT_EXPLAIN] * from table(x as a)
+  return (typestr(iif(true, NULL, 1)), mfirst(x, 4, n), left(plan, 4), syntax(former))
+}
+// read by the rules of format 6
+""")
+    assert run(server, "-c", "former(7 8 NULL 9)").stdout == '("VOID",[00i,00i,7,7],"step","former(x, [n])")\n'
