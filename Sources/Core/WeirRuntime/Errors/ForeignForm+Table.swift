@@ -67,8 +67,8 @@ extension ForeignForm {
       on time-series tables, write `interval(5m)`; on others, write `group by bar(ts, 5m)`
 
     KINDS syntax arguments
-    START values ( ... END
-    from ( values ... END
+    START values ( ... ) ... END
+    from ( values ... ) ... END
       to make a table of constants, write `table([1, 2] as a, [3, 4] as b)`
 
     KINDS syntax
@@ -130,6 +130,8 @@ extension ForeignForm {
       write the alias after the expression: `sum(x) as total`
     r STRING
       there are no raw strings: remove the `r`, and double each backslash
+    . reset_index ( ... )
+      tables have no index, so remove this call
     console . log
       write `print(x)`
     (/,/from NAME . csv/txt/json/parquet/xlsx

@@ -11,7 +11,7 @@ extension ScriptError {
       error.hint = SyntaxError.commentHint
     } else if source.hasVerticalMark(behind: span) {
       error.hint = "`\\G` divides by `G` here: `.mode vertical` shows rows one below the other"
-    } else if hint == nil, let comparison = source.comparisonReadAsJoin(span) {
+    } else if hint == nil || kind == .type, let comparison = source.comparisonReadAsJoin(span) {
       error.hint = "`<-` joins values: write `\(comparison)`"
     } else if let hint = habit(in: source) ?? ForeignForm.hint(for: self, in: source) {
       error.hint = hint
