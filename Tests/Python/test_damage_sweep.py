@@ -151,3 +151,20 @@ def test_each_record_of_the_journal(sample: Path, tmp_path: Path, options: list[
         assert not refusing & rescued.keys()
         for table in tables:
             check_rescued(table.name, rescued.get(table.name), report)
+
+
+@pytest.mark.parametrize("harm", [flip, truncate, Path.unlink])
+def test_the_files_of_scheduled_jobs(tmp_path: Path, harm: Callable[[Path], None]) -> None:
+    """Only a server writes them, so they come from a stored sample. The loss of a result goes unnoticed."""
+    home, copy, new = tmp_path / "home", tmp_path / "copy", tmp_path / "new"
+    shutil.unpack_archive(Path(__file__).parents[1] / "StoredFormats/jobs/home.tar.gz", home)
+    whole = contents(home / "scheduledJobs")
+    succeed("backup", copy, "--home", home)
+    for name in whole:
+        harm(home / "scheduledJobs" / name)
+    owners = ["the scheduled job nightly"] + ["a result of a scheduled job"] * (harm is not Path.unlink)
+    verified, report = weir("verify", home), succeed("recover", home, new)
+    assert verified.returncode == 1 and all(owner in verified.stderr and owner in report for owner in owners)
+    assert weir("backup", copy, "--home", home).returncode == 1 and contents(copy / "scheduledJobs") == whole
+    assert contents(new / "scheduledJobs") == (whole if harm is flip else {})
+    succeed("verify", new)
