@@ -121,7 +121,9 @@ struct ServerReport {
     try report.add("parallelism", .int) { .int($0.parallelism) }
     try report.add("receiveTime", .timestamp, start)
     try report.add("sessionId", .long) { .long($0.client.id) }
-    try report.add("remoteIP", .ipAddress) { .wide(WideParser.parse($0.client.address, as: .ipAddress) ?? .null, .ipAddress) }
+    try report.add("remoteIP", .ipAddress) {
+      .wide(WideParser.parse($0.client.address, as: .ipAddress) ?? .null, .ipAddress)
+    }
     try report.add("remotePort", .int) { .int($0.client.port) }
     for (name, count) in [("totalTasks", 1), ("finishedTasks", 0), ("runningTask", 1)] {
       try report.add(name, .int) { _ in .int(count) }
@@ -146,7 +148,9 @@ struct ServerReport {
     }
     try report.add("jobDesc", .string) { .string($0.text) }
     try report.add("errorMsg", .string) { .string($0.errorText) }
-    try report.add("remoteIP", .ipAddress) { .wide(WideParser.parse($0.client.address, as: .ipAddress) ?? .null, .ipAddress) }
+    try report.add("remoteIP", .ipAddress) {
+      .wide(WideParser.parse($0.client.address, as: .ipAddress) ?? .null, .ipAddress)
+    }
     return try report.table()
   }
 

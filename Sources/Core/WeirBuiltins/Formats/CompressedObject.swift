@@ -4,7 +4,7 @@ import WeirStorage
 import WeirTables
 
 /// A vector or table as compressed bytes.
-final class CompressedObject: CompressedValue, TextRepresentable, DescribedObject, Sendable {
+final class CompressedObject: CompressedValue, TextRepresentable, DescribedObject, SessionlessObject {
   private let bytes: [UInt8]
   /// Of the bytes before; nil where they did not get shorter.
   private let plainCount: Int?
