@@ -9,7 +9,7 @@ import subprocess
 import pytest
 
 from conftest import BINARY
-from peers import HOST, client, printed, weir
+from peers import HOST, client, eventually, printed, weir
 
 CONNECT = 'c = odbc::connect("Driver=SQLite3;Database=a.db")\n'
 NUMBERS = "with recursive n(i) as (select 1 union all select i + 1 from n limit {})"
@@ -109,10 +109,13 @@ def test_a_simulation_and_a_missing_library(tmp_path):
 
 def test_ctrl_c_ends_an_endless_query(tmp_path):
     query = f"{NUMBERS.format(-1)} select i from n where i < 2"
-    script = f'odbc::query(c, "{query}", table([1] as i), 1, def(t) {{ print("begun"); return t }})'
+    script = f"""share streamTable(1:0, [`i], [INT]) as t
+        go
+        subscribeTable(, `t, `a, 0, rows -> saveTextFile("", "begun"))
+        odbc::query(c, "{query}", t, 1)"""
     with subprocess.Popen([BINARY, "-c", CONNECT + script], cwd=tmp_path, stdout=subprocess.PIPE) as process:
         try:
-            assert select.select([process.stdout], [], [], 30)[0] and process.stdout.readline() == b"begun\n"
+            eventually((tmp_path / "begun").exists)
             process.send_signal(signal.SIGINT)
             assert process.wait(30) in (130, -signal.SIGINT)
         finally:

@@ -10,7 +10,7 @@ package enum SessionStack {
     let session: @Sendable () -> Void = {
       // The first thread has the mask of the parent process, which may block signals.
       InterruptSignal.comeToThisThread()
-      exit(body())
+      SystemProcess.end(body())
     }
     if raiseLimit() { session() }
     let thread = try threads.start(name: "weir session", stackBytes: sessionStackBytes, session)
