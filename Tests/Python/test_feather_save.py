@@ -52,6 +52,11 @@ def test_several_batches(s):
     assert table["s"].num_chunks == 2 and table.equals(pa.table(s.run("t")).cast(table.schema))
 
 
+def test_a_file_has_only_the_bytes_of_its_blobs(s):
+    s.run('t = table(blob(fromUTF8(["价格", "a"], "gbk")) as b)')
+    assert saved(s)["b"].chunk(0).buffers()[2].to_pybytes() == "价格a".encode("gbk")
+
+
 def test_the_schema_has_the_names_of_arrow(s):
     types = {pa.uint8(): "SHORT", pa.string(): "STRING", pa.time32("s"): "SECOND", pa.time64("ns"): "NANOTIME"}
     types |= {pa.timestamp("ms", "UTC"): "TIMESTAMP", pa.decimal128(12, 2): "DECIMAL64(2)", pa.date32(): "DATE"}

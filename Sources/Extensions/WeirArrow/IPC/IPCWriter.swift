@@ -111,7 +111,10 @@ final class IPCWriter {
     piece.nodes.append([array.length, array.nullCount])
     var buffers: [Vector?] = array.buffers
     if array.format == "U" || array.format == "Z" {
-      guard buffers[2]?.count ?? 0 <= Int32.max else { throw KernelError.range("a batch has over 2 GiB of strings") }
+      // The bytes after the last BLOB may be uninitialised.
+      let size: Int = buffers[1]?.pointer(Int.self)[array.length] ?? 0
+      guard size <= Int32.max else { throw KernelError.range("a batch has over 2 GiB of strings") }
+      buffers[2] = buffers[2]?.slice(0, size)
       buffers[1] = try buffers[1]?.cast(to: .int)
     }
     for buffer in buffers {
