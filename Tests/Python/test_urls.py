@@ -98,6 +98,7 @@ def test_errors_name_the_file_without_its_secrets(web, tmp_path):
         'saveText(1 2, "@/a.csv")': "can only be read",
         'saveText(1 2, "s3://b/a.csv", append=true)': "only whole files",
         'loadText("s3://b/../a.csv")': "cannot have `.` or `..`",
+        'loadText("s3://b/../\u0301a.csv")': "cannot have `.` or `..`",
         'loadText("s3://*/a.csv")': "the name of a bucket",
     }.items():
         error = weir(tmp_path, script.replace("@", web.url.replace("//", "//ann:hidden@"))).stderr

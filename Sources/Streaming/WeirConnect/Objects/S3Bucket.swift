@@ -28,7 +28,8 @@ final class S3Bucket: ObjectStore, @unchecked Sendable {
   func key(of path: String) throws -> String {
     let key = String(decoding: path.utf8.dropFirst(root.utf8.count + 1), as: UTF8.self)
     // libcurl would resolve these names, and so reach another bucket.
-    guard !key.split(separator: "/").contains(where: { $0 == "." || $0 == ".." }) else {
+    let names: [String] = key.utf8.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }
+    guard !names.contains("."), !names.contains("..") else {
       throw KernelError.value("a key cannot have `.` or `..` between its slashes")
     }
     return key
