@@ -55,6 +55,17 @@ def test_only_admin_and_root_have_the_shell_of_a_server(server):
     assert "socket" not in (server.directory / "made").read_text()
 
 
+def test_only_a_local_command_inherits_the_keys_of_s3(server, monkeypatch):
+    names = ("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN")
+    for name in names:
+        monkeypatch.setenv(name, "k")
+    command = f'"echo =${"$".join(names)} >> made"'
+    run(server, *ENABLED, "-c", f"shell({command})")
+    server.start(*ENABLED, password="secret1")
+    server.rows(f'shell({command}); getJobReturn(submitJob("j", "", shell, {command}), true)')
+    assert (server.directory / "made").read_text().split() == ["=kkk", "=", "="]
+
+
 def test_an_assistant_has_no_shell(server):
     call = {"name": "run_script", "arguments": {"script": 'login("admin", "123456"); ' + TOUCH}}
     command = [server.binary, "mcp", *ENABLED, "--home", "local"]
