@@ -214,8 +214,7 @@ SERIES_CASTS = [
 )
 def test_a_series_insert_reports_decimals_and_times(tmp_path: Path, write: str, options: list[str]) -> None:
     cases = SERIES_VALUES + SERIES_CASTS * write.startswith("insert")
-    # A query reads a literal with the precision of its database.
-    cases += [("timestamp", "2024.03.15T09:30:01.500000000", "2024.03.15T09:30:01.500000007")] * ("select" not in write)
+    cases += [("timestamp", "2024.03.15T09:30:01.500000000", "2024.03.15T09:30:01.500000007")]
     script = SERIES
     for number, (kind, value) in enumerate((kind, value) for kind, *values in cases for value in values):
         statement = write.format(table=f"t{number}", value=value)
@@ -225,3 +224,18 @@ def test_a_series_insert_reports_decimals_and_times(tmp_path: Path, write: str, 
     assert run.stdout.split() == ["1", "0" if options else "1"] * len(cases), run.stderr
     warned = [int(line) for line in re.findall(r"-c:(\d+):\d+: warning", run.stderr)]
     assert warned == ([] if options else list(range(3, 2 * len(cases) + 2, 2)))
+
+
+def test_only_a_stored_time_literal_counts_as_cut(tmp_path: Path) -> None:
+    fine = "2024.03.15T09:30:01.500000007"
+    script = f"""{SERIES} create table t (ts timestamp, v timestamp);
+    insert into t select * from (select ts, {fine} as v from m);
+    insert into t select ts, case when n > 0 then {fine} else ts end from m;
+    update t set v = case when ts > 0 then {fine} else ts end where ts > 0;
+    insert into t select ts, ts from m where ts < {fine} and ts not in ({fine});
+    insert into t select ts, {fine} from m where n < 0;
+    create database ns precision 'ns'; create table ns.t (ts timestamp, v timestamp);
+    insert into ns.t select ts, '{fine}' from m;
+    insert into ns.t select ts, {fine} from ns.t;"""
+    run = weir(tmp_path, script)
+    assert run.returncode == 0 and re.findall(r"-c:(\d+):\d+: warning", run.stderr) == ["2", "3", "4"], run.stderr

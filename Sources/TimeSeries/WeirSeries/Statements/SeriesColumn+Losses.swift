@@ -48,11 +48,7 @@ extension SeriesColumn {
     switch type.form {
     case .integer, .unsigned: scale = 0
     case .decimal(let digits): scale = digits
-    case .time:
-      // Dates may have points too.
-      let fraction: Slice<TextBytes> = text.drop { $0 != UInt8(ascii: ":") }.drop { $0 != UInt8(ascii: ".") }
-      let kept: Int = precision == .milliseconds ? 3 : precision == .microseconds ? 6 : 9
-      return fraction.dropFirst().prefix { $0 &- 48 <= 9 }.dropFirst(kept).contains { $0 != 48 }
+    case .time: return precision.dropsDigits(of: text)
     default: return false
     }
     let mantissa: Slice<TextBytes> = text.prefix { $0 <= UInt8(ascii: "9") }

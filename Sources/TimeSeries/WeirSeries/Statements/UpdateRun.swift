@@ -117,6 +117,7 @@ final class UpdateRun {
     }
     let run = QueryRun(context: context)
     var result = try context.caller?.whileLearning { try run.run(query) } ?? run.run(query)
+    if result.count > 0 { try context.clock.checkLiterals(of: query) }
     try result.convertTimes(to: source.precision)
     for (offset, setting) in settings.enumerated() {
       guard let constant = setting.constant else { continue }
