@@ -75,9 +75,10 @@ def trial(sample: Path, name: str, harm: Callable[[Path], None]) -> None:
 
     damaged = contents(home)
     verified = weir("verify", home)
-    if affected and verified.returncode == 0 and name.startswith(("marketHoliday/", "functionViews/")):
+    if affected and verified.returncode == 0 and name.startswith("marketHoliday/"):
         # The text is still valid, so it may be an edit. The notice says how to get the former one back.
-        assert all(f"{stored}: the file" in text for stored in affected for text in (verified.stderr, use(home)[2]))
+        texts = verified.stderr, weir("backup", copy, "--home", home).stderr, use(home)[2]
+        assert all(f"{stored}: the file" in text for stored in affected for text in texts)
         return trial(sample, name, Path.unlink)
     report = succeed("recover", home, new)
     assert contents(home) == damaged

@@ -202,7 +202,7 @@ def test_rmdir_counts_as_a_drop() -> None:
     run("backupHome('copy')")
 
 
-@pytest.mark.parametrize("new", [[1, 2], [2], [3]])
+@pytest.mark.parametrize("new", [[1, 2], [2]])
 def test_an_edited_view_is_no_damage(new: list[int]) -> None:
     run("def f() { return [1] }; addFunctionView(f)")
     view = file("functionViews/f.dos")
@@ -211,7 +211,34 @@ def test_an_edited_view_is_no_damage(new: list[int]) -> None:
     succeed("recover", "home", "new")
     assert values("f()") == values("f()", "new") == new
     for done in weir("verify", "home"), weir("--home", "home", "-c", "f()"):
-        assert done.returncode == 0 and ("one changed bit" in done.stderr) == (new == [3])
+        assert done.returncode == 0 and ("changed outside" in done.stderr) == (new == [2])
+
+
+def test_a_view_with_one_changed_bit_is_damaged() -> None:
+    run("def f() { return [1] }; addFunctionView(f); backupHome('copy')")
+    view = file("functionViews/f.dos")
+    view.write_text(view.read_text().replace("[1]", "[3]"))
+    assert "is damaged" in error("f()")
+    assert weir("backup", "copy", "--home", "home").returncode == 1
+    succeed("recover", "home", "new")
+    assert values("f()", "copy") == values("f()", "new") == [1]
+
+
+@pytest.mark.parametrize("way", ["command", "server", "script"])
+def test_a_backup_reports_a_changed_calendar_and_keeps_its_text(server: Server, way: str) -> None:
+    calendar, text = Path("home/marketHoliday/MINE.csv"), "holidayDate\n2027.01.04\n"
+    calendar.parent.mkdir(parents=True)
+    calendar.write_text(text)
+    run(DFS)
+    succeed("backup", "copy", "--home", "home")
+    calendar.write_text(text.replace("04", "05"))
+    if way == "server":
+        server.start()
+    done = weir(*(["-c", "backupHome('copy')"] if way == "script" else ["backup", "copy"]), "--home", "home")
+    assert done.returncode == 0 and "the calendar MINE: " in done.stderr
+    Path("copy/marketHoliday/MINE.csv").unlink()
+    succeed("recover", "copy", "new")
+    assert Path("new/marketHoliday/MINE.csv").read_text() == text
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs a home of another user")
@@ -296,7 +323,7 @@ def test_a_wide_table_with_a_bad_snapshot() -> None:
 
 @pytest.mark.parametrize(
     ("end", "notice"),
-    [("2027.01.04\n2027.01.05\n", ""), ("2027.01.07\n", ""), ("2027.01.05\n", "one changed bit"), ("", "lost its end")],
+    [("2027.01.04\n2027.01.05\n", ""), ("2027.01.07\n", "changed"), ("2027.01.05\n", "changed"), ("", "lost its end")],
 )
 def test_an_edited_calendar_is_no_damage(end: str, notice: str) -> None:
     run("addMarketHoliday('MINE', 2027.01.01 2027.01.04)")

@@ -65,12 +65,15 @@ extension CommandLineTool {
   fileprivate func backUp(_ directory: String?, to folder: String, rereads: Bool) -> ExitCode {
     carryOut {
       let home = DatabaseHome(FilePath.normalized(directory ?? site.directory), on: host.disk, isReadOnly: true)
-      var options = HomeBackup.Options(rereads: rereads, verify: { try StoreChecks.run($0) })
+      let notify: (String) -> Void = { streams.report("weir: \($0)") }
+      var options = HomeBackup.Options(
+        rereads: rereads, verify: { try StoreChecks.run($0) }, notify: { $0.forEach(notify) })
       // The owner of the home could not remove entries that root has written, so its drops would fail.
       if !FileOwnership.isForeign(home.directory) {
         options.prepareFreeHome = { try StoreChecks.completeInventory(of: home) }
       }
-      let report = try BackupRequest.backUp(home, to: folder, options, identity: .random(in: 0...UInt64.max))
+      let report = try BackupRequest.backUp(
+        home, to: folder, options, identity: .random(in: 0...UInt64.max), notify: notify)
       streams.output.writeLine(
         "copied \(report.copiedFiles) of \(report.files) files, \(report.copiedBytes) of \(report.bytes) bytes")
       return .success

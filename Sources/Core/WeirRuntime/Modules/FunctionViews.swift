@@ -148,9 +148,11 @@ extension FunctionView {
       + (unit.header.legacy == .unmarkedFunctions ? "" : StoredCode.mark(unit.header.legacy))
   }
 
-  /// Whether a changed file still has the same view, and no new syntax error.
+  /// Whether a changed file still has the same view, and no new syntax error. One changed bit or a lost end is more
+  /// likely a fault than an edit, and such code must not run.
   static func isValidEdit(_ bytes: [UInt8], of original: [UInt8]) -> Bool {
-    guard !bytes.contains(0), bytes.starts(with: original.prefix { $0 != UInt8(ascii: "\n") }),
+    let changedBits: Int = zip(bytes, original).reduce(0) { $0 + ($1.0 ^ $1.1).nonzeroBitCount }
+    guard changedBits > 1, !bytes.contains(0), bytes.starts(with: original.prefix { $0 != UInt8(ascii: "\n") }),
       let new = FunctionView(fileText: String(decoding: bytes, as: UTF8.self)),
       let old = FunctionView(fileText: String(decoding: original, as: UTF8.self)),
       new.unit.header.legacy == old.unit.header.legacy, new.unit.header.isRemote == old.unit.header.isRemote

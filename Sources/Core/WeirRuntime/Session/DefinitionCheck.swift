@@ -9,7 +9,7 @@ package enum DefinitionCheck {
     let databases = DatabaseCatalog(DatabaseHome(check.directory, on: check.disk, isReadOnly: true))
     let inventory = databases.home.inventory
     try check.checkTexts(ending: ".dos", isValid: FunctionView.isValidEdit)
-    try check.checkTexts(ending: ".csv") { bytes, _ in try HolidayFiles.isCalendar(bytes) }
+    try check.checkTexts(ending: ".csv", isValid: CalendarInventory.isValidEdit)
     for path in try FunctionViews.files(in: check.path("functionViews"), on: check.disk) {
       try attempt(path, of: FunctionViews.owner(ofFile: path), check) {
         _ = try FunctionViews.read(path, inventory) { _ in }
@@ -43,7 +43,7 @@ package enum DefinitionCheck {
     }
     // A calendar without an entry may be one that its user maintains.
     for file in try home.disk.paths(in: path("marketHoliday"), of: .file) where file.hasSuffix(".csv") {
-      try home.inventory.addUnlisted(file, of: CalendarInventory.owner(ofFile: file), as: .presence)
+      try home.inventory.addUnlisted(file, of: CalendarInventory.owner(ofFile: file), as: .text)
     }
     try home.inventory.addUnlisted(path("catalogs"), of: SchemaCatalogs.owner, as: .manifest)
     try home.inventory.addUnlisted(path("accounts"), of: AccountFile.owner, as: .presence)
@@ -59,12 +59,16 @@ struct CalendarInventory: HolidayFileObserver {
 
   static func owner(ofFile path: String) -> String { "the calendar \(FilePath.name(of: path).dropLast(4))" }
 
+  /// A file that a user has written may never have had the usual header.
+  static func isValidEdit(_ bytes: [UInt8], of original: [UInt8]) throws -> Bool {
+    try HolidayFiles.isCalendar(bytes) || !HolidayFiles.isCalendar(original)
+  }
+
   func willRead(_ path: String) throws {
     guard try inventory.entry(of: path) != nil else { return }
     do {
       guard try disk.exists(path) else { throw FilePlace(path).missing }
-      _ = try inventory.checkedContents(
-        of: path, isValid: { bytes, _ in try HolidayFiles.isCalendar(bytes) }, notify: notify)
+      _ = try inventory.checkedContents(of: path, isValid: Self.isValidEdit, notify: notify)
     } catch let error as KernelError where error.cause == .corruption {
       notify("\(Self.owner(ofFile: path)): \(error)")
     }

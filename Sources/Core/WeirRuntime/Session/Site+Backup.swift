@@ -6,11 +6,11 @@ extension Site {
   /// home of its controller, of which its own is a part.
   /// - Parameter check: called between two steps; its error stops the backup.
   package func backUpHome(
-    to target: String, rereads: Bool, _ catalog: FunctionCatalog,
+    to target: String, rereads: Bool, _ catalog: FunctionCatalog, notify: @escaping ([String]) -> Void,
     check: @escaping () throws -> Void = { try Interruption.check() }
   ) throws -> HomeBackup.Report {
     if let controller = settings.controller?() {
-      return try controller.backUpHome(to: target, rereads: rereads, catalog, check: check)
+      return try controller.backUpHome(to: target, rereads: rereads, catalog, notify: notify, check: check)
     }
     try services.writeQueuedRows()
     let home = FilePath.join(settings.directory, "")
@@ -18,7 +18,7 @@ extension Site {
     where !FilePath.normalized(folder).hasPrefix(home) && settings.directory != "." {
       settings.notify("weir: '\(folder)' lies outside of the home, so the backup leaves it out")
     }
-    let options = HomeBackup.Options(rereads: rereads, verify: catalog.copyCheck, check: check)
+    let options = HomeBackup.Options(rereads: rereads, verify: catalog.copyCheck, notify: notify, check: check)
     return try HomeBackup.run(databases.home, to: target, options)
   }
 

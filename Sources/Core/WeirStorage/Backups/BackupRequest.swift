@@ -28,8 +28,9 @@ package struct BackupRequest: Sendable {
   // MARK: The command
 
   /// Makes a backup in this process if the home is free, and otherwise in the server that has it.
+  /// - Parameter notify: gets the notices of the server's check.
   package static func backUp(
-    _ home: DatabaseHome, to target: String, _ options: HomeBackup.Options, identity: UInt64
+    _ home: DatabaseHome, to target: String, _ options: HomeBackup.Options, identity: UInt64, notify: (String) -> Void
   ) throws -> HomeBackup.Report {
     try onDisk {
       guard try home.exists(), let holder = try holder(of: FilePath.join(home.directory, "lock"), home) else {
@@ -37,7 +38,7 @@ package struct BackupRequest: Sendable {
       }
       let absolute = target.isEmpty ? "" : FilePath.join(try home.disk.canonical("."), target)
       return try BackupRequest(home: home, identity: identity, target: absolute, rereads: options.rereads).send(
-        to: holder, options)
+        to: holder, options, notify)
     }
   }
 
@@ -47,7 +48,9 @@ package struct BackupRequest: Sendable {
     return holder ?? 0
   }
 
-  private func send(to holder: Int, _ options: HomeBackup.Options) throws -> HomeBackup.Report {
+  private func send(
+    to holder: Int, _ options: HomeBackup.Options, _ notify: (String) -> Void
+  ) throws -> HomeBackup.Report {
     let (disk, request, answer) = (home.disk, Self.path(home), Self.path(home, ".answer"))
     let lock = try takeLock()
     defer { withExtendedLifetime(lock) {} }
@@ -61,7 +64,7 @@ package struct BackupRequest: Sendable {
     while true {
       disk.waitForOthers(milliseconds: Self.stepMilliseconds)
       let isGone = try Self.holder(of: FilePath.join(home.directory, "lock"), home) == nil
-      if try disk.exists(answer), let report = try readAnswer(answer) { return report }
+      if try disk.exists(answer), let report = try readAnswer(answer, notify) { return report }
       steps += 1
       if isGone || steps >= Self.patienceSteps, try disk.exists(request) {
         try disk.remove(request)
@@ -86,17 +89,21 @@ package struct BackupRequest: Sendable {
 
   /// - Returns: nil for the answer to another request.
   /// - Throws: the error of the server.
-  private func readAnswer(_ path: String) throws -> HomeBackup.Report? {
+  private func readAnswer(_ path: String, _ notify: (String) -> Void) throws -> HomeBackup.Report? {
+    var notices: [String] = []
     let (own, failure, report) = try ManifestFile.read(path, kind: Self.kind, on: home.disk) { decoder in
-      (
+      let answer: (UInt64, String, HomeBackup.Report) = (
         try decoder.number(UInt64.self), try decoder.text(),
         HomeBackup.Report(
           files: try decoder.count(), bytes: try decoder.count(), copiedFiles: try decoder.count(),
           copiedBytes: try decoder.count())
       )
+      while !decoder.isAtEnd { notices.append(try decoder.text()) }
+      return answer
     }
     try home.disk.remove(path)
     guard own == identity else { return nil }
+    notices.forEach(notify)
     guard failure.isEmpty else { throw KernelError(.io, failure) }
     return report
   }
@@ -125,13 +132,15 @@ package struct BackupRequest: Sendable {
   }
 
   /// Runs the backup, and tells the command its outcome.
-  package func answer(_ backUp: () throws -> HomeBackup.Report) throws {
+  package func answer(_ backUp: (_ notify: @escaping ([String]) -> Void) throws -> HomeBackup.Report) throws {
+    var notices: [String] = []
     var (failure, report) = ("", HomeBackup.Report())
-    do { report = try backUp() } catch { failure = "\(error)" }
+    do { report = try backUp { notices = $0 } } catch { failure = "\(error)" }
     var encoder = ByteEncoder()
     encoder.add(identity)
     encoder.add(failure)
     for number in [report.files, report.bytes, report.copiedFiles, report.copiedBytes] { encoder.add(UInt64(number)) }
+    for notice in notices { encoder.add(notice) }
     try ManifestFile.replace(Self.path(home, ".answer"), kind: Self.kind, with: encoder.bytes, on: home.disk)
   }
 }

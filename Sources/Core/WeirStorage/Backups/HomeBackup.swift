@@ -25,11 +25,16 @@ package final class HomeBackup {
     /// Called before the copy if no session can write to the home.
     package var prepareFreeHome: () throws -> Void = {}
 
+    /// - Parameter notify: gets the `HomeCheck.notices` of the new copy.
     package init(
-      rereads: Bool = false, verify: Verifier? = nil, check: @escaping () throws -> Void = { try Interruption.check() }
+      rereads: Bool = false, verify: Verifier? = nil, notify: @escaping ([String]) -> Void = { _ in },
+      check: @escaping () throws -> Void = { try Interruption.check() }
     ) {
       self.rereads = rereads
-      self.verify = verify ?? { try $0.checkFiles { _ in } }
+      self.verify = { (found: HomeCheck) in
+        if let verify { try verify(found) } else { try found.checkFiles { _ in } }
+        notify(found.notices)
+      }
       self.check = check
     }
   }

@@ -112,11 +112,9 @@ package struct Inventory: Sendable {
     guard try isValid(bytes, known.spare) else {
       throw KernelError.corruption("the file '\(path)' is damaged: Weir wrote other contents (\(advice))")
     }
-    if isCut || known.differingBits(in: bytes[...]) == 1 {
-      notify(
-        "\(known.owner): the file '\(path)' \(isCut ? "has lost its end" : "has one changed bit") since Weir wrote it "
-          + "(\(advice); if not, remove the file, and `weir recover` restores it)")
-    }
+    notify(
+      "\(known.owner): the file '\(path)' \(isCut ? "has lost its end" : "was changed outside Weir") "
+        + "(\(advice); if not, remove the file, and `weir recover` restores its former text)")
     return bytes
   }
 

@@ -15,7 +15,9 @@ extension AdminCatalog {
       let name = try call.string(0)
       // A backup removes files from its folder.
       let target = try onDisk { try session.host.disk.allowedPath(name, for: .move) }
-      let report = try session.site.backUpHome(to: target, rereads: try call.bool(1, default: false), session.catalog)
+      let report = try session.site.backUpHome(
+        to: target, rereads: try call.bool(1, default: false), session.catalog,
+        notify: { session.site.notifyOnce($0) })
       let values = AnyVector(capacity: 4)
       for number in [report.files, report.bytes, report.copiedFiles, report.copiedBytes] { values.push(.long(number)) }
       let keys = try StringVector(["files", "bytes", "copiedFiles", "copiedBytes"])

@@ -9,8 +9,9 @@ extension WorkspaceServer {
     guard let request = try BackupRequest.take(in: site.databases.home) else { return }
     try resources.run { [self] in
       do {
-        try request.answer {
-          try site.backUpHome(to: request.target, rereads: request.rereads, LanguageCatalog.functions) { [resources] in
+        try request.answer { notify in
+          try site.backUpHome(to: request.target, rereads: request.rereads, LanguageCatalog.functions, notify: notify) {
+            [resources] in
             guard !resources.isStopping else { throw ServerRefusal.stopping }
             try request.requireCommand()
           }
