@@ -260,6 +260,11 @@ package final class QueryPlans {
       let binder = QueryBinder(session: session, scope: scope, columns: source.queryColumns)
       statement = try ResultNames(binder, outer: outer).resolve(statement)
     }
+    // An update would read `C0` and write a new column `col0`.
+    if changeGuard == nil, names.contains(where: { $0.hasPrefix("col") && UInt($0.dropFirst(3)) != nil }) {
+      let binder = QueryBinder(session: session, scope: scope, columns: source.queryColumns)
+      statement = try ResultNames(binder, outer: outer).resolveMatrixColumns(statement)
+    }
     if let operators {
       let binder = QueryBinder(session: session, scope: scope, columns: source.queryColumns)
       statement = try SeriesOperatorRewrite.apply(

@@ -26,6 +26,28 @@ struct ResultNames {
     return statement
   }
 
+  /// Reads `col0` as the column `C0`, like `TableSnapshot.existingColumnIndex`, where it means nothing else.
+  func resolveMatrixColumns(_ statement: SelectStatement) throws -> SelectStatement {
+    let items: [SelectItem] = statement.items + statement.grouping.flatMap(\.keys)
+    let results: [String] = items.flatMap(\.aliases).map { $0.text.lowercased() }
+    var resolved: SelectStatement = try TreeRewriter { part in
+      switch part.kind {
+      case .select, .exists, .quantified, .lambda, .metacode: return part
+      default: break
+      }
+      guard let name = ResultNames.word(part), name.hasPrefix("col"), let number = UInt(name.dropFirst(3)),
+        binder.columns.names.contains("C\(number)"), !hasValue(name), !results.contains(name),
+        binder.lowerer.functionNode(name, binder.scope, at: part.span) == nil
+      else { return nil }
+      return Expression(.name(Name("C\(number)")), span: part.span)
+    }.rewrite(statement)
+    // These parts read other tables.
+    resolved.source = statement.source
+    resolved.commonTables = statement.commonTables
+    resolved.setOperations = statement.setOperations
+    return resolved
+  }
+
   /// Whether a name is that of a column, a variable, a shared object or a constant.
   private func hasValue(_ name: String) -> Bool {
     var around = outer?.columns
