@@ -109,9 +109,14 @@ private struct QueryAssembly {
 
   private static func given(_ call: borrowing Call, _ index: Int) -> Bool { call.has(index) && !call[index].isVoid }
 
+  /// Whether an option has a value. `iif(isAll, NULL, 10)` leaves one out by a null that has a type.
+  private static func hasOption(_ call: borrowing Call, _ index: Int) -> Bool {
+    given(call, index) && !call[index].isNull
+  }
+
   private static func hints(_ call: borrowing Call) throws -> [String] {
     var hints: [String] = []
-    if given(call, 11) {
+    if hasOption(call, 11) {
       hints = call[11].vector == nil && call[11].stringValue == nil ? [String(try call.int(11))] : try call.strings(11)
     }
     return try call.bool(13, default: false) ? hints + [mapHint] : hints
@@ -183,7 +188,7 @@ private struct QueryAssembly {
 
   /// The keys of `cgroup by`: given as metacode, or as the number of keys that are taken from the end of `groupBy`.
   private mutating func cumulativeKeys(_ call: borrowing Call, _ keys: inout [SelectItem]) throws -> [SelectItem] {
-    guard QueryAssembly.given(call, 14) else { return [] }
+    guard QueryAssembly.hasOption(call, 14) else { return [] }
     guard call[14].isScalar, call[14].code == nil else { return try assembly.items(call[14]) }
     let count = try call.int(14)
     guard (0...keys.count).contains(count) else {
@@ -196,7 +201,7 @@ private struct QueryAssembly {
 
   /// Counts from the start are `top`, from the end `limit`.
   private mutating func limit(_ query: inout SelectStatement, _ call: borrowing Call) throws {
-    guard QueryAssembly.given(call, 10) else { return }
+    guard QueryAssembly.hasOption(call, 10) else { return }
     if let pair = call[10].pair {
       let first = try assembly.expression(pair.elements.cell(at: 0))
       let last = try assembly.expression(pair.elements.cell(at: 1))

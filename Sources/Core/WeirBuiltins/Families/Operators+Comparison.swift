@@ -49,7 +49,8 @@ extension StandardCatalog {
       guard !elements.storage.isNested, elements.type != .void, elements.type.category != .other else { return .void }
       return .null(elements.type == .symbol ? .string : elements.type, scale: elements.scale)
     }
-    return value.heapKind == nil || value.textValue != nil ? .null(value.elementType, scale: value.scale) : .void
+    let isElement: Bool = value.heapKind == nil || value.heapKind == .wide || value.textValue != nil
+    return isElement ? .null(value.elementType, scale: value.scale) : .void
   }
 
   private static func isBetween(_ call: borrowing Call) throws -> Cell {
