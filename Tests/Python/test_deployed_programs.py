@@ -7,6 +7,9 @@ import subprocess
 
 import pytest
 
+from test_serve_cluster import eventually
+from test_serve_jobs import DAILY, connect, run_jobs, start
+
 ENABLED = ("--config", "shell.cfg")
 TOUCH = 'shell("touch made")'
 
@@ -114,3 +117,29 @@ def former(x, n = 3) {
 // read by the rules of format 6
 """)
     assert run(server, "-c", "former(7 8 NULL 9)").stdout == '("VOID",[00i,00i,7,7],"step","former(x, [n])")\n'
+
+
+def test_handlers_and_restored_jobs_have_the_shell_of_their_user(server):
+    admin, _ = start(server, "", *ENABLED, password="secret1")
+    admin.run('createUser("second", "secret1", , true); share streamTable(1:0, [`v], [INT]) as feed')
+    for user in ("admin", "second"):
+        connect(server, user, "secret1").run(f"""scheduleJob("{user}", "", shell{{"touch {user}.job"}}, {DAILY})
+            subscribeTable(, `feed, "{user}", 0, def(rows) {{ shell("touch {user}.handler") }})""")
+    admin.run("insert into feed values (1)")
+    eventually((server.directory / "admin.handler").exists)
+    eventually(lambda: "NoPrivilege" in admin.run("concat(getStreamingStat().subWorkers.lastErrMsg)"))
+    admin = run_jobs(server, "", *ENABLED, password="secret1")
+    eventually((server.directory / "admin.job").exists)
+    eventually(lambda: "NoPrivilege" in admin.run("concat(getRecentJobs().errorMsg)"))
+    assert not list(server.directory.glob("second.*"))
+
+
+def test_a_stored_view_has_no_shell(server):
+    admin, _ = start(server, "", *ENABLED, password="secret1")
+    admin.run(f"""create database d; create table d.t (ts timestamp, v int); insert into d.t values (now, 1);
+        def touch(v) {{ if (any(v > 1)) {TOUCH}; return v }}""")
+    admin.run("create view d.w as select touch(v) as v from d.t")
+    admin.run("insert into d.t values (now + 1s, 2)")
+    with pytest.raises(RuntimeError, match="NoPrivilege"):
+        admin.run("select * from d.w")
+    assert not (server.directory / "made").exists()
