@@ -26,6 +26,10 @@ import WeirHost
     Run(words: ["/a.dos"], output: "file\n"),
     Run(
       words: ["/none.dos"], errors: "weir: cannot open '/none.dos': No such file or directory\n", status: .inputOutput),
+    Run(
+      words: ["run", "/a.dos"],
+      errors: "weir: cannot open 'run': No such file or directory\n"
+        + "'run' is not a command either. Run a script with 'weir FILE', or try 'weir --help'.\n", status: .inputOutput),
     Run(words: ["/"], errors: "weir: cannot read '/': Is a directory\n", status: .inputOutput),
     Run(words: ["/binary"], errors: "weir: cannot read '/binary': it is not UTF-8 text\n", status: .inputOutput),
     Run(

@@ -44,6 +44,8 @@ import WeirCommand
   @Test(
     arguments: [
       (["--jsn"], "unknown option '--jsn'"),
+      (["-e", "1"], "unknown option '-e'; use -c SCRIPT"),
+      (["--format=csv"], "unknown option '--format=csv'; use --mode, as in '--mode csv'"),
       (["-c"], "'-c' needs a script"),
       (["--completions"], "'--completions' needs a shell: bash, zsh, fish"),
       (["--completions", "csh"], "no completions for 'csh', only for bash, zsh, fish"),

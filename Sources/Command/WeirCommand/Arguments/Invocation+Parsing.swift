@@ -17,8 +17,7 @@ extension Invocation {
     var readsInit = true
     while let word = reader.takeOption() {
       guard let option = CommandOption.named(word) else {
-        let hint = ["-s": "; use -c for the statements of 'taos -s'", "-f": "; name the file of 'taos -f' without it"]
-        throw UsageError(description: "unknown option '\(word)'" + (hint[word] ?? ""))
+        throw UsageError(description: "unknown option '\(word)'" + Self.hint(forOption: word))
       }
       switch option.kind {
       case .json: format = .json
@@ -53,6 +52,19 @@ extension Invocation {
     switch self {
     case .check, .help, .fullHelp: return
     default: throw UsageError(description: "'--strict' goes with '--check'")
+    }
+  }
+
+  /// The end of the message for an option of another program.
+  private static func hint(forOption word: String) -> String {
+    switch word.drop(while: { $0 == "-" }).prefix(while: { $0 != "=" }) {
+    case "s": "; use -c for the statements of 'taos -s'"
+    case "f": "; name the file of 'taos -f' without it"
+    case "e", "eval", "execute", "command", "query": "; use -c SCRIPT"
+    case "format", "csv", "tsv", "markdown": "; use --mode, as in '--mode csv'"
+    case "o", "output": "; redirect the output, as in 'weir --mode csv FILE >result.csv'"
+    case "db", "database", "data-dir": "; use --home DIR for the data directory"
+    default: ""
     }
   }
 

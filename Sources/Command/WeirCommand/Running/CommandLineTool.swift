@@ -48,6 +48,11 @@ package struct CommandLineTool: Sendable {
         throw UsageError(description: "'--iso-times' goes with '--mode' and csv, tsv, spreadsheet, json or jsonl")
       }
       if let failure = tool.readConfiguration() { status = failure } else { status = try tool.runWithTools(invocation) }
+      if status == .inputOutput, case .run(.file(let word), _, _) = invocation, word.allSatisfy(\.isLetter),
+        !isScript(word)
+      {
+        streams.report("'\(word)' is not a command either. Run a script with 'weir FILE', or try 'weir --help'.")
+      }
     } catch {
       streams.report("weir: \(error)\nTry 'weir --help'.")
       status = .usage
