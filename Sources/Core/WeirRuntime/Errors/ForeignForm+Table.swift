@@ -5,7 +5,7 @@ extension ForeignForm {
   /// - An indented line is the hint for the patterns above it.
   /// - A pattern has tokens in lower case, with `/` between alternatives. `NAME`, `NUMBER`, `DURATION` and `STRING`
   ///   match one token of that class, and `...` matches any tokens with balanced brackets. `START` and `END` match the
-  ///   ends of a statement.
+  ///   ends of a statement, `HERE` the start of the error, and `PLAIN` a name that is not a keyword.
   static let table: String = """
     KINDS syntax unknown
     with recursive NAME ... END
@@ -67,7 +67,8 @@ extension ForeignForm {
       on time-series tables, write `interval(5m)`; on others, write `group by bar(ts, 5m)`
 
     KINDS syntax arguments
-    START values ( ... ) ... END
+    START HERE values ( ... )
+    START values ( ... ) HERE ,
     from ( values ... ) ... END
       to make a table of constants, write `table([1, 2] as a, [3, 4] as b)`
 
@@ -132,6 +133,17 @@ extension ForeignForm {
       there are no raw strings: remove the `r`, and double each backslash
     . reset_index ( ... )
       tables have no index, so remove this call
+    . dropcolumns!/sortby!/rename!/reordercolumns!/replacecolumn! ( HERE NAME ,/)
+    dropcolumns!/sortby!/rename!/reordercolumns! ( ... , HERE NAME ,/)
+    dropcolumns!/sortby!/rename!/reordercolumns!/ej/lj/fj/aj ( ... [ ... HERE NAME ,/]
+    ej/lj/fj/aj ( NAME , NAME , HERE NAME ,/)
+      if this is the name of a column, put it in quotes
+    HERE pd/pandas . concat
+      write `unionAll(t, u)` to add rows, or `join(t, u)` to add columns
+    HERE pd/pandas . merge
+      to join tables, write `ej(t, u, "key")` or `lj(t, u, "key")`
+    . tolist/to_list ( )
+      a vector or column needs no conversion, so remove this call
     console . log
       write `print(x)`
     (/,/from NAME . csv/txt/json/parquet/xlsx
@@ -203,6 +215,18 @@ extension ForeignForm {
       change the names or types in the result of `extractTextSchema(file)`, and pass it as `schema`
 
     KINDS type
+    merge ( ... , STRING ... )
+      `merge` aligns indexed series; to join tables, write `ej(t, u, "key")` or `lj(t, u, "key")`
+    select/distinct PLAIN PLAIN PLAIN
+    select ... , HERE PLAIN PLAIN PLAIN
+      if these are columns, put commas between them
+    join ... on HERE PLAIN END
+    join ... on HERE PLAIN where/group/order/limit
+      compare the columns of both tables, as in `on t.key = u.key`
+    rename! ( ... { ... } )
+      write `t.rename!("old", "new")`, or pass two vectors of names
+    schema = { ... } ... )
+      write `schema=table(["a", "b"] as name, ["DOUBLE", "STRING"] as type)`, with a row for each column
     hash , NUMBER )
       a HASH scheme has a type and a number of buckets, as in `[SYMBOL, 4]`
     year/monthofyear/dayofmonth/weekday ( STRING )

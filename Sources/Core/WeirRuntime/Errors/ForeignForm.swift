@@ -28,7 +28,7 @@ final class ForeignForm: Sendable {
     let start: Int = source.startOfLine(at: error.span.start)
     let bytes: ArraySlice<UInt8> = source.bytes[start...].prefix(lineBytesMax).prefix { $0 != UInt8(ascii: "\n") }
     guard bytes.count < lineBytesMax, all.contains(where: { $0.kinds.contains(kind) }) else { return nil }
-    let line = TokenLine(Array(bytes))
+    let line = TokenLine(Array(bytes), errorOffset: Int(error.span.start) - start)
     for form in all where form.kinds.contains(kind) {
       for first in line.tokens.indices {
         guard let end = form.match(from: 0, in: line, at: first) else { continue }
@@ -50,6 +50,11 @@ final class ForeignForm: Sendable {
     case "START":
       let isStart: Bool = index == 0 || line.tokens[index - 1].kind == .semicolon
       return isStart ? match(from: step + 1, in: line, at: index) : nil
+    case "HERE":
+      return Int(line.tokens[index].start) == line.errorOffset ? match(from: step + 1, in: line, at: index) : nil
+    case "PLAIN":
+      let isPlain: Bool = line.tokens[index].kind == .identifier && line.tokens[index].keyword == .none
+      return isPlain ? match(from: step + 1, in: line, at: index + 1) : nil
     case "END": return isEnd ? index : nil
     case "...":
       var next: Int? = index
@@ -93,8 +98,11 @@ private final class TokenLine {
   let tokens: [Token]
   /// The text of each token, in lower case.
   let words: [String]
+  /// The byte of the line at which the error begins.
+  let errorOffset: Int
 
-  init(_ bytes: [UInt8]) {
+  init(_ bytes: [UInt8], errorOffset: Int) {
+    self.errorOffset = errorOffset
     let source = SourceText(name: "", text: String(decoding: bytes, as: UTF8.self))
     tokens = tokenize(source, TimeSeriesNames())
     words = tokens.map { source.text(SourceSpan(start: $0.start, end: $0.end)).lowercased() }

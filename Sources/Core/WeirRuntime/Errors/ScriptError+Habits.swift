@@ -7,7 +7,9 @@ extension ScriptError {
   func explained(in sources: SourceLibrary) -> ScriptError {
     guard let source = sources[span] else { return self }
     var error = self
-    if source.hasDashComment(before: span.start) {
+    if [".csv", ".tsv", ".jsonl"].contains(where: { source.name.hasSuffix($0) }) {
+      error.hint = "this file was run as a script; to read it as data, run `weir -c 'loadText(\"\(source.name)\")'`"
+    } else if source.hasDashComment(before: span.start) {
       error.hint = SyntaxError.commentHint
     } else if source.hasVerticalMark(behind: span) {
       error.hint = "`\\G` divides by `G` here: `.mode vertical` shows rows one below the other"

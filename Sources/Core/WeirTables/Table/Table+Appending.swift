@@ -123,7 +123,10 @@ extension Table {
   package static func typeName(_ column: Vector) -> String { column.type.name + (column.storage == .array ? "[]" : "") }
 
   package static func wrongColumnCount(_ kind: TableKind, _ given: Int, expected: Int) -> KernelError {
-    let counts: String = "the table has \(expected) column(s), and the new rows have \(given)"
+    let counts: String =
+      given == expected
+      ? "leave out the timestamp column, which the table fills in"
+      : "the table has \(expected) column(s), and the new rows have \(given)"
     guard kind.isStream else {
       return .shape("The number of columns of the current table must match that of the target table. RefId:S01015.")
         .hinting(counts)

@@ -128,7 +128,7 @@ extension SeriesColumn {
 
   private func mismatch(_ text: String?) -> KernelError {
     KernelError(
-      .type, "`\(text ?? "")` is no \(type.name) for `\(name)`", cause: .unfitValue(typeCode: UInt8(type.clientCode)))
+      .type, "`\(text ?? "")` is no \(type.name) for `\(name)`", cause: .unfitValue(typeCode: UInt8(type.clientCode))).hinting("give `\(name)` a value of type \(type.name)")
   }
 
   private var tooLong: KernelError {
