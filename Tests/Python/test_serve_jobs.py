@@ -32,9 +32,11 @@ def run_jobs(server: Server, script: str = SHARED, *options: str, password: str 
     """Restarts the server just before noon, and returns a session after noon."""
     for due_in in (2, 6, 20):
         # A slow start misses noon.
+        logged = len(server.log.read_text())
         session, noon = start(server, script, *options, due_in=due_in, password=password)
         time.sleep(max(0, noon - time.time()))
-        if session.run("size(getRecentJobs())") or "--read-only" in options:
+        # A job that may not run is reported at the start, and again when it is due.
+        if ids(session, "getRecentJobs") or server.log.read_text().count("does not run", logged) > len(ids(session)):
             eventually(lambda session=session: session.run("all(isValid(getRecentJobs().endTime) <- true)"))
             return session
     raise AssertionError(server.log.read_text())

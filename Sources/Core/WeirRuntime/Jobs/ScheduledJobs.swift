@@ -51,13 +51,17 @@ package final class ScheduledJobs: @unchecked Sendable {
   }
 
   /// Adds a job. It replaces a restored job with the same id and user.
-  /// - Parameter code: the encoded functions of a new job that is to be stored.
+  /// - Parameters:
+  ///   - code: the encoded functions of a new job that is to be stored.
+  ///   - start: the local minute after which its runs are due; nil for the present one.
   /// - Returns: the job id: the requested one; when it is taken, with the date and a number added.
   /// - Throws: `.io` when no thread can be started, or the job cannot be written.
-  package func add(_ requested: ScheduledJob, code: [UInt8]? = nil, at site: Site) throws -> String {
+  package func add(
+    _ requested: ScheduledJob, code: [UInt8]? = nil, after start: Int? = nil, at site: Site
+  ) throws -> String {
     let host = requested.request.call.host
     let clock = host.clock
-    let minute = ScheduledJobs.localMinute(clock)
+    let minute = start ?? ScheduledJobs.localMinute(clock)
     return try monitor.withLock {
       if watch == nil {
         // Its first step waits for the monitor, and finds the job.
@@ -152,7 +156,7 @@ package final class ScheduledJobs: @unchecked Sendable {
     }
   }
 
-  private static func localMinute(_ clock: any Clock) -> Int {
+  package static func localMinute(_ clock: any Clock) -> Int {
     Int(TemporalConversion.floorDivide(clock.localNanoseconds(), 60_000_000_000))
   }
 }

@@ -12,6 +12,8 @@ package final class StoredJobs: JobStore, @unchecked Sendable {
   private weak var site: Site?
   private let folder: JobFolder
   private let notify: @Sendable (String) -> Void
+  /// The local minute in which restoring began. A run that becomes due meanwhile is not skipped.
+  private let firstMinute: Int
   /// The headers of the restored jobs, by their files.
   private var headers: [String: JobHeader] = [:]
   /// The reason why the folder could not be read. Nothing is written to it then.
@@ -27,6 +29,7 @@ package final class StoredJobs: JobStore, @unchecked Sendable {
     self.site = site
     folder = JobFolder(in: site.settings.directory, on: site.host.disk)
     notify = site.settings.notify
+    firstMinute = ScheduledJobs.localMinute(site.host.clock)
   }
 
   /// Restores the jobs and results of a site, once. Errors are reported, and leave their files in place.
@@ -81,7 +84,7 @@ package final class StoredJobs: JobStore, @unchecked Sendable {
       if !site.settings.isReadOnly { try remove(file: file) }
       return notify("weir: the start-up script has replaced the scheduled job \(job.id)")
     }
-    let id: String = try site.schedules.add(job, at: site)
+    let id: String = try site.schedules.add(job, after: firstMinute, at: site)
     if id != job.id {
       notify("weir: the scheduled job \(job.id) of \(job.user) is called \(id), because its id is taken")
     }
