@@ -77,6 +77,21 @@ def test_two_views_keep_two_versions_of_a_helper(run):
     assert run("[v1(), v2()]") == ["[1,2]"]
 
 
+def test_a_view_runs_once_its_table_is_shared(run):
+    run("""share table(1 2 as v) as late\ngo
+        def rowsOf(x) { print("begun"); return x * size(late) }
+        def prepare() { share(table(1..3 as v), `late); return funcByName("rowsOf")(1) }
+        addFunctionView(prepare)""")
+    assert run("prepare()") == ["begun", "3"]
+    assert run('f = prepare; try { rowsOf(1) } catch (e) { print("failed") }; f()') == ["failed", "begun", "3"]
+
+
+def test_a_stored_module_knows_the_name_of_its_node(run):
+    shown = run("""loadModuleFromScript("here", "module here\\ndef node(): " + getNodeAlias())
+        addFunctionView("here"); print(getNodeAlias())""")
+    assert run("print(here::node())") == shown[-1:]
+
+
 def test_the_view_of_a_module_has_its_dependencies(run):
     run("use fees; addFunctionView(fees::total)")
     assert run("fees::total(8)\npeach(fees::total, 2 4)") == ["4", "[1,2]"]

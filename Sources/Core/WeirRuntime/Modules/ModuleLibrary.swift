@@ -106,7 +106,11 @@ package final class ModuleLibrary {
     var text = ModuleText(path: path, statements: [], isBuiltIn: true)
     if !unit.text.isEmpty { text = try read(session.source(of: unit), path, session) }
     text.unit = unit
-    let module = try lower(text, session)
+    let module: Module
+    do { module = try lower(text, session) } catch is UnitErrors {
+      // A function that is never called may name a table that is not shared any more.
+      module = try lower(text, session, allowsLateNames: true)
+    }
     module.linked = linked
     return module
   }
@@ -279,7 +283,7 @@ package final class ModuleLibrary {
   }
 
   /// - Throws: `UnitErrors`.
-  private func lower(_ text: ModuleText, _ session: SessionContext) throws -> Module {
+  private func lower(_ text: ModuleText, _ session: SessionContext, allowsLateNames: Bool = false) throws -> Module {
     let module = Module(text)
     guard !text.isBuiltIn else {
       let prefix = module.qualified("")
@@ -290,8 +294,7 @@ package final class ModuleLibrary {
       return module
     }
     let lowerer = Lowerer(session: session, module: module, isReceived: text.unit != nil)
-    // A function that is never called may name a table that is not shared any more.
-    lowerer.allowsLateNames = text.unit != nil
+    lowerer.allowsLateNames = allowsLateNames
     lowerer.unitDatabases = expectedDatabases
     if !text.errors.isEmpty { lowerer.noteFailure(ofModule: text.name) }
     lowerer.lowerModule(text.statements)

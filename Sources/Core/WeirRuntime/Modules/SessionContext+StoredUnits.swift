@@ -40,7 +40,9 @@ extension SessionContext {
   /// Makes a function view one of the session's functions.
   /// - Parameter arrival: the location of its definition in the session that has sent it.
   func define(_ name: String, from unit: StoredUnit, arrival: SourceSpan = .none) -> Function? {
-    let module: Module = modules.opened[ObjectIdentifier(unit)] ?? openScript(unit)
+    // The session may have got the functions that a unit has lacked.
+    let known: Module? = modules.opened[ObjectIdentifier(unit)].flatMap { $0.errors.isEmpty ? $0 : nil }
+    let module: Module = known ?? openScript(unit)
     functions[name] = module.functions[name]
     arrivals[name] = arrival
     return functions[name]
@@ -106,15 +108,63 @@ extension SessionContext {
     for name in module.functions.keys where name != unit.header.view && unit.links[name]?.header.view.isEmpty != false {
       modules.carried[name] = unit
     }
+    failure = failure ?? lowerer.errors.first
+    // The module gets its errors last, or `define` would open views that call each other without end.
+    var errors: [ScriptError] = []
     for code in bodies {
-      let own: Lowerer = Lowerer(session: self, module: module, isReceived: true)
-      own.lowerBody(code.definition, into: code, Scope(enclosing: nil, isTopLevel: false, module: module))
-      guard let error = failure ?? lowerer.errors.first ?? own.errors.first else { continue }
-      code.body = FailAction(error)
-      module.errors.append(error)
+      let own: ScriptError? = lowerStored(code, in: module)
+      guard let error = failure ?? own else { continue }
+      if failure == nil, lowerStored(code, in: module, allowsLateNames: true) == nil, let body = code.body {
+        code.body = PendingBodyAction(body, of: code, in: module, error: error)
+      } else {
+        code.body = FailAction(error)
+      }
+      errors.append(error)
       hasFailedDefinitions = true
     }
+    module.errors = errors
     lendRights(to: module)
     return module
+  }
+
+  /// - Returns: the first error in the body of the function.
+  fileprivate func lowerStored(_ code: FunctionCode, in module: Module, allowsLateNames: Bool = false) -> ScriptError? {
+    let lowerer: Lowerer = Lowerer(session: self, module: module, isReceived: true)
+    lowerer.allowsLateNames = allowsLateNames
+    lowerer.lowerBody(code.definition, into: code, Scope(enclosing: nil, isTopLevel: false, module: module))
+    return lowerer.errors.first
+  }
+}
+
+/// The body of a stored function with unknown names. It fails before its first statement until they are all shared.
+private final class PendingBodyAction: Action, GuardingAction {
+  let body: Action
+  private let definition: FunctionDefinition
+  private let callees: Set<String>
+  private weak var module: Module?
+  /// Nil once the names are known.
+  private var error: ScriptError?
+
+  init(_ body: Action, of code: FunctionCode, in module: Module, error: ScriptError) {
+    self.body = body
+    definition = code.definition
+    callees = Set(code.functions.keys).union(module.functions.keys)
+    self.module = module
+    self.error = error
+    super.init(span: body.span)
+  }
+
+  override func run(_ frame: Frame) throws -> Completion { try run(body, frame) }
+
+  func run(_ body: Action, _ frame: Frame) throws -> Completion {
+    if let error {
+      guard let module else { throw error }
+      let trial: FunctionCode = FunctionCode(definition, module: nil)
+      if let remaining = frame.session.lowerStored(trial, in: module) { throw remaining }
+      // The body finds only variables and shared objects when it runs.
+      guard callees.isSuperset(of: trial.functions.keys) else { throw error }
+      self.error = nil
+    }
+    return try body.run(frame)
   }
 }
