@@ -35,8 +35,8 @@ package enum AbandonableCall {
     do {
       _ = try PosixThread(name: "weir-library", stackBytes: 8 << 20, work)
     } catch {
-      // Without a thread, the call only cannot be interrupted.
-      work()
+      // Without a thread, the call only cannot be interrupted. Neither may its wait for an earlier call.
+      StopFlag.watching(nil, work)
     }
     return outcome
   }
