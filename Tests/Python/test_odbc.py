@@ -133,7 +133,10 @@ def test_clients_get_only_listed_sources_and_hosts(server, tmp_path, monkeypatch
     for source in ['"DSN=b"', '"DSN=a;DSN=b"', '"DSN=a;Database=b.db"', '"Driver=SQLite3;Database=b.db"', "links[`c]"]:
         with pytest.raises(RuntimeError, match="odbcSources"):
             session.run(f'odbc::execute({source}, "create table t (i int)")')
-    for function, sql in [("execute", "ATTACH 'b.db' as b"), ("query", "vacuum into 'b.db'")]:
+    assert session.run('odbc::query("DSN=a", "select {fn abs(-7)} as reattach").reattach[0]') == 7
+    statements = [("execute", f"{word} 'b.db' as b") for word in ["ATTACH", "at{x}tach", "{fn at}tach"]]
+    calls = ["Blob_Export(x'41', 'b.db')", "blob_import('odbc.ini')", "load_extension('./b')", "fts3_tokenizer('b')"]
+    for function, sql in [*statements, ("query", "vacuum into 'b.db'"), *[("query", f"select {c}") for c in calls]]:
         with pytest.raises(RuntimeError, match="may open files"):
             session.run(f'odbc::{function}("DSN=a", "{sql}")')
     assert not list(tmp_path.rglob("b.db"))

@@ -43,11 +43,31 @@ struct ODBCSource: Sendable {
 
   /// Refuses the statements with which a driver would open files of this machine for a client.
   static func requireNoFiles(_ sql: String, _ dialect: ForeignDialect, for session: SessionContext) throws {
-    guard session.needsOutboundHosts else { return }
-    let refused: [String] = dialect == .sqlite ? ["attach", "vacuum", "pragma"] : dialect == .mysql ? ["infile"] : []
+    guard session.needsOutboundHosts, dialect == .sqlite || dialect == .mysql else { return }
+    let sqliteWords: [String] = [
+      "attach", "vacuum", "pragma", "load_extension", "blob_import", "blob_export", "fts3_tokenizer", "sqlite_dbpage",
+    ]
+    let refused: [String] = dialect == .sqlite ? sqliteWords : ["infile"]
+    let bytes: [UInt8] = sql.utf8.map { $0 &- 65 < 26 ? $0 | 0x20 : $0 }
+    func isLetter(at index: Int) -> Bool {
+      bytes.indices.contains(index) && (bytes[index] &- 97 < 26 || bytes[index] == UInt8(ascii: "_"))
+    }
     // Strings and comments count too, because only the database knows for certain where they end.
-    for word in sql.utf8.split(whereSeparator: { ($0 | 0x20) &- 97 >= 26 && $0 != UInt8(ascii: "_") }) {
-      guard let found = refused.first(where: { $0.utf8.elementsEqual(word) { $0 == $1 | 0x20 } }) else { continue }
+    for index in bytes.indices {
+      // SQLite's driver removes the braces of an escape sequence, which would join the parts of a word.
+      let outside: Int =
+        bytes[index] == UInt8(ascii: "{") ? index - 1 : bytes[index] == UInt8(ascii: "}") ? index + 1 : -1
+      if dialect == .sqlite, bytes.indices.contains(outside),
+        isLetter(at: outside) || bytes[outside] &- 48 <= 9 || bytes[outside] == UInt8(ascii: "{")
+      {
+        throw KernelError(
+          .unsupported, "this session cannot send braces inside a word, which may open files of the server",
+          hint: "put spaces around the braces, or write the values with `odbc::append`")
+      }
+      guard isLetter(at: index), !isLetter(at: index - 1),
+        let found = refused.first(where: { bytes[index...].starts(with: $0.utf8) }),
+        !isLetter(at: index + found.utf8.count)
+      else { continue }
       throw KernelError.unsupported("this session cannot send the word `\(found)`, which may open files of the server")
     }
   }
