@@ -73,6 +73,15 @@ def test_duplicates(database, tmp_path):
     assert database.sql("select count(*) from once") == [["1500"]]
 
 
+def test_ignoring_duplicates_cuts_no_value(database, tmp_path):
+    database.sql("create table narrow (i int primary key, s varchar(2))")
+    script = f'odbc::append("{database.source}", table({{}} as k, {{}} as v), `narrow, ignoreDuplicates=true)'
+    for row in [("[5000000000]", "[`a]"), ("[2]", "[`abc]")]:
+        assert "rolled back" in weir(tmp_path, script.format(*row)).stderr
+    printed(tmp_path, script.format("1 1", "`a`b"))
+    assert database.sql("select * from narrow") == [["1", "a"]]
+
+
 def test_losses_are_reported(postgresql, mariadb, tmp_path):
     values = ["'infinity'::timestamp", "'infinity'::date", "'01:02:03.5'::time", "(-32768)::smallint"]
     calls = [f'odbc::query("{postgresql.source}", "select {value} as v")' for value in values]

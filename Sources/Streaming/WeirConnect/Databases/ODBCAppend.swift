@@ -57,25 +57,29 @@ final class ODBCAppend: @unchecked Sendable {
     }
   }
 
-  func write() throws {
+  /// - Parameter present: the result of `openTable`.
+  func write(into present: [ForeignColumn]) throws {
+    // MySQL's `insert ignore` would also cut long strings and clamp numbers, without an error.
+    let column: String = link.dialect.quoted(present.first?.name ?? rows.names[0])
+    let skipping: String =
+      link.dialect == .mysql ? " on duplicate key update \(column) = \(column)" : " on conflict do nothing"
+    let conflict: String = ignoresDuplicates ? skipping : ""
     // Older versions of SQLite take 999 parameters, and Oracle takes one row.
     let step: Int = [.oracle, .standard].contains(link.dialect) ? 1 : max(1, 999 / rows.columns.count)
     let whole: Int = rows.rowCount - rows.rowCount % step
     try link.inTransaction {
-      try insert(0..<whole, step: step)
-      try insert(whole..<rows.rowCount, step: rows.rowCount - whole)
+      try insert(0..<whole, step: step, conflict: conflict)
+      try insert(whole..<rows.rowCount, step: rows.rowCount - whole, conflict: conflict)
     }
   }
 
   /// Runs one prepared statement for each `step` rows.
-  private func insert(_ range: Range<Int>, step: Int) throws {
+  private func insert(_ range: Range<Int>, step: Int, conflict: String) throws {
     guard !range.isEmpty else { return }
     let width: Int = rows.columns.count
     let tuple: String = "(?\(String(repeating: ",?", count: width - 1)))"
-    let verb: String = ignoresDuplicates && link.dialect == .mysql ? "insert ignore" : "insert"
-    let conflict: String = ignoresDuplicates && link.dialect != .mysql ? " on conflict do nothing" : ""
     let sql: String =
-      "\(verb) into \(table) values \(tuple)\(String(repeating: "," + tuple, count: step - 1))\(conflict)"
+      "insert into \(table) values \(tuple)\(String(repeating: "," + tuple, count: step - 1))\(conflict)"
     let statement: ODBCStatement = try ODBCStatement(link)
     let lengths: UnsafeMutablePointer<Int> = try statement.allocateLengths(step * width)
     try statement.check(link.library.prepare(statement.handle, sql, Int32(ODBCLibrary.terminated)))

@@ -110,7 +110,7 @@ package enum ODBCCatalog {
     try connection.exclusively {
       let present: [ForeignColumn] = try connection.perform { try append.openTable(creates: creates) }
       try call.session.checkColumnOrder(rows.names, into: present.map(\.name), at: call.span)
-      try connection.run { try append.write() }
+      try connection.run { try append.write(into: present) }
     }
     try log("wrote \(rows.rowCount) rows", .debug, call)
     return .missing
