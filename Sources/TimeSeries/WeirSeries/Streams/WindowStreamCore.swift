@@ -229,13 +229,26 @@ final class WindowStreamCore: StreamCore {
     }
     if agenda.clockRule.isForced { noteChanged([input.deleted, input.replaced], now) }
     intake.ignoresExpired = options.ignoresExpired
-    if let replaced = input.replaced, !options.ignoresUpdates { try remove(replaced, intake) }
-    try add(options.ignoresUpdates ? input.inserted : input.stored, intake, now)
+    try sparingClosedWindows {
+      if let replaced = input.replaced, !options.ignoresUpdates { try remove(replaced, intake) }
+      try add(options.ignoresUpdates ? input.inserted : input.stored, intake, now)
+    }
     let times = input.inserted.columns[query.encoder.timeColumn]
     let ticks = times.pointer(Int64.self)
     if let last = UnsafeBufferPointer(start: ticks, count: times.count).max() { latest = max(latest ?? .min, last) }
     try book.settle()
     noteDelays(now)
+  }
+
+  /// Under `ignore_disorder`, a row of an open interval is no event for the closed ones that overlap it. The book does
+  /// not count it there, but their query would.
+  private func sparingClosedWindows(_ change: () throws -> Void) rethrows {
+    guard isTrigger, options.ignoresExpired, case .interval(let rule) = query.program.rule, !rule.isTumbling,
+      let limit = threshold
+    else { return try change() }
+    collectChanges()
+    try change()
+    agenda.changes.insert(book.takeChanges().filter { rule.end(of: $0.start) > limit })
   }
 
   /// Notes rows that went after the clock had written their windows.
