@@ -21,13 +21,6 @@ class RowModel(StreamModel):
         stream, allowed = self.stream, {}
         self.counted = {key: row for key, row in self.counted.items() if row.table not in change.dropped}
         removed = [self.counted.pop(row.key) for row in change.deleted + change.inserted if row.key in self.counted]
-        for row in change.deleted + change.inserted if stream.has_composite_key else ():
-            for old in [
-                old for old in removed if old.key == row.key and stream.partition(old) != stream.partition(row)
-            ]:
-                # With a composite key, a result under former tags may stay.
-                self.doubts.add_row(old)
-                self.doubts.add_row(row)
         added = list(filter(stream.passes, change.inserted))
         self.counted |= {row.key: row for row in added}
         for row in [row for row in removed if row.time >= self.first_kept] + added:

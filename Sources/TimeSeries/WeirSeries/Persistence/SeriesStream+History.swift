@@ -151,8 +151,20 @@ extension WindowStreamCore {
 }
 
 extension RowStreamCore {
-  func saveHistory(_ encoder: inout ByteEncoder) { encoder.add(evictedBefore) }
-  func restoreHistory(_ decoder: inout ByteDecoder) throws { evictedBefore = try decoder.number() }
+  /// Since format 7, the record of a stream without contested places may end with the former tags of its tables.
+  func saveHistory(_ encoder: inout ByteEncoder) {
+    encoder.add(evictedBefore)
+    guard contest == nil, !source.ledger.formerTags.isEmpty else { return }
+    source.ledger.save(&encoder)
+    formerPartitions.save(&encoder)
+  }
+
+  func restoreHistory(_ decoder: inout ByteDecoder) throws {
+    evictedBefore = try decoder.number()
+    guard !decoder.isAtEnd else { return }
+    try source.ledger.restore(&decoder)
+    try formerPartitions.restore(&decoder)
+  }
 }
 
 extension PointStreamCore {

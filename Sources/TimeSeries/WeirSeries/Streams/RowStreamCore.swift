@@ -13,6 +13,8 @@ final class RowStreamCore: StreamCore {
   private let readsClock: Bool
   /// Nil where each row of the source has a place of its own in the output, which follows from its values.
   var contest: OutputContest?
+  /// Used where `contest` is nil.
+  var formerPartitions = FormerPartitions()
   /// Whether the rows that want a place are those that the table has at its time. Then places can leave memory.
   private let readsPlacesBack: Bool
   /// Earlier places are in `contest` only if one of their rows is marked in the `RowLedger`, or since a late row.
@@ -46,9 +48,16 @@ final class RowStreamCore: StreamCore {
 
   func noteOtherTags() { contest?.hasMovedRows = true }
 
+  func retag(_ table: TableState, to tags: [Scalar], now: Int64) {
+    noteOtherTags()
+    guard readsPlacesBack || contest == nil else { return }
+    source.ledger.add(RowLedger.FormerTags(lastTick: table.lastTick, values: table.tags), of: table.ordinal)
+  }
+
   func forget(_ tables: [TableState], now: Int64) {
     let dropped = Set(tables.map { Word($0.ordinal) })
     contest?.removeRows { dropped.contains($0.table) }
+    formerPartitions.removeAll { dropped.contains($1) }
     source.ledger.forget(dropped)
   }
 
@@ -81,6 +90,7 @@ final class RowStreamCore: StreamCore {
 
   func expireRows(before tick: Int64, retaining retained: inout RetainedTimes, now: Int64) {
     if readsPlacesBack { contest?.removePlaces { place, _ in place.time < tick } }
+    formerPartitions.removeAll { time, _ in time < tick }
   }
 
   func assumeHistory() { if readsPlacesBack { source.markStoredRows() } }
@@ -107,12 +117,15 @@ final class RowStreamCore: StreamCore {
     // The output of an expired row is final.
     for case let rows? in [input.deleted, input.replaced] { try remove(try rows.since(input.expiry), tick) }
     guard input.stored.count > 0 else { return }
-    var new = try outputRows(of: try filtered(input.stored, tick), tick)
+    let rows = try filtered(input.stored, tick)
+    var new = try outputRows(of: rows, tick)
     // Whether an expired rival is still stored would depend on a flush.
     for row in readsPlacesBack && input.stored.earliestTick < input.expiry ? new.indices : []
     where new.sources[row].time < input.expiry { contest?.clear(new.place(row)) }
     if contest != nil {
       new.indices = new.indices.filter { contest?.add(new.sources[$0], at: new.place($0)) ?? true }
+    } else {
+      formerPartitions.add(rows, of: source) { partitionKeys[new.partitions[$0]] }
     }
     try write(new)
   }
@@ -127,7 +140,7 @@ final class RowStreamCore: StreamCore {
   /// Output rows, with the partition of each, and where places are contested its source.
   private struct OutputRows {
     let columns: [Vector]
-    let partitions: [Int]
+    var partitions: [Int]
     let sources: [OutputContest.SourceRow]
     /// Those that count.
     var indices: [Int]
@@ -205,7 +218,11 @@ final class RowStreamCore: StreamCore {
   /// The conditions are not looked at: they may have held when the row came, and hold no more.
   private func remove(_ rows: SeriesSource.Rows, _ now: Int64) throws {
     guard rows.count > 0 else { return }
-    let old = try outputRows(of: rows, now)
+    var old = try outputRows(of: rows, now)
+    if contest == nil, !source.ledger.formerTags.isEmpty {
+      old.partitions = try outputRows(of: try source.withFormerTags(rows), now).partitions
+      for (row, key) in formerPartitions.remove(rows, of: source) { old.partitions[row] = number(of: key) }
+    }
     var removed: [Int: [StreamTarget.RemovedRow]] = [:]
     var next: [OutputContest.SourceRow] = []
     for row in old.indices {

@@ -1,0 +1,58 @@
+import WeirLog
+import WeirTables
+
+/// The partitions to which a stream without windows or contested places has written the rows of retagged tables.
+///
+/// Most such rows follow from `RowLedger.formerTags`. The others came after the change, with an earlier timestamp.
+struct FormerPartitions {
+  private struct Row: Hashable {
+    let time: Int64
+    let table: Word
+    let second: Scalar
+  }
+
+  /// The key of the partition of each of those other rows.
+  private var keys: [Row: [Scalar]] = [:]
+
+  /// The rows that lie among those from before a change of tags, with their indices.
+  private static func affected(_ rows: SeriesSource.Rows, of source: StreamSource) -> [(index: Int, row: Row)] {
+    guard !source.ledger.formerTags.isEmpty else { return [] }
+    return rows.ticks.enumerated().compactMap { index, time in
+      guard source.ledger.tags(at: time, of: rows.tables[index]) != nil else { return nil }
+      let second: Scalar = source.source.hasSecondKey ? Scalar(rows.columns[1], at: index) : .null
+      return (index, Row(time: time, table: rows.tables[index], second: second))
+    }
+  }
+
+  /// Notes rows that are written now.
+  mutating func add(_ rows: SeriesSource.Rows, of source: StreamSource, key: (_ index: Int) -> [Scalar]) {
+    for (index, row) in Self.affected(rows, of: source) { keys[row] = key(index) }
+  }
+
+  /// Forgets rows that go.
+  /// - Returns: by their indices, the keys that do not follow from the former tags.
+  mutating func remove(_ rows: SeriesSource.Rows, of source: StreamSource) -> [(index: Int, key: [Scalar])] {
+    Self.affected(rows, of: source).compactMap { index, row in keys.removeValue(forKey: row).map { (index, $0) } }
+  }
+
+  mutating func removeAll(where isRemoved: (_ time: Int64, _ table: Word) -> Bool) {
+    keys = keys.filter { !isRemoved($0.key.time, $0.key.table) }
+  }
+
+  func save(_ encoder: inout ByteEncoder) {
+    encoder.add(UInt64(keys.count))
+    for (row, key) in keys {
+      encoder.add(row.time)
+      encoder.add(row.table)
+      encoder.add(row.second)
+      encoder.add(scalars: key)
+    }
+  }
+
+  mutating func restore(_ decoder: inout ByteDecoder) throws {
+    for _ in 0..<(try decoder.count()) {
+      let row = Row(time: try decoder.number(), table: try decoder.number(), second: try decoder.scalar())
+      keys[row] = try decoder.scalars()
+    }
+  }
+}
