@@ -288,25 +288,25 @@ class NewerModel(StreamModel):
         # A change moves the numbers of all later rows, or the previous window of a later one.
         moves_later = (stream.kind == "count" and stream.step > 1 and bool(deleted)) or stream.has_previous
         for key, window in group.windows.items():
-            if not self._is_long_enough(window):
-                continue
-            if not window.is_closed:
-                if self._ends_in_tie(partition, window):
-                    self.doubts.add_row(window.rows[-1])
+            if not self._is_long_enough(window) or not window.is_closed:
                 continue
             is_shown, follows = (partition, window.start) in self.shown, min(times) < window.start
             if window.start in group.unsettled and not is_shown:
                 self._compute(partition, window, is_sure=False)
             if self.is_interval and self._is_final(window.start, limit):
                 continue
+            if self.is_interval and stream.ignores_late and not deleted and is_shown and window.times[1] < limit:
+                # A row of an open interval is late for the closed ones that overlap it.
+                if window.rows and window.start not in group.unsettled:
+                    continue
             is_old = is_shown or window.start <= self.dropped_ends.get(partition, NEVER)
             if window.start < self.first_kept and not window.rows and is_old:
                 # The result may be the final one of a dropped table.
                 if is_early or not is_shown:
                     self._compute(partition, window, is_sure=False)
             elif before.get(key) != window:
-                # It is open whether intervals before the first remaining row are events, and whether a row of an open
-                # window counts as late for the closed windows that overlap it.
+                # It is open whether intervals before the first remaining row are events, and whether a row that
+                # joins an open window computes a closed one whose border it moves.
                 is_late = (
                     stream.ignores_late
                     and not deleted
@@ -324,12 +324,6 @@ class NewerModel(StreamModel):
                 self._compute(partition, window, is_sure=False)
             elif recomputes and stream.kind == "nested" and min(times) <= limit:
                 self._compute(partition, window, is_sure=False)
-
-    def _ends_in_tie(self, partition: tuple, window: Window) -> bool:
-        """Whether the next state begins at the last timestamp of a window, which is also the event time."""
-        if self.stream.kind != "state" or window.end != self.threshold(partition):
-            return False
-        return any(row.time == window.end and row.key > window.rows[-1].key for row in self.rows_of(partition))
 
     def _compute_emptied(self, partition: tuple, before: dict, has_deleted: bool, limit: int) -> None:
         stream, windows = self.stream, self.groups[partition].windows

@@ -25,7 +25,8 @@ def runs(stream: Definition, rows: list[Row], limit: int) -> list[Window]:
     if not rows:
         return []
     if stream.kind == "state":
-        return _states(rows, limit, stream.variant)
+        # Without a watermark, the next state closes the window of a trigger even at the same timestamp.
+        return _states(rows, limit + (stream.is_newer and not stream.watermark), stream.variant)
     if stream.kind == "nested":
         return _nested(stream, [row for row in rows if row.time <= limit])
     if stream.kind == "session":
