@@ -199,7 +199,9 @@ struct SliceStates {
       addAll { (best: inout Word, word) in
         best = best == null || (Self.real(word) < Self.real(best)) == isLeast ? word : best
       }
-    case .extreme: addAll { (best: inout Word, word) in best = best == null || (word < best) == isLeast ? word : best }
+    // A branch on the comparison would often be mispredicted in short windows.
+    case .extreme where isLeast: addAll { (best: inout Word, word) in best = min(word, best == null ? .max : best) }
+    case .extreme: addAll { (best: inout Word, word) in best = max(word, best == null ? .min : best) }
     case .integers:
       addAll { (state: inout IntegerState, word) in
         let sum = Int128(_low: state.low, _high: state.high) &+ form.whole(word, pool)
