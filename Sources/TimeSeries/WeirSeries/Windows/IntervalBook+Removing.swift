@@ -193,7 +193,6 @@ extension IntervalBook {
     for number in numbers { states.add(rows[number], number: number, to: index) }
     slice.pointee.isStale = false
     slice.pointee.first = numbers.first ?? -1
-    slice.pointee.firstTime = numbers.first.map { rows[$0][0] } ?? .max
     guard !slice.pointee.hasFloors else { return }
     slice.pointee.isDisordered = false
     slice.pointee.newest = -1

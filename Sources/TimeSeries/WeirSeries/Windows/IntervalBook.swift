@@ -64,7 +64,6 @@ final class IntervalBook: WindowBook {
     var newest = -1
     /// The first row by stamp.
     var first = -1
-    var firstTime = Int64.max
     var lastTime = Int64.min
     var partition: Int32
     var isTouched = false
@@ -273,9 +272,9 @@ final class IntervalBook: WindowBook {
     let (row, first) = (rows[number], slice.pointee.first)
     row[linkIndex] = Word(slice.pointee.newest + 1) << 1
     slice.pointee.newest = number
-    guard row[0] <= slice.pointee.firstTime, first < 0 || encoder.pool.precedes(RowStamp(row), RowStamp(rows[first]))
-    else { return }
-    (slice.pointee.first, slice.pointee.firstTime) = (number, row[0])
+    if first < 0 || slice.pointee.isDisordered && encoder.pool.precedes(RowStamp(row), RowStamp(rows[first])) {
+      slice.pointee.first = number
+    }
   }
 
   func touch(_ index: Int, _ slice: UnsafeMutablePointer<Slice>) {
