@@ -66,6 +66,11 @@ struct KeyOrder {
   }
 
   mutating func append(contentsOf rows: [Int32]) {
+    if count == 0, rows.count > 1, rows.count <= KeyOrder.chunkRows, rows[0] + 1 != rows[1] {
+      // The rows are no run, so their list can be the first chunk.
+      (chunks, count) = ([rows], rows.count)
+      return
+    }
     var rest = rows[...]
     while isRun, let row = rest.popFirst() { append(row) }
     while !rest.isEmpty {

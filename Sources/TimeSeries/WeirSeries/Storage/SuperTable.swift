@@ -52,7 +52,9 @@ package final class SuperTable {
     // Others hold the columns as they were.
     tagColumns = tagColumns?.map { $0.sharingHeader() }
     do {
-      for (column, value) in zip(tagColumns ?? [], [.text(name)] + tags) { try column.append(scalar: value) }
+      for (place, column) in (tagColumns ?? []).enumerated() where place <= tags.count {
+        try column.append(scalar: place == 0 ? .text(name) : tags[place - 1])
+      }
     } catch {
       // The next reader builds the columns anew, and reports the lack of memory.
       tagColumns = nil
