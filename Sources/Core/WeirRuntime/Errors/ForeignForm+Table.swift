@@ -226,7 +226,7 @@ extension ForeignForm {
     rename! ( ... { ... } )
       write `t.rename!("old", "new")`, or pass two vectors of names
     schema = { ... } ... )
-      write `schema=table(["a", "b"] as name, ["DOUBLE", "STRING"] as type)`, with a row for each column
+      write `schema=table(["a", "b"] as name, ["DOUBLE", "STRING"] as type)`
     hash , NUMBER )
       a HASH scheme has a type and a number of buckets, as in `[SYMBOL, 4]`
     year/monthofyear/dayofmonth/weekday ( STRING )
