@@ -336,6 +336,7 @@ final class TimeSeriesInsertAction: Action {
 
   override func run(_ frame: Frame) throws -> Completion {
     let rows = try source(frame)
+    frame.willStore(at: span)
     do {
       try frame.session.followingRules(at: span) {
         try frame.inStatement { try series.insert(rows, into: table, columns: columns, in: frame.session) }
