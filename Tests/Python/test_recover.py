@@ -234,7 +234,8 @@ def test_a_backup_reports_a_changed_calendar_and_keeps_its_text(server: Server, 
     calendar.write_text(text.replace("04", "05"))
     if way == "server":
         server.start()
-    done = weir(*(["-c", "backupHome('copy')"] if way == "script" else ["backup", "copy"]), "--home", "home")
+    home = "--home", "home"
+    done = weir(*home, "-c", "backupHome('copy')") if way == "script" else weir("backup", "copy", *home)
     assert done.returncode == 0 and "the calendar MINE: " in done.stderr
     Path("copy/marketHoliday/MINE.csv").unlink()
     succeed("recover", "copy", "new")
