@@ -21,6 +21,8 @@ HERE = Path(__file__).resolve().parent
 END, FAILED = "@@ end of unit", "@@ failed: "
 # The runner of the golden scripts has no network, but the command would connect.
 CONNECTS = re.compile(r'(?m)^(?!//).*(xdb\("(?!localhost", ?8848)|https?://)')
+# A unit that expected a missing plug-in would now connect to its database.
+OPENS_DATABASE = re.compile(r"(?m)^(?!//).*\b(mysql|odbc)::")
 NO_CODE = re.compile(r""""(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|//.*""")
 CONTINUES = re.compile(r"(?i)\s+\S|[-+*{]|(from|where|group|context|order|having|union|else|catch|and|or|values)\b")
 OF_SESSION = re.compile(
@@ -126,14 +128,15 @@ def play(weir: Path, root: Path, script: Path, codes: list[str], views: dict[str
 
 
 def differences(weir: Path, root: Path, script: Path, mark: int, counts: Counter[str]) -> dict[str, str]:
-    """Returns a report for each unit with another answer, by `direct LINE` or `view LINE`."""
-    units = units_of(script.read_text())
+    """Returns a report for each unit with another answer, by `direct LINE`, `view LINE` or `skipped LINE`."""
+    every = units_of(script.read_text())
+    units = [unit for unit in every if not OPENS_DATABASE.search("\n".join(unit.code))]
     direct = play(weir, root, script, ["\n".join(unit.code) + "\n" for unit in units], {}, mark)
     codes, views = as_views(units)
     stored = newer = play(weir, root, script, codes, views, mark)
     if not all(map(Unit.accepts, units, stored)):
         newer = play(weir, root, script, codes, views, mark + 1)
-    found = {}
+    found = {f"skipped {unit.line}": "\n".join(unit.code) for unit in every if unit not in units}
     for unit, code, as_script, as_view, as_newer in zip(units, codes, direct, stored, newer, strict=True):
         # Some statements mean something else in any function. Their answer does not depend on the mark.
         is_comparable = unit.accepts(as_view) or as_view == as_script or unit.accepts(as_newer)
