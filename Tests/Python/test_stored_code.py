@@ -153,6 +153,17 @@ def test_views_of_format_5_keep_their_meaning(run, tmp_path):
     assert all(now != before for now, before in zip(shown[len(FORMER) :], FORMER.values(), strict=True))
 
 
+def test_partition_functions_of_format_5_keep_the_kernels_of_the_next_release(run, tmp_path):
+    (tmp_path / "own/functionViews").mkdir(parents=True)
+    (tmp_path / "own/functionViews/shifted.dos").write_text(
+        '// function view shifted function 1 admin\ndef shifted(x) { return x + size(flatten([(1, "a"), 2.5])) }\n'
+        "// read by the rules of format 5\n"
+    )
+    assert run("""db = database("dfs://p", VALUE, [0]); rows = table(1 2 as v)
+        t = db.createPartitionedTable(rows, `t, "shifted(v)").append!(rows); dropPartition(db, 4, `t)
+        shifted(1); exec v from t""")[-2:] == ["3", "[2]"]
+
+
 @pytest.mark.parametrize(
     ("text", "warns"),
     [

@@ -11,7 +11,10 @@ enum PartitionCalls {
     }
     let (callee, session) = try lowered(function, beside: running)
     let values = try session.principal.acting {
-      try FunctionCall.apply(callee, session, .vector(column.sharingHeader()))
+      // Release 0.5.0 marked its partition functions as 0.4.0 did, and ran both with its own kernels.
+      try FormerKernels.ofTask.withValue(FormerKernels.excluded) {
+        try FunctionCall.apply(callee, session, .vector(column.sharingHeader()))
+      }
     }
     guard let values = values.vector, values.count == column.count else {
       throw KernelError.shape("the partition function `\(function.call)` must give a value for each row")

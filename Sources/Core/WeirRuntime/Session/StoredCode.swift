@@ -49,7 +49,7 @@ final class LegacyBodyAction: Action, GuardingAction {
   func run(_ body: Action, _ frame: Frame) throws -> Completion {
     let session = frame.session
     return try session.following(session.legacy.combined(with: rules)) {
-      guard rules.usesFormerKernels else { return try body.run(frame) }
+      guard rules.usesFormerKernels, FormerKernels.ofTask.value == nil else { return try body.run(frame) }
       return try FormerKernels.ofTask.withValue(FormerKernels.marker) { try body.run(frame) }
     }
   }

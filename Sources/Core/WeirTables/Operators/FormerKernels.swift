@@ -9,6 +9,8 @@ import WeirHost
 package final class FormerKernels: Sendable {
   package static let ofTask: TaskLocal<FormerKernels> = TaskLocal()
   package static let marker: FormerKernels = FormerKernels()
+  /// The value for a task that keeps the present kernels, whatever the marks of its functions.
+  package static let excluded: FormerKernels = FormerKernels()
 
-  package static var areInUse: Bool { ofTask.value != nil }
+  package static var areInUse: Bool { ofTask.value === marker }
 }
