@@ -226,6 +226,16 @@ def test_a_series_insert_reports_decimals_and_times(tmp_path: Path, write: str, 
     assert warned == ([] if options else list(range(3, 2 * len(cases) + 2, 2)))
 
 
+def test_an_update_from_a_finer_database_reports_its_cut(tmp_path: Path) -> None:
+    script = f"""{SERIES} create table t (ts timestamp, v timestamp); insert into t select ts, ts from m;
+    create database ns precision 'ns'; create table ns.t (ts timestamp, n int);
+    insert into ns.t values ('2024-03-15 09:30:01.5', 1) ('2024-03-15 09:30:01.500000007', 2);
+    update t set v = (select first(ts) from ns.t);
+    update t set v = (select last(ts) from ns.t);"""
+    run = weir(tmp_path, script)
+    assert run.returncode == 0 and re.findall(r"-c:(\d+):\d+: warning", run.stderr) == ["5"], run.stderr
+
+
 def test_only_a_stored_time_literal_counts_as_cut(tmp_path: Path) -> None:
     fine = "2024.03.15T09:30:01.500000007"
     script = f"""{SERIES} create table t (ts timestamp, v timestamp);

@@ -118,6 +118,12 @@ final class UpdateRun {
     let run = QueryRun(context: context)
     var result = try context.caller?.whileLearning { try run.run(query) } ?? run.run(query)
     if result.count > 0 { try context.clock.checkLiterals(of: query) }
+    if result.precision > source.precision {
+      let shown: ArraySlice<Vector> = try result.table(clock).snapshot.columns[keys.count...]
+      for (setting, values) in zip(settings.filter { $0.constant == nil }, shown) where values.type.isTemporal {
+        try column(setting.index).checkLosses(values, source.precision)
+      }
+    }
     try result.convertTimes(to: source.precision)
     for (offset, setting) in settings.enumerated() {
       guard let constant = setting.constant else { continue }
