@@ -226,14 +226,19 @@ def test_a_series_insert_reports_decimals_and_times(tmp_path: Path, write: str, 
     assert warned == ([] if options else list(range(3, 2 * len(cases) + 2, 2)))
 
 
-def test_an_update_from_a_finer_database_reports_its_cut(tmp_path: Path) -> None:
+def test_finer_times_of_subqueries_and_variables_report_their_cut(tmp_path: Path) -> None:
     script = f"""{SERIES} create table t (ts timestamp, v timestamp); insert into t select ts, ts from m;
     create database ns precision 'ns'; create table ns.t (ts timestamp, n int);
     insert into ns.t values ('2024-03-15 09:30:01.5', 1) ('2024-03-15 09:30:01.500000007', 2);
     update t set v = (select first(ts) from ns.t);
-    update t set v = (select last(ts) from ns.t);"""
+    update t set v = (select last(ts) from ns.t);
+    update t set v = case when v is not null then (select last(ts) from ns.t) end;
+    fine = 2024.03.15T09:30:01.500000007; whole = 2024.03.15T09:30:01.500000000; insert into t values (now, whole);
+    insert into t values (now, fine);
+    insert into t select ts, fine from m;
+    insert into t select ts, whole from m where ts < fine;"""
     run = weir(tmp_path, script)
-    assert run.returncode == 0 and re.findall(r"-c:(\d+):\d+: warning", run.stderr) == ["5"], run.stderr
+    assert run.returncode == 0 and re.findall(r"-c:(\d+):\d+: warning", run.stderr) == list("5689"), run.stderr
 
 
 def test_only_a_stored_time_literal_counts_as_cut(tmp_path: Path) -> None:

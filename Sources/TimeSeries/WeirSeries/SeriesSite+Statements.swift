@@ -190,7 +190,7 @@ extension SeriesSite: TimeSeriesStatements {
       _ = try withLock(on: scope, target)
       if let rows = try query.resultOfLists(among: variables, in: session)?.cell.table { return (rows.snapshot, nil) }
       let (rows, clock) = try run(query, variables, isInserted: true, in: session)
-      if rows.count > 0 { try clock.checkLiterals(of: query) }
+      if rows.count > 0 { try clock.checkConstants(of: query, variables) }
       return (try rows.table(SeriesClock(precision: clock.precision, zone: .utc)).snapshot, .utc)
     }
     let (new, zone): (TableSnapshot, TimeZone?) =

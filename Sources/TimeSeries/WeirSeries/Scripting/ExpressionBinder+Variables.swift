@@ -82,6 +82,9 @@ extension ExpressionBinder {
       nanoseconds += Int128(zone.utcSeconds(ofLocal: seconds) - seconds) * 1_000_000_000
     }
     let ticks = divided(nanoseconds, by: clock.precision.nanosecondsPerTick)
+    if units % clock.precision.nanosecondsPerTick != 0, type == .nanotimestamp {
+      CutTime.ofTask.value?.example = Cell.integer(units, type).text
+    }
     guard ticks.magnitude <= Int128(Int64.max / clock.precision.unitsPerTick).magnitude else {
       return .farTime(ticks < 0 ? -.max : .max)
     }

@@ -4,9 +4,9 @@ import WeirSyntax
 import WeirTables
 
 extension SeriesClock {
-  /// Reports the time literals that a query cuts to its own precision, before the column that stores them sees them.
+  /// Reports the time literals and variables that a query cuts to its precision, before their column sees them.
   /// The operands of conditions are not stored.
-  func checkLiterals(of query: SelectStatement) throws {
+  func checkConstants(of query: SelectStatement, _ variables: CapturedVariables) throws {
     var cut: [String] = []
     _ = try TreeRewriter(replace: { (part: Expression) -> Expression? in
       switch part.kind {
@@ -14,6 +14,12 @@ extension SeriesClock {
         if ticks(ofText: literal.text) != nil, literal.text.withBytes({ precision.dropsDigits(of: $0) }) {
           cut.append(literal.text)
         }
+        return part
+      case .name(let name):
+        guard let value = variables[name.text], value.cell.isScalar, value.cell.elementType == .nanotimestamp else {
+          return part
+        }
+        if value.cell.text.withBytes({ precision.dropsDigits(of: $0) }) { cut.append(value.cell.text) }
         return part
       case .binary(let operation, _, _): return operation.level <= .comparison ? part : nil
       case .call: return part.isOwn ? nil : part

@@ -72,7 +72,7 @@ extension SeriesColumn {
     if let first = cut.first { try report(count: cut.count, example: values.text(at: first)) }
   }
 
-  private func report(count: Int, example: String?) throws {
+  func report(count: Int, example: String?) throws {
     let kind: Warning = type.form == .time ? .lostTime : .lostFraction
     let hint: String = kind == .lostTime ? "give the database a finer `precision`" : "use a type that keeps all digits"
     try Loss(

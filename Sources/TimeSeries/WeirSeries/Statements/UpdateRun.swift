@@ -117,9 +117,10 @@ final class UpdateRun {
     }
     let run = QueryRun(context: context)
     var result = try context.caller?.whileLearning { try run.run(query) } ?? run.run(query)
-    if result.count > 0 { try context.clock.checkLiterals(of: query) }
+    if result.count > 0 { try context.clock.checkConstants(of: query, context.variables) }
     if result.precision > source.precision {
-      let shown: ArraySlice<Vector> = try result.table(clock).snapshot.columns[keys.count...]
+      let finer: SeriesClock = SeriesClock(precision: result.precision, zone: clock.zone)
+      let shown: ArraySlice<Vector> = try result.table(finer).snapshot.columns[keys.count...]
       for (setting, values) in zip(settings.filter { $0.constant == nil }, shown) where values.type.isTemporal {
         try column(setting.index).checkLosses(values, source.precision)
       }

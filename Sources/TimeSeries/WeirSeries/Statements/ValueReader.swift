@@ -57,7 +57,11 @@ struct ValueReader {
       default: break
       }
     }
-    let bound = try context.constants.bind(try ParameterLiterals(context.variables).replacing(in: expression))
+    let cut: CutTime = CutTime()
+    let bound = try CutTime.ofTask.withValue(cut) {
+      try context.constants.bind(try ParameterLiterals(context.variables).replacing(in: expression))
+    }
+    if column.type.form == .time, let example = cut.example { try column.report(count: 1, example: example) }
     let kind = column.type.kind
     if kind == .varbinary, bound.type == .bytes {
       return try bound.converted(to: column.type, context.clock).scalar(now: context.now)
