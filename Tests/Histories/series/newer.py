@@ -250,7 +250,7 @@ class NewerModel(StreamModel):
                 is_uncertain = (
                     (row.time == limit and not (is_same and stream.passes(row)))
                     if stream.ignores_late
-                    else may_be_final
+                    else may_be_final and not self._is_in_live_intervals(partition, row)
                 )
             if is_uncertain:
                 self.doubts.add_row(row)
@@ -259,6 +259,14 @@ class NewerModel(StreamModel):
                 is_earlier = first <= row.time <= self.earlier_ends.get(row.table, NEVER)
                 if (row.s != counted[row.key].s or not stream.passes(row)) if row.key in counted else is_earlier:
                     self.doubts.add_row(row)
+
+    def _is_in_live_intervals(self, partition: tuple, row: Row) -> bool:
+        """Whether the inner intervals that a row changes begin after a row with a state that has not expired."""
+        if self.stream.inner != "interval" or self.stream.has_previous:
+            return False
+        times = [one.time for one in self.rows_of(partition) if one.s is not None and one in self.stored]
+        times = [time for time in times if self.first_kept <= time < row.time]
+        return bool(times) and times[0] <= self.stream.starts_over(times[-1])[0]
 
     def _open(self, partition: tuple, before: dict, is_sure: bool) -> None:
         """Computes the openings. The manual does not say whether a window opens again when its start moves."""

@@ -138,6 +138,8 @@ final class NestedWindows {
     var found: [StreamOccasion] = []
     // A change may move the start of the next outermost window, and of all later ones where they count rows.
     var (laterWindows, windowCount) = (0, 0)
+    // The events of an incomplete outermost window are known from this start on.
+    var firstKnownStart = Int64.max
     let movesAll = layers.core.query.program.rule.isCount
     for (tick, places) in Dictionary(grouping: ticks.indices, by: { ticks[$0] }).sorted(by: { $0.key < $1.key }) {
       try Interruption.check()
@@ -147,15 +149,23 @@ final class NestedWindows {
       for index in occasions.indices { occasions[index].causeTick = tick.clampedSum(plan.options.windows.watermark) }
       if tick > known {
         found += occasions
-      } else if tick >= changed?.lowerBound ?? .max, laterWindows < 2 || movesAll, !beginsWithin || windowCount > 1 {
-        found += occasions.filter { $0.start >= ledger.expiry }
+      } else if tick >= changed?.lowerBound ?? .max, laterWindows < 2 || movesAll {
+        let firstStart = beginsWithin && windowCount < 2 ? firstKnownStart : ledger.expiry
+        found += occasions.filter { $0.start >= firstStart }
       }
       guard layers.inner?.firstTick == tick else { continue }
+      if beginsWithin, windowCount == 0, !dependsOnOuterStart { firstKnownStart = tick }
       windowCount += 1
       resumeTick = tick
       if tick > changed?.upperBound ?? .max { laterWindows += 1 }
     }
     return found
+  }
+
+  /// Whether an event may depend on the rows that its outermost window has before it.
+  private var dependsOnOuterStart: Bool {
+    plan.notice != nil || plan.readsPrevious || plan.outerLayers.contains { plan.query?.names($0.name) == true }
+      || plan.layers.dropFirst().contains { !$0.windows.program.rule.isInterval }
   }
 
   /// The rows that count in a range of ticks after the present step. The table may have those of later steps already.
