@@ -151,7 +151,9 @@ final class NestedWindows {
         found += occasions
       } else if tick >= changed?.lowerBound ?? .max, laterWindows < 2 || movesAll {
         let firstStart = beginsWithin && windowCount < 2 ? firstKnownStart : ledger.expiry
-        found += occasions.filter { $0.start >= firstStart }
+        // The windows that open where the repetition ends would not close again, and so lose their results.
+        let isLast = !movesAll && laterWindows == 1 && layers.inner?.firstTick == tick
+        found += occasions.filter { $0.start >= firstStart && !(isLast && $0.event == .open) }
       }
       guard layers.inner?.firstTick == tick else { continue }
       if beginsWithin, windowCount == 0, !dependsOnOuterStart { firstKnownStart = tick }
