@@ -153,6 +153,12 @@ def test_views_of_format_5_keep_their_meaning(run, tmp_path):
     assert all(now != before for now, before in zip(shown[len(FORMER) :], FORMER.values(), strict=True))
 
 
+def test_existing_tables_keep_their_partition_rules(run, tmp_path):
+    shutil.unpack_archive(Path(__file__).parents[1] / "StoredFormats/partition-rules/home.tar.gz", tmp_path / "own")
+    assert run("""for (name in `ends`slots) { t = loadTable("dfs://" + name, `pt); t.append!(select * from t) }
+        exec dfsPath + ":" + string(rowNum) from getTabletsMeta()""") == ['["/ends/20240628:2","/slots/0:2"]']
+
+
 def test_partition_functions_of_format_5_keep_the_kernels_of_the_next_release(run, tmp_path):
     (tmp_path / "own/functionViews").mkdir(parents=True)
     (tmp_path / "own/functionViews/shifted.dos").write_text(
