@@ -304,7 +304,8 @@ final class Backtester: @unchecked Sendable {
     _ changes: [OrderChange], to callback: Strategy.Callback, as layout: RecordLayout<OrderChange>
   ) throws {
     guard !changes.isEmpty, strategy.has(callback) else { return }
-    for batch in settings.hasFormerReports ? [changes] : changes.map({ [$0] }) {
+    // The account already has all fills, so a strategy gets them together, and its own books agree with it.
+    for batch in settings.hasFormerReports || callback == .onTrade ? [changes] : changes.map({ [$0] }) {
       let arguments = ArgumentSlab(count: 2)
       arguments[1] = layout.tuple(batch)
       try call(callback, arguments)
