@@ -201,8 +201,12 @@ let hotModules: Set = [
 // without optimisation. Code of theirs that runs for each row or byte belongs into an optimised module, such as
 // WeirCommandIO. WeirTidyTests reads each character of the repository, and stays optimised.
 let coldModules = Set(package.targets.filter(\.isTest).map(\.name)).subtracting(["WeirTidyTests"])
-  .union(["WeirCommand", "WeirEditor", "WeirFlink", "WeirAdmin"])
-for (modules, flag) in [(hotModules, "-enforce-exclusivity=unchecked"), (coldModules, "-Onone")] {
+  .union(["WeirCommand", "WeirEditor", "WeirFlink"])
+// This module is cold too, but has twice the machine code without optimisation.
+let compactModules: Set<String> = ["WeirAdmin"]
+for (modules, flag) in [
+  (hotModules, "-enforce-exclusivity=unchecked"), (coldModules, "-Onone"), (compactModules, "-Osize"),
+] {
   for target in package.targets where modules.contains(target.name) {
     target.swiftSettings = (target.swiftSettings ?? []) + [.unsafeFlags([flag], .when(configuration: .release))]
   }
