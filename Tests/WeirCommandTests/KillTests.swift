@@ -213,7 +213,7 @@ import WeirHost
   private static let lookingAtSeries = """
     use killed
     print(string(exec count(*) from killed.t0) + " " + string(exec count(*) from killed.t2) + " " +
-      string(size(verifyStream(`sums)) + size(verifyStream(`sessions))) + " " + string(exec sum(n) from killed.o1) + " " + string(exec count(*) from killed.st))
+      string(size(verifyStream(`sums)) + size(verifyStream(`sessions))) + " " + string(nullFill((exec sum(n) from killed.o1), 0)) + " " + string(exec count(*) from killed.st))
     """
 
   @Test func streamsGoOnAfterAKill() throws {
