@@ -140,9 +140,11 @@ def test_a_home_opens_without_the_state_that_does_not_fit(tmp_path: Path) -> Non
         command = [BINARY, "--home", tmp_path / "home", *options, "-c", script]
         return subprocess.run(command, capture_output=True, text=True, check=True).stdout.splitlines()
 
+    # A stream with a script function keeps the rows of its open session.
     run(
-        """create database d; use d; create table t (ts timestamp, v int);
-        create stream s into o as select _wstart, count(*) n from t session(ts, 1s);
+        """def same(x): x
+        create database d; use d; create table t (ts timestamp, v int);
+        create stream s into o as select _wstart, same(count(*)) n from t session(ts, 1s);
         seriesTable("t").append!(table(timestamp(0..999999) as ts, 0..999999 as v)); flush database d;"""
     )
     status = "exec status from information_schema.ins_streams;"
