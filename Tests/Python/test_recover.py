@@ -436,3 +436,17 @@ def test_a_lack_of_file_descriptors_is_no_damage() -> None:
             assert "lost" not in done.stdout and (done.returncode == 0 or "Too many open files" in done.stderr), done
             statuses.add(done.returncode)
     assert statuses == {0, 3}
+
+
+def test_rows_that_a_power_failure_left_unwritten_are_no_damage(tmp_path: Path) -> None:
+    home = tmp_path / "home"
+    script = "enableTableShareAndPersistence(streamTable(1:0, [`v], [INT]), `st, asynWrite=false)\ngo\n"
+    succeed("--home", home, "-c", script + "for (i in 1..3) insert into st values (i)")
+    data, index = home / "persistence/st/data0.log", home / "persistence/st/index.log"
+    first_mark = index.read_bytes()[:24]
+    start = int.from_bytes(first_mark[12:20], "little")
+    data.write_bytes(data.read_bytes()[:start].ljust(data.stat().st_size, b"\0"))
+    # The mark of the orderly end shows that the rows were on the disk.
+    assert "index.log lists rows" in weir("verify", home).stderr
+    index.write_bytes(first_mark)
+    succeed("verify", home)

@@ -22,7 +22,7 @@ final class LogIndex {
   private let isExact: Bool
 
   private static let markBytes = 24
-  private static let distanceBytes = 64 << 10
+  static let distanceBytes = 64 << 10
 
   /// - Throws: `.io`
   init(_ path: String, on disk: any Disk, isExact: Bool) throws {
