@@ -212,8 +212,8 @@ for (modules, flag) in [
   }
 }
 
-// Many Intel processors run a loop up to a third slower if one of its jumps crosses a border of 32 bytes. Without this
-// padding, the speed of a kernel would change with the size of the code before it.
+// Processors with Intel's JCC erratum run a loop more slowly if one of its jumps crosses a border of 32 bytes. Without
+// this padding, the speed of a kernel there would depend on the size of the code before it.
 #if arch(x86_64)
   for target in package.targets where ["WeirTables", "WeirAnalytics", "WeirRuntime"].contains(target.name) {
     let padding: [String] = ["-Xllvm", "-x86-branches-within-32B-boundaries"]
