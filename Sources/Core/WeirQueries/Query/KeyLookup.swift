@@ -96,7 +96,8 @@ final class KeyLookup {
         try values[ready].evaluate(frame, into: slab + ready)
         ready += 1
       }
-      try frame.state.pointee.checkCancellation()
+      // From this module, a method of the state would copy all of it.
+      try frame.state.pointee.session._withUnsafeGuaranteedRef { try $0.checkCancellation() }
       if let table = source.unretainedTable, givesVector {
         let element = try table._withUnsafeGuaranteedRef { try reader.element(of: $0, withKey: slab, count) }
         return element.map { .vector($0) }
