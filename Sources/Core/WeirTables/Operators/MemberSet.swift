@@ -93,14 +93,29 @@ private struct StringTails {
     return Int(truncatingIfNeeded: hash >> UInt64(64 - slotBits))
   }
 
+  /// Writes the number of the key in each string's first slot, from 1 on, or 0. Without the call that compares
+  /// strings, the loop keeps its values in registers.
+  @inline(never)
+  private static func findCandidates(
+    _ references: UnsafePointer<UInt64>, in arena: StringArena, _ slots: UnsafeBufferPointer<Int8>,
+    _ target: UnsafeMutablePointer<Int8>, count: Int
+  ) {
+    for row in 0..<count { target[row] = slots[slot(of: arena.bytes(StringReference(bits: references[row])))] &+ 1 }
+  }
+
   func contains(_ values: StringVector) throws -> Vector {
     let result = try FixedVector(.bool, count: values.count)
     let (target, references, arena) = (result.pointer(Int8.self), values.pointer(UInt64.self), values.arena)
     try slots.withUnsafeBufferPointer { slots in
       try (0..<keys.count).map(keys.bytes).withUnsafeBufferPointer { keys in
         try Interruption.inChunks(values.count) { start, end in
-          for row in start..<end {
+          StringTails.findCandidates(references + start, in: arena, slots, target + start, count: end - start)
+          for row in start..<end where target[row] != 0 {
             let text = arena.bytes(StringReference(bits: references[row]))
+            if ByteOrder.equal(keys[Int(target[row] &- 1)], text) {
+              target[row] = 1
+              continue
+            }
             var slot = StringTails.slot(of: text)
             while slots[slot] >= 0, !ByteOrder.equal(keys[Int(slots[slot])], text) {
               slot = (slot &+ 1) & (1 << StringTails.slotBits - 1)
