@@ -82,27 +82,12 @@ final class KeyLookup {
   // MARK: Running
 
   /// The row of a whole key, read without taking the table's snapshot. Nil when it has to be looked for in another way.
+  @inline(__always)
   func element(of source: borrowing Cell, _ frame: Frame) throws -> Cell? {
     guard let reader else { return nil }
-    let count = values.count
     do {
-      let slab = try frame.state.pointee.push(count)
-      var ready = 0
-      defer {
-        emptyCells(slab, count: ready)
-        frame.state.pointee.pop(to: slab)
-      }
-      while ready < count {
-        try values[ready].evaluate(frame, into: slab + ready)
-        ready += 1
-      }
-      // From this module, a method of the state would copy all of it.
-      try frame.state.pointee.session._withUnsafeGuaranteedRef { try $0.checkCancellation() }
-      if let table = source.unretainedTable, givesVector {
-        let element = try table._withUnsafeGuaranteedRef { try reader.element(of: $0, withKey: slab, count) }
-        return element.map { .vector($0) }
-      }
-      return try read(source, slab, reader)
+      if let table = source.unretainedTable, givesVector { return try frame.element(of: table, withKey: values, reader) }
+      return try frame.withValues(of: values) { try read(source, $0, reader) }
     } catch { throw ScriptError(error, at: span) }
   }
 

@@ -96,13 +96,9 @@ package final class QueryNode: Node {
   }
 
   package override func eval(_ frame: Frame) throws -> Cell {
-    if keyedTable.count == 1, !frame.isWatched {
-      let isNested = frame.statement != nil
-      let table = isNested ? try frame.table(keyedTable[0].takeUnretainedValue()) : try keyedTable[0].eval(frame)
-      // A look-up reads the present rows, and tells nobody which.
-      if isNested || TableTransaction.isRunning, frame.needsSnapshot(of: table) {
-        return try run(frame, from: table)
-      }
+    var needsVersion = false
+    if keyedTable.count == 1, let table = try frame.table(forLookup: keyedTable, needsVersion: &needsVersion) {
+      guard !needsVersion else { return try run(frame, from: table) }
       return try plans.recentAnswer(in: table, frame) ?? plans.lookUp(in: table, name: keyedName, frame)
         ?? run(frame, from: table)
     }
