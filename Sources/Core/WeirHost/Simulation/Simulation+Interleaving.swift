@@ -18,12 +18,15 @@ extension Simulation {
   /// that waits for a `Mutex` blocks the whole simulation.
   @inline(__always)
   package static func keepingTurn<Value, Failure: Error>(_ body: () throws(Failure) -> Value) throws(Failure) -> Value {
-    let outer = setKeepsTurn(true)
-    defer { _ = setKeepsTurn(outer) }
+    let isOutermost: Bool = keepTurn()
+    defer { if isOutermost { stopKeepingTurn() } }
     return try body()
   }
 
-  private static func setKeepsTurn(_ keepsTurn: Bool) -> Bool {
-    SimulatedTask.current.map { exchange(&$0.keepsTurn, with: keepsTurn) } ?? false
+  /// The first half of `keepingTurn`, for code that runs for each row. Returns whether `stopKeepingTurn` has to follow.
+  package static func keepTurn() -> Bool {
+    SimulatedTask.current.map { !exchange(&$0.keepsTurn, with: true) } ?? false
   }
+
+  package static func stopKeepingTurn() { SimulatedTask.current?.keepsTurn = false }
 }

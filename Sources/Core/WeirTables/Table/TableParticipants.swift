@@ -183,5 +183,9 @@ package struct TableParticipants: ~Copyable, Sendable {
   }
 
   @inline(__always)
-  private func inTurn(_ body: () -> Void) { Simulation.keepingTurn { turn.withLock { _ in body() } } }
+  private func inTurn(_ body: () -> Void) {
+    let isOutermost = Simulation.keepTurn()
+    turn.withLock { _ in body() }
+    if isOutermost { Simulation.stopKeepingTurn() }
+  }
 }
