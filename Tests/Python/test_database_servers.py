@@ -93,6 +93,19 @@ def test_losses_are_reported(postgresql, mariadb, tmp_path):
         assert run.returncode == 0 and "column `v` (" in run.stderr, (call, run.stdout, run.stderr)
 
 
+def test_zero_dates_are_losses_and_nulls_are_not(mariadb, tmp_path):
+    mariadb.sql("""create table zeros (a datetime(6), b timestamp null, c date, note text);
+        insert into zeros values (0, 0, 0, 'x'), (null, null, null, 'x'),
+            ('2026-03-02 01:02:03.000004', '2026-03-02 01:02:03', '2026-03-02', 'x')""")
+    for columns in ("a, b, c", "*"):
+        script = f't = odbc::query("{mariadb.source}", "select {columns} from zeros{{}}")\nprint(count(t.a), max(t.a))'
+        expected = ["1", "2026.03.02T01:02:03.000004000"]
+        assert printed(tmp_path, script.format(" limit 1, 2"), STRICT) == expected
+        run = weir(tmp_path, script.format(""))
+        assert run.stdout.split() == expected and "0000-00-00 00:00:00" in run.stderr
+        assert all(f"column `{name}` (" in run.stderr for name in "abc"), run.stderr
+
+
 def test_the_types_and_options_of_mysql(mariadb, tmp_path):
     mariadb.sql("""create table `a b` (a tinyint, b int unsigned, c bit(9), d decimal(9, 2), e decimal(19, 0),
             f datetime, g time(3), h enum('x'), i varchar(31), j year) charset utf8mb4;

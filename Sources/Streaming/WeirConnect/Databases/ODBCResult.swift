@@ -70,6 +70,8 @@ final class ODBCResult {
     }
     // These two drivers get numbers as text, which is better parsed on the session's thread.
     let floating: ForeignColumn.Layout = product == .sqlite || product == .postgresql ? .text : .double
+    // These two drivers would turn an invalid timestamp, such as 0000-00-00, into a null that nobody counts.
+    let timestamp: ForeignColumn.Layout = product == .sqlite || product == .mysql ? .text : .timestamp
     let (type, layout): (ElementType, ForeignColumn.Layout) =
       switch code {
       case -7: (.bool, product == .mysql ? .bits : .text)
@@ -82,7 +84,7 @@ final class ODBCResult {
       case 2, 3: (.double, .text)
       case 9, 91: (.date, .text)
       case 10, 92: (.second, .text)
-      case 11, 93: (.nanotimestamp, product == .sqlite ? .text : .timestamp)
+      case 11, 93: (.nanotimestamp, timestamp)
       case 1 where size == 1, -8 where size == 1: (.char, .character)
       case -4, -3, -2: (.string, .binary)
       default: (.string, .text)
