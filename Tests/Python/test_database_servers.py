@@ -149,6 +149,35 @@ def test_a_lost_connection_names_the_stored_rows(postgresql, mariadb, tmp_path, 
     assert int(count) > 0 and f"; {count} rows were stored" in error
 
 
+@pytest.mark.parametrize("read", ["odbc::query", "mysql::load"])
+@pytest.mark.parametrize(
+    ("rest", "first_line", "warning"),
+    [
+        ("do 1", "7", ""),
+        ("select 'a', seq from seq_1_to_600; select 1", "7", "has 3 results"),
+        ("signal sqlstate '45000' set message_text = 'no luck'", "no luck", ""),
+        ("select 1; select * from absent", "absent' doesn't exist", ""),
+        ("select exp(seq) from seq_1_to_900", "out of range", ""),
+    ],
+)
+def test_a_procedure_is_read_to_its_end(mariadb, tmp_path, read, rest, first_line, warning):
+    mariadb.sql(f"delimiter //\ncreate or replace procedure p() begin select 7 as v; {rest}; end//")
+    connection = f'odbc::connect("{mariadb.source}")' if "odbc" in read else f"mysql::connect({mariadb.account})"
+    script = f"""c = {connection}
+        try {{ print({read}(c, "call p()").v[0]) }} catch (ex) {{ print(ex[1]) }}
+        {read}(c, "select 8 as v").v[0]"""
+    run = weir(tmp_path, script)
+    assert warning in run.stderr and bool(warning) == bool(run.stderr), run.stderr
+    assert first_line in run.stdout.splitlines()[0] and run.stdout.endswith("\n8\n")
+
+
+def test_several_statements_in_a_query(postgresql, tmp_path):
+    script = f'odbc::query("{postgresql.source}", "select 7 as v; select 1 / {{}}, 2").v[0]'
+    run = weir(tmp_path, script.format(1))
+    assert run.stdout == "7\n" and "has 2 results" in run.stderr
+    assert "division by zero" in weir(tmp_path, script.format(0)).stderr
+
+
 def test_a_connection_outlasts_a_failed_import(database, tmp_path):
     script = f"""c = odbc::connect("{database.source}")
         try {{ odbc::query(c, "select seq from {database.numbers(30000)}", , 10, size) }} catch (ex) {{ print(ex[1]) }}

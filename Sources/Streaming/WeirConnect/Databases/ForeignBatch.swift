@@ -55,6 +55,8 @@ final class ForeignBatch: @unchecked Sendable {
   let columns: [ForeignColumn]
   var values: [ForeignValues]
   var isLast: Bool = false
+  /// The number of further results of the statement, which have been skipped after the last batch.
+  var skippedResults: Int = 0
   /// Set by the session when it no longer wants the rows.
   let isCancelled: Atomic<Bool> = Atomic(false)
   private let rowsMax: Int

@@ -9,7 +9,7 @@ protocol DatabaseLink: AnyObject, Sendable {
   /// Runs a statement, and returns the columns of its result; none for a statement without one.
   /// - Parameter needsTypes: false when the caller will choose the types, so that a column may be declared as STRING.
   func start(_ sql: String, needsTypes: Bool) throws -> [ForeignColumn]
-  /// Adds rows until the batch has no room or the result ends.
+  /// Adds rows until the batch has no room or the result ends. Then the statement runs to its end, and may still fail.
   func fetch(into batch: ForeignBatch) throws
   /// Discards the rest of the result.
   func finish()

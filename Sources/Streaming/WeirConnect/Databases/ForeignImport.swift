@@ -19,10 +19,16 @@ final class ForeignImport {
   private(set) var storedCount: Int = 0
   private let session: SessionContext
   private let checkOrder: ([String], any RowTarget) throws -> Void
+  private let warnOfResults: (Int) throws -> Void
 
   init(_ call: borrowing Call) {
     session = call.session
     checkOrder = { [session, span = call.span] in try session.checkColumnOrder($0, into: $1, at: span) }
+    warnOfResults = { [session, span = call.span] count in
+      try session.warn(
+        .lostRows, at: span, "the statement has \(count) results, and only the first is read",
+        hint: "read each result with a query of its own")
+    }
   }
 
   func run(_ sql: String, on connection: ForeignConnection) throws -> Cell {
@@ -63,6 +69,7 @@ final class ForeignImport {
     while let batch = next {
       try connection.wait()
       next = batch.isLast ? nil : try prefetch()
+      if batch.skippedResults > 0 { try warnOfResults(batch.skippedResults + 1) }
       guard batch.rowCount > 0 || target.isVoid else { continue }
       if batch.values.contains(where: \.hasEmptyString) {
         (session.timeSeries as? any ImportObserver)?.note(.emptyStrings)

@@ -99,6 +99,7 @@ final class MySQLLink: DatabaseLink, @unchecked Sendable {
       guard let row = library.row(result) else {
         // A lost connection also ends the rows.
         guard library.errorCode(handle) == 0 else { throw lastError }
+        batch.skippedResults = try skipLaterResults()
         return batch.isLast = true
       }
       let lengths: UnsafePointer<Int> = library.lengths(result)
@@ -108,10 +109,22 @@ final class MySQLLink: DatabaseLink, @unchecked Sendable {
     }
   }
 
+  /// Reads the further results of a procedure, and returns their number.
+  private func skipLaterResults() throws -> Int {
+    var count: Int = 0
+    while library.errorCode(handle) == 0, library.nextResult(handle) == 0 {
+      guard let later = library.useResult(handle) else { continue }
+      library.freeResult(later)
+      count += 1
+    }
+    guard library.errorCode(handle) == 0 else { throw lastError }
+    return count
+  }
+
   func finish() {
     library.freeResult(result)
     result = nil
-    // A procedure has further results.
+    // An import that has failed leaves the further results of a procedure.
     while library.nextResult(handle) == 0 { library.freeResult(library.useResult(handle)) }
   }
 

@@ -23,6 +23,7 @@ final class ODBCLibrary: Sendable {
   let setEnvironment, setConnection, setStatement: @convention(c) (Handle, Int32, Int, Int32) -> Int16
   let connect: @convention(c) (Handle, Output, Text, Int16, Output, Int16, Output, UInt16) -> Int16
   let disconnect, fetch, execute, nextResult: @convention(c) (Handle) -> Int16
+  let reset: @convention(c) (Handle, UInt16) -> Int16
   let information: @convention(c) (Handle, UInt16, Output, Int16, Output) -> Int16
   let executeText, prepare: @convention(c) (Handle, Text, Int32) -> Int16
   let countColumns: @convention(c) (Handle, Output) -> Int16
@@ -48,6 +49,7 @@ final class ODBCLibrary: Sendable {
     fetch = try load("Fetch")
     execute = try load("Execute")
     nextResult = try load("MoreResults")
+    reset = try load("FreeStmt")
     information = try load("GetInfo")
     executeText = try load("ExecDirect")
     prepare = try load("Prepare")

@@ -78,7 +78,7 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
     // SQLite's driver would not run a query whose rows nobody fetches.
     if product == .sqlite { try statement.holdResult() }
     try statement.execute(sql)
-    while try statement.check(library.nextResult(statement.handle)) {}
+    try statement.skipLaterResults()
   }
 
   func inTransaction(_ body: () throws -> Void) throws {

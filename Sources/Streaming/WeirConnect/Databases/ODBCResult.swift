@@ -48,9 +48,9 @@ final class ODBCResult {
     // SQLite's driver knows the types of expressions only when it holds the result.
     if product == .sqlite, needsTypes { try statement.holdResult() }
     try statement.execute(sql)
-    var count: Int16 = 0
+    var count: Int16
     repeat {
-      try statement.check(library.countColumns(statement.handle, &count))
+      count = try statement.columnCount()
     } while try count == 0 && statement.check(library.nextResult(statement.handle))
     for index in 0..<count { try describe(UInt16(index) + 1) }
   }
@@ -142,6 +142,7 @@ final class ODBCResult {
       unread = rows.upperBound..<unread.upperBound
     }
     batch.isLast = isAtEnd
+    if isAtEnd { batch.skippedResults = try statement.skipLaterResults() }
   }
 
   private func copy(_ rows: Range<Int>, to values: inout [ForeignValues]) throws {

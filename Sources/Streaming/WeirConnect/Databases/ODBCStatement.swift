@@ -32,4 +32,25 @@ final class ODBCStatement {
   func holdResult() throws { try check(library.setStatement(handle, 6, 3, 0)) }
 
   func execute(_ sql: String) throws { try check(library.executeText(handle, sql, Int32(ODBCLibrary.terminated))) }
+
+  func columnCount() throws -> Int16 {
+    var count: Int16 = 0
+    try check(library.countColumns(handle, &count))
+    return count
+  }
+
+  /// Runs a procedure or several statements to their end, and returns the number of further results with columns.
+  @discardableResult
+  func skipLaterResults() throws -> Int {
+    var count: Int = 0
+    // `SQL_UNBIND`, because the buffers were made for other columns.
+    try check(library.reset(handle, 2))
+    while try check(library.nextResult(handle)) {
+      guard try columnCount() > 0 else { continue }
+      count += 1
+      // An error may come in the place of any row.
+      while try check(library.fetch(handle)) {}
+    }
+    return count
+  }
 }
