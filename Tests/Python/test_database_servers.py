@@ -206,8 +206,13 @@ def test_tls(mariadb, tmp_path):
         connection = f"mysql::connect({server.account}, {config})"
         return weir(tmp_path, f"""mysql::load({connection}, "show status like 'Ssl_version'").Value[0]""")
 
-    assert cipher(mariadb, "{SSL_ENFORCE: true}").returncode == 1
+    # The server would refuse this user, if it got the login.
+    stranger = mariadb.account.replace('"root", ""', '"stranger", "word"')
+    for option in ("SSL_ENFORCE", "SSL_VERIFY_SERVER_CERT"):
+        assert "SSL is required" in weir(tmp_path, f"mysql::connect({stranger}, {{{option}: true}})").stderr
+    assert "stranger" not in (mariadb.folder / "log").read_text()
     certificate(tmp_path, "own")
     with MariaDB(f"--ssl-cert={tmp_path}/own.pem --ssl-key={tmp_path}/own.key") as secure:
         assert "TLS" in cipher(secure, "NULL").stdout and "TLS" in cipher(secure, '{caFile: "own.pem"}').stdout
+        assert "TLS" in cipher(secure, "{SSL_ENFORCE: true}").stdout
         assert "certificate" in cipher(secure, "{SSL_VERIFY_SERVER_CERT: true}").stderr

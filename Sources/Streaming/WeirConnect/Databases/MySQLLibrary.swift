@@ -15,7 +15,7 @@ final class MySQLLibrary: Sendable {
   /// `enum mysql_option`
   enum Option: Int32 {
     case connectSeconds = 0, characterSet = 7, localFiles = 8, transport = 9
-    case verifiesCertificate = 21, authorityFile = 27, usesTLS = 38
+    case verifiesCertificate = 21, authorityFile = 27, usesTLS = 38, fingerprint = 7006
   }
 
   let new, useResult: @convention(c) (Handle) -> Handle

@@ -46,6 +46,9 @@ final class MySQLLink: DatabaseLink, @unchecked Sendable {
     try set(.transport, [UInt32(1)])
     try set(.usesTLS, [usesTLS ?? true])
     try set(.verifiesCertificate, [verifiesCertificate])
+    // Without verification, the library would log in to a server that offers no TLS. A fingerprint forbids that, and
+    // an empty one is not compared (`send_client_reply_packet` in MariaDB Connector/C).
+    if usesTLS == true, !verifiesCertificate { try set(.fingerprint, "") }
     if let authorityFile { try set(.authorityFile, authorityFile) }
     guard
       library.connect(handle, address.host, account.user, account.password, database, UInt32(address.port), nil, 0)
