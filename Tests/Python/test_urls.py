@@ -86,6 +86,15 @@ def test_certificates_redirects_and_logins(web, tmp_path):
     assert "Authorization" not in secure.requests[0][2]
 
 
+def test_only_http_client_follows_a_redirect_out_of_tls(web, tmp_path):
+    with FileServer(certificate(tmp_path, "a")) as secure:
+        url = f"{secure.url}/?status=302&to={web.url}/a.csv"
+        assert "not encrypted" in weir(tmp_path, f'loadText("{url}")', SSL_CERT_FILE="a.pem").stderr
+        assert web.requests == []
+        script = f'httpClient::httpGet("{url}", , 30000, , {{followRedirects: true, caFile: "a.pem"}}).responseCode'
+        assert printed(tmp_path, script) == ["200"]
+
+
 def test_errors_name_the_file_without_its_secrets(web, tmp_path):
     (tmp_path / "a.csv").write_bytes(ROWS)
     for script, words in {

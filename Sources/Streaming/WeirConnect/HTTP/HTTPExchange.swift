@@ -63,6 +63,8 @@ struct HTTPExchange {
   var proxyPassword: String?
   var authorityFile: String?
   var followsRedirects = false
+  /// Whether a redirect from https:// to http:// is an error.
+  var refusesDowngrade = false
   var signingKeys: SigningKeys?
   /// The receiver of a body with the status 200, which then may have any size.
   var sink: UserFile.Sink?
@@ -90,6 +92,10 @@ struct HTTPExchange {
       let reply = try send(to: address, milliseconds: milliseconds.map { max(1, $0 - elapsed) })
       guard followsRedirects, let next = reply.redirect else { return reply }
       url = try CurlURL(next, called: "the target of a redirect", curl)
+      if refusesDowngrade, scheme == "https", url[.scheme] == "http" {
+        let target: String = "http://\(url[.host] ?? "")"
+        throw KernelError(.io, "it redirects to \(target), which is not encrypted; give the final URL if you trust it")
+      }
       if reply.status == 303 || reply.status < 303 && method == "POST" {
         method = "GET"
         body = nil

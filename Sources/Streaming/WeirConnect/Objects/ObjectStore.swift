@@ -45,6 +45,7 @@ final class WebFile: ObjectStore {
     guard path == self.path else { throw KernelError(.io, "a web server lists no files, so patterns need s3://") }
     var exchange = try HTTPExchange(transferring: url, by: "GET", in: session)
     exchange.followsRedirects = true
+    exchange.refusesDowngrade = true
     exchange.sink = sink
     let reply: HTTPExchange.Reply = try exchange.run(milliseconds: nil)
     if reply.status == 404 || reply.status == 410 { return nil }
