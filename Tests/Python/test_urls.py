@@ -108,6 +108,8 @@ def test_errors_name_the_file_without_its_secrets(web, tmp_path):
         'saveText(1 2, "s3://b/a.csv", append=true)': "only whole files",
         'loadText("s3://b/../a.csv")': "cannot have `.` or `..`",
         'loadText("s3://b/../\u0301a.csv")': "cannot have `.` or `..`",
+        'rmdir("s3://b/d")': "call `rm` for each",
+        'rmdir("@/d", true)': "must be a local directory",
         'loadText("s3://*/a.csv")': "the name of a bucket",
     }.items():
         error = weir(tmp_path, script.replace("@", web.url.replace("//", "//ann:hidden@"))).stderr
@@ -187,3 +189,5 @@ def test_a_local_file_keeps_its_name(web, tmp_path):
     (tmp_path / "s3:/b/a.csv").write_text("a\n7\n")
     run = weir(tmp_path, 'sum(loadText("s3://b/a.csv").a)')
     assert run.stdout == "7\n" and "the local folder 's3:'" in run.stderr and web.requests == []
+    printed(tmp_path, 'rmdir("s3://b", true)')
+    assert not (tmp_path / "s3:/b").exists()

@@ -40,6 +40,12 @@ extension StandardCatalog {
     Builtin("rmdir(directory, [recursive=false], [keepRootDir=false])") { call in
       let disk = call.session.host.disk
       let path = try call.string(0)
+      // A local folder may have a name such as `s3:`.
+      if URLPath.isSupported(path), try naming(call.name, { try !disk.exists(path) }) {
+        throw KernelError(
+          .io, "rmdir: `directory` must be a local directory, not a URL",
+          hint: "a folder in S3 disappears with its last object; list the objects with `files`, and call `rm` for each")
+      }
       guard try call.bool(1, default: false) else {
         try naming(call.name) { try disk.removeDirectory(path) }
         return .missing
