@@ -106,6 +106,16 @@ def test_compressed_arguments_and_a_password_of_digits(server):
     assert ended.stdout == "36\n", ended.stderr
 
 
+def test_a_server_returns_compressed_values(server):
+    script = f"""h = xdb("127.0.0.1", {server.start().port})
+        print(decompress(h("compress(1 2 3)")), decompress(h("[0, compress(table(4 5 as q))]")[1]).q)"""
+    assert run(server, "-c", script).stdout == "[1,2,3]\n[4,5]\n"
+    session = connect(server, "admin", "123456")
+    assert session.run("compress(table(symbol(`a`b) as s))").s.tolist() == ["a", "b"]
+    assert session.run("{v: compress(1 2)}")["v"].tolist() == [1, 2]
+    assert server.rows("compress(1 2)") == [[1], [2]]
+
+
 def test_a_view_of_format_6_keeps_its_results(server):
     folder = server.directory / "local/functionViews"
     folder.mkdir(parents=True)

@@ -12,6 +12,8 @@ extension StandardCatalog {
       return try Cell(object: CompressedObject(call[0]), kind: .resource)
     }.givingWay,
     Builtin("decompress(X)") { call in
+      // A server's result of `compress` has been expanded on its way.
+      if call[0].vector != nil || call[0].table != nil { return call[0].copy() }
       guard let compressed = call[0].described as? CompressedObject else {
         throw call.expected(0, "a value that `compress` gave")
       }

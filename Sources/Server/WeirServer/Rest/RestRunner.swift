@@ -39,6 +39,9 @@ final class RestRunner: OutputSink {
   private static func columns(
     of value: borrowing Cell, _ declared: DeclaredColumns, in session: SessionContext
   ) throws -> [RestColumn] {
+    if value.heapKind == .resource, let packed = value.object as? any CompressedValue {
+      return try columns(of: try packed.value(), declared, in: session)
+    }
     guard let table = try value.table?.snapshot ?? value.readableRows() else {
       let isPlain = value.isScalar && value.function == nil && value.heapKind != .resource && !value.isVoid
       let values =

@@ -69,6 +69,7 @@ package struct WireEncoder {
       for name in table.names { try check(name) }
       for column in table.columns { try check(column, true) }
     case .function, .code, .instance, .resource:
+      if !isInColumn, let packed = value.object as? any CompressedValue { return try check(try packed.value()) }
       guard isInColumn, value.code == nil, value.function.flatMap(functionKind) == nil else { return }
       throw KernelError.type("The object of type \(value.elementType.name) can't be sent to a client")
     }
@@ -151,6 +152,7 @@ package struct WireEncoder {
   }
 
   private mutating func addObject(_ value: borrowing Cell) throws {
+    if let packed = value.object as? any CompressedValue { return try add(try packed.value()) }
     if let chart = value.object as? any ChartRepresentable { return try addDictionary(try chart.entries(), as: .chart) }
     if let function = value.function, let kind = WireEncoder.functionKind(function) {
       try addTag(ElementType.functionDefinition.rawValue, .scalar)
