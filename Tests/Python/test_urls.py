@@ -5,6 +5,7 @@ import gzip
 import os
 import signal
 import subprocess
+from functools import partial
 from urllib.parse import urlsplit
 
 import pytest
@@ -159,6 +160,22 @@ def test_a_client_never_has_the_keys(server, web, tmp_path):
     server.stop()
     printed(tmp_path, "fetch()", "--home", "home", *allowing(tmp_path, web.port))
     assert len(web.requests) == 6 and "test" not in str(web.requests)
+
+
+def test_a_command_does_not_find_the_keys_in_the_server(server, web, tmp_path, monkeypatch):
+    if os.getuid() == 0:
+        monkeypatch.setattr(subprocess, "Popen", partial(subprocess.Popen, group=65534))
+    (tmp_path / "start.dos").write_text(
+        't = loadText("s3://b/a.csv"); assert getEnv("AWS_SESSION_TOKEN") == "testtoken"; shell("env > seen")'
+    )
+    server.start("start.dos", *allowing(tmp_path, web.port, more="enableShellFunction=true"), password="secret1")
+    assert "Credential=testid/" in web.requests[0][2]["Authorization"]
+    server.rows(f'shell("env >> seen; cat /proc/{server.process.pid}/environ >> seen")')
+    seen = (tmp_path / "seen").read_bytes()
+    assert [word for word in (web.url, "testid", "testsecret", "testtoken") if word.encode() in seen] == [web.url]
+    # Linux gives these files to root when a process is not dumpable.
+    memory = os.stat(f"/proc/{server.process.pid}/mem")
+    assert (memory.st_uid, memory.st_gid) == (0, 0)
 
 
 def test_s3_is_asked_again_when_busy_but_not_followed(web, tmp_path):

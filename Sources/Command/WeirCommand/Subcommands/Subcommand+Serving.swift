@@ -94,6 +94,10 @@ extension CommandLineTool {
     let options = request.options
     site.remote.password = try options.readPassword(on: host.disk)
     if let refusal = options.bindingRefusal(password: site.remote.password) { throw UsageError(description: refusal) }
+    // A node of a cluster may enable `shell` in its own settings.
+    if site.remote.password != nil, site.configuration.enablesShell || settings.clusterPath != nil {
+      try SecretVariables.hide()
+    }
     options.configureAccounts(in: &site.remote)
     let unit = try request.script.map { try reader.read($0) }
     let modules =

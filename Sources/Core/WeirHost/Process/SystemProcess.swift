@@ -36,5 +36,7 @@ package enum SystemProcess {
   package static func endAtOnce(_ status: Int32) -> Never { _exit(status) }
 
   /// An environment variable; nil when it is not set.
-  package static func environment(_ name: String) -> String? { getenv(name).map { String(cString: $0) } }
+  package static func environment(_ name: String) -> String? {
+    getenv(name).map { String(cString: $0) } ?? SecretVariables.value(of: name)
+  }
 }

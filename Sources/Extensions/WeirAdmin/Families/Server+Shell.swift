@@ -9,11 +9,9 @@ extension AdminCatalog {
       try naming(call.name) { try requireShell(call.session) }
       let command: String = try call.string(0)
       guard !command.utf8.contains(0) else { throw call.invalid(0, "must not contain a NUL character") }
-      let prefix: String =
-        call.session.isRemote ? "unset AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY AWS_SESSION_TOKEN; " : ""
       // Earlier output of the script comes before that of the command.
       call.session.output.endStatement()
-      return .int(try naming(call.name) { try SystemProcess.runShell(prefix + command) })
+      return .int(try naming(call.name) { try SystemProcess.runShell(command) })
     }.givingWay.callable(by: .administrators)
   ]
 

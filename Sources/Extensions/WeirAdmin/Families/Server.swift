@@ -65,7 +65,7 @@ extension AdminCatalog {
     },
     Builtin("getOSBit()") { _ in .int(Int.bitWidth) },
     Builtin("getEnv(name, [default=\"\"])") { call in
-      if !call.session.isRemote, let value = getenv(try call.string(0)) { return .string(String(cString: value)) }
+      if !call.session.isRemote, let value = SystemProcess.environment(try call.string(0)) { return .string(value) }
       return .string(try call.string(1, default: ""))
     },
   ]
