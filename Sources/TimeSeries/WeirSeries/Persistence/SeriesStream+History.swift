@@ -12,7 +12,7 @@ extension SeriesStream {
     saveCoreHistory(&encoder)
   }
 
-  func restoreHistory(_ decoder: inout ByteDecoder) throws {
+  func restoreHistory(_ decoder: inout ByteDecoder, format: Int) throws {
     expiredBefore = try decoder.number()
     target.isOwned = try decoder.truth()
     let loss = try decoder.text()
@@ -21,7 +21,7 @@ extension SeriesStream {
     pause = try decoder.states(StreamPause.self).first
     pause?.rows.entriesMax = untreated.entriesMax
     if !isPaused, !withheld.isEmpty { isDirty = true }
-    try restoreCoreHistory(&decoder)
+    try restoreCoreHistory(&decoder, format: format)
   }
 
   func saveCoreHistory(_ encoder: inout ByteEncoder) {
@@ -29,11 +29,12 @@ extension SeriesStream {
     core.saveHistory(&encoder)
   }
 
-  func restoreCoreHistory(_ decoder: inout ByteDecoder) throws {
+  func restoreCoreHistory(_ decoder: inout ByteDecoder, format: Int) throws {
     // The core of a stream whose state did not fit into memory is empty.
     guard suspension == nil else { return }
     try core.rereadSource?.ledger.restore(&decoder)
     try core.restoreHistory(&decoder)
+    if JournalLayout(format: format).lacksMarksOfOpenWindows { core.windows?.noteUnrecordedRows() }
   }
 
   /// Derives that state for a core of an earlier format.
@@ -116,27 +117,40 @@ extension WindowStreamCore {
     if lastDroppedTick > .min { words += [HistoryTag.lastDroppedTick.rawValue, lastDroppedTick] }
     for hash in removedPartitions.hashes.sorted() { words += [HistoryTag.removedPartition.rawValue, hash] }
     if removedPartitions.hasOverflowed { words += [HistoryTag.removedPartitionsOverflow.rawValue, 0] }
-    let folded = foldedPartitions
+    let folded = foldEnd > .min ? partitions.filter { !book.folds(in: $0).isEmpty } : []
     if !folded.isEmpty { words += [HistoryTag.folds.rawValue, Word(folded.count)] }
     states.saveHistory(of: partitions, tagged: words, book, &encoder)
-    for partition in folded { saveFolds(of: partition, &encoder) }
+    for partition in folded {
+      encoder.add(Word(partition - partitions.lowerBound))
+      encoder.add(book.folds(in: partition))
+    }
+  }
+
+  /// Reads the folds of one partition.
+  private func restoreFolds(into all: inout [Int: [WindowFold]], _ decoder: inout ByteDecoder) throws {
+    let (place, number) = (decoder.next, try decoder.number(Word.self))
+    let (folds, empty) = (try decoder.states(WindowFold.self), query.program.makeStates())
+    guard folds.allSatisfy({ $0.prefix.states.elementsEqual(empty) { $0.savedCase == $1.savedCase } }) else {
+      throw place.damaged("the aggregates of a window belong to another stream")
+    }
+    all[try decoder.partition(number, among: partitions)] = folds
   }
 
   func restoreHistory(_ decoder: inout ByteDecoder) throws {
     let partitions = partitions
+    var folds: [Int: [WindowFold]] = [:]
     for words in try states.restoreHistory(of: partitions, book, &decoder) {
       switch HistoryTag(rawValue: words[0]) {
       case .lastDroppedTick: lastDroppedTick = words[1]
       case .removedPartition: removedPartitions.insert(hash: words[1])
       case .removedPartitionsOverflow: removedPartitions.hasOverflowed = true
-      case .folds: for _ in 0..<max(0, words[1]) { try restoreFolds(&decoder) }
+      case .folds: for _ in 0..<max(0, words[1]) { try restoreFolds(into: &folds, &decoder) }
       case nil: throw decoder.next.damaged("a stream has an unknown border of its windows")
       }
     }
-    if let sequences = book as? SequenceBook {
-      let changed = partitions.filter { states[$0][.finalStart] != nil || !sequences.lines[$0].folds.isEmpty }
-      for partition in changed { sequences.lines[partition].breakTick = states[partition][.finalStart] ?? .min }
-      if !changed.isEmpty { keepRows(in: Set(changed), from: { _ in .min }) }
+    for partition in partitions where states[partition][.finalStart] != nil || folds[partition] != nil {
+      book.restore(folds[partition] ?? [], finalStart: states[partition][.finalStart], in: partition)
+      noteOpenWindows()
     }
     findFoldEnd()
     checkInvariants()

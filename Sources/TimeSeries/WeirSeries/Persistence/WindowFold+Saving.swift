@@ -53,21 +53,24 @@ extension RowStamp: SavedState {
 
 // An accumulator is a list of words, of which the first tells the case.
 extension AggregateAccumulator: SavedState {
-  func save(_ encoder: inout ByteEncoder) {
-    let words: [Word] =
-      switch self {
-      case .none: [0]
-      case .count(let count): [1, count]
-      case .integers(let sum, let count): [2, count, Word(bitPattern: sum._low), sum._high]
-      case .decimals(let sum, let count): [3, count, Word(bitPattern: sum._low), sum._high]
-      case .reals(let sum, let count): [4, count] + sum.words
-      case .moments(let sum, let squares, let count): [5, count] + sum.words + squares.words
-      case .range(let low, let high, let count):
-        [6, count, Word(bitPattern: low.bitPattern), Word(bitPattern: high.bitPattern)]
-      case .pick(let word, nil, _): [7, word]
-      case .pick(let word, let row?, _): [8, word, row.time, row.table, row.second, row.copy]
-      }
-    encoder.add(words: words)
+  func save(_ encoder: inout ByteEncoder) { encoder.add(words: words) }
+
+  /// A number that all states of one aggregate share.
+  var savedCase: Word { if case .pick = self { 7 } else { words[0] } }
+
+  private var words: [Word] {
+    switch self {
+    case .none: [0]
+    case .count(let count): [1, count]
+    case .integers(let sum, let count): [2, count, Word(bitPattern: sum._low), sum._high]
+    case .decimals(let sum, let count): [3, count, Word(bitPattern: sum._low), sum._high]
+    case .reals(let sum, let count): [4, count] + sum.words
+    case .moments(let sum, let squares, let count): [5, count] + sum.words + squares.words
+    case .range(let low, let high, let count):
+      [6, count, Word(bitPattern: low.bitPattern), Word(bitPattern: high.bitPattern)]
+    case .pick(let word, nil, _): [7, word]
+    case .pick(let word, let row?, _): [8, word, row.time, row.table, row.second, row.copy]
+    }
   }
 
   init(saved decoder: inout ByteDecoder) throws {

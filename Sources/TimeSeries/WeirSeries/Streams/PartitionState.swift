@@ -85,7 +85,7 @@ struct PartitionState {
         precondition(zip(starts, starts.dropFirst()).allSatisfy { $0 < $1 }, "the starts of windows do not ascend")
       }
       precondition(keptEntries.count.isMultiple(of: book.entryWidth), "a kept entry is incomplete")
-      (book as? SequenceBook)?.lines[partition].checkFolds()
+      book.checkFolds(in: partition)
       if let horizon {
         precondition(horizon.firstTick <= horizon.firstStart, "a writable window lacks rows")
         precondition(horizon.firstStart <= horizon.safeTick, "a row can reach a window that is not writable")

@@ -162,7 +162,8 @@ extension SeriesStream {
       try core.restore(&decoder)
       evictedBefore = try decoder.word()
       if !decoder.isAtEnd { try restoreLimits(&decoder) }
-      if JournalLayout(format: format).lacksStreamHistory { assumeHistory() } else { try restoreCoreHistory(&decoder) }
+      guard !JournalLayout(format: format).lacksStreamHistory else { return assumeHistory() }
+      try restoreCoreHistory(&decoder, format: format)
     }
   }
 }

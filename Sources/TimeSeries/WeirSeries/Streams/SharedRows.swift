@@ -31,7 +31,7 @@ final class SharedRows {
     var independent: [Input] = []
     for stream in streams {
       guard let input = stream.input(of: StreamChange(inserted: rows), sharing: self, now: now) else { continue }
-      if usesThreads, stream.runsOnAnyThread {
+      if usesThreads, stream.runsOnAnyThread(input) {
         independent.append((stream, input))
         // The inputs that wait take memory.
         if independent.count == 16 * threads.parallelism { takeIn(&independent, threads, now: now) }
@@ -85,8 +85,8 @@ final class SharedRows {
 
 extension SeriesStream {
   /// Whether taking in new rows touches nothing but the stream itself.
-  fileprivate var runsOnAnyThread: Bool {
-    (core as? WindowStreamCore)?.runsOnAnyThread == true && !bindings.callsScripts && backlog.isEmpty
+  fileprivate func runsOnAnyThread(_ input: StreamInput) -> Bool {
+    (core as? WindowStreamCore)?.runsOnAnyThread(input) == true && !bindings.callsScripts && backlog.isEmpty
       && !source.store.needsAnnouncing
   }
 }

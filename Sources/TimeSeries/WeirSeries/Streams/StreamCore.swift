@@ -205,7 +205,7 @@ extension StreamCore {
   var windows: WindowStreamCore? { nil }
   var rereadSource: StreamSource? { nil }
   func evictClosedWindows() {}
-  var hasEvictedRows: Bool { windows?.states.hasHorizons == true }
+  var hasEvictedRows: Bool { windows?.hasEvictedRows == true }
   func relink(_ table: TableState, from rows: SeriesSource.Rows, now: Int64) {}
   func removeUnusedPartitions() -> Bool { false }
   func expireRows(before tick: Int64, retaining retained: inout RetainedTimes, now: Int64) {}

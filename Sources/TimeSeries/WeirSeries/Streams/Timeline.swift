@@ -6,7 +6,7 @@ struct Timeline {
   var latest = Int64.min
   /// The latest `safeTick` of the horizons.
   var safeTick = Int64.min
-  /// The latest `PartitionLine.foldEnd`.
+  /// The first tick at which a row leaves all folds valid.
   var foldEnd = Int64.min
 
   // A trigger derives the other fields from its windows after each step. They are not saved.

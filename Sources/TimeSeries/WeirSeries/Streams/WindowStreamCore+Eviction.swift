@@ -36,9 +36,9 @@ extension WindowStreamCore {
       for place in 0..<book.windowCount(of: partition) { body(book.window(place, of: partition).state) }
     }
     for state in states.all { state.keptEntries.forEachEntry(width: book.entryWidth, visit) }
-    for fold in (book as? SequenceBook)?.lines.flatMap(\.folds) ?? [] {
+    for fold in book.keys.indices.flatMap(book.folds) {
       body(fold.prefix.last.second)
-      fold.pickedEntries.forEachEntry(width: book.entryWidth, visit)
+      fold.pickedEntries.forEachEntry(width: RowStamp.wordCount + inputCount, visit)
     }
     // The keys of nested windows have no second column.
     if selected == nil { ledger.forEachMark { body($0.second) } }
@@ -52,6 +52,7 @@ extension WindowStreamCore {
     // Only of windows that began before the stream is it unknown whether they were written.
     for partition in states.indices {
       _ = states[partition].written.replace(after: historyEnd ?? .min, before: firstOpen, with: [])
+      removeKeptEntries(in: partition) { $0[0] < firstOpen }
     }
     recalled = recalled.filter { $0.start >= firstOpen }
     (book, evictedBefore) = (kept, firstOpen)
@@ -68,6 +69,7 @@ extension WindowStreamCore {
       for slice in line.slices[old.slicePlace(of: firstTicks[partition], in: partition)...] {
         for number in old.entries(of: slice) { kept.restoreEntry(old.rows[number], in: partition) }
       }
+      kept.adopt(old.folds(in: partition), in: partition)
     }
     kept.ignoreChanges()
     return kept

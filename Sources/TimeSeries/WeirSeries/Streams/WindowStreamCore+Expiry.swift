@@ -276,7 +276,7 @@ extension WindowStreamCore {
         waitingStart: readRows == nil ? nil : agenda.changes.sorted().first?.start)
       let (floor, ranges) = try book.neededTimes(among: expiring, in: partition, states[partition])
       needed += ranges.map { (partition, $0) }
-      if allowsHorizons, floor > states[partition][.floor] ?? .min {
+      if keepsLedger, floor > states[partition][.floor] ?? .min {
         states[partition][.floor] = floor
         removeKeptEntries(in: partition) { $0[0] < floor }
       }

@@ -1,32 +1,35 @@
 import WeirHost
-import WeirLog
 import WeirTables
 
-// A flush replaces the older rows of long sessions, states and events with `WindowFold`s. These rows are evicted as
-// those before a horizon are: the table retains them beyond their expiry, and the marked ones become kept entries.
+// A flush replaces the older rows of long windows with `WindowFold`s. These rows are evicted as those before a horizon
+// are: the table retains them beyond their expiry, and the marked ones become kept entries.
 extension WindowStreamCore {
   /// The first tick at which a row leaves all folds of `partitions` valid; `Int64.min` without folds.
   var foldEnd: Int64 { timelines[selected ?? 0].foldEnd }
 
   var hasFolds: Bool { timelines.contains { $0.foldEnd > .min } }
 
-  private var sequences: SequenceBook? { book as? SequenceBook }
+  var hasEvictedRows: Bool { states.hasHorizons || hasFolds }
 
-  func findFoldEnd() {
-    guard let sequences else { return }
-    timelines[selected ?? 0].foldEnd = partitions.reduce(.min) { max($0, sequences.lines[$1].foldEnd) }
+  /// Whether the aggregates have a fixed size, and the table and the ledger can return the counted rows.
+  private var allowsFolds: Bool {
+    guard query.program.allowsFolds, query.calls.isEmpty, !readsClock, !keepsAllWindows else { return false }
+    return !source.store.isVirtual || evictedBefore == nil
   }
+
+  /// Whether the ledger gets all ignored rows, and the partitions get floors, because rows may be read back.
+  var keepsLedger: Bool { allowsHorizons || evictable == nil && allowsFolds }
+
+  func findFoldEnd() { timelines[selected ?? 0].foldEnd = partitions.reduce(.min) { max($0, book.folds(in: $1).end) } }
 
   /// Folds the rows before the watermark.
   func foldWindows() {
-    // A virtual table may show other rows than it has announced.
-    guard let sequences, allowsHorizons, query.program.allowsFolds, query.calls.isEmpty, !source.store.isVirtual
-    else { return }
-    let (program, width, ledger) = (query.program, book.entryWidth, ledger)
+    guard allowsFolds else { return }
+    let (width, ledger) = (book.entryWidth, ledger)
     for partition in book.keys.indices {
       let first = max(states[partition][.floor] ?? .min, states[partition][.unrecordedTick] ?? .min)
-      guard let limit = threshold(in: partition), first < limit else { continue }
-      sequences.lines[partition].fold(first..<limit, program) { entry in
+      guard let limit = timeline(of: partition).threshold(watermark: options.watermark), first < limit else { continue }
+      book.fold(first..<limit, in: partition) { entry in
         if ledger.isMarked(entry) { states[partition].keptEntries += UnsafeBufferPointer(start: entry, count: width) }
       }
     }
@@ -36,10 +39,9 @@ extension WindowStreamCore {
 
   /// Keeps the present rows from being folded, because the table may differ from them without a mark in the ledger.
   func noteUnrecordedRows() {
-    guard let sequences, query.program.allowsFolds else { return }
-    for partition in book.keys.indices {
-      let latest = timelines[eventRules == nil ? 0 : partition].latest
-      if sequences.lines[partition].rows.count > 0 { states[partition][.unrecordedTick] = latest }
+    guard allowsFolds else { return }
+    for partition in book.keys.indices where book.firstTick(in: partition) != nil {
+      states[partition][.unrecordedTick] = timeline(of: partition).latest
     }
   }
 
@@ -48,56 +50,46 @@ extension WindowStreamCore {
   /// Reads the rows of the folds back that an input would invalidate.
   /// - Parameter now: nanoseconds since 1970.
   func unfold(for input: StreamInput, now: Int64) throws {
-    guard foldEnd > .min, let sequences, let limit = threshold else { return }
-    var earliest: [Int: Int64] = [:]
-    func note(_ time: Int64, in partition: Int) {
-      guard partition >= 0, time < sequences.lines[partition].foldEnd, time < earliest[partition] ?? .max else {
-        return
-      }
-      let isIgnored = options.ignoresExpired && input.deleted == nil && sequences.isExpired(time, partition, limit)
-      if !isIgnored { earliest[partition] = time }
+    guard case let end = foldEnd, end > .min, let limit = threshold else { return }
+    var ranges: [Int: Range<Int64>] = [:]
+    func note(_ times: ClosedRange<Int64>, in partition: Int) {
+      guard let new = book.foldedTicks(invalidatedAt: times, in: partition) else { return }
+      let old = ranges[partition] ?? new
+      ranges[partition] = min(old.lowerBound, new.lowerBound)..<max(old.upperBound, new.upperBound)
     }
-    for rows in input.allRows where rows.earliestTick < foldEnd {
-      for (time, partition) in zip(rows.ticks, try knownPartitions(of: rows, now: now)) { note(time, in: partition) }
+    let ignoresLateRows = options.ignoresExpired && input.deleted == nil
+    for rows in input.allRows where rows.earliestTick < end {
+      for (time, partition) in zip(rows.ticks, try knownPartitions(of: rows, now: now))
+      where time < end && partition >= 0 {
+        if !ignoresLateRows || !book.isExpired(time, partition, limit) { note(time...time, in: partition) }
+      }
     }
     // A row that was counted under other values may be in any partition.
-    for case let rows? in [input.deleted, input.replaced] where rows.earliestTick < foldEnd {
+    for case let rows? in [input.deleted, input.replaced] where rows.earliestTick < end {
       let (spread, time) = (spreadTables(of: rows), rows.earliestTick)
       for partition in partitions where !spread.isEmpty && book.hasRow(in: partition, of: spread.contains) {
-        earliest[partition] = min(time, earliest[partition] ?? .max)
+        note(time...end, in: partition)
       }
     }
-    try unfold(from: earliest, now: clock.precision.ticks(ofNanoseconds: now))
+    try unfold(ticks: ranges, now: clock.precision.ticks(ofNanoseconds: now))
   }
 
   /// Reads all folded rows of some partitions back.
   /// - Parameter now: in ticks.
   func unfold(_ partitions: [Int], now: Int64) throws {
     guard foldEnd > .min else { return }
-    try unfold(from: Dictionary(uniqueKeysWithValues: partitions.map { ($0, .min) }), now: now)
-  }
-
-  /// Unfolds the windows that have got earlier rows from before their horizon.
-  func unfoldStale(among partitions: Set<Int>, now: Int64) throws {
-    guard foldEnd > .min, let sequences else { return }
-    try unfold(partitions.filter { sequences.lines[$0].hasStaleFolds }, now: now)
-  }
-
-  /// - Parameter ticks: by partition, the time of a row that is about to come or go.
-  private func unfold(from ticks: [Int: Int64], now: Int64) throws {
-    guard let sequences else { return }
     var ranges: [Int: Range<Int64>] = [:]
-    for (partition, tick) in ticks {
-      guard let first = sequences.lines[partition].folds.first(where: { $0.endTick >= tick }) else { continue }
-      ranges[partition] = first.ticks.lowerBound..<sequences.lines[partition].foldEnd
-    }
+    for partition in partitions { ranges[partition] = book.foldedTicks(invalidatedAt: .min ... .max, in: partition) }
+    try unfold(ticks: ranges, now: now)
+  }
+
+  private func unfold(ticks ranges: [Int: Range<Int64>], now: Int64) throws {
     guard !ranges.isEmpty else { return }
     collectChanges()
     do {
       var entries = try foldedEntries(ranges, now: now)
       for (partition, range) in ranges {
-        let rows = try sequences.ordered(entries.removeValue(forKey: partition) ?? [])
-        sequences.lines[partition].unfold(from: range.lowerBound, with: rows, query.program)
+        try book.unfold(range, with: entries.removeValue(forKey: partition) ?? [], in: partition)
         removeKeptEntries(in: partition) { range.contains($0[0]) }
       }
     } catch { throw IncompleteState(cause: error) }
@@ -109,10 +101,8 @@ extension WindowStreamCore {
   private func foldedEntries(_ ticks: [Int: Range<Int64>], now: Int64) throws -> [Int: [Word]] {
     var found = try countedEntries(ticks, now: now)
     for partition in ticks.keys {
-      let floor = states[partition][.floor] ?? .min
-      found[partition] = found[partition]?.entries(width: book.entryWidth) {
-        $0[0] >= floor && book.isFolded($0[0], in: partition)
-      }
+      let (floor, folds) = (states[partition][.floor] ?? .min, book.folds(in: partition))
+      found[partition] = found[partition]?.entries(width: book.entryWidth) { $0[0] >= floor && folds.covers($0[0]) }
     }
     return found
   }
@@ -127,29 +117,6 @@ extension WindowStreamCore {
       keys.append(RowLedger.Key(time: $0[0], table: $0[1], second: $0[2]))
     }
     return keys
-  }
-
-  // MARK: Saving
-
-  /// The partitions of the present step that have folds.
-  var foldedPartitions: [Int] {
-    guard foldEnd > .min, let sequences else { return [] }
-    return partitions.filter { !sequences.lines[$0].folds.isEmpty }
-  }
-
-  func saveFolds(of partition: Int, _ encoder: inout ByteEncoder) {
-    encoder.add(Word(partition - partitions.lowerBound))
-    encoder.add(sequences?.lines[partition].folds ?? [])
-  }
-
-  /// Restores the folds of one partition, whose windows then have to be found anew.
-  func restoreFolds(_ decoder: inout ByteDecoder) throws {
-    let (place, number) = (decoder.next, try decoder.number(Word.self))
-    let folds = try decoder.states(WindowFold.self)
-    guard let sequences, folds.allSatisfy({ $0.prefix.states.count == query.program.aggregates.count }) else {
-      throw place.damaged("the aggregates of a window belong to another stream")
-    }
-    sequences.lines[try decoder.partition(number, among: partitions)].folds = folds
   }
 }
 

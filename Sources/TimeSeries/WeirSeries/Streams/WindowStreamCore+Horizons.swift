@@ -265,7 +265,7 @@ extension WindowStreamCore {
       removeKeptEntries(in: partition) { range.contains($0[0]) }
       states[partition].horizon?.firstTick = range.lowerBound
     }
-    try unfoldStale(among: partitions, now: now)
+    try unfold(partitions.filter(book.hasStaleFolds), now: now)
   }
 
   /// Notes that the windows which were read back are in the target, with the gaps between them.

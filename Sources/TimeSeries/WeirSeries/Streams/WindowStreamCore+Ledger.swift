@@ -6,7 +6,7 @@ extension WindowStreamCore {
   /// Marks the keys for which an input makes the table differ from the counted rows. Rows that turn out to be too late
   /// are marked when the book reports them.
   func markIrregularRows(of input: StreamInput, now: Int64) throws {
-    guard options.ignoresExpired || options.ignoresUpdates || !ledger.formerTags.isEmpty, allowsHorizons else { return }
+    guard options.ignoresExpired || options.ignoresUpdates || !ledger.formerTags.isEmpty, keepsLedger else { return }
     // An earlier row lies in a closed window, which keeps the version that it has counted.
     var (lateEnd, countsPartly) = (options.ignoresExpired ? threshold ?? .min : .min, false)
     if lateEnd > .min, case .interval(let rule) = query.program.rule {

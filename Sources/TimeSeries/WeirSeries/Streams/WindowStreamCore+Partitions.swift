@@ -11,6 +11,8 @@ extension WindowStreamCore {
   /// Checks the states of `partitions` in a debug build.
   func checkInvariants() { states.checkInvariants(of: partitions, in: book, haveOwnTimelines: eventRules != nil) }
 
+  func timeline(of partition: Int) -> Timeline { timelines[eventRules == nil ? 0 : partition] }
+
   func threshold(in partition: Int) -> Int64? {
     eventRules == nil ? threshold : timelines[partition].threshold(watermark: options.watermark)
   }

@@ -108,7 +108,9 @@ final class WindowStreamCore: StreamCore {
   }
 
   /// Whether it takes in new rows without reading the table or using the session.
-  var runsOnAnyThread: Bool { query.runsOnAnyThread && !states.hasHorizons && !hasFolds && historyEnd == nil }
+  func runsOnAnyThread(_ input: StreamInput) -> Bool {
+    query.runsOnAnyThread && !states.hasHorizons && historyEnd == nil && (!hasFolds || input.earliestTick >= foldEnd)
+  }
 
   var followsTable: Bool { !agenda.clockRule.isForced }
   var windows: WindowStreamCore? { self }
@@ -302,7 +304,7 @@ final class WindowStreamCore: StreamCore {
     }
     let late = try book.add(rows, intake)
     if let limit = intake.limit { for time in late { agenda.lateRows.add(time, by: limit - time, now: now) } }
-    if !late.isEmpty, allowsHorizons, ledger.hasRoom(forLateRows: late.count) {
+    if !late.isEmpty, keepsLedger, ledger.hasRoom(forLateRows: late.count) {
       let times = Set(late)
       ledger.mark(try rows.selecting { time, _ in times.contains(time) }.ledgerKeys(query.encoder))
     }
@@ -398,6 +400,8 @@ final class WindowStreamCore: StreamCore {
   }
 
   private func recall(_ start: Int64, in wanted: Set<Int>, _ intervals: IntervalBook, _ intake: Intake) throws {
+    let folded = wanted.filter { book.folds(in: $0).first?.endTick ?? .max < intervals.rule.end(of: start) }
+    try unfold(Array(folded), now: intake.now)
     let stored = try source.storedRows(start...intervals.rule.end(of: start) - 1, of: try source.readable(nil))
     var rows = try filtered(stored, intake.now)
     let (partitions, times) = (try intervals.finder.knownPartitions(of: rows, now: intake.now), rows.ticks)

@@ -31,7 +31,7 @@ extension IntervalBook {
     addWaste(old.count)
   }
 
-  private func addWaste(_ count: Int) {
+  func addWaste(_ count: Int) {
     wasteCount += count
     if wasteCount > IntervalBook.wasteMin, wasteCount > rows.count / 2 { removeWaste() }
   }
@@ -112,6 +112,7 @@ extension IntervalBook {
     lines.swapAt(partition, last)
     current[partition].pointee = current[last].pointee
     for index in lines[partition].slices { slices[index].pointee.partition = Int32(partition) }
+    foldLists[partition] = foldLists.removeValue(forKey: last)
     lines.removeLast()
     current.removeLast()
     finder.restore(PartitionNumbers(count: last))
@@ -126,8 +127,10 @@ extension IntervalBook {
         kept += UnsafeBufferPointer(start: rows[number], count: width)
       }
     }
+    let folds = folds(in: partition)
     removeSlices(of: partition)
     kept.forEachEntry(width: width) { restoreEntry($0, in: partition) }
+    adopt(folds, in: partition)
     ignoreChanges()
   }
 
@@ -138,7 +141,8 @@ extension IntervalBook {
     lines[partition] = Line()
     current[partition].pointee = Current()
     free += removed
-    addWaste(removed.reduce(0) { $0 + slices[$1].pointee.rowCount })
+    let foldedCount = foldLists.removeValue(forKey: partition)?.rowCount ?? 0
+    addWaste(removed.reduce(-foldedCount) { $0 + slices[$1].pointee.rowCount })
   }
 
   // MARK: Reading rows again
@@ -156,7 +160,7 @@ extension IntervalBook {
   func liveRows(of index: Int, for end: Int64 = .max) -> [Int] {
     writeEntries()
     var live: [Int] = []
-    live.reserveCapacity(slices[index].pointee.rowCount)
+    live.reserveCapacity(slices[index].pointee.rowCount - foldedCount(ofSlice: index))
     var removed: [RowStamp: Int] = [:]
     var number = slices[index].pointee.newest
     while number >= 0 {
@@ -186,11 +190,18 @@ extension IntervalBook {
   }
 
   /// Computes the states of a slice from its rows.
-  func renew(_ index: Int) {
+  func renew(_ index: Int) { renew(index, from: orderedRows(of: CollectionOfOne(index))) }
+
+  /// - Parameter numbers: the rows that the slice has beside its folds, in their order.
+  func renew(_ index: Int, from numbers: [Int]) {
     let slice = slices[index]
-    let numbers = orderedRows(of: CollectionOfOne(index))
+    var first = Int64.min
     states.clear(index)
-    for number in numbers { states.add(rows[number], number: number, to: index) }
+    if !foldLists.isEmpty, let fold = folds(ofSlice: index).last {
+      states.set(fold.prefix.states, in: index)
+      first = fold.endTick
+    }
+    for number in numbers where rows[number][0] >= first { states.add(rows[number], number: number, to: index) }
     slice.pointee.isStale = false
     slice.pointee.first = numbers.first ?? -1
     guard !slice.pointee.hasFloors else { return }

@@ -70,5 +70,5 @@ extension IntervalBook {
 
   func beginsTimestamp(window place: Int, in partition: Int) -> Bool { true }
 
-  func isFolded(_ tick: Int64, in partition: Int) -> Bool { false }
+  func isExpired(_ time: Int64, _ partition: Int, _ limit: Int64) -> Bool { isExpired(time, limit) }
 }

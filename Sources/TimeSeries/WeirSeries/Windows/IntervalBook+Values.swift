@@ -47,7 +47,7 @@ extension IntervalBook {
       if isTumbling, let place = row.place { return slices[lines[row.partition].slices[place]].pointee.rowCount }
       let own = SliceMerger.slices(of: row, in: self)
       if hasFloors, own.contains(where: { slices[$0].pointee.hasFloors }) {
-        return own.reduce(0) { $0 + liveRows(of: $1, for: row.end).count }
+        return own.reduce(0) { $0 + liveRows(of: $1, for: row.end).count + foldedCount(ofSlice: $1) }
       }
       if row.partition == partition, known.contains(own.startIndex), own.endIndex >= known.upperBound {
         count += rowCount(known.upperBound..<own.endIndex) - rowCount(known.lowerBound..<own.startIndex)
@@ -136,7 +136,11 @@ extension IntervalBook {
     var merger = selecting.map { SliceMerger(self, $0) }
     return rows.map { row in
       guard row.place != nil else { return null }
-      let number = merger?.state(of: row).pickedNumber ?? first(of: row)
+      let state = merger?.state(of: row)
+      let number = state?.pickedNumber ?? first(of: row)
+      if number == -1, let picked = state?.pickedRow {
+        return foldedEntry(picked, in: row.partition)?[RowStamp.wordCount + input] ?? null
+      }
       return number.map { self.rows[$0][RowStamp.wordCount + input] } ?? null
     }
   }
@@ -225,6 +229,7 @@ private struct SliceMerger {
 
   /// Adds all rows in their order.
   private func computed(_ slices: SliceList.SubSequence, for end: Int64) -> AggregateAccumulator {
+    if let folded = book.foldedAggregates(of: slices, for: end) { return folded.exactState(of: aggregate) }
     let numbers = book.orderedRows(of: slices, for: end)
     return .computed(wanted, book.program) { add in
       for number in numbers { add(book.rows[number], number) }

@@ -41,6 +41,8 @@ final class IntervalBook: WindowBook {
   var hasMovedRows = false
   /// Whether some rows do not count in all windows over their slice.
   var hasFloors = false
+  /// By partition, for those that have some: the runs of rows that the slices count and `rows` lacks.
+  var foldLists: [Int: [WindowFold]] = [:]
 
   /// One partition.
   struct Line {
@@ -107,7 +109,9 @@ final class IntervalBook: WindowBook {
   }
 
   func hasRow(in partition: Int, of isWanted: (_ table: Word) -> Bool) -> Bool {
-    partition < lines.count && lines[partition].slices.contains { entries(of: $0).contains { isWanted(rows[$0][1]) } }
+    guard partition < lines.count else { return false }
+    return lines[partition].slices.contains { entries(of: $0).contains { isWanted(rows[$0][1]) } }
+      || folds(in: partition).hasRow(of: isWanted)
   }
 
   func firstTick(in partition: Int) -> Int64? { partition < lines.count ? sliceStart(0, in: partition) : nil }

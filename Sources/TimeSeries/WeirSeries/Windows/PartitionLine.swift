@@ -10,6 +10,8 @@ struct PartitionLine {
   var rows: TimeOrderedRows
   /// The runs of rows that the windows count and `rows` lacks, ascending.
   var folds: [WindowFold] = []
+  /// The number of rows in `folds`.
+  var foldedCount = 0
   var windows: [Window] = []
   /// Rows that came between others, with weight 1, and rows that went, with weight -1.
   private var changes: [(stamp: RowStamp, weight: Int)] = []
@@ -32,7 +34,7 @@ struct PartitionLine {
     rows.forEach(from: rows.start) { row in
       guard isKept(row) else { return true }
       add(row, program, &effect)
-      if !folds.isEmpty { passFold(after: RowStamp(row)) }
+      if !folds.isEmpty { foldedCount += passFold(after: RowStamp(row)) }
       return true
     }
     if !folds.isEmpty { self.folds = folds.filter { self.rows.contains($0.previous) } }
@@ -97,11 +99,11 @@ struct PartitionLine {
     let stamp = RowStamp(row)
     let previous = rows.last
     let isLast = rows.wouldBeLast(stamp)
-    assert(isLast || stamp.time >= foldEnd, "a row has come before the end of a fold")
+    assert(isLast || stamp.time >= folds.end, "a row has come before the end of a fold")
     rows.insert(row)
     if !program.hasState(row) { hasNullRows = true }
     if isLast, changes.isEmpty {
-      advance(row, rows.count - 1, after: previous, program, &effect)
+      advance(row, rows.count + foldedCount - 1, after: previous, program, &effect)
     } else if !changes.isEmpty || !addBetween(row, stamp, program, &effect) {
       changes.append((stamp, 1))
     }
@@ -111,7 +113,7 @@ struct PartitionLine {
   /// - Returns: how many there were.
   mutating func remove(from first: RowStamp, through last: RowStamp) -> Int {
     let removed = rows.remove(from: first, through: last)
-    assert(removed == 0 || first.time >= foldEnd, "a row has gone before the end of a fold")
+    assert(removed == 0 || first.time >= folds.end, "a row has gone before the end of a fold")
     if removed > 0 { changes.append((first, -removed)) }
     return removed
   }
@@ -376,6 +378,7 @@ struct PartitionLine {
       if rule.side == .previous, let previous { windows[windows.count - 1].end = previous.time }
     }
     var (number, weight) = (program.rule.isCount ? rows.rank(position) : 0, 0)
+    if foldedCount > 0 { number += folds.starting(in: .min..<(beginsEarlier ? all[kept].first : first).time).rowCount }
     var (nextChange, nextOld, isSettled) = (index, kept, false)
     var unchangedCount = 0
     // Where each row begins a window, those after the change are begun only to be dropped again.
@@ -419,7 +422,7 @@ struct PartitionLine {
       } else {
         advance(row, number, after: previous, program, &effect)
       }
-      if !folds.isEmpty { passFold(after: stamp) }
+      if !folds.isEmpty { number += passFold(after: stamp) }
       previous = stamp
       number += 1
       if !isChanged { unchangedCount += 1 }

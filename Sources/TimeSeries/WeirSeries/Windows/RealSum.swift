@@ -92,4 +92,14 @@ struct RealSum: BitwiseCopyable {
 
   /// Whether the order of the addends may show in the result.
   var dependsOnOrder: Bool { Int(largestExponent) - Int(smallestExponent) > 40 }
+
+  mutating func addProduct(_ left: Double, _ right: Double) {
+    let product: Double = left * right
+    add(product, rest: (-product).addingProduct(left, right))
+  }
+
+  mutating func addProduct(of sum: RealSum, _ factor: Double) {
+    addProduct(sum.high, factor)
+    addProduct(sum.low, factor)
+  }
 }

@@ -64,6 +64,12 @@ extension SequenceBook {
       if place >= 0, !line.windows[place].isOpen, line.windows[place].end < floor { place = -1 }
     }
     if place >= 0, line.windows[place].start >= firstStart { floor = min(floor, line.windows[place].start) }
+    if let fold = line.folds.first, program.rule.isCount || !program.rule.resumesAtAnchor {
+      // A final window that came back with fewer rows would move the later ones.
+      var first = max(0, line.index(of: fold.previous.time + 1) - 1)
+      while first > 0, !line.beginsTimestamp(window: first) { first -= 1 }
+      floor = min(floor, line.windows[first].start)
+    }
     if let waiting = rows.waitingStart { floor = min(floor, waiting) }
     var last: Int64?
     line.rows.forEach(from: line.rows.position(of: RowStamp(time: floor))) { row in

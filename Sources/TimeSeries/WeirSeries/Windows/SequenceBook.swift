@@ -38,11 +38,8 @@ final class SequenceBook: WindowBook {
   }
 
   func hasRow(in partition: Int, of isWanted: (_ table: Word) -> Bool) -> Bool {
-    lines[partition].rows.hasRow(of: isWanted)
-      || lines[partition].folds.contains { $0.tables.contains(where: isWanted) }
+    lines[partition].rows.hasRow(of: isWanted) || lines[partition].folds.hasRow(of: isWanted)
   }
-
-  func isFolded(_ tick: Int64, in partition: Int) -> Bool { lines[partition].isFolded(tick) }
 
   func firstTick(in partition: Int) -> Int64? { lines[partition].rows.first?.time }
 
@@ -305,8 +302,9 @@ final class SequenceBook: WindowBook {
       guard let place = row.place else { return null }
       let window = lines[row.partition].windows[place]
       let picked = selecting.flatMap { window.states[$0].pickedRow } ?? window.first
-      return lines[row.partition].rows.word(input, of: picked)
-        ?? lines[row.partition].entry(of: picked)?[RowStamp.wordCount + input] ?? null
+      if let word = lines[row.partition].rows.word(input, of: picked) { return word }
+      let fold = lines[row.partition].folds(of: window).last
+      return fold?.pickedEntry(picked, width: entryWidth)?[RowStamp.wordCount + input] ?? null
     }
   }
 

@@ -85,6 +85,10 @@ struct SliceStates {
     }
   }
 
+  func set(_ states: [AggregateAccumulator], in slice: Int) {
+    for (state, step) in zip(states, steps) { store(state, step, slice) }
+  }
+
   subscript(slice: Int, aggregate: Int) -> AggregateAccumulator { load(steps[aggregate], slice) }
 
   @inline(__always)

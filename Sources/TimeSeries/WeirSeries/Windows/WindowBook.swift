@@ -34,7 +34,7 @@ struct Intake {
 
 /// The windows of a stream, partition by partition in the order of their start, with their aggregates. They keep their
 /// rows, so that rows can come and go.
-protocol WindowBook: WindowRetention {
+protocol WindowBook: WindowRetention, WindowFolding {
   var program: PartitionProgram { get }
   /// The words of each partition's key.
   var keys: PartitionNumbers.Keys { get }

@@ -71,8 +71,8 @@ protocol WindowRetention: AnyObject {
   func firstHorizon(in partition: Int, from firstTick: Int64, through tick: Int64, _ limit: Int64) -> WindowHorizon?
   /// Whether no row before a window has the timestamp of its first row.
   func beginsTimestamp(window place: Int, in partition: Int) -> Bool
-  /// Whether the windows count the rows at a tick although these have left memory: see `WindowFold`.
-  func isFolded(_ tick: Int64, in partition: Int) -> Bool
+  /// Whether a row would join no window that is still open.
+  func isExpired(_ time: Int64, _ partition: Int, _ limit: Int64) -> Bool
   /// Rebuilds the windows of a partition from a part of its rows. That counts as no change.
   func keepRows(in partition: Int, from first: Int64, of isKept: (_ table: Word) -> Bool)
 }
@@ -81,6 +81,9 @@ extension WindowBook {
   func isClosed(_ place: Int, _ partition: Int, _ limit: Int64) -> Bool {
     program.isClosed(window(place, of: partition), isLast: place == windowCount(of: partition) - 1, limit)
   }
+
+  /// Whether the windows count the rows at a tick although these have left memory.
+  func isFolded(_ tick: Int64, in partition: Int) -> Bool { folds(in: partition).covers(tick) }
 
   /// The index of the first window after the closed ones.
   func firstOpenPlace(in partition: Int, _ limit: Int64) -> Int {
