@@ -30,6 +30,7 @@ extension PartitionLine {
     guard all.rowCount > foldedCount else { return }
     folds = all
     foldedCount = all.rowCount
+    for index in windows.indices where !folds(of: windows[index]).isEmpty { makeStates(ofWindow: index, program) }
     var kept = TimeOrderedRows(inputCount: program.inputs.count, program.pool)
     rows.forEach(from: rows.start) { row in
       if all.covers(row[0]) { release(row) } else { kept.insert(row) }

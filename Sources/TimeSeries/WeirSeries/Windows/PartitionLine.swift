@@ -89,7 +89,7 @@ struct PartitionLine {
   @inline(__always)
   mutating func prefetchEnd() {
     rows.prefetchEnd()
-    guard !windows.isEmpty else { return }
+    guard !windows.isEmpty, !windows[windows.count - 1].states.isEmpty else { return }
     windows[windows.count - 1].states.withUnsafeMutableBytes { bytes in
       for offset in stride(from: 0, to: bytes.count, by: 64) { weir_prefetch(bytes.baseAddress?.advanced(by: offset)) }
     }
@@ -271,7 +271,7 @@ struct PartitionLine {
   }
 
   private mutating func open(_ row: UnsafePointer<Word>, _ number: Int, _ program: PartitionProgram) {
-    var window = Window(start: row[0], end: row[0], first: RowStamp(row), states: program.makeStates())
+    var window = Window(first: RowStamp(row))
     window.firstNumber = number
     windows.append(window)
   }
@@ -285,6 +285,8 @@ struct PartitionLine {
   ) {
     windows[index].add(row, program)
     effect.add(windows[index].start)
+    guard windows[index].rowCount > program.shortWindowRowsMax, windows[index].states.isEmpty else { return }
+    if !program.aggregates.isEmpty { makeStates(ofWindow: index, program) }
   }
 
   // MARK: Changes between other rows
@@ -339,14 +341,15 @@ struct PartitionLine {
       effect.add(windows[index].start)
       windows[index].start = row[0]
     } else {
-      windows.insert(
-        Window(start: row[0], end: row[0], first: RowStamp(row), states: program.makeStates()), at: index)
+      windows.insert(Window(first: RowStamp(row)), at: index)
     }
     extend(index, row, program, &effect)
   }
 
   /// Adds the window at an index to the one before it.
   private mutating func merge(_ index: Int, _ program: PartitionProgram, _ effect: inout Effect) {
+    makeStates(ofWindow: index - 1, program)
+    makeStates(ofWindow: index, program)
     let later = windows.remove(at: index)
     effect.add(later.start)
     windows[index - 1].merge(later, program)

@@ -277,23 +277,8 @@ final class SequenceBook: WindowBook {
     try rows.map { row in
       try Interruption.check()
       guard let place = row.place else { return .null }
-      return try value(of: aggregate, lines[row.partition].windows[place], lines[row.partition])
+      return try lines[row.partition].value(of: aggregate, inWindow: place, program)
     }
-  }
-
-  private func value(of index: Int, _ window: Window, _ line: PartitionLine) throws -> Scalar {
-    let aggregate = program.aggregates[index]
-    let form = program.inputs[aggregate.input]
-    if case .whole(let function) = aggregate.function {
-      var rows: [(time: Int64, word: Word)] = []
-      line.forEachRow(of: window, program) { rows.append(($0[0], $0[RowStamp.wordCount + aggregate.input])) }
-      return try function.result(rows.filter { $0.word != form.nullWord }, form, program.pool)
-    }
-    var state = window.states[index]
-    if state.hasCancelled || (window.isDisordered && state.dependsOnOrder) {
-      state = line.exactState(of: index, in: window, program)
-    }
-    return state.result(aggregate.kind, form, program.pool)
   }
 
   func words(of input: Int, pickedBy aggregate: Int?, in rows: [WindowedQuery.Row]) -> [Word] {
@@ -301,7 +286,8 @@ final class SequenceBook: WindowBook {
     return rows.map { row in
       guard let place = row.place else { return null }
       let window = lines[row.partition].windows[place]
-      let picked = selecting.flatMap { window.states[$0].pickedRow } ?? window.first
+      let state = selecting.map { lines[row.partition].state(of: $0, inWindow: place, program) }
+      let picked = state?.pickedRow ?? window.first
       if let word = lines[row.partition].rows.word(input, of: picked) { return word }
       let fold = lines[row.partition].folds(of: window).last
       return fold?.pickedEntry(picked, width: entryWidth)?[RowStamp.wordCount + input] ?? null
@@ -320,6 +306,49 @@ final class SequenceBook: WindowBook {
 }
 
 extension PartitionLine {
+  /// Gives a window its states, unless it has them.
+  @inline(never)
+  mutating func makeStates(ofWindow place: Int, _ program: PartitionProgram) {
+    guard windows[place].states.isEmpty else { return }
+    windows[place].states = program.aggregates.indices.map { state(of: $0, inWindow: place, program) }
+  }
+
+  /// The state of an aggregate. Without `mutating`, the compiler copies the whole line.
+  fileprivate mutating func state(
+    of index: Int, inWindow place: Int, _ program: PartitionProgram
+  ) -> AggregateAccumulator {
+    guard windows[place].states.isEmpty else { return windows[place].states[index] }
+    let (input, kind) = (program.aggregates[index].input, program.aggregates[index].kind)
+    var remaining: Int = windows[place].rowCount
+    if kind == .countRows { return .count(Int64(remaining)) }
+    let form: ValueForm = program.inputs[input]
+    var state = AggregateAccumulator(kind, of: form)
+    rows.forEach(from: rows.position(of: windows[place].first)) { row in
+      guard program.counts(row) else { return true }
+      state.add(row[RowStamp.wordCount + input], of: row, kind, form, program.pool)
+      remaining -= 1
+      assert(remaining > 0 || RowStamp(row) == windows[place].last, "a window has miscounted its rows")
+      return remaining > 0
+    }
+    assert(remaining == 0, "a window without states lacks rows")
+    return state
+  }
+
+  fileprivate mutating func value(of index: Int, inWindow place: Int, _ program: PartitionProgram) throws -> Scalar {
+    let (input, kind) = (program.aggregates[index].input, program.aggregates[index].kind)
+    let form: ValueForm = program.inputs[input]
+    if kind == .whole, case .whole(let function) = program.aggregates[index].function {
+      var rows: [(time: Int64, word: Word)] = []
+      forEachRow(of: windows[place], program) { rows.append(($0[0], $0[RowStamp.wordCount + input])) }
+      return try function.result(rows.filter { $0.word != form.nullWord }, form, program.pool)
+    }
+    var state: AggregateAccumulator = state(of: index, inWindow: place, program)
+    if state.hasCancelled || (windows[place].isDisordered && state.dependsOnOrder) {
+      state = exactState(of: index, in: windows[place], program)
+    }
+    return state.result(kind, form, program.pool)
+  }
+
   /// The state of an aggregate for the rows of a window in their order.
   fileprivate func exactState(of index: Int, in window: Window, _ program: PartitionProgram) -> AggregateAccumulator {
     guard let fold = folds(of: window).last else {

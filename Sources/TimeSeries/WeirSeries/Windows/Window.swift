@@ -7,11 +7,12 @@ struct Window {
   var first: RowStamp
   var last: RowStamp
   var rowCount = 0
-  var states: [AggregateAccumulator]
-  /// Of an event window whose end is still to come: there is no such window yet.
-  var isOpen = false
+  /// Empty while the window is short: see `PartitionProgram.shortWindowRowsMax`.
+  var states: [AggregateAccumulator] = []
   /// How many rows of the partition stand before the first one, for `count_window`.
   var firstNumber = 0
+  /// Of an event window whose end is still to come: there is no such window yet.
+  var isOpen = false
   /// Rows were added in another order than theirs.
   var isDisordered = false
   /// See `SeriesWindow`.
@@ -20,8 +21,11 @@ struct Window {
   /// The number of consecutive rows, from the last row of an open event window on, that meet the end condition.
   var endStreakCount = 0
 
-  init(start: Int64, end: Int64, first: RowStamp, states: [AggregateAccumulator]) {
-    (self.start, self.end, self.first, self.last, self.states) = (start, end, first, first, states)
+  init(first: RowStamp) {
+    start = first.time
+    end = first.time
+    self.first = first
+    last = first
   }
 
   var span: SeriesWindow {
@@ -33,6 +37,7 @@ struct Window {
   }
 
   /// Takes in the rows of a later window.
+  /// - Precondition: both have their states.
   mutating func merge(_ later: Window, _ program: PartitionProgram) {
     rowCount += later.rowCount
     (end, last) = (later.end, later.last)
@@ -43,6 +48,7 @@ struct Window {
     }
   }
 
+  @inline(__always)
   mutating func add(_ row: UnsafePointer<Int64>, _ program: PartitionProgram) {
     let stamp = RowStamp(row)
     rowCount += 1
@@ -53,6 +59,10 @@ struct Window {
     } else {
       last = stamp
     }
+    if !states.isEmpty { accumulate(row, program) }
+  }
+
+  private mutating func accumulate(_ row: UnsafePointer<Word>, _ program: PartitionProgram) {
     states.withUnsafeMutableBufferPointer { states in
       for index in states.indices {
         // A copy of the whole aggregate would retain its function.

@@ -1,3 +1,5 @@
+import WeirTables
+
 /// Which rows of a partition belong together.
 enum WindowRule {
   /// All of them.
@@ -66,6 +68,8 @@ struct PartitionProgram {
   /// Of windows that count; nil for all.
   var minimum: WindowMinimum?
   var layout = SavedRowLayout()
+  /// A `Window` with at most so many rows computes its aggregates from them, which is cheaper than allocating states.
+  let shortWindowRowsMax: Int = ExecutionMode.size(16, eager: 1)
 
   /// Whether a window is complete enough for a result.
   func shows(_ window: SeriesWindow) -> Bool { !window.isMissing && qualifies(window) }
