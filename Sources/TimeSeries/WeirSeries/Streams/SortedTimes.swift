@@ -21,7 +21,14 @@ struct SortedTimes {
 
   mutating func insert(_ time: Int64) {
     let place = place(of: time)
-    if place == times.count || times[place] != time { times.insert(time, at: place) }
+    if place == times.count { return append(time) }
+    if times[place] != time { times.insert(time, at: place) }
+  }
+
+  private mutating func append(_ time: Int64) {
+    // Most partitions close several windows between two flushes.
+    if times.isEmpty { times.reserveCapacity(3) }
+    times.append(time)
   }
 
   mutating func formUnion(_ more: [Int64]) {
@@ -44,9 +51,7 @@ struct SortedTimes {
     let first = low == .max ? times.count : place(of: low + 1)
     let last = max(first, place(of: high))
     guard first < times.count else {
-      // Most partitions close several windows between two flushes.
-      if times.isEmpty, !new.isEmpty { times.reserveCapacity(3) }
-      for time in new { times.append(time) }
+      for time in new { append(time) }
       return []
     }
     let old = Array(times[first..<last])

@@ -27,7 +27,8 @@ extension IntervalBook {
       var ordered = TimeOrderedRows(inputCount: program.inputs.count, program.pool)
       for number in numbers { ordered.insert(rows[number]) }
       guard let first = ordered.first, let last = ordered.last else { continue }
-      var window = Window(start: first.time, end: last.time, first: first, states: [])
+      var window = Window(first: first)
+      window.end = last.time
       window.last = last
       window.rowCount = slices[index].pointee.rowCount
       let new = WindowFolder(rows: ordered, program: program, ticks: ticks).folds(of: window, after: old)

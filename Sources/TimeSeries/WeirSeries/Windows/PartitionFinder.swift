@@ -77,12 +77,12 @@ final class PartitionFinder {
     if encoder.keys.isEmpty { return [Int](repeating: numbers.keys.isEmpty ? -1 : 0, count: rows.count) }
     var found: [Int] = []
     guard let family else {
-      try forEachKey(rows.batch(now: now)) { _, key in found.append(numbers.knownNumber(of: key) ?? -1) }
+      try encoder.forEachKey(rows.batch(now: now)) { _, key in found.append(numbers.knownNumber(of: key) ?? -1) }
       return found
     }
     let children = Set(rows.tables).sorted()
     let batch = RowBatch(try columns(of: children.map { Int($0) }, family), count: children.count, now: 0)
-    try forEachKey(batch) { _, key in found.append(numbers.knownNumber(of: key) ?? -1) }
+    try encoder.forEachKey(batch) { _, key in found.append(numbers.knownNumber(of: key) ?? -1) }
     return rows.tables.map { table in found[children.partitionPoint(where: { $0 < table })] }
   }
 
@@ -93,7 +93,7 @@ final class PartitionFinder {
     let tables = source.ordinals
     let batch = try SeriesSnapshot(source, tables: []).childRows(tables, now: 0)
     var found: [Int: [Int]] = [:]
-    try forEachKey(batch) { row, key in
+    try encoder.forEachKey(batch) { row, key in
       if let number = numbers.knownNumber(of: key) { found[number, default: []].append(tables[row]) }
     }
     return found
@@ -117,26 +117,10 @@ final class PartitionFinder {
   private func number(_ columns: [Vector], count: Int, now: Int64) throws -> [Int32] {
     var found: [Int32] = []
     found.reserveCapacity(count)
-    try forEachKey(RowBatch(columns, count: count, now: now)) { _, key in
+    try encoder.forEachKey(RowBatch(columns, count: count, now: now)) { _, key in
       found.append(Int32(numbers.number(of: key)))
     }
     return found
-  }
-
-  private func forEachKey(_ batch: RowBatch, _ body: (Int, UnsafeBufferPointer<Word>) -> Void) throws {
-    let keys = encoder.keys
-    var words = [Word](repeating: 0, count: batch.count * keys.count)
-    try words.withUnsafeMutableBufferPointer { buffer in
-      guard let start = buffer.baseAddress else { return }
-      for (index, key) in keys.enumerated() {
-        key.type.form.write(try key.values(batch), to: start + index, stride: keys.count, encoder.pool)
-      }
-    }
-    words.withUnsafeBufferPointer { words in
-      for row in 0..<batch.count {
-        body(row, UnsafeBufferPointer(rebasing: words[row * keys.count..<(row + 1) * keys.count]))
-      }
-    }
   }
 }
 

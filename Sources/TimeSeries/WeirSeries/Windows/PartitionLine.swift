@@ -61,10 +61,18 @@ struct PartitionLine {
 
     init(isIgnored: Bool = false) { self.isIgnored = isIgnored }
 
-    var isNothing: Bool { last == nil && !isPending }
+    mutating func removeAll() {
+      if !ascending.times.isEmpty { ascending = SortedTimes() }
+      last = nil
+      others = nil
+      earliestStart = .max
+      isPending = false
+    }
 
-    mutating func add(_ start: Int64) {
-      guard start != last, !isIgnored else { return }
+    @inline(__always)
+    mutating func add(_ start: Int64) { if start != last, !isIgnored { addOther(start) } }
+
+    private mutating func addOther(_ start: Int64) {
       if let last, last > ascending.times.last ?? .min {
         ascending.insert(last)
       } else if let last, !ascending.contains(last), others?.insert(last) == nil {
@@ -95,18 +103,29 @@ struct PartitionLine {
     }
   }
 
-  mutating func add(_ row: UnsafePointer<Word>, _ program: PartitionProgram, _ effect: inout Effect) {
-    let stamp = RowStamp(row)
-    let previous = rows.last
-    let isLast = rows.wouldBeLast(stamp)
-    assert(isLast || stamp.time >= folds.end, "a row has come before the end of a fold")
-    rows.insert(row)
-    if !program.hasState(row) { hasNullRows = true }
-    if isLast, changes.isEmpty {
-      advance(row, rows.count + foldedCount - 1, after: previous, program, &effect)
-    } else if !changes.isEmpty || !addBetween(row, stamp, program, &effect) {
-      changes.append((stamp, 1))
+  /// Adds some rows that follow each other in memory.
+  mutating func add(_ first: UnsafePointer<Word>, count: Int = 1, _ program: PartitionProgram, _ effect: inout Effect) {
+    var row: UnsafePointer<Word> = first
+    var remaining: Int = count
+    while remaining > 0 {
+      var previous: RowStamp? = rows.last
+      let appended: Int = rows.append(row, count: remaining)
+      assert(appended > 0 || row[0] >= folds.end, "a row has come before the end of a fold")
+      if appended == 0 { rows.insert(row) }
+      for offset in 0..<max(1, appended) {
+        let stamp = RowStamp(row)
+        if !program.hasState(row) { hasNullRows = true }
+        if appended > 0, changes.isEmpty {
+          advance(row, rows.count + foldedCount - appended + offset, after: previous, program, &effect)
+        } else if !changes.isEmpty || !addBetween(row, stamp, program, &effect) {
+          changes.append((stamp, 1))
+        }
+        previous = stamp
+        row += rows.width
+        remaining -= 1
+      }
     }
+    if !isSettled { effect.isPending = true }
   }
 
   /// Removes all rows from one stamp through another.

@@ -22,15 +22,6 @@ struct RowEncoder {
     let keyCount: Int
     var count: Int { words.count / width }
 
-    /// Goes through the keys of the rows as they came.
-    func forEachKey(_ body: (UnsafeBufferPointer<Word>) throws -> Void) rethrows {
-      try keys.withUnsafeBufferPointer { keys in
-        for row in 0..<count {
-          try body(UnsafeBufferPointer(rebasing: keys[row * keyCount..<(row + 1) * keyCount]))
-        }
-      }
-    }
-
     /// Goes through the rows in the order of their stamps.
     func forEach(_ body: (_ row: UnsafePointer<Word>, _ key: UnsafeBufferPointer<Word>) throws -> Void) rethrows {
       try words.withUnsafeBufferPointer { words in
@@ -50,35 +41,26 @@ struct RowEncoder {
         }
       }
     }
+  }
 
-    /// An order in which the rows of each partition have ascending stamps. Where partitions have several rows, these
-    /// follow each other.
-    /// - Parameter partitions: one for each row, below `partitionCount`.
-    func order(in partitions: [Int32], of partitionCount: Int) -> [Int] {
-      words.withUnsafeBufferPointer { words in
-        guard let start = words.baseAddress else { return [] }
-        func precedes(_ left: Int, _ right: Int) -> Bool {
-          guard partitions[left] == partitions[right] else { return partitions[left] < partitions[right] }
-          return RowStamp(start + left * width) < RowStamp(start + right * width)
-        }
-        var order = Array(partitions.indices)
-        let later = partitions.indices.dropFirst()
-        if later.allSatisfy({ precedes($0 - 1, $0) }) { return order }
-        let ascends = later.allSatisfy { RowStamp(start + ($0 - 1) * width) < RowStamp(start + $0 * width) }
-        if partitions.count > partitionCount {
-          // A counting sort keeps the order within each partition.
-          var next = [Int](repeating: 0, count: partitionCount + 1)
-          for partition in partitions { next[Int(partition) + 1] += 1 }
-          for partition in 0..<partitionCount { next[partition + 1] += next[partition] }
-          for (row, partition) in partitions.enumerated() {
-            order[next[Int(partition)]] = row
-            next[Int(partition)] += 1
-          }
-        }
-        let isOrdered = ascends || later.allSatisfy { precedes(order[$0 - 1], order[$0]) }
-        return isOrdered ? order : order.sortedInline(by: precedes)
+  /// Visits the key of each row.
+  func forEachKey(_ batch: RowBatch, _ body: (_ row: Int, UnsafeBufferPointer<Word>) -> Void) throws {
+    try keyWords(batch).withUnsafeBufferPointer { words in
+      for row in 0..<batch.count {
+        body(row, UnsafeBufferPointer(rebasing: words[row * keys.count..<(row + 1) * keys.count]))
       }
     }
+  }
+
+  private func keyWords(_ batch: RowBatch) throws -> [Word] {
+    var words = [Word](repeating: 0, count: batch.count * keys.count)
+    try words.withUnsafeMutableBufferPointer { buffer in
+      guard let start = buffer.baseAddress else { return }
+      for (index, key) in keys.enumerated() {
+        key.type.form.write(try key.values(batch), to: start + index, stride: keys.count, pool)
+      }
+    }
+    return words
   }
 
   /// - Parameters:
@@ -88,10 +70,9 @@ struct RowEncoder {
     let width = RowStamp.wordCount + inputs.count
     var rows = Rows(
       words: [Word](repeating: 0, count: batch.count * width), width: width,
-      keys: [Word](repeating: 0, count: batch.count * keys.count), keyCount: keys.count)
+      keys: [], keyCount: keys.count)
     guard batch.count > 0 else { return rows }
     let columns = try inputs.map { try $0.values(batch) }
-    let keyColumns = try keys.map { try $0.values(batch) }
     rows.words.withUnsafeMutableBufferPointer { buffer in
       guard let words = buffer.baseAddress else { return }
       ValueForm.time.write(batch.columns[timeColumn], to: words, stride: width, pool)
@@ -107,12 +88,7 @@ struct RowEncoder {
         inputs[index].type.form.write(column, to: words + RowStamp.wordCount + index, stride: width, pool)
       }
     }
-    rows.keys.withUnsafeMutableBufferPointer { buffer in
-      guard let words = buffer.baseAddress else { return }
-      for (index, column) in keyColumns.enumerated() {
-        keys[index].type.form.write(column, to: words + index, stride: keys.count, pool)
-      }
-    }
+    rows.keys = try keyWords(batch)
     return rows
   }
 }

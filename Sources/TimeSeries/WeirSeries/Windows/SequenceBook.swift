@@ -76,25 +76,24 @@ final class SequenceBook: WindowBook {
   // MARK: Rows
 
   func add(_ rows: SeriesSource.Rows, _ intake: Intake) throws -> [Int64] {
+    guard rows.count > 0 else { return [] }
+    let columns = try WordColumns(rows, encoder, intake, firstCopy: intake.firstCopy)
+    if let partition = intake.partition {
+      return try add(columns, to: [Int32](repeating: Int32(partition), count: rows.count), intake)
+    }
     // Keys that are tags are computed once for each table, if the tables have several rows.
     let tableCount = Int(rows.tables.max() ?? 0) + 1
-    let isByTable =
-      encoder.keysAreTags && !encoder.keys.isEmpty && Shortcut.blocks.pays(rows.count, from: 2 * tableCount)
-    var encoder = encoder
-    if isByTable { encoder.keys = [] }
-    let encoded = try encoder.encode(rows.batch(now: intake.now), tables: rows.tables, firstCopy: intake.firstCopy)
-    if let partition = intake.partition {
-      return try add(encoded, to: [Int32](repeating: Int32(partition), count: rows.count), intake)
+    if encoder.keysAreTags, !encoder.keys.isEmpty, Shortcut.blocks.pays(rows.count, from: 2 * tableCount) {
+      return try add(columns, to: try partitions(of: rows, tableCount: tableCount, now: intake.now), intake)
     }
-    let found = isByTable ? try partitions(of: rows, tableCount: tableCount, now: intake.now) : partitions(of: encoded)
-    return try add(encoded, to: found, intake)
+    return try add(columns, to: try partitions(of: rows.batch(now: intake.now)), intake)
   }
 
   /// Partitions get their numbers by the order in which rows come, whatever their times are.
-  private func partitions(of encoded: RowEncoder.Rows) -> [Int32] {
+  private func partitions(of batch: RowBatch) throws -> [Int32] {
     var partitions: [Int32] = []
-    partitions.reserveCapacity(encoded.count)
-    encoded.forEachKey { partitions.append(Int32(numbers.number(of: $0))) }
+    partitions.reserveCapacity(batch.count)
+    try encoder.forEachKey(batch) { _, key in partitions.append(Int32(numbers.number(of: key))) }
     if lines.count < keys.count { lines += repeatElement(PartitionLine(program), count: keys.count - lines.count) }
     return partitions
   }
@@ -108,59 +107,63 @@ final class SequenceBook: WindowBook {
     }
     var first = rows
     try first.keep(firstRows)
-    let found = partitions(of: try encoder.encode(first.batch(now: now), tables: first.tables))
+    let found = try partitions(of: first.batch(now: now))
     return rows.tables.map { found[indices[Int($0)]] }
   }
 
   func add(_ rows: SeriesSource.Rows, to partitions: [Int32], now: Int64) throws {
-    _ = try add(try encoder.encode(rows.batch(now: now), tables: rows.tables), to: partitions, Intake())
+    _ = try add(try WordColumns(rows, encoder, Intake(now: now), firstCopy: nil), to: partitions, Intake())
   }
 
-  private func add(_ encoded: RowEncoder.Rows, to partitions: [Int32], _ intake: Intake) throws -> [Int64] {
-    var (order, late) = (encoded.order(in: partitions, of: lines.count), [Int64]())
-    let (program, width) = (program, encoded.width)
+  private func add(_ columns: WordColumns, to partitions: [Int32], _ intake: Intake) throws -> [Int64] {
+    var (order, late) = (columns.order(in: partitions, of: lines.count), [Int64]())
     if intake.ignoresExpired, let limit = intake.limit {
+      let times = columns.times.pointer(Int64.self)
       // The windows before a statement decide which of its rows are ignored, so that one row makes no other one late.
       order.removeAll { row in
-        guard isExpired(encoded.words[row * width], Int(partitions[row]), limit) else { return false }
-        late.append(encoded.words[row * width])
+        guard isExpired(times[Int(row)], Int(partitions[Int(row)]), limit) else { return false }
+        late.append(times[Int(row)])
         return true
       }
     }
-    try encoded.words.withUnsafeBufferPointer { words in
-      guard let start = words.baseAddress else { return }
-      var (next, prefetchedEnd) = (0, lines.count > Self.cachedLinesMax ? 0 : Int.max)
-      while next < order.count {
-        if next >= prefetchedEnd { prefetchedEnd = prefetch(partitions, order, from: next) }
-        let partition = partitions[order[next]]
-        func addRun(to line: inout PartitionLine, _ effect: inout PartitionLine.Effect) throws {
-          repeat {
-            try Interruption.check(atRow: next)
-            line.add(start + order[next] * width, program, &effect)
-            next += 1
-          } while next < order.count && partitions[order[next]] == partition
-          effect.isPending = effect.isPending || !line.isSettled
+    let entries: UnsafeMutablePointer<Word> = .allocate(capacity: min(order.count, Self.blockRows) * entryWidth)
+    defer { entries.deallocate() }
+    try order.withUnsafeBufferPointer { order in
+      for first in stride(from: 0, to: order.count, by: Self.blockRows) {
+        try Interruption.check(atRow: first)
+        let block = UnsafeBufferPointer(rebasing: order[first..<min(first + Self.blockRows, order.count)])
+        if lines.count > Self.cachedLinesMax {
+          // The cache misses of the partitions overlap.
+          Self.forEachRun(of: block, partitions) { partition, _ in lines[partition].prefetchEnd() }
         }
-        try touched.change(Int(partition)) { try addRun(to: &lines[Int(partition)], &$0) }
+        columns.gather(block, to: entries)
+        let (program, width) = (program, entryWidth)
+        Self.forEachRun(of: block, partitions) { partition, run in
+          touched.change(partition) {
+            lines[partition].add(entries + run.lowerBound * width, count: run.count, program, &$0)
+          }
+        }
       }
     }
     return late.sorted()
   }
 
-  private static let prefetchedCount = 64
+  /// So many rows are turned into entries at a time.
+  private static let blockRows: Int = 256
   /// The ends of so many partitions stay in the processor's cache.
   private static let cachedLinesMax = 1000
 
-  /// Loads the ends of the partitions of the next rows, so that their cache misses overlap.
-  /// - Returns: the index in `order` after these rows.
-  private func prefetch(_ partitions: [Int32], _ order: [Int], from first: Int) -> Int {
-    let end = min(first + Self.prefetchedCount, order.count)
-    var last: Int32 = -1
-    for index in first..<end where partitions[order[index]] != last {
-      last = partitions[order[index]]
-      lines[Int(last)].prefetchEnd()
+  /// Visits the ranges of `rows` that belong to one partition.
+  @inline(__always)
+  private static func forEachRun(
+    of rows: UnsafeBufferPointer<Int32>, _ partitions: [Int32], _ body: (_ partition: Int, Range<Int>) -> Void
+  ) {
+    var end: Int = 0
+    while end < rows.count {
+      let (first, partition) = (end, partitions[Int(rows[end])])
+      repeat { end += 1 } while end < rows.count && partitions[Int(rows[end])] == partition
+      body(Int(partition), first..<end)
     }
-    return end
   }
 
   func prepend(_ entries: [Word], to partition: Int) throws {
@@ -264,7 +267,7 @@ final class SequenceBook: WindowBook {
   }
 
   func ignoreChanges(after start: (_ partition: Int) -> Int64) {
-    touched.removeAll { partition, effect in effect.earliestStart > start(partition) }
+    touched.removeAll { partition, earliestStart in earliestStart > start(partition) }
   }
 
   // MARK: Values

@@ -11,6 +11,8 @@ struct TimeOrderedRows {
   /// Nil where the words of the stamps have the order of the keys.
   private let pool: TextPool?
 
+  /// The capacity of a new chunk.
+  private static let chunkRowsMin: Int = 3
   private static let chunkRowsMax = 512
 
   init(inputCount: Int, _ pool: TextPool) {
@@ -97,16 +99,32 @@ struct TimeOrderedRows {
     chunks[chunks.count - 1].withUnsafeBytes { weir_prefetch($0.baseAddress?.advanced(by: $0.count)) }
   }
 
+  /// Appends consecutive rows, as long as each is after all present ones and the last chunk has room.
+  /// - Returns: their number, which is 0 only if the first row is not after all present ones.
+  mutating func append(_ rows: UnsafePointer<Word>, count wanted: Int) -> Int {
+    let wordsMax: Int = Self.chunkRowsMax * width
+    let filled: Int = chunks.isEmpty ? wordsMax : chunks[chunks.count - 1].count
+    let end: Int = min(wanted * width, filled < wordsMax ? wordsMax - filled : wordsMax)
+    var taken: Int = 0
+    while taken * width < end, case let stamp = RowStamp(rows + taken * width), wouldBeLast(stamp) {
+      last = stamp
+      taken += 1
+    }
+    guard taken > 0 else { return 0 }
+    if filled >= wordsMax {
+      chunks.append([])
+      chunks[chunks.count - 1].reserveCapacity(max(taken, Self.chunkRowsMin) * width)
+    }
+    chunks[chunks.count - 1].append(contentsOf: UnsafeBufferPointer(start: rows, count: taken * width))
+    count += taken
+    return taken
+  }
+
   /// - Parameter row: `width` words.
   mutating func insert(_ row: UnsafePointer<Word>) {
+    guard append(row, count: 1) == 0 else { return }
     let stamp = RowStamp(row)
     count += 1
-    if wouldBeLast(stamp) {
-      if chunks.isEmpty || chunks[chunks.count - 1].count >= Self.chunkRowsMax * width { chunks.append([]) }
-      chunks[chunks.count - 1].append(contentsOf: UnsafeBufferPointer(start: row, count: width))
-      last = stamp
-      return
-    }
     let position = position(of: stamp)
     chunks[position.chunk].insert(
       contentsOf: UnsafeBufferPointer(start: row, count: width), at: position.row * width)

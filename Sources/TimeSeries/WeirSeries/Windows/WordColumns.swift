@@ -1,6 +1,6 @@
 import WeirTables
 
-/// A batch of rows for an `IntervalBook`, as columns of words. Integers and times are shared with the source.
+/// A batch of rows for a `WindowBook`, as columns of words. Integers and times are shared with the source.
 struct WordColumns {
   let times: Vector
   /// A constant has one element for all rows.
@@ -40,6 +40,47 @@ struct WordColumns {
     words[1] = tables[row]
     words[2] = seconds?.pointer(Word.self)[row] ?? 0
     words[3] = firstCopy.map { $0 + Word(row) } ?? 0
+  }
+
+  /// Writes the stamps and inputs of some rows, one row after the other.
+  func gather(_ rows: UnsafeBufferPointer<Int32>, to entries: UnsafeMutablePointer<Word>) {
+    let width: Int = RowStamp.wordCount + inputs.count
+    for index in rows.indices { writeStamp(of: Int(rows[index]), to: entries + index &* width) }
+    for column in inputs.indices {
+      let ((words, stride), target) = (input(column), entries + RowStamp.wordCount + column)
+      for index in rows.indices { target[index &* width] = words[Int(rows[index]) &* stride] }
+    }
+  }
+
+  /// An order in which the rows of each partition have ascending stamps. Where partitions have several rows, these
+  /// follow each other.
+  /// - Parameter partitions: one for each row, below `partitionCount`.
+  func order(in partitions: [Int32], of partitionCount: Int) -> [Int32] {
+    let (ticks, keys) = (times.pointer(Word.self), seconds?.pointer(Word.self))
+    @inline(__always) func isEarlier(_ left: Int, _ right: Int) -> Bool {
+      guard ticks[left] == ticks[right] else { return ticks[left] < ticks[right] }
+      return RowStamp(time: 0, table: tables[left], second: keys?[left] ?? 0, copy: Word(left))
+        < RowStamp(time: 0, table: tables[right], second: keys?[right] ?? 0, copy: Word(right))
+    }
+    func precedes(_ left: Int, _ right: Int) -> Bool {
+      partitions[left] == partitions[right] ? isEarlier(left, right) : partitions[left] < partitions[right]
+    }
+    var order: [Int32] = Array(0..<Int32(partitions.count))
+    let later: Range<Int> = partitions.indices.dropFirst()
+    if later.allSatisfy({ precedes($0 - 1, $0) }) { return order }
+    if partitions.count > partitionCount {
+      // A counting sort keeps the order within each partition.
+      var next = [Int](repeating: 0, count: partitionCount + 1)
+      for partition in partitions { next[Int(partition) + 1] += 1 }
+      for partition in 0..<partitionCount { next[partition + 1] += next[partition] }
+      for (row, partition) in partitions.enumerated() {
+        order[next[Int(partition)]] = Int32(truncatingIfNeeded: row)
+        next[Int(partition)] += 1
+      }
+    }
+    if later.allSatisfy({ isEarlier($0 - 1, $0) }) { return order }
+    if later.allSatisfy({ precedes(Int(order[$0 - 1]), Int(order[$0])) }) { return order }
+    return order.sortedInline { precedes(Int($0), Int($1)) }
   }
 
   /// Writes consecutive entries of a book, except for their links.
