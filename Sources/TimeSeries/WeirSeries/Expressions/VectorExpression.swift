@@ -14,6 +14,12 @@ struct RowBatch {
     self.count = count
     self.now = now
   }
+
+  /// Some consecutive rows. Columns that were not read stay empty.
+  func slice(_ rows: Range<Int>) -> RowBatch {
+    let parts: [Vector] = columns.map { $0.count == count ? $0.slice(rows.lowerBound, rows.count) : $0 }
+    return RowBatch(parts, count: rows.count, now: now)
+  }
 }
 
 /// An expression whose names are bound to the columns of a batch.
@@ -108,13 +114,9 @@ struct VectorExpression {
   /// - Parameter threads: serial ones unless the expression goes row by row, and shares no state.
   func values(_ batch: RowBatch, on threads: any Threads) throws -> Vector {
     guard threads.parallelism > 1, column == nil, !isConstant, batch.count > 0 else { return try values(batch) }
-    func block(_ rows: Range<Int>) throws -> Vector {
-      let columns = batch.columns.map { $0.count == batch.count ? $0.slice(rows.lowerBound, rows.count) : $0 }
-      return try values(RowBatch(columns, count: rows.count, now: batch.now))
-    }
     // Functions of strings run once for each distinct string of a block, so blocks are large.
     let blocks = RowBlocks(rowCount: batch.count, blockRows: 4 * RowBlocks.defaultBlockRows, threads)
-    return try blocks.column(block)
+    return try blocks.column { try values(batch.slice($0)) }
   }
 
   /// The values of a condition as BOOL.

@@ -22,7 +22,7 @@ struct WindowedQuery {
   let filter: VectorExpression?
   let keys: [WindowScope.Key]
   var program: PartitionProgram
-  let encoder: RowEncoder
+  var encoder: RowEncoder
   let values: [(value: WindowValue, type: DataType)]
   var calls: [Call] = []
   var constants: [Constant] = []

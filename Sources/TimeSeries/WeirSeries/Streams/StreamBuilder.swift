@@ -114,6 +114,7 @@ struct StreamBuilder {
     var windows = try binding.windowed()
     if case .session(let tolerance) = windows.program.rule { windows.sessionTail = tolerance }
     windows.runsOnAnyThread = binding.isRowWise && statement.rowExpressions.allSatisfy(\.isOwn)
+    windows.encoder.isRowWise = windows.runsOnAnyThread
     windows.program.readsPickedRows = windows.values.contains {
       switch $0.value {
       case .column, .tag: true

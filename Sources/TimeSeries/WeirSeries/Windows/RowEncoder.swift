@@ -12,6 +12,8 @@ struct RowEncoder {
   let pool: TextPool
   /// Whether the rows that a child table has in one batch have the same keys.
   var keysAreTags = false
+  /// Whether the inputs give the same when they are computed for a part of the rows at a time.
+  var isRowWise: Bool = false
 
   struct Rows {
     /// `width` words for each row, stamp first.

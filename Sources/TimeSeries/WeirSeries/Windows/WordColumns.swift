@@ -23,9 +23,27 @@ struct WordColumns {
     times = try words(rows.columns[encoder.timeColumn], .time)
     tables = rows.tables
     seconds = try encoder.secondColumn.map { try words(rows.columns[$0], ValueForm(ofKey: rows.columns[$0])) }
-    inputs = try encoder.inputs.map { try words(try $0.compact(batch), $0.type.form) }
+    inputs = try encoder.inputs.map { input in
+      guard encoder.isRowWise, input.column == nil, !input.isConstant,
+        Shortcut.blocks.pays(batch.count, from: 4 * Self.blockRows)
+      else { return try words(try input.compact(batch), input.type.form) }
+      return try Self.wordsInBlocks(of: input, batch, encoder.pool)
+    }
     floor = intake.ignoresExpired ? intake.limit ?? .min : .min
     self.firstCopy = firstCopy
+  }
+
+  /// The intermediate results for so many rows stay in the processor's cache.
+  private static var blockRows: Int { ExecutionMode.size(4096, eager: 3) }
+
+  private static func wordsInBlocks(of input: VectorExpression, _ batch: RowBatch, _ pool: TextPool) throws -> Vector {
+    let (words, size) = (try FixedVector(.long, count: batch.count), blockRows)
+    for first in stride(from: 0, to: batch.count, by: size) {
+      try Interruption.check(atRow: first)
+      let values: Vector = try input.values(batch.slice(first..<min(first + size, batch.count)))
+      input.type.form.write(values, to: words.pointer(Word.self) + first, stride: 1, pool)
+    }
+    return words
   }
 
   /// The words of an input, and the distance from one row to the next.
