@@ -33,6 +33,7 @@ final class ChunkedMemory<Element: BitwiseCopyable> {
   }
 
   /// Adds up to `wanted` entries that lie one behind the other, at least one. The caller writes them.
+  @inline(__always)
   func extend(_ wanted: Int) -> Range<Int> {
     if count == chunkCount &<< shift { addChunk() }
     let first = count
@@ -42,6 +43,7 @@ final class ChunkedMemory<Element: BitwiseCopyable> {
 
   func removeLast() { count -= 1 }
 
+  @inline(never)
   private func addChunk() {
     if chunkCount == chunkCapacity {
       let longer = UnsafeMutablePointer<UnsafeMutablePointer<Element>>.allocate(capacity: 2 * chunkCapacity)

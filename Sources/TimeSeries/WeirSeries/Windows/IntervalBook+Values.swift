@@ -201,7 +201,7 @@ private struct SliceMerger {
 
   private func state(ofSlice index: Int) -> AggregateAccumulator {
     if book.slices[index].pointee.isStale { book.renew(index) }
-    return book.states[index, aggregate]
+    return book.states.state(of: aggregate, in: index, rowCount: book.slices[index].pointee.rowCount)
   }
 
   private mutating func merged(_ slices: SliceList.SubSequence, in partition: Int) -> AggregateAccumulator {

@@ -28,7 +28,7 @@ final class IntervalBook: WindowBook {
   /// Entries of `rows` that nothing needs any more.
   var wasteCount = 0
   /// Slices that have changed since `takeChanges`.
-  var touched: [Int] = []
+  var touched: [Int32] = []
   /// Slices that the present batch has made far before the end of their partition, and that `lines` does not have yet.
   private var lateSlices: [WindowID: Int] = [:]
   /// The ticks of the slice that was looked up last, if all slices have one length.
@@ -228,8 +228,11 @@ final class IntervalBook: WindowBook {
   func addLines() {
     let count = keys.count - lines.count
     guard count > 0 else { return }
-    lines += repeatElement(Line(), count: count)
-    for _ in 0..<count { current[current.extend(1).lowerBound].initialize(to: Current()) }
+    if count > lines.count { lines.reserveCapacity(keys.count) }
+    for _ in 0..<count {
+      lines.append(Line())
+      current[current.extend(1).lowerBound].initialize(to: Current())
+    }
   }
 
   /// Takes out the rows whose last window is closed.
@@ -284,7 +287,7 @@ final class IntervalBook: WindowBook {
   func touch(_ index: Int, _ slice: UnsafeMutablePointer<Slice>) {
     guard !slice.pointee.isTouched else { return }
     slice.pointee.isTouched = true
-    touched.append(index)
+    touched.append(Int32(truncatingIfNeeded: index))
   }
 
   // MARK: Slices
@@ -368,7 +371,7 @@ final class IntervalBook: WindowBook {
   func takeChanges() -> [WindowID] {
     guard !touched.isEmpty else { return [] }
     var changes = touched.map {
-      WindowID(partition: Int(slices[$0].pointee.partition), start: slices[$0].pointee.start)
+      WindowID(partition: Int(slices[Int($0)].pointee.partition), start: slices[Int($0)].pointee.start)
     }
     if !isTumbling {
       // In this order each window is listed once, however many of its slices have changed.
@@ -389,7 +392,7 @@ final class IntervalBook: WindowBook {
     // Most slices of a batch have one start, and so one first window.
     var (sliceStart, first) = (Int64.min, Int64.min)
     touched.removeAll { index in
-      let slice = slices[index]
+      let slice = slices[Int(index)]
       if slice.pointee.start != sliceStart {
         sliceStart = slice.pointee.start
         first = isTumbling ? sliceStart : rule.firstStart(reaching: sliceStart)
@@ -403,10 +406,10 @@ final class IntervalBook: WindowBook {
   /// Forgets which slices have changed.
   func ignoreChanges() {
     for index in touched {
-      let slice = slices[index]
+      let slice = slices[Int(index)]
       slice.pointee.isTouched = false
       // One with floors may have rows that closed windows still count: it stays in its partition.
-      if slice.pointee.rowCount == 0, !slice.pointee.hasFloors { free.append(index) }
+      if slice.pointee.rowCount == 0, !slice.pointee.hasFloors { free.append(Int(index)) }
     }
     touched.removeAll(keepingCapacity: true)
   }

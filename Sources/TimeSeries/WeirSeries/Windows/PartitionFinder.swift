@@ -39,7 +39,8 @@ final class PartitionFinder {
     guard let family else { return try number(rows.columns, count: rows.count, now: now) }
     if let known = partitions(ofKnown: rows.tables, family) { return known }
     try find(newChildren(among: rows.tables), family)
-    return rows.tables.map { ofChild[Int($0)] }
+    guard let all = partitions(ofKnown: rows.tables, family) else { preconditionFailure("a child has no partition") }
+    return all
   }
 
   /// The partitions of some children; nil if one of them has none yet.
@@ -63,10 +64,12 @@ final class PartitionFinder {
   /// The children without a partition, in the order of their first rows.
   private func newChildren(among children: [Word]) -> [Int] {
     var new: [Int] = []
+    let countMax: Int = children.count > ofChild.count ? ofChild.count { $0 == -1 } : children.count
     for child in children where ofChild[Int(child)] == -1 {
       // This keeps a child from being listed twice.
       ofChild[Int(child)] = -2
       new.append(Int(child))
+      if new.count == countMax { break }
     }
     for child in new { ofChild[child] = -1 }
     return new

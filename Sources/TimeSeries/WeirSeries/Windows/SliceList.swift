@@ -16,8 +16,8 @@ struct SliceList: RandomAccessCollection {
 
   mutating func append(_ slice: Int) {
     guard array.isEmpty, inline.w < Self.inlineCapacity else { return edit { $0.append(slice) } }
-    inline[Int(inline.w)] = Int32(slice)
-    inline.w += 1
+    // A store into a single lane would stall the next load of all lanes.
+    inline = inline.replacing(with: Int32(slice), where: SIMD4(0, 1, 2, 3) .== inline.w) &+ SIMD4(0, 0, 0, 1)
   }
 
   /// Changes the elements as an array.

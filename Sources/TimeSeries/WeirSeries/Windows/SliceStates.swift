@@ -11,6 +11,8 @@ struct SliceStates {
     /// An `IntegerState` or a `RealState`.
     case integers, reals
     case accumulator
+    /// No state, because each slice counts its rows.
+    case rowCount
   }
 
   private typealias IntegerState = (low: UInt64, high: Int64, count: Int64)
@@ -23,6 +25,8 @@ struct SliceStates {
     let layout: Layout
     /// The index of the state among the words or the accumulators of a slice.
     let offset: Int
+
+    var isInWords: Bool { layout != .accumulator && layout != .rowCount }
   }
 
   private let steps: [Step]
@@ -41,6 +45,7 @@ struct SliceStates {
       let isExtreme = (kind == .least || kind == .greatest) && form != .text && !form.isDecimal
       let (layout, bytes): (Layout, Int) =
         switch AggregateAccumulator(kind, of: form) {
+        case .count where kind == .countRows: (.rowCount, 0)
         case .count: (.count, MemoryLayout<Word>.stride)
         case .integers: (.integers, MemoryLayout<IntegerState>.stride)
         case .reals where form == .real: (.reals, MemoryLayout<RealState>.stride)
@@ -55,7 +60,7 @@ struct SliceStates {
     var empty = [Word](repeating: 0, count: wordCount)
     empty.withUnsafeMutableBufferPointer { words in
       guard let start = words.baseAddress else { return }
-      for step in steps where step.layout != .accumulator {
+      for step in steps where step.isInWords {
         Self.store(AggregateAccumulator(step.kind, of: step.form), at: start + step.offset)
       }
     }
@@ -78,7 +83,7 @@ struct SliceStates {
   }
 
   func clear(_ slice: Int) {
-    if wordCount > 0 { words[slice].update(from: emptyWords, count: wordCount) }
+    for index in emptyWords.indices { words[slice][index] = emptyWords[index] }
     guard accumulatorCount > 0 else { return }
     for step in steps where step.layout == .accumulator {
       accumulators[slice][step.offset] = AggregateAccumulator(step.kind, of: step.form)
@@ -86,10 +91,12 @@ struct SliceStates {
   }
 
   func set(_ states: [AggregateAccumulator], in slice: Int) {
-    for (state, step) in zip(states, steps) { store(state, step, slice) }
+    for (state, step) in zip(states, steps) where step.layout != .rowCount { store(state, step, slice) }
   }
 
-  subscript(slice: Int, aggregate: Int) -> AggregateAccumulator { load(steps[aggregate], slice) }
+  func state(of aggregate: Int, in slice: Int, rowCount: Int) -> AggregateAccumulator {
+    steps[aggregate].layout == .rowCount ? .count(Int64(rowCount)) : load(steps[aggregate], slice)
+  }
 
   @inline(__always)
   private func load(_ step: Step, _ slice: Int) -> AggregateAccumulator {
@@ -132,7 +139,7 @@ struct SliceStates {
 
   /// Adds one entry of the book.
   func add(_ row: UnsafePointer<Word>, number: Int, to slice: Int) {
-    for step in steps {
+    for step in steps where step.layout != .rowCount {
       var state = load(step, slice)
       state.add(row[RowStamp.wordCount + step.input], of: row, number: number, step.kind, step.form, pool)
       store(state, step, slice)
@@ -143,6 +150,7 @@ struct SliceStates {
   /// - Returns: false when the rows that are left have to be added anew.
   func remove(_ row: UnsafePointer<Word>, from slice: Int) -> Bool {
     steps.allSatisfy { step in
+      if step.layout == .rowCount { return true }
       let word = row[RowStamp.wordCount + step.input]
       if step.layout == .extreme { return word == step.form.nullWord || word != words[slice][step.offset] }
       var state = load(step, slice)
@@ -168,7 +176,7 @@ struct SliceStates {
           weir_prefetch(target)
           (targets + row).initialize(to: target)
         }
-        for step in steps where step.layout != .accumulator {
+        for step in steps where step.isInWords {
           let (input, stride) = rows.input(step.input)
           add(input + first * stride, stride: stride, count: count, to: targets, step)
         }
@@ -193,7 +201,6 @@ struct SliceStates {
       }
     }
     switch step.layout {
-    case .count where step.kind == .countRows: for row in 0..<count { targets[row][offset] &+= 1 }
     case .count: addAll { (count: inout Int64, _) in count &+= 1 }
     case .extreme where form == .unsigned:
       addAll { (best: inout Word, word) in
@@ -216,7 +223,7 @@ struct SliceStates {
         state.sum.add(Self.real(word))
         state.count &+= 1
       }
-    case .accumulator: preconditionFailure("the state is not among the words")
+    case .accumulator, .rowCount: preconditionFailure("the state is not among the words")
     }
   }
 
