@@ -134,7 +134,7 @@ final class EventPlan {
     inOrder.watermark = 0
     inOrder.ignoresExpired = false
     let layer = makeCore(layers[level].windows, inOrder, now: now)
-    layer.addPartition()
+    layer.extendPartitions(to: 1)
     layer.selected = 0
     return layer
   }

@@ -11,7 +11,7 @@ final class EventStreamCore: StreamCore {
     /// The keys that its table had under other tags, for `delete_output_table`.
     var formerKeys: [[Scalar]] = []
     /// The indices of `numbersOfTables` that may have its number.
-    fileprivate var tables: [Int] = []
+    fileprivate var tables = ShortList()
     var nested: NestedWindows?
     var latest = Int64.min
     /// For the clock: the rows since the last event.
@@ -101,11 +101,16 @@ final class EventStreamCore: StreamCore {
   func number(of key: [Scalar]) -> Int? { numbers.number(Self.hash(key), where: { groups[$0].key == key }) }
 
   func group(_ key: [Scalar]) -> Int {
+    defer { windows?.extendPartitions(to: groups.count) }
+    return findOrAddGroup(key)
+  }
+
+  /// The caller gives new groups their partitions in `windows`.
+  private func findOrAddGroup(_ key: [Scalar]) -> Int {
     let hash = Self.hash(key)
     if let known = numbers.number(hash, where: { groups[$0].key == key }) { return known }
     numbers.insert(groups.count, hash)
     let group = Group(key)
-    windows?.addPartition()
     if !plan.layers.isEmpty { group.nested = NestedWindows(plan, key: key) }
     groups.append(group)
     if plan.createsChildren { childlessGroups.append(group) }
@@ -124,8 +129,8 @@ final class EventStreamCore: StreamCore {
         removedTicks = [Self.everyGroup: removedTicks.values.reduce(latest, max)]
       }
     }
-    for table in group.tables + groups[last].tables { numbersOfTables[table] = -1 }
-    groups[last].tables = []
+    for table in Array(group.tables) + groups[last].tables { numbersOfTables[table] = -1 }
+    groups[last].tables = ShortList()
     numbers.remove(number, Self.hash(group.key))
     if number < last {
       numbers.remove(last, Self.hash(groups[last].key))
@@ -206,16 +211,18 @@ final class EventStreamCore: StreamCore {
     let tags = plan.keys.indices.filter { plan.keys[$0].column != SeriesSource.tableName }
     let tableCount = Int(rows.tables.max() ?? 0) + 1
     numbersOfTables += repeatElement(-1, count: max(0, tableCount - numbersOfTables.count))
-    let partitions = rows.tables.indices.map { row -> Int32 in
+    var partitions: [Int32] = rows.tables.map { [numbersOfTables] in numbersOfTables[Int($0)] }
+    for row in partitions.indices where partitions[row] < 0 || !tags.isEmpty {
       let table = Int(rows.tables[row])
       let known = Int(numbersOfTables[table])
       if known < 0 || tags.contains(where: { groups[known].key[$0] != Scalar(columns[$0], at: row) }) {
-        let number = group(plan.key(columns, at: row))
+        let number = findOrAddGroup(plan.key(columns, at: row))
         numbersOfTables[table] = Int32(number)
         groups[number].tables.append(table)
       }
-      return numbersOfTables[table]
+      partitions[row] = numbersOfTables[table]
     }
+    windows?.extendPartitions(to: groups.count)
     return TriggerRows(rows, partitions: partitions)
   }
 

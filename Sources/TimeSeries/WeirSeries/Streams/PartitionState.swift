@@ -38,16 +38,21 @@ struct PartitionState {
   var agenda: Agenda?
   /// The borders, followed by the horizon. Most partitions have neither, and then allocate nothing.
   private var ticks: [Int64] = []
+  /// The one border that all partitions of a trigger get. It is not in `ticks`, so that it needs no allocation.
+  private var firstEventStart: Int64 = 0
   /// A bit for each border that is set, and one for the horizon.
   fileprivate var presence = 0
 
   fileprivate static let horizonIndex = 8
 
   subscript(border: Border) -> Int64? {
-    get { presence & 1 << border.rawValue == 0 ? nil : ticks[border.rawValue] }
+    get {
+      presence & 1 << border.rawValue == 0 ? nil : border == .firstEventStart ? firstEventStart : ticks[border.rawValue]
+    }
     set {
       setPresent(newValue != nil, at: border.rawValue)
-      if let newValue { ticks[border.rawValue] = newValue }
+      guard let newValue else { return }
+      if border == .firstEventStart { firstEventStart = newValue } else { ticks[border.rawValue] = newValue }
     }
   }
 
@@ -68,7 +73,9 @@ struct PartitionState {
 
   private mutating func setPresent(_ isPresent: Bool, at index: Int) {
     presence = isPresent ? presence | 1 << index : presence & ~(1 << index)
-    if isPresent, ticks.isEmpty { ticks = [Int64](repeating: 0, count: Self.horizonIndex + 4) }
+    if isPresent, ticks.isEmpty, index != Border.firstEventStart.rawValue {
+      ticks = [Int64](repeating: 0, count: Self.horizonIndex + 4)
+    }
   }
 
   /// The first tick whose rows can be read back.
@@ -140,7 +147,8 @@ struct PartitionStates {
   /// Adds empty states, until there are at least so many.
   @inline(never)
   mutating func extend(to count: Int) {
-    if count > all.count { all += repeatElement(PartitionState(), count: count - all.count) }
+    if count > 2 * all.count { all.reserveCapacity(count) }
+    while all.count < count { all.append(PartitionState()) }
   }
 
   /// Removes a state. The last partition gets its number, as in `WindowBook.removePartition`.

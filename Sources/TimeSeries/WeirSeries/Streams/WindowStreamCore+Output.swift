@@ -286,7 +286,7 @@ extension WindowStreamCore {
         let row = draft.lines[index].row
         draft.lines[index].isWritten = row.start >= firstWritable && (row.place != nil || row.start >= finalEnd)
         // An open window of a trigger keeps its early result until it closes or its own `max_delay` has passed.
-        if isTrigger, let place = row.place, visibility(place, partition, limit, due) == .unchanged {
+        if isTrigger, row.end > limit, let place = row.place, visibility(place, partition, limit, due) == .unchanged {
           draft.lines[index].isWritten = false
         }
         if row.start >= firstWritable { draft.starts.append(row.start) }
@@ -415,6 +415,8 @@ extension WindowStreamCore {
   /// The values of a partition's expressions.
   func key(_ partition: Int) -> [Scalar] {
     let words = book.keys
-    return query.keys.enumerated().map { $1.expression.type.form.scalar(words[partition, $0], query.program.pool) }
+    return query.keys.indices.map {
+      query.keys[$0].expression.type.form.scalar(words[partition, $0], query.program.pool)
+    }
   }
 }

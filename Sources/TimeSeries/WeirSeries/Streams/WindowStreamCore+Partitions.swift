@@ -69,10 +69,11 @@ extension WindowStreamCore {
 
   // MARK: Adding and removing partitions
 
-  /// Adds a partition of a trigger, which gets the next number.
-  func addPartition() {
-    book.addPartition()
-    timelines.append(Timeline())
+  /// Adds empty partitions to a trigger, until there are so many.
+  func extendPartitions(to count: Int) {
+    guard count > timelines.count else { return }
+    book.setPartitionNumbers(PartitionNumbers(count: count))
+    timelines += repeatElement(Timeline(), count: count - timelines.count)
     states.extend(to: timelines.count)
   }
 
@@ -117,21 +118,23 @@ extension WindowStreamCore {
       try book.add(counted.rows, to: counted.partitions, now: clock.precision.ticks(ofNanoseconds: now))
       try book.settle()
     }
-    var listed: [Int] = []
-    timelines.withUnsafeMutableBufferPointer { timelines in
-      for (tick, number) in zip(rows.ticks, rows.partitions) {
-        let partition = Int(number)
-        timelines[partition].latest = max(timelines[partition].latest, tick)
-        if !timelines[partition].isListed { listed.append(partition) }
-        timelines[partition].isListed = true
-      }
-    }
     // `appendClosedStarts` finds these windows when they close.
     if eventRules?.followsOpenWindows == false { book.ignoreChanges(after: { timelines[$0].closedStart }) }
     var changed = ChangedWindows()
     changed.insert(book.takeChanges())
     let windows = changed.sorted()
     for window in windows { timelines[window.partition].isSettled = false }
+    var listed: [Int] = []
+    timelines.withUnsafeMutableBufferPointer { [watermark = options.watermark] timelines in
+      for (tick, number) in zip(rows.ticks, rows.partitions) {
+        let partition = Int(number)
+        timelines[partition].latest = max(timelines[partition].latest, tick)
+        let isDue = timelines[partition].threshold(watermark: watermark) ?? .max > timelines[partition].dueTick
+        guard isDue || !timelines[partition].isSettled, !timelines[partition].isListed else { continue }
+        listed.append(partition)
+        timelines[partition].isListed = true
+      }
+    }
     listed.removeAll { partition in
       timelines[partition].isListed = false
       let timeline = timelines[partition]

@@ -103,7 +103,7 @@ extension IntervalBook {
 
   /// The aggregates of the rows of some slices in their order; nil if none of them has folds.
   /// - Parameter end: of the window for which the rows count.
-  func foldedAggregates(of indices: SliceList.SubSequence, for end: Int64) -> WindowPrefix? {
+  func foldedAggregates(of indices: ShortList.SubSequence, for end: Int64) -> WindowPrefix? {
     guard !foldLists.isEmpty, indices.contains(where: { !folds(ofSlice: $0).isEmpty }) else { return nil }
     var whole = WindowPrefix(first: RowStamp(time: .min), last: RowStamp(time: .min), states: program.makeStates())
     for index in indices {

@@ -181,12 +181,12 @@ private struct SliceMerger {
     (self.book, self.aggregate, wanted) = (book, aggregate, book.program.aggregates[aggregate])
   }
 
-  static func slices(of row: WindowedQuery.Row, in book: IntervalBook) -> SliceList.SubSequence {
+  static func slices(of row: WindowedQuery.Row, in book: IntervalBook) -> ShortList.SubSequence {
     if book.isTumbling, let place = row.place { return book.lines[row.partition].slices[place..<place + 1] }
     return book.slices(from: row.start, before: row.end, in: row.partition)
   }
 
-  func slices(of row: WindowedQuery.Row) -> SliceList.SubSequence { SliceMerger.slices(of: row, in: book) }
+  func slices(of row: WindowedQuery.Row) -> ShortList.SubSequence { SliceMerger.slices(of: row, in: book) }
 
   /// What is known of the rows in a window.
   mutating func state(of row: WindowedQuery.Row) -> AggregateAccumulator {
@@ -204,7 +204,7 @@ private struct SliceMerger {
     return book.states.state(of: aggregate, in: index, rowCount: book.slices[index].pointee.rowCount)
   }
 
-  private mutating func merged(_ slices: SliceList.SubSequence, in partition: Int) -> AggregateAccumulator {
+  private mutating func merged(_ slices: ShortList.SubSequence, in partition: Int) -> AggregateAccumulator {
     if partition != self.partition || slices.endIndex < end || slices.startIndex < middle - front.count {
       (self.partition, middle, end, front, back) = (partition, 0, 0, [], nil)
     }
@@ -228,7 +228,7 @@ private struct SliceMerger {
   }
 
   /// Adds all rows in their order.
-  private func computed(_ slices: SliceList.SubSequence, for end: Int64) -> AggregateAccumulator {
+  private func computed(_ slices: ShortList.SubSequence, for end: Int64) -> AggregateAccumulator {
     if let folded = book.foldedAggregates(of: slices, for: end) { return folded.exactState(of: aggregate) }
     let numbers = book.orderedRows(of: slices, for: end)
     return .computed(wanted, book.program) { add in

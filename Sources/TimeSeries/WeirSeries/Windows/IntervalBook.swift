@@ -47,7 +47,7 @@ final class IntervalBook: WindowBook {
   /// One partition.
   struct Line {
     /// In the order of their start.
-    var slices = SliceList()
+    var slices = ShortList()
     /// Where windows overlap, the starts of those with rows.
     var windowStarts: [Int64] = []
   }
@@ -217,8 +217,6 @@ final class IntervalBook: WindowBook {
     }
   }
 
-  func addPartition() { setPartitionNumbers(PartitionNumbers(count: lines.count + 1)) }
-
   func setPartitionNumbers(_ numbers: PartitionNumbers) {
     finder.restore(numbers)
     addLines()
@@ -306,7 +304,7 @@ final class IntervalBook: WindowBook {
   }
 
   /// The slices of a partition that start from one moment on and before another.
-  func slices(from start: Int64, before end: Int64, in partition: Int) -> SliceList.SubSequence {
+  func slices(from start: Int64, before end: Int64, in partition: Int) -> ShortList.SubSequence {
     lines[partition].slices[slicePlace(of: start, in: partition)..<slicePlace(of: end, in: partition)]
   }
 

@@ -20,13 +20,9 @@ final class SequenceBook: WindowBook {
     return lines.reduce(0) { $0 + $1.rows.byteCount + ($1.windows.count + $1.folds.count) * windowBytes }
   }
 
-  func addPartition() {
-    lines.append(PartitionLine(program))
-    numbers = PartitionNumbers(count: lines.count)
-  }
-
   func setPartitionNumbers(_ numbers: PartitionNumbers) {
     self.numbers = numbers
+    if lines.isEmpty { lines.reserveCapacity(numbers.keys.count) }
     while lines.count < numbers.keys.count { lines.append(PartitionLine(program)) }
   }
 
@@ -94,7 +90,7 @@ final class SequenceBook: WindowBook {
     var partitions: [Int32] = []
     partitions.reserveCapacity(batch.count)
     try encoder.forEachKey(batch) { _, key in partitions.append(Int32(numbers.number(of: key))) }
-    if lines.count < keys.count { lines += repeatElement(PartitionLine(program), count: keys.count - lines.count) }
+    if lines.count < keys.count { setPartitionNumbers(numbers) }
     return partitions
   }
 

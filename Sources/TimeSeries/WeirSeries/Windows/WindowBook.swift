@@ -42,9 +42,6 @@ protocol WindowBook: WindowRetention, WindowFolding {
   /// An estimate of the memory of its rows and windows.
   var byteCount: Int { get }
 
-  /// Adds a partition with the next number.
-  /// - Precondition: the query has no keys.
-  func addPartition()
   /// Removes a partition with its rows. The last partition gets its number.
   /// - Precondition: the changes have been taken. If the query has keys, `setPartitionNumbers` has to follow.
   func removePartition(_ partition: Int)

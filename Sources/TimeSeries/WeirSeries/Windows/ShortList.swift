@@ -1,7 +1,7 @@
-/// The indices of the slices of one partition.
+/// A list of indices, such as those of the slices or tables of one partition.
 ///
-/// Most of many partitions have only a few slices between two flushes. Such a list needs no allocation.
-struct SliceList: RandomAccessCollection {
+/// Most of many partitions have only a few of these. Such a list needs no allocation.
+struct ShortList: RandomAccessCollection {
   private static let inlineCapacity = 3
 
   /// The elements of a short list. The last lane has their number.
@@ -14,10 +14,10 @@ struct SliceList: RandomAccessCollection {
 
   subscript(index: Int) -> Int { index >= 0 && index < inline.w ? Int(inline[index]) : array[index] }
 
-  mutating func append(_ slice: Int) {
-    guard array.isEmpty, inline.w < Self.inlineCapacity else { return edit { $0.append(slice) } }
+  mutating func append(_ element: Int) {
+    guard array.isEmpty, inline.w < Self.inlineCapacity else { return edit { $0.append(element) } }
     // A store into a single lane would stall the next load of all lanes.
-    inline = inline.replacing(with: Int32(slice), where: SIMD4(0, 1, 2, 3) .== inline.w) &+ SIMD4(0, 0, 0, 1)
+    inline = inline.replacing(with: Int32(element), where: SIMD4(0, 1, 2, 3) .== inline.w) &+ SIMD4(0, 0, 0, 1)
   }
 
   /// Changes the elements as an array.
