@@ -172,7 +172,7 @@ struct KeyOrder {
     var position = first
     while position != last, position.chunk < chunks.count {
       let end = position.chunk == last.chunk ? last.place : chunks[position.chunk].count
-      selection.add(chunks[position.chunk][position.place..<end])
+      chunks[position.chunk].withUnsafeBufferPointer { selection.add(.init(rebasing: $0[position.place..<end])) }
       position = end == chunks[position.chunk].count ? Position(chunk: position.chunk + 1, place: 0) : last
     }
   }

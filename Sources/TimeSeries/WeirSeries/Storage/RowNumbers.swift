@@ -33,10 +33,15 @@ struct RowNumbers {
     if list.isEmpty { add(row..<row + 1) } else { list.append(row) }
   }
 
-  mutating func add(_ rows: ArraySlice<Int32>) {
-    var rest = rows
-    while list.isEmpty, let row = rest.popFirst() { add(Int(row)) }
-    list.append(contentsOf: rest.lazy.map { Int($0) })
+  mutating func add(_ rows: UnsafeBufferPointer<Int32>) {
+    var taken: Int = 0
+    while list.isEmpty, taken < rows.count {
+      add(Int(rows[taken]))
+      taken += 1
+    }
+    let offset: Int = list.count - taken
+    list += repeatElement(0, count: rows.count - taken)
+    for index in taken..<rows.count { list[offset + index] = Int(rows[index]) }
   }
 
   /// The elements of a column in these rows. Consecutive ones are not copied.

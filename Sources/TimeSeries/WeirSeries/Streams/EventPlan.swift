@@ -181,6 +181,21 @@ final class EventPlan {
     return tables
   }
 
+  /// Appends `tables(of:)` to those of other partitions. Events mostly come in the order of their tables, so the
+  /// successor of the last one is tried before a name is looked up.
+  /// - Returns: their indices in the list.
+  func appendTables(of key: [Scalar], to list: inout [Int]) throws -> Range<Int> {
+    let first: Int = list.count
+    if let tableKeyIndex, let last = list.last, let family = source.family, last + 1 < family.members.count,
+      let name = family.members[last + 1]?.name, name == key[tableKeyIndex].letters
+    {
+      list.append(last + 1)
+    } else {
+      list += try tables(of: key)
+    }
+    return first..<list.count
+  }
+
   /// The partitions of some tables.
   func keys(of tables: [TableState]) throws -> [[Scalar]] {
     let values = try keyColumns(try source.tagRows(of: tables), now: 0)
@@ -248,10 +263,9 @@ final class EventPlan {
   /// The rows for which the condition on the trigger's table holds.
   func counted(_ rows: SeriesSource.Rows, now: Int64) throws -> SeriesSource.Rows {
     guard let filter, rows.count > 0 else { return rows }
-    let mask = try filter.values(batch(rows, now))
-    let holds = mask.pointer(Int64.self)
+    let passing: [Int] = try filter.trueRows(in: batch(rows, now))
     var kept = rows
-    try kept.keep((0..<rows.count).filter { holds[$0] == 1 })
+    if passing.count < rows.count { try kept.keep(passing) }
     return kept
   }
 

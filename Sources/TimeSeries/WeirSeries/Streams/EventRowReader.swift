@@ -3,7 +3,7 @@ import WeirTables
 
 /// Reads `%%trows` for many events. Those whose windows lie close together share one scan of the table.
 ///
-///     var reader = EventRowReader(events, plan, columns: used)
+///     var reader = EventRowReader(events, plan, columns: used, scanEventsMax: 64)
 ///     while let batch = try reader.next() { … }
 struct EventRowReader {
   /// The rows of some consecutive events.
@@ -17,8 +17,11 @@ struct EventRowReader {
 
   /// The stored rows that an event is about.
   private struct Extent {
-    let tables: [Int]
+    /// Indices in `extentTables`.
+    let tables: Range<Int>
     let ticks: ClosedRange<Int64>
+    var isOpening: Bool = false
+    var isComputed: Bool = true
   }
 
   private let plan: EventPlan
@@ -28,17 +31,20 @@ struct EventRowReader {
   private var scanned = SeriesSource.Rows(columns: [], tables: [])
   /// The extents of the next events, as far as `scanned` has their rows.
   private var extents: ArraySlice<Extent> = []
+  /// The ordinals of their tables, extent by extent.
+  private var extentTables: [Int] = []
   /// By ordinal: whether `findExtents` has listed the table.
   private var isScanned: [Bool] = []
   /// Adapts to the number of rows that events have.
-  private var scanEventsMax = 64
+  private(set) var scanEventsMax: Int
 
   /// A query merges the partial aggregates of more rows than this, which rounds differently.
   private static let eventRowsMax = ColumnSlices.partRows
   private static let batchRowsMax = 1 << 18
 
   /// - Parameter columns: indices of the columns that the query reads.
-  init(_ events: ArraySlice<StreamOccurrence>, _ plan: EventPlan, columns: Set<Int>) {
+  init(_ events: ArraySlice<StreamOccurrence>, _ plan: EventPlan, columns: Set<Int>, scanEventsMax: Int) {
+    self.scanEventsMax = scanEventsMax
     self.events = events
     self.plan = plan
     self.columns = columns.union(plan.trigger.windows?.used ?? [])
@@ -60,9 +66,9 @@ struct EventRowReader {
     var count = 0
     while picked.count < Self.batchRowsMax, let extent = extents.popFirst() {
       try Interruption.check(atRow: count)
-      let (before, event) = (picked.count, events[events.startIndex + count])
-      pick(extent, isOpening: event.occasion.event == .open, into: &picked)
-      if picked.count - before > Self.eventRowsMax || !event.isComputed {
+      let before: Int = picked.count
+      pick(extent, into: &picked)
+      if picked.count - before > Self.eventRowsMax || !extent.isComputed {
         picked.removeSubrange(before...)
         leftOut.append(count)
       }
@@ -124,8 +130,9 @@ struct EventRowReader {
   }
 
   /// Sets `extents` for as many events as one scan serves without reading many other rows.
-  /// - Returns: the extent of that scan.
-  private mutating func findExtents() throws -> Extent {
+  /// - Returns: the tables and ticks of that scan.
+  private mutating func findExtents() throws -> (tables: [Int], ticks: ClosedRange<Int64>) {
+    extentTables.removeAll(keepingCapacity: true)
     var (found, tables): ([Extent], [Int]) = ([], [])
     found.reserveCapacity(min(events.count, scanEventsMax))
     defer { for table in tables { isScanned[table] = false } }
@@ -137,31 +144,32 @@ struct EventRowReader {
     }
     for event in events.prefix(scanEventsMax) {
       guard event.isComputed, let ticks = plan.ticks(of: event.occasion) else {
-        found.append(Extent(tables: [], ticks: 0...0))
+        found.append(Extent(tables: 0..<0, ticks: 0...0, isComputed: event.isComputed))
         continue
       }
-      let own = try plan.tables(of: event.key)
-      if let last = own.last, last >= isScanned.count { isScanned += repeatElement(false, count: last + 1) }
-      let newCount = own.count { !isScanned[$0] }
+      let own: Range<Int> = try plan.appendTables(of: event.key, to: &extentTables)
+      if let last = extentTables.last, last >= isScanned.count { isScanned += repeatElement(false, count: last + 1) }
+      let newCount = own.count { !isScanned[extentTables[$0]] }
       wantedArea += area(own.count, ticks.lowerBound, ticks.upperBound)
       let (low, high) = (min(first, ticks.lowerBound), max(last, ticks.upperBound))
       if !found.isEmpty, area(tables.count + newCount, low, high) > 4 * wantedArea { break }
-      for table in own where !isScanned[table] {
-        isScanned[table] = true
-        tables.append(table)
+      for index in own where !isScanned[extentTables[index]] {
+        isScanned[extentTables[index]] = true
+        tables.append(extentTables[index])
       }
       (first, last) = (low, high)
-      found.append(Extent(tables: own, ticks: ticks))
+      found.append(Extent(tables: own, ticks: ticks, isOpening: event.occasion.event == .open))
     }
     extents = found[...]
-    return Extent(tables: tables.sorted(), ticks: first...max(first, last))
+    return (tables: tables.sorted(), ticks: first...max(first, last))
   }
 
   /// Adds the indices of an event's rows in `scanned`. An opening has the rows of the window's first timestamp.
-  private func pick(_ extent: Extent, isOpening: Bool, into picked: inout [Int]) {
+  private func pick(_ extent: Extent, into picked: inout [Int]) {
     let (column, tables, before) = (scanned.columns[0], scanned.tables, picked.count)
     let ticks = column.pointer(Int64.self)
-    for table in extent.tables {
+    for index in extent.tables {
+      let table: Int = extentTables[index]
       let (first, last) = ((Word(table), extent.ticks.lowerBound), (Word(table), extent.ticks.upperBound))
       func isBefore(_ row: Int) -> Bool { (tables[row], ticks[row]) < first }
       // The rows mostly follow those that were picked last.
@@ -174,7 +182,7 @@ struct EventRowReader {
         row += 1
       }
     }
-    if isOpening, !plan.legacy.opensWithAllRows, let first = picked[before...].lazy.map({ ticks[$0] }).min() {
+    if extent.isOpening, !plan.legacy.opensWithAllRows, let first = picked[before...].lazy.map({ ticks[$0] }).min() {
       picked.replaceSubrange(before..., with: picked[before...].filter { ticks[$0] == first })
     }
     withExtendedLifetime(column) {}

@@ -36,6 +36,8 @@ final class EventStreamCore: StreamCore {
   private static let everyGroup = Int64.min
   /// Found at the first event.
   private var way: BatchedEventQuery.Way?
+  /// The `EventRowReader.scanEventsMax` that the last events have left.
+  private var scanEventsMax: Int = 64
   /// The results since the last output.
   private var waiting = StreamOutput()
   private(set) var messages = StreamMessages()
@@ -313,8 +315,8 @@ final class EventStreamCore: StreamCore {
 
   func skipGaps(_ skips: Bool) { windows?.skipGaps(skips) }
 
-  /// So many events wait for each other at most.
-  private static let pendingMax = 1 << 14
+  /// So many events wait for each other at most. Their keys and rows then stay in the processor's cache.
+  private static let pendingMax = 1 << 11
 
   private func run(_ occasion: StreamOccasion, _ number: Int, _ now: Int64) throws {
     try Interruption.check()
@@ -359,7 +361,8 @@ final class EventStreamCore: StreamCore {
   }
 
   private func run(_ events: ArraySlice<StreamOccurrence>, _ query: BatchedEventQuery) throws {
-    var (reader, rest) = (EventRowReader(events, plan, columns: query.used), events)
+    var (reader, rest) = (EventRowReader(events, plan, columns: query.used, scanEventsMax: scanEventsMax), events)
+    defer { scanEventsMax = reader.scanEventsMax }
     while true {
       try Interruption.check()
       let (count, results): (Int, BatchedEventQuery.Results)
