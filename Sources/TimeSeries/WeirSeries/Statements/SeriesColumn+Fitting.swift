@@ -181,9 +181,9 @@ extension SeriesColumn {
 
   private func times(_ values: Vector, _ clock: SeriesClock) throws -> Vector {
     let ticks = values.type.hasDate ? try clock.ticks(ofShown: values) : try converted(values, to: .long)
-    let numbers = ticks.pointer(Int64.self)
+    let (numbers, limit) = (ticks.pointer(Int64.self), clock.precision.ticksMax.magnitude)
     // A time beyond the years of NANOTIMESTAMP has become null.
-    for row in 0..<ticks.count where numbers[row].magnitude > clock.precision.ticksMax {
+    for row in 0..<ticks.count where numbers[row].magnitude > limit {
       guard numbers[row].isNull, values.isNull(at: row) else { throw KernelError.timeOutOfRange }
     }
     return try clock.precision.stored(ticks)
