@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
 """Feeds streams and engines in batches, beside DuckDB, which computes the same answer at once.
 
-    streams.py --weir PATH [--children N] [--batch N] [--only WORD,...] [--runs N] [--flink]
+    streams.py --weir PATH [--children N] [--batch N] [--only WORD,...] [--runs N] [--flink] [--goals]
 
 Each of `--children` meters sends one row a second. A line of the output is one process. It shows thousands of rows for
 a second of processor time, the longest append, and the memory that feeding added. Row counts and the sum of all
 numeric cells must agree with DuckDB's, or the exit status is 1. Streams put off their output until it is read, so the
 time includes reading the output of all of them, and `read` is the time of that.
+
+`share` is Weir's rate as a share of DuckDB's, and `fed` is the same without that reading. `--goals` runs the four
+shapes that have a goal for `fed`, and the exit status is 1 if one misses it. The goals hold for the default sizes.
 
 `--flink` adds the rate of Flink SQL, without its start: see StreamRate.java. That needs a JDK 17, and
 `pip install --no-deps apache-flink-libraries`.
@@ -18,12 +21,13 @@ import json
 import math
 import os
 import pathlib
+import statistics
 import subprocess
 import sys
 import sysconfig
 import tempfile
 import time
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import duckdb
 
@@ -42,6 +46,10 @@ class Shape:
     # The query for Flink, whose column `cells` is the sum of a row; empty where Flink SQL has no such window.
     flink: str = ""
     stream_count: int = 1
+    # Milliseconds that are added to the time of row `i`, in DuckDB's SQL.
+    shift: str = "0"
+    # The least share of DuckDB's rate while rows are fed.
+    goal: float = 0
 
 
 def streams(definitions: list[str], answer: str, flink: str = "", seconds: int = 32) -> Shape:
@@ -152,6 +160,29 @@ SHAPES = {
     ),
 }
 
+
+def with_goal(goal: float, definitions: list[str], answer: str, seconds: int, shift: str = "0") -> Shape:
+    """Streams on a table without `phase`. DuckDB groups by the names of the meters, as the streams do."""
+    shape = streams(definitions, answer.replace("by meter", "by tbname"), seconds=seconds)
+    setup = shape.setup.replace(", phase int", "").replace(", phase", "")
+    return replace(shape, setup=setup, shift=shift, goal=goal)
+
+
+# A trigger has a watermark for each partition.
+TUMBLING_BY_METER = (
+    f"select {ITEMS} from rows group by meter, ts // 10000 "
+    "qualify ts // 10000 < max(ts // 10000) over (partition by meter)"
+)
+LATE = "if(second >= 20 and hash(hash(i)) % 20 = 0, -15500, 0)"
+# Each meter sends four rows in ten seconds.
+BURSTS = "second // 4 * 6000"
+GOALS = {
+    "newer, first window": with_goal(0.3, [newer("interval(10s) sliding(10s)")], TUMBLING_BY_METER, 12),
+    "older, late rows": with_goal(0.4, [older("interval(10s)")], TUMBLING, 60, LATE),
+    "older, 20 streams": with_goal(0.08, [older("interval(10s)")] * 20, TUMBLING, 22),
+    "older, sessions": with_goal(0.3, [older("session(ts, 2s)")], TUMBLING, 60, BURSTS),
+}
+
 SCRIPT = """children = {children}
 rows = loadText("rows.csv")
 rows = select timestamp(ts) as ts, meter, symbol(tbname) as tbname, price, qty, phase from rows
@@ -163,10 +194,12 @@ keyboard = file("/dev/stdin")
 print("ready")
 line = keyboard.readLine()
 for (k in 0:size(parts)) {{ start = now(true); {shape.step}; spent[k] = now(true) - start }}
+print("fed")
+line = keyboard.readLine()
 start = now(true)
 result = {shape.result};
 reading = now(true) - start
-print("fed")
+print("read")
 line = keyboard.readLine()
 total = 0.0
 for (column in result.values()) total += nullFill(sum(double(column)), 0.0)
@@ -182,6 +215,7 @@ class Run:
     longest_ms: float = 0
     read_ms: float = 0
     added_mb: float = 0
+    feeding_seconds: float = 0
 
     def agrees(self, other: "Run") -> bool:
         return self.row_count == other.row_count and math.isclose(self.total, other.total, rel_tol=1e-9)
@@ -209,10 +243,14 @@ def run_weir(args: argparse.Namespace, shape: Shape, folder: str) -> Run:
         print(file=weir.stdin, flush=True)
         if weir.stdout.readline() != "fed\n":
             sys.exit("the script has failed at a batch")
+        feeding_seconds = time.clock_gettime(clock) - start
+        print(file=weir.stdin, flush=True)
+        if weir.stdout.readline() != "read\n":
+            sys.exit("the script has failed at reading the output")
         seconds, added = time.clock_gettime(clock) - start, megabytes(weir.pid, "VmHWM") - before
         print(file=weir.stdin, flush=True)
         row_count, total, longest, reading = json.loads(weir.stdout.readline())
-    return Run(seconds, row_count, float(total), longest / 1e6, reading / 1e6, added)
+    return Run(seconds, row_count, float(total), longest / 1e6, reading / 1e6, added, feeding_seconds)
 
 
 def run_duckdb(connection: duckdb.DuckDBPyConnection, shape: Shape) -> Run:
@@ -251,30 +289,33 @@ class Flink:
         return Run(seconds, row_count / (passes * stream_count), total / (passes * stream_count))
 
 
-def measure(args: argparse.Namespace, name: str, folder: str, flink: Flink | None) -> bool:
-    """Prints the line of a shape, and tells whether the answers agree."""
-    shape = SHAPES[name]
+def measure(args: argparse.Namespace, name: str, shape: Shape, folder: str, flink: Flink | None) -> bool:
+    """Prints the line of a shape, and tells whether the answers agree and the goal is met."""
     count = shape.seconds * args.children
     with duckdb.connect(config={"threads": 2}) as connection:
         connection.execute(
             f"""create table rows as
-            select {START} + second * 1000 ts, meter, 'm' || meter tbname, (hash(i) % 1000)::int price,
-              (1 + hash(-i) % 50)::int qty, (second // 10)::int phase
+            select {START} + second * 1000 + {shape.shift} ts, meter, 'm' || meter tbname,
+              (hash(i) % 1000)::int price, (1 + hash(-i) % 50)::int qty, (second // 10)::int phase
             from (select i, i // {args.children} as second, (i % {args.children})::int meter
               from range({count}) t(i))"""
         )
         connection.execute(f"copy rows to '{folder}/rows.csv'")
         batch = median([run_duckdb(connection, shape) for _ in range(5)])
-    ours = median([run_weir(args, shape, folder) for _ in range(args.runs)])
+    runs = [run_weir(args, shape, folder) for _ in range(args.runs)]
+    ours = median(runs)
+    fed_share = batch.seconds / statistics.median(run.feeding_seconds for run in runs)
     peer = flink.run(shape.flink, shape.stream_count) if flink and shape.flink else None
     rates = "".join(f"{count / run.seconds / 1000:9.0f}" if run else f"{'-':>9}" for run in (ours, batch, peer))
     differing = [run for run in (ours, peer) if run and not run.agrees(batch)]
     print(
         f"{name:20}{rates}{ours.longest_ms:9.0f}{ours.read_ms:10.0f}{ours.added_mb:6.0f}"
+        + f"{batch.seconds / ours.seconds:7.3f}{fed_share:7.3f}"
+        + (f"  MISSES {shape.goal}" if fed_share < shape.goal else "")
         + "".join(f"  DIFFERS {run} {batch}" for run in differing),
         flush=True,
     )
-    return not differing
+    return not differing and fed_share >= shape.goal
 
 
 def median(runs: list[Run]) -> Run:
@@ -289,17 +330,22 @@ def main() -> int:
     parser.add_argument("--only", default="", help="words in the names of shapes")
     parser.add_argument("--runs", type=int, default=3, help="processes of Weir for a shape, of which the median counts")
     parser.add_argument("--flink", action="store_true", help="measure Flink, too")
+    parser.add_argument("--goals", action="store_true", help="run the shapes that have a goal, and check it")
     args = parser.parse_args()
     if min(args.children, args.batch, args.runs) < 1:
         parser.error("--children, --batch and --runs are 1 or more")
     # All processes get the same two cores.
     os.sched_setaffinity(0, sorted(os.sched_getaffinity(0))[:2])
-    names = [name for name in SHAPES if any(word in name for word in args.only.split(","))]
-    print(f"{'k rows/cpu s':20}{'Weir':>9}{'DuckDB':>9}{'Flink':>9}{'max, ms':>9}{'read, ms':>10}{'+MB':>6}")
+    shapes = GOALS if args.goals else SHAPES
+    names = [name for name in shapes if any(word in name for word in args.only.split(","))]
+    print(
+        f"{'k rows/cpu s':20}{'Weir':>9}{'DuckDB':>9}{'Flink':>9}{'max, ms':>9}{'read, ms':>10}{'+MB':>6}"
+        f"{'share':>7}{'fed':>7}"
+    )
     with tempfile.TemporaryDirectory() as folder:
         flink = Flink(folder) if args.flink else None
         try:
-            agreements = [measure(args, name, folder, flink) for name in names]
+            agreements = [measure(args, name, shapes[name], folder, flink) for name in names]
         finally:
             if flink:
                 flink.process.kill()
