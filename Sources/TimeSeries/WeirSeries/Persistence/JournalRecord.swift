@@ -134,6 +134,9 @@ struct JournalRows {
   }
 
   func encode(into encoder: inout ByteEncoder) {
+    // A buffer that grew with each column would copy the earlier ones.
+    let expected: Int = rows.count * (rows.columns.count - rows.omitted.count + 1) * MemoryLayout<Word>.size
+    if expected > encoder.bytes.count { encoder.reserveCapacity(encoder.bytes.count + expected) }
     encoder.add(path.database)
     encoder.add(path.name)
     encoder.add(UInt32(newChildren.count))
