@@ -448,7 +448,7 @@ def test_an_import_refuses_bad_input_and_leaves_no_file(
     page.run("taken = 1")
     for variable in ["taken", "sum", "select", "a b", ""]:
         assert "name" in upload(page, "a.csv", b"n\n1\n", variable=variable)
-    assert "'a.csv' is no ZIP archive" in upload(page, "a.csv", b"PK\3\4\0\0")
+    assert "'a.csv' is not a ZIP archive" in upload(page, "a.csv", b"PK\3\4\0\0")
     assert "NOTYPE" in upload(page, "a.csv", b"n\n1\n", schema=[{"name": "n", "type": "NOTYPE"}])
     assert "64 MiB" in upload(page, "a.csv", b"1" * ((64 << 20) + 1))
     assert upload(page, "../*/a.csv", b"n\n1\n")["table"]["rowCount"] == 1

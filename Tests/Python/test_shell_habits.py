@@ -131,7 +131,7 @@ def test_piped_changes_print_no_count(tmp_path: Path) -> None:
 
 def test_plus_gives_notices_for_strings(tmp_path: Path) -> None:
     query = piped(tmp_path, f"{FARM} exec note + note from s where ts = 2;")
-    assert query.stdout == "[0]\n" and "`note + note` adds a string that is no number" in query.stderr
+    assert query.stdout == "[0]\n" and "`note + note` adds a string that is not a number" in query.stderr
     use = "use farm; update s set note = '21' where ts = 2;"
     update = piped(tmp_path, f"{use} update s set note = note + note where ts = 2; exec note from s where ts = 2;")
     assert update.stdout == '["42"]\n' and "adds strings that are numbers" in update.stderr

@@ -125,7 +125,7 @@ import Testing
     ("mkdir zones; cp /usr/share/zoneinfo/Asia/Tokyo zones/Own; TZDIR=zones TZ=Own", "2024.07.01T09:00:00\n"),
     (
       "TZ=Europe/Berln",
-      "weir: TZ=Europe/Berln is no time zone that this machine knows, so local time is UTC\n2024.07.01T00:00:00\n"
+      "weir: TZ=Europe/Berln is not a time zone that this machine knows, so local time is UTC\n2024.07.01T00:00:00\n"
     ),
   ])
   func theEnvironmentChoosesTheZone(setting: String, output: String) throws {

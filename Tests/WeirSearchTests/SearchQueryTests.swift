@@ -23,7 +23,7 @@ import WeirSearch
     ("select t.id, u.hits from t left join u on t.id = u.id order by 1", "[[1,0],[2,7],[3,0]]"),
     ("select s.title from t_summary_ s join u on s.id = u.id", #"[["b\t \tc"]]"#),
     ("select n from (select id, hits + 1 n from t) where id = 3", "[[41]]"),
-    ("select id, count(*) from t", "`id` has to stand in GROUP BY or in an aggregate"),
+    ("select id, count(*) from t", "`id` must be in GROUP BY or in an aggregate"),
     ("select now() from t", "unknown function `now`"),
     ("select id from t union select id from u order by id", "[[1],[2],[3]]"),
     ("select (select id from u) from t", "a subquery as a value, outside of IN and EXISTS: not built"),

@@ -62,7 +62,7 @@ package enum HostFunction {
     _ signature: String, _ body: @escaping @Sendable ([Value?]) throws -> Value
   ) throws -> BuiltinFunction {
     guard HostSignature(signature) != nil else {
-      throw WeirError(kind: "syntax", message: "`\(signature)` is no signature, as in `name(x, [y])`")
+      throw WeirError(kind: "syntax", message: "`\(signature)` is not a signature, as in `name(x, [y])`")
     }
     return .ofHost(signature, []) { call in
       try call.session.checkUserFunction()

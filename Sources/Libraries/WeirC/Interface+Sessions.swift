@@ -122,7 +122,7 @@ package func weir_start_call(
     let values = try ForeignValue.all(arguments, count: count).map { try $0.value(for: origin) }
     return { session in
       guard let function = try session.valueOfLastStatement(expression, name: "function")?.cell.function else {
-        throw KernelError.type("`\(expression)` is no function, so it takes no arguments")
+        throw KernelError.type("`\(expression)` is not a function, so it takes no arguments")
       }
       for value in values { session.noteZone(of: value) }
       let result = try session.call(function, values)
@@ -138,7 +138,7 @@ package func weir_start_set(
   start(session) { origin in
     let (name, value) = (try requiredText(name, "name"), try ForeignValue.of(value)?.value(for: origin))
     guard name.first?.isNumber == false, name.allSatisfy({ $0 == "_" || $0.isLetter || $0.isNumber }) else {
-      throw KernelError(.name, "`\(name)` is no name for a variable")
+      throw KernelError(.name, "`\(name)` is not a name for a variable")
     }
     return { session in
       let function = value?.cell.function as? BuiltinFunction

@@ -31,7 +31,7 @@ package struct FlinkOrderCheck {
       guard !parts.contains(where: { $0.0.isNull(at: row) }) else {
         // An engine drops such a row.
         if series == nil { continue }
-        throw reader.error(at: row, "a row needs a timestamp")
+        throw reader.error(at: row, "the timestamp in the first column of a row must not be missing or null")
       }
       let time = parts.reduce(0) { $0 + $1.0.pointer(Int64.self)[row] * $1.1 }
       guard time >= range?.upperBound ?? .min else {

@@ -25,7 +25,7 @@ extension Invocation {
       // These are taken out before.
       case .moduleDirectory, .home, .readOnly, .stay, .simulate, .simulateAt, .configuration, .mode, .cluster,
         .portable, .strict, .debug, .profile, .profileStacks, .warningsAsErrors, .plain, .isoTimes:
-        throw UsageError(description: "'\(word)' stands too late")
+        throw UsageError(description: "'\(word)' must come before the other options")
       case .text: self = try Self.runText(&reader, format); return
       case .check: self = try Self.checkFiles(&reader, format); return
       case .completions: self = .completions(try Self.shell(&reader)); return
@@ -51,7 +51,7 @@ extension Invocation {
   func requireChecking() throws(UsageError) {
     switch self {
     case .check, .help, .fullHelp: return
-    default: throw UsageError(description: "'--strict' goes with '--check'")
+    default: throw UsageError(description: "'--strict' needs '--check'")
     }
   }
 
@@ -59,7 +59,7 @@ extension Invocation {
   private static func hint(forOption word: String) -> String {
     switch word.drop(while: { $0 == "-" }).prefix(while: { $0 != "=" }) {
     case "s": "; use -c for the statements of 'taos -s'"
-    case "f": "; name the file of 'taos -f' without it"
+    case "f": "; run a file with 'weir FILE'"
     case "e", "eval", "execute", "command", "query": "; use -c SCRIPT"
     case "format", "csv", "tsv", "markdown": "; use --mode, as in '--mode csv'"
     case "o", "output": "; redirect the output, as in 'weir --mode csv FILE >result.csv'"

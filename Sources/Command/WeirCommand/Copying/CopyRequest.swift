@@ -74,7 +74,7 @@ struct CopyRequest {
       throw UsageError(description: "the source and the target are the same database")
     }
     for case let time? in [start, end] where TimePrecision.nanoseconds.ticks(ofText: time, in: zone) == nil {
-      throw UsageError(description: "'\(time)' is no time from 1678 to 2261: write it as '2025-01-31 08:00:00'")
+      throw UsageError(description: "'\(time)' is not a time from 1678 to 2261: write it as '2025-01-31 08:00:00'")
     }
     if case (let first?, let last?) = range(.nanoseconds), first >= last {
       throw UsageError(description: "'--from' must be before '--to'")

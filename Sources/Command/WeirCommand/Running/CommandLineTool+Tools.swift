@@ -9,13 +9,13 @@ extension CommandLineTool {
       throw UsageError(description: "'--profile-stacks' needs the name of the report, and would overwrite '\(path)'")
     }
     switch (invocation, settings.isDebugged) {
-    case (_, true) where settings.isProfiled: throw UsageError(description: "'--debug' cannot go with '--profile'")
+    case (_, true) where settings.isProfiled: throw UsageError(description: "'--debug' cannot be combined with '--profile'")
     case (.run(let source, let arguments, .console), true) where source != .standardInput:
       return debugScript(source, arguments: arguments)
     case (_, true):
       throw UsageError(description: "'--debug' needs a file or '-c', and no '--json'; at the prompt, use .debug")
     case (.run, _), (.interactive, _), (.subcommand("test", _), _): return try profile(invocation)
-    default: throw UsageError(description: "'--profile' goes with a script, the prompt or 'test'")
+    default: throw UsageError(description: "'--profile' needs a script, the prompt or 'test'")
     }
   }
 

@@ -45,7 +45,7 @@ package struct CommandLineTool: Sendable {
       if tool.settings.hasISOTimes, case .run(_, _, let format) = invocation,
         format == .json || tool.settings.mode?.isForPrograms != true
       {
-        throw UsageError(description: "'--iso-times' goes with '--mode' and csv, tsv, spreadsheet, json or jsonl")
+        throw UsageError(description: "'--iso-times' needs '--mode' with csv, tsv, spreadsheet, json or jsonl")
       }
       if let failure = tool.readConfiguration() { status = failure } else { status = try tool.runWithTools(invocation) }
       if status == .inputOutput, case .run(.file(let word), _, _) = invocation, word.allSatisfy(\.isLetter),
@@ -75,7 +75,7 @@ package struct CommandLineTool: Sendable {
     site.notify = { [notices] in notices.show($0) }
     site.isAtTerminal = streams.errors.isTerminal
     if let zone = SystemProcess.environment("TZ"), TimeZone.described(by: zone, on: LocalDisk()) == nil {
-      streams.report("weir: TZ=\(zone) is no time zone that this machine knows, so local time is UTC")
+      streams.report("weir: TZ=\(zone) is not a time zone that this machine knows, so local time is UTC")
     }
     site.configuration.failsOnWarnings = settings.failsOnWarnings
     site.configuration.isPortable = settings.isPortable

@@ -43,7 +43,7 @@ struct TestRequest {
       throw UsageError(description: "'\(option)' needs the name of the report, and would overwrite '\(path)'")
     }
     if isolates, settings.home != nil {
-      throw UsageError(description: "'--isolate' makes a home for each file, so it cannot go with '--home'")
+      throw UsageError(description: "'--isolate' makes a home for each file, so it cannot be combined with '--home'")
     }
     if paths.isEmpty { throw UsageError(description: "'test' needs a file or folder") }
   }

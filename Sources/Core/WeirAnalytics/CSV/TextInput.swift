@@ -24,7 +24,7 @@ package struct TextInput: Sendable {
     }
     self.path = path
     sheet = ZipArchive.begins(original.bytes) ? try SheetText(original, path: path, format ?? TextFormat()) : nil
-    if sheet == nil, format?.sheet != nil { throw KernelError.value("'\(path)' is no workbook, so it has no `sheet`") }
+    if sheet == nil, format?.sheet != nil { throw KernelError.value("'\(path)' is not a workbook, so it has no `sheet`") }
     text = try DecodedText(sheet?.file ?? original, path: path, encoding: sheet == nil ? encoding : "UTF-8")
     isCopy = text.file !== original
     guard let nul = probe.firstIndex(of: 0) else { return }

@@ -16,7 +16,7 @@ struct WrittenDate {
     days.flatMap { day in clocks.map { day + $0 } } + ownDays.flatMap { day in halfDayClocks.map { day + $0 } }
     + ["hh:mm a", "hh:mm:ss a"]
   private static let patterns = formats.map { format in
-    do { return try TemporalPattern(format) } catch { preconditionFailure("'\(format)' is no pattern") }
+    do { return try TemporalPattern(format) } catch { preconditionFailure("'\(format)' is not a pattern") }
   }
 
   /// A bit for each pattern that fits all cells so far.

@@ -46,7 +46,7 @@ package final class ZipArchive {
     guard try [entries.count & 0xFFFF, 0xFFFF].contains(number(end + 10, 2)) else { throw damaged }
   }
 
-  private var damaged: KernelError { KernelError(.io, "'\(path)' is no ZIP archive, or a damaged one") }
+  private var damaged: KernelError { KernelError(.io, "'\(path)' is not a ZIP archive, or a damaged one") }
 
   /// Only six bytes of a ZIP64 field are read, so that sums cannot overflow.
   @inline(never)

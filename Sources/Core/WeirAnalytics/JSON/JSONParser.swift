@@ -98,7 +98,7 @@ package struct JSONParser {
 
   private func error(_ what: String) -> any Error {
     if isRelaxed { return Failure(offset: index, reason: what) }
-    guard let path else { return KernelError.value("the text is no JSON at byte \(index + 1): \(what)") }
+    guard let path else { return KernelError.value("the text is not valid JSON at byte \(index + 1): \(what)") }
     return KernelError.value("'\(path)', line \(bytes[..<index].count { $0 == 10 } + 1): invalid JSON: \(what)")
   }
 

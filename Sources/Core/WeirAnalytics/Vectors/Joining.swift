@@ -88,7 +88,7 @@ package enum Joining {
     } else {
       let added = try right.vector ?? Vector.repeating(right, count: 1)
       guard left.rows > 0, added.count % left.rows == 0 else {
-        throw KernelError.shape("\(added.count) values are no whole columns of a matrix of \(left.rows) rows")
+        throw KernelError.shape("\(added.count) values do not fill whole columns of a matrix of \(left.rows) rows")
       }
       try values.append(contentsOf: added)
       if let label = right.vector?.label, added.count == left.rows {

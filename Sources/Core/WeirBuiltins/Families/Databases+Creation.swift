@@ -17,7 +17,7 @@ enum DatabaseCreation {
   private static func stored(_ call: borrowing Call, _ directory: String, _ kind: SchemeKind?) throws -> Cell {
     let scheme = call.has(2) && !call[2].isVoid
     guard (kind != nil) == scheme else {
-      throw KernelError.arguments("database: `partitionType` and `partitionScheme` belong together")
+      throw KernelError.arguments("database: `partitionType` and `partitionScheme` must be given together")
     }
     let levels = try kind.map { try self.levels(call, $0) } ?? []
     let sequence = kind == .sequence ? try sequenceCount(call, directory) : nil
@@ -45,7 +45,7 @@ enum DatabaseCreation {
 
   private static func schemeKind(_ call: borrowing Call) throws -> SchemeKind {
     guard call[1].stringValue == nil else {
-      throw call.expected(1, "VALUE, RANGE, LIST, HASH, COMPO or SEQ", hint: "these words stand without quotes")
+      throw call.expected(1, "VALUE, RANGE, LIST, HASH, COMPO or SEQ", hint: "write these words without quotes")
     }
     let number = try call.int(1)
     if number == sequenceType { return .sequence }

@@ -34,7 +34,7 @@ struct CharacterSet {
     self.name = name == "UTF8" ? "UTF-8" : name
     guard self.name == "UTF-8" || CharacterConverter(from: self.name, to: "UTF-8") != nil else {
       throw call.invalid(
-        index, "'\(given)' is no character set that this system has a table for (`iconv -l` lists them)")
+        index, "'\(given)' is not a character set that this system has a table for (`iconv -l` lists them)")
     }
   }
 

@@ -342,7 +342,7 @@ enum TextArguments {
 
   private static func temporalPattern(_ text: String, _ column: TextColumn) throws -> TemporalPattern {
     guard column.type.isTemporal else {
-      throw KernelError.type("column `\(column.name)` has a format and is no temporal column")
+      throw KernelError.type("column `\(column.name)` has a format and is not a temporal column")
     }
     return try TemporalPattern(text, for: column.type)
   }

@@ -12,7 +12,7 @@ extension StandardCatalog {
       if call[0].isVoid { return .void }
       guard let tuple = call[0].tuple else {
         let isText = call[0].stringValue != nil
-        throw call.expected(0, "metacode", hint: isText ? "`parseExpr(text)` makes metacode of a text" : nil)
+        throw call.expected(0, "metacode", hint: isText ? "`parseExpr(text)` converts a string to metacode" : nil)
       }
       let values = AnyVector(capacity: tuple.count)
       for index in 0..<tuple.count {

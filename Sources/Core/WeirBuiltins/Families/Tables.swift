@@ -68,7 +68,7 @@ extension StandardCatalog {
   /// A column of zeros of the type that a cell names.
   static func emptyColumn(_ designator: borrowing Cell, rows: Int, _ call: borrowing Call) throws -> Vector {
     guard let (type, scale) = TypeDesignator.read(designator) else {
-      throw KernelError.type("\(call.name): \(ValueDescription.short(designator)) is no data type")
+      throw KernelError.type("\(call.name): \(ValueDescription.short(designator)) is not a data type")
     }
     guard TypeDesignator.isArray(designator) else { return try Vector.zeros(type, count: rows, scale: scale) }
     guard rows == 0 else {

@@ -121,7 +121,7 @@ extension StandardCatalog {
     let isDatabaseThere = TimeZone.named("Etc/UTC", on: disk) != nil
     throw call.invalid(
       index,
-      "names no time zone: '\(name)'\(isDatabaseThere ? "" : "; this machine has none but UTC, the package tzdata brings them")"
+      "is not a known time zone: '\(name)'\(isDatabaseThere ? "" : "; this machine has none but UTC, the package tzdata brings them")"
     )
   }
 }

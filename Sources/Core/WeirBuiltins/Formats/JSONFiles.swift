@@ -62,7 +62,7 @@ enum JSONFiles {
     }
     return try documents.flatMap { $0.elements ?? [$0] }.enumerated().map { index, value in
       guard case .object(let members) = value else {
-        throw KernelError.value("'\(input.path)': the value \(index + 1) is no JSON object")
+        throw KernelError.value("'\(input.path)': the value \(index + 1) is not a JSON object")
       }
       return members
     }
@@ -105,7 +105,7 @@ enum JSONFiles {
     }
     return try values.enumerated().map { index, value in
       guard let elements = value.elements else {
-        throw KernelError.value("'\(input.path)': the value \(index + 1) is no JSON array")
+        throw KernelError.value("'\(input.path)': the value \(index + 1) is not a JSON array")
       }
       return elements
     }

@@ -58,7 +58,7 @@ struct StringTemplate {
     for index in 1..<max(call.count, 1) where !takesLists {
       guard let vector = call[index].vector else { continue }
       guard vector.count == count ?? vector.count else {
-        throw KernelError.shape("vectors of \(count ?? 0) and \(vector.count) values do not fill the same texts")
+        throw KernelError.shape("vectors of \(count ?? 0) and \(vector.count) values must have the same length")
       }
       count = vector.count
     }
@@ -170,7 +170,7 @@ struct StringTemplate {
       return pad(placeholder.precision.map { String(text.prefix($0)) } ?? text, placeholder)
     case "A": return ConsoleDisplay.text(value)
     case "b", "c", "d", "M", "t", "m", "s", "D", "T", "n", "N": return pad(value.text, placeholder)
-    default: throw KernelError.value("`%\(placeholder.type)` is no placeholder")
+    default: throw KernelError.value("`%\(placeholder.type)` is not a placeholder")
     }
   }
 

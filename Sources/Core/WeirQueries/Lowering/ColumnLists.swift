@@ -141,7 +141,7 @@ struct ColumnLists {
     let (otherStem, end) = split(last)
     guard stem == otherStem, let from = Int(start), let to = Int(end), abs(to - from) <= lengthMax else {
       throw ScriptError(
-        .name, "`\(first)...\(last)` is no range of columns", at: span,
+        .name, "`\(first)...\(last)` is not a range of columns", at: span,
         hint: "the names differ in the number at their end: `price1...price5`")
     }
     let width = start.first == "0" || end.first == "0" ? max(start.count, end.count) : 0

@@ -32,7 +32,7 @@ extension Lowerer {
     case .quantified(let quantifier, let statement): return lowerQuantifiedCall(quantifier, statement, scope, at: span)
     case .starOf, .columnRange:
       return failed(
-        .syntax, "this stands for several columns of a query, and there is room for one value here", at: span)
+        .syntax, "this gives several columns, but only one value is allowed here", at: span)
     default: return notYet("this expression", at: span)
     }
   }

@@ -61,7 +61,7 @@ package struct PlanParts {
       let implied = plan.filters.compactMap { $0.implied { .column($0 - first) } }
       try table.forEachPart(
         source.layout, implied: implied, unread: plan.unreadColumns, inOrder: inOrder, budget, filter)
-    case .join: preconditionFailure("a join is no table")
+    case .join: preconditionFailure("a join is not a table")
     }
   }
 

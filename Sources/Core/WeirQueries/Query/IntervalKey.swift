@@ -41,7 +41,7 @@ struct IntervalKey {
   private static func filling(_ call: IntervalArguments) throws -> Filling {
     let value = try call.value("fill")
     guard let value else {
-      throw ScriptError(.arguments, "`interval` needs to know how to fill empty windows", at: call.span)
+      throw ScriptError(.arguments, "`interval` needs a third argument for empty windows: 'none', 'null', 'prev', 'post', 'linear' or a number", at: call.span)
     }
     switch value.stringValue {
     case "prev": return .previous

@@ -24,7 +24,7 @@ final class PivotExecution {
 
   func run() throws -> QueryResult {
     guard clause.keys.count >= 2 else {
-      throw ScriptError(.syntax, "`pivot by` needs keys for rows and, last, one for columns", at: clause.span)
+      throw ScriptError(.syntax, "`pivot by` needs at least two keys: one for the rows, and one for the columns", at: clause.span)
     }
     guard query.statement.top == nil else {
       throw ScriptError(.syntax, "`top` cannot be combined with `pivot by`", at: clause.span)

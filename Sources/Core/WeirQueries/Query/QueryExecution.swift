@@ -42,7 +42,7 @@ package final class QueryExecution {
     try filterSource()
     guard let clause = plan.grouping else {
       if let roll = try rollCall() {
-        throw ScriptError(.syntax, "`roll` belongs to a query with `context by`", at: roll.call.span)
+        throw ScriptError(.syntax, "`roll` needs a query with `context by`", at: roll.call.span)
       }
       if let limit = try GroupLimit(self) {
         try session.step(limit.text) {

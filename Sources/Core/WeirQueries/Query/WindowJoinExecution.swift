@@ -75,7 +75,7 @@ struct WindowJoinExecution {
     let value = try window.range.eval(frame)
     guard let pair = value.pair else {
       throw ScriptError(
-        .type, "a window is a pair such as `-5s:0s`, got \(ValueDescription.short(value))", at: window.range.span)
+        .type, "`window` must be a pair such as `-5s:0s`, got \(ValueDescription.short(value))", at: window.range.span)
     }
     let first = pair.elements.cell(at: 0)
     let last = pair.elements.cell(at: 1)

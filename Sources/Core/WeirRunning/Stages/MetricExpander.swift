@@ -152,7 +152,7 @@ struct MetricExpander {
         default: break
         }
         throw ScriptError(
-          .unsupported, "\(function.name) has more than assignments and a `return`, and is no formula", at: span)
+          .unsupported, "\(function.name) has more than assignments and a `return`, and is not a formula", at: span)
       }
     case .none: break
     }

@@ -93,7 +93,7 @@ final class AccountAction: Action {
 
   private func flag(_ option: AccountStatement.Option) throws -> Bool {
     guard ["0", "1"].contains(option.value.text) else {
-      throw ScriptError(.value, "`\(option.name.text)` is 0 or 1", at: option.value.span)
+      throw ScriptError(.value, "`\(option.name.text)` must be 0 or 1", at: option.value.span)
     }
     return option.value.text == "1"
   }

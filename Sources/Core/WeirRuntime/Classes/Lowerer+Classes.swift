@@ -12,10 +12,10 @@ extension Lowerer {
   func defineClass(_ definition: ClassDefinition, _ scope: Scope, at span: SourceSpan) -> Action {
     let name = definition.name.text
     guard scope.isTopLevel else {
-      return failedAction(.syntax, "a class is defined outside of functions and blocks", at: span)
+      return failedAction(.syntax, "a class must be defined outside of functions and blocks", at: span)
     }
     if module == nil, session.catalog.reserves(name) {
-      return failedAction(.name, "the built-in function `\(name)` cannot be defined anew", at: definition.name.span)
+      return failedAction(.name, "the built-in function `\(name)` cannot be redefined: choose another name", at: definition.name.span)
     }
     let known = errors.count
     let base = definition.base.flatMap { baseClass($0, at: definition.name.span) }

@@ -197,7 +197,7 @@ extension Lowerer {
     if scope.columns != nil, function.name != "count", let star = arguments.lazy.compactMap(\.value).first(where: \.isStar)
     {
       return failed(
-        .syntax, "`*` in a function stands for the rows, which only `count` takes", at: star.span,
+        .syntax, "only `count` accepts `*` as an argument", at: star.span,
         hint: "write a call for each column: `\(function.name)(x)`")
     }
     var bound: [Node?]

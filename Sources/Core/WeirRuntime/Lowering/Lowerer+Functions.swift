@@ -8,7 +8,7 @@ extension Lowerer {
     if module == nil, session.catalog.reserves(name) {
       report(
         ScriptError(
-          .name, "the built-in function `\(name)` cannot be defined anew", at: definition.name?.span ?? definition.span)
+          .name, "the built-in function `\(name)` cannot be redefined: choose another name", at: definition.name?.span ?? definition.span)
       )
       return
     }

@@ -82,7 +82,7 @@ extension Lowerer {
     case .share(let share): return lowerShare(share, scope, at: span)
     case .undef(let undef): return lowerUndef(undef, scope, at: span)
     case .use(let use): return lowerUse(use, at: span)
-    case .module: return failedAction(.syntax, "`module` is the first statement of its file", at: span)
+    case .module: return failedAction(.syntax, "`module` must be the first statement of its file", at: span)
     case .include: return failedAction(.syntax, "`#include` is not allowed inside a function or block", at: span)
     // Only between the statements of a script it ends a unit.
     case .go: return EmptyAction(span: span)
@@ -94,7 +94,7 @@ extension Lowerer {
     case .createDatabase, .createTable, .alterTable, .drop:
       return lowerTableDefinition(statement, scope)
         ?? failedAction(
-          .unsupported, "tables in memory are made and changed by functions", at: span,
+          .unsupported, "this form of the statement is only for time-series databases", at: span,
           hint: "write `table`, `addColumn`, `replaceColumn!`, `rename!`, `dropColumns!` or `undef`")
     case .describe(let table):
       return failedAction(

@@ -17,7 +17,7 @@ extension SessionContext {
       source: sources[body.span] ?? SourceText(name: "", text: "", file: SourceLibrary.noFile))
     let code = CodeObject(.expression(Expression(.lambda(definition), span: body.span)))
     guard let function = try evaluate(code).function else {
-      throw ScriptError(.type, "this expression is no function of its columns", at: body.span)
+      throw ScriptError(.type, "this expression is not a function of its columns", at: body.span)
     }
     return function
   }

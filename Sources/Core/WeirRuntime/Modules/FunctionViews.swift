@@ -70,7 +70,7 @@ package final class FunctionViews: Sendable {
     let bytes = try inventory.checkedContents(of: path, isValid: FunctionView.isValidEdit, notify: notify)
     guard try FunctionView.mark.matches(bytes, in: path),
       let view = FunctionView(fileText: String(decoding: bytes, as: UTF8.self))
-    else { throw KernelError.corruption("'\(path)' is no function view") }
+    else { throw KernelError.corruption("'\(path)' is not a function view") }
     return view
   }
 

@@ -9,7 +9,7 @@ extension Lowerer {
     guard case .module(let declared)? = statements.first?.kind else {
       report(
         ScriptError(
-          .syntax, "the file of a module begins with `module \(module.name)`", at: statements.first?.span ?? .none))
+          .syntax, "the file of a module must begin with `module \(module.name)`", at: statements.first?.span ?? .none))
       return
     }
     let name = declared.map(\.text).joined(separator: "::")

@@ -21,7 +21,7 @@ package enum TextAsTable {
       return loading(databasePrefix + (parts.first ?? "name"), parts.count > 1 ? String(parts[1]) : "table")
     }
     return text.contains { $0 == "." || $0 == "/" }
-      ? "`select * from \"\(text)\"` reads files" : "the name of a table stands without quotes"
+      ? "`select * from \"\(text)\"` reads files" : "write the name of a table without quotes"
   }
 
   /// For `"dfs://name"."table"`.

@@ -212,7 +212,7 @@ package final class Database: Sendable {
     return try change { state in
       let before = state.levels[level].scheme
       guard before.kind == .value else {
-        throw KernelError.value("level \(level) of \(directory) is no VALUE level but \(before.kind.name)")
+        throw KernelError.value("level \(level) of \(directory) is not a VALUE level but \(before.kind.name)")
       }
       state.levels[level] = try state.levels[level].adding(try before.unknownValues(in: values))
       return state.levels[level].scheme.count - before.count
@@ -227,7 +227,7 @@ package final class Database: Sendable {
     return try change { state in
       let before = state.levels[level].scheme
       guard before.kind == .range else {
-        throw KernelError.value("level \(level) of \(directory) is no RANGE level but \(before.kind.name)")
+        throw KernelError.value("level \(level) of \(directory) is not a RANGE level but \(before.kind.name)")
       }
       state.levels[level] = DatabaseLevel(state.levels[level], extendedTo: try before.adding(borders: borders))
       return state.levels[level].scheme.count - before.count

@@ -162,7 +162,7 @@ package final class DatabaseCatalog: Sendable {
   ) throws -> Database {
     let engine = try engine.map { try DatabaseCatalog.word($0, among: ["OLAP", "TSDB", "PKEY"], "engine") }
     for level in levels where level.type.isFloating || level.type.isDecimal || level.type == .bool {
-      throw KernelError.type("a database on disk tells no partitions by \(level.type.name)")
+      throw KernelError.type("a database on disk cannot be partitioned by \(level.type.name)")
     }
     let atomicity = try atomicity.map { try DatabaseCatalog.word($0, among: ["TRANS", "CHUNK"], "atomic") }
     let granularity = try granularity.map {
@@ -569,7 +569,7 @@ extension Database {
     guard !definition.partitionColumns.isEmpty else { return }
     guard definition.partitionColumns.count == levels.count else {
       throw KernelError.value(
-        "\(directory) tells partitions by \(levels.count) column\(levels.count == 1 ? "" : "s"), got \(definition.partitionColumns.count): \(definition.partitionColumns.joined(separator: ", "))"
+        "\(directory) is partitioned by \(levels.count) column\(levels.count == 1 ? "" : "s"), got \(definition.partitionColumns.count): \(definition.partitionColumns.joined(separator: ", "))"
       )
     }
     for (index, level) in levels.enumerated() where definition.partitionFunctions[index] == nil {

@@ -29,7 +29,7 @@ extension DatabaseTable: SegmentedTable {
           "Can't update a partitioning column of a table that keeps no duplicates: `keepDuplicates` is not ALL")
       }
     case .addColumnByUpdate:
-      throw KernelError.unsupported("`update` adds no columns to a table on disk: use addColumn")
+      throw KernelError.unsupported("`update` cannot add a column to a table on disk: call `addColumn` first")
     case .replace:
       guard database.engine == "OLAP" else {
         throw KernelError.unsupported(

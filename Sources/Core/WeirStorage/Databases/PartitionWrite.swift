@@ -176,7 +176,7 @@ struct PartitionWrite {
   /// - Throws: `.unsupported` for a column that has to keep its type.
   mutating func convert(_ name: String, like shape: Vector) throws {
     guard !definition.partitionColumns.contains(name), !definition.sortColumns.contains(name) else {
-      throw KernelError.unsupported("the column `\(name)` tells partitions or sorts rows, and keeps its type")
+      throw KernelError.unsupported("the column `\(name)` is a partitioning or sort column, so its type cannot change")
     }
     var next = definition
     for index in definition.columns.indices where definition.columns[index].name == name {

@@ -52,7 +52,7 @@ extension Parser {
         case .name(let name) = function.kind, name.text == "in"
       else { continue }
       throw SyntaxError(
-        "a number is no condition", at: condition.span,
+        "a number is not a condition", at: condition.span,
         hint: "several values are `in [1, 2]`, and a query that is an argument needs parentheses")
     }
     return conditions

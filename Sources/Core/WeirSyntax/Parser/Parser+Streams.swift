@@ -25,7 +25,7 @@ extension Parser {
     }
     if isAt(.notify) {
       throw SyntaxError(
-        "`notify` stands before `into` and goes with streams whose trigger has a window of its own", at: span(current))
+        "`notify` must come before `into` and needs a window clause before `from`", at: span(current))
     }
     statement.span = span(from: start)
     return statement

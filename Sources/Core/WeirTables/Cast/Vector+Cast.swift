@@ -59,7 +59,8 @@ extension Vector {
         try result.set(index, .integer(isLate ? last : 1 - last, type))
         continue
       }
-      throw KernelError.value("`\(text(at: index))` cannot be compared with a \(type.name): it does not read as one")
+      throw KernelError.value("`\(text(at: index))` cannot be read as a \(type.name) for the comparison")
+        .hinting(type.isTemporal ? "write a value such as `2024.01.31`, `09:30:00` or `2024.01.31T09:30:00`" : nil)
     }
     return result
   }

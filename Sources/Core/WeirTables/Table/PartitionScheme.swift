@@ -64,7 +64,7 @@ package final class PartitionScheme: Sendable {
       guard given.count == 2, (0..<2).allSatisfy({ given.cell(at: $0).elementType.category == .integral }),
         let type = ElementType(rawValue: UInt8(truncatingIfNeeded: try given.cell(at: 0).asInt64() & 63))
       else {
-        throw KernelError.value("a HASH scheme is the type of the column and the number of partitions: [INT, 4]")
+        throw KernelError.value("a HASH scheme needs the type of the column and the number of partitions, as in [INT, 4]")
       }
       let buckets = try given.cell(at: 1).asInt64()
       guard buckets > 0, buckets <= PartitionScheme.countMax else {

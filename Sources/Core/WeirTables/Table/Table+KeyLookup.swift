@@ -34,7 +34,7 @@ extension Table {
     do { return try values.converted(to: column.type, scale: column.scale) } catch let error as KernelError
       where error.kind == .type
     {
-      throw KernelError.type("a \(values.type.name) is no key of the \(column.type.name) column `\(name)`")
+      throw KernelError.type("a \(values.type.name) is not a key of the \(column.type.name) column `\(name)`")
     }
   }
 

@@ -20,7 +20,7 @@ package struct SamplingRule: Sendable {
     guard let step = try SamplingRule.step(name), let count = digits.isEmpty ? 1 : Int(digits), count > 0,
       count < 1 << 31
     else {
-      throw KernelError.value("'\(text)' is no sampling rule such as \"M\", \"2Q\" or \"3min\"")
+      throw KernelError.value("'\(text)' is not a sampling rule such as \"M\", \"2Q\" or \"3min\"")
     }
     self.count = count
     self.step = step

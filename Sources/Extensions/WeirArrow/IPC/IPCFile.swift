@@ -41,7 +41,7 @@ struct IPCFile {
     let bytes = file.bytes
     guard Self.begins(bytes) else {
       throw KernelError.value(
-        bytes.starts(with: "FEA1".utf8) ? "Feather 1 is not read; write version 2" : "it is no Arrow IPC file")
+        bytes.starts(with: "FEA1".utf8) ? "Feather 1 is not read; write version 2" : "it is not an Arrow IPC file")
     }
     let header: FlatBuffer
     let schema: Int

@@ -43,7 +43,7 @@ enum SearchLexer {
       case "'", "`":
         let kind: SearchToken.Kind = byte(0) == UInt8(ascii: "'") ? .string : .quotedName
         tokens.append(SearchToken(kind: kind, text: try quoted(text, &index), spelling: "", offset: start))
-      case "\"": throw error("a string stands in single quotes, a name in backticks", at: start)
+      case "\"": throw error("write a string in single quotes, and a name in backticks", at: start)
       case _ where isDigit(byte(0)) || byte(0) == UInt8(ascii: ".") && isDigit(byte(1)):
         while isDigit(byte(0)) || byte(0) == UInt8(ascii: ".") { index += 1 }
         let sign = byte(1) == UInt8(ascii: "+") || byte(1) == UInt8(ascii: "-") ? 1 : 0

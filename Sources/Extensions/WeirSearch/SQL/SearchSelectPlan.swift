@@ -158,7 +158,7 @@ struct SearchSelectPlan {
     }
     let all = items + order.map(\.key) + (having.map { [$0] } ?? [])
     if isGrouped, let column = all.lazy.compactMap(\.ungroupedColumn).first {
-      throw SearchFailure("\(column.cited) has to stand in GROUP BY or in an aggregate")
+      throw SearchFailure("\(column.cited) must be in GROUP BY or in an aggregate")
     }
   }
 

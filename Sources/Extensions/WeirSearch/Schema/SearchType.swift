@@ -55,7 +55,7 @@ enum SearchType: String, Sendable {
     let isWide = self == .uint64 && UInt64(text) != nil || self == .int64 && Int64(text) != nil
     return isWide
       ? "\(text.cited): integers from 2^63 on, and -2^63, are not built"
-      : "\(text.cited) is no number that fits \(rawValue.uppercased())"
+      : "\(text.cited) is not a number that fits \(rawValue.uppercased())"
   }
 }
 

@@ -396,7 +396,7 @@ def _wait(task: Task, seconds: float | None, tick: Callable[[], None] | None = N
 def _variable_name(name: str) -> bytes:
     encoded = c_string(name, "a name")
     if not name.isidentifier():
-        raise refusal("name", f"`{name}` is no name for a variable")
+        raise refusal("name", f"`{name}` is not a name for a variable")
     return encoded
 
 

@@ -43,7 +43,7 @@ package final class BatchAppend {
       _ = try SeriesWriter(path, in: context)
       return .series(path)
     }
-    guard let target = value.rowTarget else { throw KernelError.type("`\(name)` is no table") }
+    guard let target = value.rowTarget else { throw KernelError.type("`\(name)` is not a table") }
     return .table(target)
   }
 

@@ -29,7 +29,7 @@ extension Session {
   }
 
   private func append(_ records: some Sequence<some Encodable>, to cell: borrowing Cell, named name: String) throws {
-    guard let target = cell.rowTarget else { throw KernelError.type("`\(name)` is no table") }
+    guard let target = cell.rowTarget else { throw KernelError.type("`\(name)` is not a table") }
     let shape = try target.writtenColumns()
     let draft = try TableDraft(like: shape, takesOtherColumns: false)
     try draft.add(records)
@@ -54,7 +54,7 @@ extension Session {
     draft.series = target
     try draft.add(records)
     guard draft.rowCount > 0 else { return }
-    guard !draft.names.isEmpty else { throw KernelError.value("a row needs a timestamp") }
+    guard !draft.names.isEmpty else { throw KernelError.value("the timestamp in the first column of a row must not be missing or null") }
     try target.insert(try draft.finished(), utcColumns: draft.utcColumns)
   }
 }

@@ -204,7 +204,7 @@ final class RestResponder: HTTPResponder {
     guard let database = database ?? parameters["db"], !database.isEmpty else {
       throw ServerRefusal(400, "`db` is missing")
     }
-    guard let days = Int(parameters["ttl"] ?? "0") else { throw ServerRefusal(400, "`ttl` is a number of days") }
+    guard let days = Int(parameters["ttl"] ?? "0") else { throw ServerRefusal(400, "`ttl` must be a number of days") }
     var (format, status) = (format, 204)
     if case .lines = format { format = .lines(precision: parameters["precision"] ?? "") }
     if case .prometheus = format {

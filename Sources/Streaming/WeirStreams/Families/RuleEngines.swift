@@ -77,7 +77,7 @@ extension StreamEngine {
   /// - Throws: `.type` when this is no rule engine.
   fileprivate func withRules<Result>(_ body: (RuleCore) throws -> Result) throws -> Result {
     try withCore { core in
-      guard let core = core as? RuleCore else { throw KernelError.type("'\(name)' is no rule engine") }
+      guard let core = core as? RuleCore else { throw KernelError.type("'\(name)' is not a rule engine") }
       return try body(core)
     }
   }

@@ -8,7 +8,7 @@ extension StreamCatalog {
       let table = try call.table(0)
       let shared = call.session.shared
       guard let name = shared.names.first(where: { shared.value($0)?.table === table }), !table.kind.isStream else {
-        throw call.expected(0, "a shared table in memory that is no stream table")
+        throw call.expected(0, "a shared table in memory that is not a stream table")
       }
       StreamingQueries.of(call.session).declare(name, by: call.session.user)
       return .missing

@@ -127,7 +127,7 @@ enum SubscriptionArguments {
         .unsupported,
         "\(call.name): there is no site `\(name)`: this one is \(site.alias)"
           + (others.isEmpty ? "" : ", others are \(others.joined(separator: ", "))"),
-        hint: isTable ? "the server stands before the table: write `\(call.name)(, \"\(name)\", …)`" : nil)
+        hint: isTable ? "the first argument is the server: write `\(call.name)(, \"\(name)\", …)`" : nil)
     }
     return alias == site.alias ? nil : alias
   }

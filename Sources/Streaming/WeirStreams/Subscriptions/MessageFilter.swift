@@ -43,7 +43,7 @@ package struct SubscriberCondition {
   package init(_ condition: String, in session: SessionContext) throws {
     let text = "def (publishedRows) { return select * from publishedRows where \(condition)\n}"
     guard let function = try session.evaluate(CodeObject(try session.parseMetacode(text, of: "filter"))).function else {
-      throw KernelError.value("The filter `\(condition)` is no condition.")
+      throw KernelError.value("The filter `\(condition)` is not a condition.")
     }
     runner = FilterRunner(.function(try PortableCall(function, from: session)))
   }

@@ -227,7 +227,7 @@ struct LineScanner {
     if take("\n") { return nil }
     let token = token()
     skipBlanks()
-    guard let count = Self.integer(token) else { throw error("\(Self.quoted(token)) is no timestamp") }
+    guard let count = Self.integer(token) else { throw error("\(Self.quoted(token)) is not a timestamp") }
     guard take("\n") else { throw error("the line should end after its timestamp") }
     let (time, overflows) = count.multipliedReportingOverflow(by: unit)
     guard !overflows, time >= 0, time <= TimePrecision.nanoseconds.ticksMax else {

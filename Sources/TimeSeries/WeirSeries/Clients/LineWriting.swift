@@ -9,7 +9,7 @@ extension LineBatch {
     guard (1...Self.keyBytesMax).contains(name.utf8.count), !InformationSchema.names.contains(name),
       !name.utf8.contains(where: { $0 < 0x20 || "./`".utf8.contains($0) })
     else { throw KernelError.value("a database cannot be called `\(name.prefix(80))`") }
-    guard (0...Int64(Int32.max)).contains(ttlDays) else { throw KernelError.value("`ttl` is a number of days") }
+    guard (0...Int64(Int32.max)).contains(ttlDays) else { throw KernelError.value("`ttl` must be a number of days") }
     let site = SeriesSite.of(session)
     try site.withLock(on: .databases([name]), reads: false) {
       try site.journalForWriting()
@@ -54,7 +54,7 @@ private struct LinePlan {
     columns = family?.columns ?? [SeriesColumn(name: batch.timeColumn, type: .timestamp)]
     tags = family?.tags ?? []
     guard family != nil || database?.hasTable(measurement.name) != true else {
-      throw LineBatch.error(inLine: measurement.line, "the table `\(measurement.name)` is no super table")
+      throw LineBatch.error(inLine: measurement.line, "the table `\(measurement.name)` is not a super table")
     }
     guard family?.options.isVirtual != true else {
       throw LineBatch.error(inLine: measurement.line, "`\(measurement.name)` is a virtual table, which stores no rows")

@@ -101,7 +101,7 @@ package struct OpenTSDBParser {
     let name = unit?.lowercased() ?? (digits.utf8.count <= 10 ? "s" : digits.utf8.count == 13 ? "ms" : nil)
     guard let count = Int64(digits), let factor = name.flatMap(LineParser.nanoseconds),
       (0...TimePrecision.nanoseconds.ticksMax / factor).contains(count)
-    else { throw error("`\(digits.prefix(40))` is no timestamp: 10 digits count seconds, and 13 milliseconds") }
+    else { throw error("`\(digits.prefix(40))` is not a timestamp: 10 digits count seconds, and 13 milliseconds") }
     return count == 0 ? now : count * factor
   }
 
@@ -113,7 +113,7 @@ package struct OpenTSDBParser {
     for (index, tag) in tags.enumerated() {
       guard (1...LineBatch.keyBytesMax).contains(tag.name.utf8.count), tag.name != SeriesSource.tableName,
         index == 0 || tags[index - 1].name != tag.name
-      else { throw error("`\(tag.name.prefix(80))` is no name for a tag, or occurs twice") }
+      else { throw error("`\(tag.name.prefix(80))` is not a name for a tag, or occurs twice") }
     }
     let series = LineSeries(key: [], measurement: LineSeries.withoutDots(metric), tags: tags)
     try builder.add(to: series, field: "_value", value.kind, [(time, value.scalar)], line: line)

@@ -73,7 +73,7 @@ package final class PreparedInsert {
     guard var name = target.subtable?.superTable ?? (nameIndex == nil ? nil : table) else { return nil }
     if name.parts.count == 1 { name.parts.insert(contentsOf: table.qualifiers, at: 0) }
     guard case .family(let family) = try site.tableOrFamily(name, in: session, for: .insert) else {
-      throw KernelError(.name, "`\(name.last.text)` is no super table")
+      throw KernelError(.name, "`\(name.last.text)` is not a super table")
     }
     return family
   }

@@ -55,7 +55,7 @@ extension ExpressionBinder {
         return TextNumber.leading(row.text(0)).orNull
       }
       guard hasWord, batch.count > 0 else { return values }
-      let fault = "`\(sum)` adds a string that is no number"
+      let fault = "`\(sum)` adds a string that is not a number"
       guard !storesString else {
         throw KernelError(.value, fault, hint: "`concat(a, cast(b as varchar(20)))` concatenates")
       }

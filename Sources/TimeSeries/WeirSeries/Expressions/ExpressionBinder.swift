@@ -151,7 +151,7 @@ struct ExpressionBinder {
       if !legacy.losesExtremeLiterals, let whole = literal.unsigned { return .constant(whole, .bigintUnsigned) }
       if literal.duration != nil { return .constant(.integer(try ticks(expression)), .bigint) }
       guard let value = Double((literal.isNegative ? "-" : "") + literal.text) else {
-        throw KernelError.value("`\(literal.text)` is no number")
+        throw KernelError.value("`\(literal.text)` is not a number")
       }
       return .constant(.real(legacy.losesExtremeLiterals ? value : value.apartFromNull), .double)
     case .string(let literal):
@@ -163,7 +163,7 @@ struct ExpressionBinder {
     case .duration: return .constant(.integer(try ticks(expression)), .bigint)
     case .temporal(let literal):
       if let ticks = clock.ticks(ofText: literal.text) { return .constant(.integer(ticks), .timestamp) }
-      guard let caller else { throw KernelError.value("`\(literal.text)` is no timestamp") }
+      guard let caller else { throw KernelError.value("`\(literal.text)` is not a timestamp") }
       return try self.constant(try caller.session.evaluate(CodeObject(.expression(expression))))
     }
   }
@@ -171,7 +171,7 @@ struct ExpressionBinder {
   private func ticks(_ expression: Expression) throws -> Int64 {
     let span = try TickSpan(expression, clock.precision)
     guard !span.isCalendar else {
-      throw KernelError.value("months and years are lengths of windows, or are added to a timestamp")
+      throw KernelError.value("months and years can only be the length of a window, or be added to a timestamp")
     }
     return span.ticks
   }
@@ -351,7 +351,7 @@ struct ExpressionBinder {
       if listed.count == 1, listed[0].isQuery { return try isMember(bind(left), ofQuery: listed[0]) }
       return try isMember(try bindKeepingKind(left), of: try listed.flatMap { try members($0) })
     case "like", "match", "nmatch", "regexp":
-      let pattern = try bind(right).constantText("`\(function)` takes a text as pattern")
+      let pattern = try bind(right).constantText("`\(function)` needs a string as its pattern")
       let texts = try bindKeepingKind(left).onlyStrings.converted(to: .text, clock)
       return try function == "like" ? .like(texts, pattern) : .matches(texts, pattern, isNegated: function == "nmatch")
     case "contains":

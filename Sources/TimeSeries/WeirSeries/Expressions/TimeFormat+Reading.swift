@@ -8,7 +8,7 @@ extension TimeFormat {
     for part in parts where !reading.take(part, names) {
       throw KernelError.value("`\(text.string)` is not written as the format of `to_timestamp` says")
     }
-    guard let ticks = reading.ticks(clock) else { throw KernelError.value("`\(text.string)` is no moment") }
+    guard let ticks = reading.ticks(clock) else { throw KernelError.value("`\(text.string)` is not a valid date or time") }
     return ticks
   }
 

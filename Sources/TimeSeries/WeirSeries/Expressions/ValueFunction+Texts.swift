@@ -140,7 +140,7 @@ extension ValueFunction {
         var (pattern, test) = ("", compile?(""))
         return try RowOperands.map(operands + [.constant(.text(","), .text)], batch, to: .long) { row -> Int64 in
           let (list, separator) = (row.text(1), row.text(2))
-          guard !separator.isEmpty else { throw KernelError.value("the separator of a list is not empty") }
+          guard !separator.isEmpty else { throw KernelError.value("the separator of a list must not be empty") }
           if let compile, !pattern.utf8.elementsEqual(row.text(0)) {
             pattern = row.text(0).string
             test = compile(pattern)
@@ -160,7 +160,7 @@ extension ValueFunction {
 
   /// `regexp_extract(text, pattern[, group])`: the match of a group of a regular expression; 0 is the whole match.
   private static let extraction = ValueFunction(2...3, taking: [.text, nil]) { operands, _ in
-    let pattern = try operands[1].constantText("`regexp_extract` takes a text as pattern")
+    let pattern = try operands[1].constantText("`regexp_extract` needs a string as its pattern")
     let group = try operands.count == 3 ? operands[2].scalar(now: 0) : .integer(1)
     guard (0...512).contains(group.tick) else {
       throw KernelError.range("a group of `regexp_extract` has a number of 0 to 512")

@@ -9,7 +9,7 @@ extension ValueFunction {
     "quarter": ofDay { (CivilDate(daysSinceEpoch: $0).month + 2) / 3 }, "weekofyear": ofDay(WeekRule(mode: 3).week),
     "week": ValueFunction(1...2, taking: [.timestamp, nil]) { operands, clock in
       let mode = try operands.count == 2 ? operands[1].scalar(now: 0).tick : 0
-      guard (0...7).contains(mode) else { throw KernelError.range("the mode of `week` is a number of 0 to 7") }
+      guard (0...7).contains(mode) else { throw KernelError.range("the mode of `week` must be a number from 0 to 7") }
       return try ofDay(WeekRule(mode: mode).week).call([operands[0]], clock)
     },
     "timediff": ValueFunction(2...3, taking: [.timestamp, .timestamp, nil]) { operands, _ in
@@ -21,11 +21,11 @@ extension ValueFunction {
       return .integers([operands[0]], isTime ? .timestamp : .bigint) { clock.ticks(ofText: $0.text(0)) ?? .null }
     },
     "to_timestamp": ValueFunction(2...2, taking: [.text, nil]) { operands, clock in
-      let format = TimeFormat(try operands[1].constantText("`to_timestamp` takes a text as format"))
+      let format = TimeFormat(try operands[1].constantText("`to_timestamp` needs a string as its format"))
       return .integers([operands[0]], .timestamp) { try format.ticks($0.text(0), clock) }
     },
     "to_char": ValueFunction(2...2, taking: [.timestamp, nil]) { operands, clock in
-      formatted(operands[0], try operands[1].constantText("`to_char` takes a text as format"), clock)
+      formatted(operands[0], try operands[1].constantText("`to_char` needs a string as its format"), clock)
     },
     "date": ValueFunction(1...1, taking: [.timestamp]) { formatted($0[0], "yyyy-mm-dd", $1) },
     "to_iso8601": isoText, "timetruncate": truncation,
@@ -53,7 +53,7 @@ extension ValueFunction {
   private static func option(_ argument: VectorExpression?, of name: String) throws -> Bool? {
     guard let argument else { return nil }
     guard argument.isConstant, case .integer(let value) = try argument.scalar(now: 0), value == 0 || value == 1 else {
-      throw KernelError.value("the last argument of `\(name)` is 0 or 1")
+      throw KernelError.value("the last argument of `\(name)` must be 0 or 1")
     }
     return value == 1
   }
@@ -111,7 +111,7 @@ extension ValueFunction {
     let zoneBytesMax = "+08:00:00".utf8.count
     let offset = VectorExpression.integers([operands[1]], .bigint) { row in
       guard row.text(0).count <= zoneBytesMax, let seconds = SeriesClock.offsetSeconds(row.text(0)) else {
-        throw KernelError.value("`\(row.text(0).string)` is no zone: write Z, +08 or +08:00")
+        throw KernelError.value("`\(row.text(0).string)` is not a zone: write Z, +08 or +08:00")
       }
       return seconds * precision.ticksPerSecond
     }

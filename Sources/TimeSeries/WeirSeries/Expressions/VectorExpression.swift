@@ -76,7 +76,7 @@ struct VectorExpression {
   static func column(_ index: Int, _ type: DataType) -> VectorExpression {
     var expression = VectorExpression(type) { batch in
       // `scalar` computes without columns.
-      guard index < batch.columns.count else { throw KernelError.value("a column stands where a constant is needed") }
+      guard index < batch.columns.count else { throw KernelError.value("a constant is needed here, not a column; a string needs quotes") }
       return batch.columns[index]
     }
     expression.column = index

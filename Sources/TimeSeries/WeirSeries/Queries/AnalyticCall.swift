@@ -280,7 +280,7 @@ final class AnalyticCall {
       hasMonths = hasMonths || length.isCalendar
       if length.isCalendar { return embedded(.duration(WeirTables.Duration(Int32(length.months), .month))) }
       let (units, isOver) = length.ticks.multipliedReportingOverflow(by: clock.precision.unitsPerTick)
-      guard !isOver else { throw KernelError.value("the length of time is longer than the clock reaches") }
+      guard !isOver else { throw KernelError.value("the length of time is longer than the range of timestamps") }
       return embedded(.long(units))
     }
     return (try hasMonths ? clock.shown(values) : clock.precision.stored(values), own)

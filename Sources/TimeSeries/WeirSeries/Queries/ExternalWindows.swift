@@ -52,7 +52,7 @@ struct ExternalWindows {
     rows = try binding.filteredRows(Set(source.columns.indices))
     guard self.windows.columns.count > 1, self.windows.columns[..<2].allSatisfy({ $0.type.form == .time }) else {
       throw ScriptError(
-        .type, "the first two columns of windows are timestamps: their start and their end", at: name.span)
+        .type, "the first two columns of windows must be timestamps: their start and their end", at: name.span)
     }
     guard let time = source.timeColumn else { throw KernelError.value("windows need a column of timestamps") }
     try pair(keyCount: windows.partition.count, time: time)

@@ -168,7 +168,7 @@ final class InterpolationScope: ExpressionScope {
     }
     let option = arguments.count == 2 ? arguments[1].value?.wholeNumber : 0
     guard let option, option == 0 || option == 1 else {
-      throw KernelError.value("the last argument of `interp` is 0 or 1")
+      throw KernelError.value("the last argument of `interp` must be 0 or 1")
     }
     let label = argument.seriesLabel
     let role = RowInputs.Role.point(ignoresNulls: option == 1, label: label)
@@ -185,7 +185,7 @@ final class InterpolationScope: ExpressionScope {
     switch wanted {
     case "_irowts": return value(.time, .timestamp)
     case "_irowts_origin":
-      guard tellsOrigin else { throw KernelError.value("`_irowts_origin` goes with `fill(prev)`, `next` and `near`") }
+      guard tellsOrigin else { throw KernelError.value("`_irowts_origin` needs `fill(prev)`, `fill(next)` or `fill(near)`") }
       return value(.origin, .timestamp)
     case "_isfilled": return value(.isFilled, .bool)
     default:

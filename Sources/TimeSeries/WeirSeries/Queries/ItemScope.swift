@@ -38,7 +38,7 @@ final class ItemScope: ExpressionScope {
     sequences.append(call)
     if let other = sequences.first(where: { !$0.function.isRowwise }), sequences.contains(where: \.function.isRowwise) {
       throw KernelError.unsupported(
-        "`\(other.function.rawValue)` chooses rows, and does not go with a function that has a value for each")
+        "`\(other.function.rawValue)` selects rows, so it cannot be combined with a function that returns a value for each row")
     }
     let index = width + sequences.count - 1
     return VectorExpression(call.type) {

@@ -14,7 +14,7 @@ extension QueryBinding {
     let (bound, bareColumns) = try windowItems(scope, hidden)
     let items = givingValuesToTags(bound)
     guard statement.window == nil || scope.hasAggregates || !readsRows(items, scope) else {
-      throw KernelError(.value, "a query over windows needs an aggregate among its items", rule: .windowAggregate)
+      throw KernelError(.value, "a query with a window clause must select an aggregate, such as `avg(v)`", rule: .windowAggregate)
     }
     let constants = constants(among: bareColumns, scope)
     let pool = TextPool()
@@ -27,7 +27,7 @@ extension QueryBinding {
     if let streak = statement.trueFor?.start ?? statement.trueFor?.end {
       guard case .event = rule else {
         throw ScriptError(
-          .value, "`start(…)` and `end(…)` belong to `event_window`", at: (streak.length ?? streak.count)?.span ?? .none
+          .value, "`start(…)` and `end(…)` are allowed only with `event_window`", at: (streak.length ?? streak.count)?.span ?? .none
         )
       }
     }
@@ -99,7 +99,7 @@ extension QueryBinding {
     }
     let bound = try states.map { try binder.bind($0) }
     for state in bound where state.type.form.isFractional || state.type.form == .time {
-      throw KernelError.type("a state is an integer, a truth value or a text, not \(state.type.name)")
+      throw KernelError.type("`state_window` needs an integer, BOOL or string, not \(state.type.name)")
     }
     let (clock, legacy) = (context.clock, context.owner.legacy)
     func key(_ value: VectorExpression) -> VectorExpression {
@@ -158,7 +158,7 @@ extension QueryBinding {
     var items: [WindowItem] = []
     for item in statement.items {
       guard !item.expression.isStar else {
-        throw ScriptError(.value, "`*` has no meaning beside windows and aggregates", at: item.span)
+        throw ScriptError(.value, "`*` cannot be selected with windows or aggregates: list aggregates such as `avg(v)` or `last(*)`", at: item.span)
       }
       items.append(try bind(item.expression, context.name(of: item)))
     }
@@ -196,7 +196,7 @@ extension QueryBinding {
       } catch { throw ScriptError(error, at: (sliding ?? offset ?? length).span) }
     case .session(let column, let tolerance):
       let span = try TickSpan(tolerance, precision)
-      guard try isTime(column) else { throw KernelError.value("`session` takes the column of timestamps") }
+      guard try isTime(column) else { throw KernelError.value("the first argument of `session` must be the timestamp column") }
       guard !span.isCalendar, span.ticks > 0 else {
         throw KernelError.value("the tolerance of `session` is a length of time without months and years")
       }
@@ -208,7 +208,7 @@ extension QueryBinding {
       let rows = try context.count(size, "the size of `count_window`") ?? 0
       let sliding = try context.count(step, "the step of `count_window`") ?? rows
       guard rows >= (context.findsEvents ? 1 : 2), rows <= Int(Int32.max), sliding >= 1, sliding <= rows else {
-        throw KernelError.value("`count_window` takes 2 rows or more, and a step of 1 up to as many")
+        throw KernelError.value("`count_window` needs a size of at least 2 rows, and a step from 1 to that size")
       }
       return .count(size: rows, step: sliding)
     }
@@ -244,7 +244,7 @@ extension QueryBinding {
       return GapFill(mode: clause.mode, values: try clause.values.map(constant))
     }
     guard [.previous, .next, .near].contains(clause.mode) else {
-      throw ScriptError(.value, "`surround` goes with `fill(prev)`, `next` and `near`", at: reach.span)
+      throw ScriptError(.value, "`surround` needs `fill(prev)`, `fill(next)` or `fill(near)`", at: reach.span)
     }
     let values = clause.surround.dropFirst()
     guard values.isEmpty || values.count == count else {

@@ -6,7 +6,7 @@ enum QueryClauses {
   /// - Throws: `.syntax` for clauses that do not go together, or stand in another order than this dialect has them.
   static func check(_ statement: SelectStatement) throws {
     if statement.window != nil, let grouping = statement.grouping.first {
-      throw ScriptError(.syntax, "a window clause does not go with `group by`: write `partition by`", at: grouping.span)
+      throw ScriptError(.syntax, "a window clause cannot be combined with `group by`: write `partition by`", at: grouping.span)
     }
     try checkOrder(statement.clauses)
     if let fill = statement.clauses.first(where: { $0.word == .fill }), statement.every == nil, statement.range.isEmpty
@@ -22,10 +22,10 @@ enum QueryClauses {
     if let having = statement.having, statement.grouping.isEmpty, statement.window == nil,
       statement.partition.isEmpty || !statement.range.isEmpty, statement.joinKind?.isByWindow != true
     {
-      throw ScriptError(.syntax, "`having` belongs to groups, partitions and windows", at: having.span)
+      throw ScriptError(.syntax, "`having` needs `group by`, `partition by` or a window clause; to filter rows, write `where`", at: having.span)
     }
     if let limit = statement.partitionLimit, statement.partition.isEmpty, statement.grouping.isEmpty {
-      throw ScriptError(.syntax, "`slimit` belongs to `partition by`", at: limit.count?.span ?? statement.span)
+      throw ScriptError(.syntax, "`slimit` needs `partition by`; to limit rows, write `limit`", at: limit.count?.span ?? statement.span)
     }
   }
 
@@ -34,10 +34,10 @@ enum QueryClauses {
       guard let last = place(of: before.word), let own = place(of: clause.word), own <= last else { continue }
       let text =
         own < last
-        ? "`\(clause.word.rawValue)` stands before `\(before.word.rawValue)`"
+        ? "`\(clause.word.rawValue)` must come before `\(before.word.rawValue)`"
         : before.word == clause.word
-          ? "`\(clause.word.rawValue)` is there already"
-          : "a query has one window clause: `\(before.word.rawValue)` or `\(clause.word.rawValue)`"
+          ? "`\(clause.word.rawValue)` occurs twice"
+          : "a query can have only one window clause: `\(before.word.rawValue)` or `\(clause.word.rawValue)`"
       throw ScriptError(.syntax, text, at: clause.span)
     }
   }

@@ -95,7 +95,7 @@ struct QueryContext {
     case .integer(let tick): return tick
     case .text(let text):
       if let tick = clock.ticks(ofMoment: text) { return tick }
-      throw ScriptError(.value, "`\(text)` is no timestamp", at: expression.span)
+      throw ScriptError(.value, "`\(text)` is not a timestamp", at: expression.span)
     default: return nil
     }
   }
@@ -113,7 +113,7 @@ struct QueryContext {
   func count(_ expression: Expression?, _ what: String) throws -> Int? {
     guard let expression else { return nil }
     guard case .integer(let value) = try constants.bind(expression).scalar(now: now), value >= 0 else {
-      throw ScriptError(.value, "\(what) is a whole number of 0 or more", at: expression.span)
+      throw ScriptError(.value, "\(what) must be a whole number of 0 or more", at: expression.span)
     }
     return Int(value)
   }

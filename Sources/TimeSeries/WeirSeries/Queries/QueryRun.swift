@@ -62,7 +62,7 @@ final class QueryRun {
     _ first: SeriesResult, _ second: SeriesResult, for kind: SetOperation.Kind
   ) throws -> [Vector] {
     guard first.columns.count == second.columns.count else {
-      throw KernelError.shape("the queries of a union have the same number of columns")
+      throw KernelError.shape("the queries of a union must have the same number of columns")
     }
     let clock = try context.counting(in: first.precision).clock
     return try first.columns.indices.map { index in

@@ -36,7 +36,7 @@ final class RowScope: ExpressionScope {
 
   func column(_ name: Identifier, of table: String?) throws -> VectorExpression? {
     if !name.isQuoted, hasWindow, WindowWord(name.text) != nil {
-      throw KernelError(.name, "`\(name.text)` is a value of windows and has no meaning for rows")
+      throw KernelError(.name, "`\(name.text)` describes a window, so it cannot be used for single rows")
     }
     let wanted = name.seriesText
     var found = source.places(of: wanted, in: table)

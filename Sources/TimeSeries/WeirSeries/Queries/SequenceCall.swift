@@ -35,7 +35,7 @@ final class SequenceCall {
         return unitOfTag == nil ? .integer(try TickSpan.unit(argument, binder.clock.precision)) : .null
       }
       let bound = try binder.bind(argument)
-      guard bound.isConstant else { throw ScriptError(.value, "this is a constant in `\(name)`", at: argument.span) }
+      guard bound.isConstant else { throw ScriptError(.value, "this argument must be a constant in `\(name)`", at: argument.span) }
       var value = try bound.scalar(now: 0)
       if index == 2, function == .lag || function == .lead { value = value.converted(to: form, binder.clock) }
       if let range = function.range(ofParameter: index - 1) {
@@ -86,7 +86,7 @@ final class SequenceCall {
 
   private static func state(of input: VectorExpression, _ parameters: [Scalar]) throws -> VectorExpression {
     guard let comparison = comparisons[parameters[0].letters?.uppercased() ?? ""] else {
-      throw KernelError.value("a comparison is 'LT', 'LE', 'GT', 'GE', 'NE' or 'EQ'")
+      throw KernelError.value("the comparison must be 'LT', 'LE', 'GT', 'GE', 'NE' or 'EQ'")
     }
     guard let limit = parameters[1].number else { throw KernelError.type("a state is compared with a number") }
     return .condition(comparison, input, .constant(.real(limit), .double))

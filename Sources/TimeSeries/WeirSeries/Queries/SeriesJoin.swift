@@ -100,7 +100,7 @@ struct SeriesJoin {
 
   private func requireTimes() throws {
     if lacksTimes {
-      throw KernelError.value("time-series tables are joined by their timestamps: `on a.ts = b.ts`")
+      throw KernelError.value("a join of time-series tables must compare their timestamps, as in `on a.ts = b.ts`")
     }
   }
 
@@ -129,7 +129,7 @@ struct SeriesJoin {
 
   private mutating func bindNearness(_ conditions: [Expression], _ reach: JoinReach) throws {
     guard let leftTime = left.source.timeColumn, let rightTime = right.source.timeColumn else {
-      throw KernelError.value("both tables of this join have a column of timestamps")
+      throw KernelError.value("both tables of this join need a timestamp column")
     }
     let isWindow = kind.isByWindow
     var written: Comparison?

@@ -29,7 +29,7 @@ extension DataType {
     switch try JSONParser.document(text) {
     case .null: return .null
     case .object: return .text(text)
-    default: throw KernelError.value("`\(text)` is no JSON object, such as {\"a\": 1}")
+    default: throw KernelError.value("`\(text)` is not a JSON object, such as {\"a\": 1}")
     }
   }
 
@@ -47,7 +47,7 @@ extension DataType {
       ? String(text.dropFirst(2)).uppercased()
       : String(BinaryText.text(of: ForeignBytes.bytes(of: text)).dropFirst(2))
     guard digits.utf8.count % 2 == 0, digits.allSatisfy(\.isHexDigit) else {
-      throw KernelError.value("`\(text)` has no bytes: two hexadecimal digits stand for each")
+      throw KernelError.value("`\(text)` needs two hexadecimal digits for each byte")
     }
     guard digits.utf8.count / 2 <= length else {
       throw KernelError(

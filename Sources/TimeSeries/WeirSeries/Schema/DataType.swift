@@ -113,7 +113,7 @@ extension DataType {
       return
     }
     guard let length = Int(written), length >= 1, length <= DataType.lengthMax else {
-      throw KernelError(.range, "a text has 1 to \(DataType.lengthMax) letters, not \(written)", rule: .typeLength)
+      throw KernelError(.range, "the length of a string type must be from 1 to \(DataType.lengthMax), not \(written)", rule: .typeLength)
     }
     self.length = length
   }
@@ -123,7 +123,7 @@ extension DataType {
     let numbers = parameters.compactMap { Int($0) }
     let (digits, scale) = (numbers.first ?? 18, numbers.count > 1 ? numbers[1] : 0)
     guard numbers.count == parameters.count, numbers.count < 3, (1...38).contains(digits), (0...digits).contains(scale)
-    else { throw KernelError.range("a decimal has 1 to 38 digits, and as many behind the point at most") }
+    else { throw KernelError.range("a DECIMAL needs a precision from 1 to 38, and a scale that does not exceed it") }
     return (.decimal(scale: scale), digits)
   }
 

@@ -121,7 +121,7 @@ struct SeriesClock: Sendable {
   /// - Throws: `.range` where a time lies beyond the clock.
   func adding(months: Int64, to tick: Int64) throws -> Int64 {
     let (perDay, limit) = (precision.ticksPerDay, precision.ticksMax)
-    let beyond = KernelError.range("the time is later or earlier than the clock reaches")
+    let beyond = KernelError.range("the time is outside the range of timestamps")
     guard tick.magnitude <= limit else { throw beyond }
     let local = tick &+ offset(atTick: tick)
     let day = TemporalShift.addMonths(TemporalConversion.floorDivide(local, perDay), months)

@@ -14,7 +14,7 @@ struct ShapeText {
   init(_ written: String, sizeMax: Int) throws {
     rest = written[...]
     skipBlanks()
-    guard readShape(), rest.isEmpty else { throw KernelError.value("`\(written)` is no shape such as POINT(1 2)") }
+    guard readShape(), rest.isEmpty else { throw KernelError.value("`\(written)` is not a shape such as POINT(1 2)") }
     guard size <= sizeMax else {
       throw KernelError.value("a shape of \(size) bytes is longer than the \(sizeMax) allowed")
     }

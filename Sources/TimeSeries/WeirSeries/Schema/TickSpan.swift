@@ -18,7 +18,7 @@ package struct TickSpan: Sendable, Hashable {
       throw KernelError.value("a length of time is expected, such as 10s")
     }
     guard span.ticks.magnitude <= precision.spanMax, span.months.magnitude <= precision.monthsMax else {
-      throw KernelError.value("the length of time is longer than the clock reaches")
+      throw KernelError.value("the length of time is longer than the range of timestamps")
     }
     self = span
   }
@@ -29,7 +29,7 @@ package struct TickSpan: Sendable, Hashable {
     let span = try TickSpan(expression, precision)
     guard span.ticks > 0 else {
       throw KernelError.value(
-        "a unit of time is a length without months and years, and no shorter than 1 \(precision.rawValue) here")
+        "the unit must be a duration without months or years, and at least 1 \(precision.rawValue) here")
     }
     return span.ticks
   }
@@ -80,7 +80,7 @@ package struct TickSpan: Sendable, Hashable {
   }
 
   private static func tooLong(_ count: Int64, _ unit: String) -> KernelError {
-    .value("\(count)\(unit) is longer than the clock reaches")
+    .value("\(count)\(unit) is longer than the range of timestamps")
   }
 
   private static let nanoseconds: [String: Int64] = [

@@ -11,13 +11,13 @@ extension ExpressionBinder {
     guard expression.isQuery else { return nil }
     return try correlated(expression, with: .constant(.null, .bigint)) { binder, query, _ in
       if let values = try binder.values(ofEventQuery: query, isSingle: true) {
-        guard values.count < 2 else { throw KernelError.shape("a query that is a value gives \(values.count) rows") }
+        guard values.count < 2 else { throw KernelError.shape("a subquery that is used as a value must return one row, but returns \(values.count) rows") }
         return values[0]
       }
       let result = try binder.result(of: query)
       guard let values = result.value.cell.vector else { return try binder.constant(result.value.cell) }
       guard values.count < 2 else {
-        throw KernelError.shape("a query that is a value gives \(values.count) rows")
+        throw KernelError.shape("a subquery that is used as a value must return one row, but returns \(values.count) rows")
       }
       guard values.isEmpty else { return try binder.constants(result.value.cell, exact: result.exact)[0] }
       return try binder.constants(.vector(try values.gather([-1])), exact: result.exact?.gather([-1]))[0]

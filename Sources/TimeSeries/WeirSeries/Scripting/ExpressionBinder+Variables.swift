@@ -10,7 +10,7 @@ extension ExpressionBinder {
     guard let variable = variables[name] else { return nil }
     if let values = variable.cell.vector, let column = try scope.column(ofVariable: values) { return column }
     guard variable.cell.isScalar, variable.cell.function == nil else {
-      throw KernelError.type("`\(name)` is no single value")
+      throw KernelError.type("`\(name)` is not a single value")
     }
     guard let exact = variables[ExactForm.variable(of: name)] else { return try constant(variable.cell) }
     return try constant(variable.cell, exact: exact.cell)
@@ -49,14 +49,14 @@ extension ExpressionBinder {
     if let length = value.durationValue {
       let span = try TickSpan(Expression(.constant(.duration(try length.seriesLiteral()))), clock.precision)
       guard !span.isCalendar else {
-        throw KernelError.value("months and years are lengths of windows, or are added to a timestamp")
+        throw KernelError.value("months and years can only be the length of a window, or be added to a timestamp")
       }
       return .constant(.integer(span.ticks), .bigint)
     }
     let one = try Vector.repeating(value, count: 1)
     guard let type = DataType(one.type, scale: one.scale, clock.precision) else {
       if value.isNull { return .untypedNull }
-      throw KernelError.type("\(ValueDescription.short(value)) is no value for a query on time-series tables")
+      throw KernelError.type("\(ValueDescription.short(value)) is not a value for a query on time-series tables")
     }
     // Numbers have their widest type here.
     let plain: DataType =
@@ -97,7 +97,7 @@ extension WeirTables.Duration {
   /// - Throws: `.value` for business days and trading calendars.
   func seriesLiteral() throws -> DurationLiteral {
     guard unit != .businessDay, unit != .calendar else {
-      throw KernelError.value("\(description) is no length of time for a query on time-series tables")
+      throw KernelError.value("\(description) is not a length of time for a query on time-series tables")
     }
     return DurationLiteral(count: Int64(count), unit: unit == .month ? "n" : unit.spelling)
   }

@@ -133,7 +133,7 @@ extension NewRows {
   /// - Throws: `.value` or `.range` for a row without a valid timestamp.
   init(_ given: [Int: Vector], of columns: [SeriesColumn], count: Int, _ precision: TimePrecision) throws {
     guard let times = given[0], !times.hasNull else {
-      throw KernelError(.value, "a row needs a timestamp", rule: .timestampValue)
+      throw KernelError(.value, "the timestamp in the first column of a row must not be missing or null", rule: .timestampValue)
     }
     let ticks = times.pointer(Int64.self)
     guard !(0..<times.count).contains(where: { ticks[$0] < 0 }) else { throw KernelError.timeOutOfRange }

@@ -265,7 +265,7 @@ final class InsertRun {
       throw KernelError(.name, "a column is named twice", rule: .rowSyntax)
     }
     guard slots.contains(where: { $0.column == 0 }) else {
-      throw KernelError(.value, "a row needs a timestamp", rule: .timestampColumn)
+      throw KernelError(.value, "the timestamp in the first column of a row must not be missing or null", rule: .timestampColumn)
     }
     return slots
   }
@@ -364,7 +364,7 @@ final class InsertRun {
         let read = try value(at: first + position, for: columns[column], draft.reader, isCell: isOfFile)
         if column == 0 {
           guard case .integer(let tick) = read else {
-            throw KernelError(.value, "a row needs a timestamp", rule: .timestampValue)
+            throw KernelError(.value, "the timestamp in the first column of a row must not be missing or null", rule: .timestampValue)
           }
           // Only the key begins with 1970.
           guard tick >= 0 else {

@@ -132,7 +132,7 @@ extension SeriesColumn {
   }
 
   private var tooLong: KernelError {
-    KernelError(.value, "a text is longer than `\(name)` can hold: \(type.declaration)", rule: .valueLength)
+    KernelError(.value, "a string is longer than `\(name)` can hold: \(type.declaration)", rule: .valueLength)
   }
 
   private var outOfRange: KernelError {

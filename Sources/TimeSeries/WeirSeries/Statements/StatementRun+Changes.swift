@@ -65,7 +65,7 @@ extension StatementRun {
         let found = try site.tableOrFamily(name, in: session, for: .describe)
         guard found.isVirtual || !alter.isVirtual else { throw Self.notVirtual(name) }
         guard case .table(let table) = found else {
-          throw KernelError(.unsupported, "tags are set for one child table", rule: .alteration)
+          throw KernelError(.unsupported, "`set tag` needs the name of a child table", rule: .alteration)
         }
         guard seen.insert(ObjectIdentifier(table)).inserted else { throw KernelError(.name, "a table is named twice") }
         effects += try virtualEffects(of: .setTags(settings), on: found) ?? tagEffects(settings, of: table)
@@ -134,7 +134,7 @@ extension StatementRun {
       return [SchemaChange(operation: .drop, isTag: true, index: place, column: family.tags[place])]
     case .renameTag(let old, let new): return [try renamed(old, to: new, in: family, isTag: true)]
     case .modifyTag(let definition): return [try lengthened(definition, in: family.tags, isTag: true)]
-    default: throw KernelError(.unsupported, "tags are set for one child table", rule: .alteration)
+    default: throw KernelError(.unsupported, "`set tag` needs the name of a child table", rule: .alteration)
     }
   }
 
@@ -178,7 +178,7 @@ extension StatementRun {
   private func longer(_ definition: ColumnDefinition, than old: SeriesColumn) throws -> DataType {
     let type = try DataType(definition.type)
     guard type.kind == old.type.kind, type.length > old.type.length else {
-      throw KernelError(.type, "`\(old.name)` can only become a longer text", rule: .longerType)
+      throw KernelError(.type, "`\(old.name)` cannot get this type: `modify` can only increase the length of a string type", rule: .longerType)
     }
     return type
   }

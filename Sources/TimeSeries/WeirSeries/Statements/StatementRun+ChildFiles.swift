@@ -10,7 +10,7 @@ extension StatementRun {
     let fields = create.clause.tagNames
     let namePositions = fields.indices.filter { fields[$0].seriesText == SeriesSource.tableName }
     guard namePositions.count == 1, let namePosition = namePositions.first else {
-      throw ScriptError(.name, "the columns of the file include `tbname` once", at: fields[0].span)
+      throw ScriptError(.name, "the columns of the file must include `tbname` once", at: fields[0].span)
     }
     guard let family = database.superTable(create.name.last.seriesText) else {
       throw ScriptError(

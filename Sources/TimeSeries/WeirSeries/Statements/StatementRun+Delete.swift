@@ -164,7 +164,7 @@ private final class DeletionScope: ExpressionScope {
     guard let index = isTime ? 0 : source.columns.firstIndex(where: { $0.name == wanted }) else { return nil }
     guard index == 0 || index >= source.valueCount else {
       throw KernelError(
-        .value, "rows are deleted by their time and by tags, not by `\(wanted)`", rule: .deleteCondition)
+        .value, "`delete` can filter only by the timestamp and by tags, not by `\(wanted)`", rule: .deleteCondition)
     }
     named.insert(index)
     return .column(index, source.columns[index].type)

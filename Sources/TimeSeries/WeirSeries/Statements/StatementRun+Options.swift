@@ -17,7 +17,7 @@ extension StatementRun {
       case "ttl":
         guard case .integer(let days) = try reader.value(option.value, for: SeriesColumn(name: name, type: .int)),
           days >= 0
-        else { throw ScriptError(.value, "`ttl` is a number of days, 0 or more", at: word.span) }
+        else { throw ScriptError(.value, "`ttl` must be a number of days, 0 or more", at: word.span) }
         options.ttlDays = days
       case "virtual":
         guard isNewFamily, let flag = option.value?.wholeNumber, flag == 0 || flag == 1 else {

@@ -89,7 +89,7 @@ struct StatementRun {
     for option in create.options where option.keyword?.text.lowercased() == "precision" {
       guard let value = option.value, case .constant(.string(let literal)) = value.kind,
         let written = TimePrecision(rawValue: literal.text.lowercased())
-      else { throw KernelError(.value, "the precision of a database is 'ms', 'us' or 'ns'", rule: .databaseOption) }
+      else { throw KernelError(.value, "the precision of a database must be 'ms', 'us' or 'ns'", rule: .databaseOption) }
       precision = written
     }
     try site.commit([
@@ -133,7 +133,7 @@ struct StatementRun {
     case .alter:
       guard !statement.options.isEmpty else { throw KernelError.arguments("`alter database` needs an option") }
       let names = statement.options.compactMap { $0.keyword?.text.lowercased() }
-      guard !names.contains("precision") else { throw KernelError.value("the precision of a database stays") }
+      guard !names.contains("precision") else { throw KernelError.value("the precision of a database cannot be changed") }
       let delay = try names.contains { $0.hasPrefix("wal_") } ? syncDelay(statement.options) : database.syncDelay
       try site.commit([
         .setSyncDelay(database: database.name, delay),
@@ -167,7 +167,7 @@ struct StatementRun {
       throw KernelError(.type, "the first column of a time-series table must be a TIMESTAMP", rule: .firstColumn)
     }
     guard columns.count > 1 else {
-      throw KernelError(.value, "a table has a column beside its timestamps", rule: .columnCount)
+      throw KernelError(.value, "a table needs at least one column besides the timestamp", rule: .columnCount)
     }
     if let json = columns.first(where: { $0.type.kind == .json }) {
       throw KernelError(.type, "`\(json.name)`: only a tag can be of the type JSON", rule: .jsonColumn)
@@ -217,7 +217,7 @@ struct StatementRun {
     }
     guard place == 1 else { return false }
     guard columns[1].type.form.isInteger || columns[1].type.form == .text else {
-      throw KernelError(.type, "the second column of a key is an integer or a text", rule: .keyType)
+      throw KernelError(.type, "the second column of a key must be an integer or a string", rule: .keyType)
     }
     return true
   }

@@ -81,7 +81,7 @@ final class UpdateRun {
       throw ScriptError(.type, "a JSON tag is changed by `alter table … set tag`", at: span)
     }
     guard try !context.namesAggregate(written.value) else {
-      throw ScriptError(.value, "`update` computes with single rows, not with aggregates", at: written.value.span)
+      throw ScriptError(.value, "`update` cannot use aggregates", at: written.value.span)
     }
     let scope = RowScope(source, hasWindow: false)
     let bound = try context.binder(scope).bind(written.value)
@@ -150,7 +150,7 @@ final class UpdateRun {
       _ = try context.binder(scope).bind(expression)
       guard let index = scope.named.filter({ $0 < source.valueCount }).min() else { continue }
       throw ScriptError(
-        .value, "tags are updated by tags and `tbname`, not by `\(column(index).name)`", at: expression.span)
+        .value, "an `update` of tags can filter only by tags and `tbname`, not by `\(column(index).name)`", at: expression.span)
     }
     let result = try select([source.columns.count - 1], settings, readsTags: true)
     let shown = try result.table(clock).snapshot.columns

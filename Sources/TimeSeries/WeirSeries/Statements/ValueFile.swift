@@ -13,7 +13,7 @@ struct ValueFile {
   /// - Throws: `.io` when the file cannot be read.
   init(_ name: Expression, _ session: SessionContext, delimiter: String? = nil, hasHeader: Bool? = nil) throws {
     guard case .constant(.string(let literal)) = name.kind else {
-      throw ScriptError(.type, "a file has its name in quotes", at: name.span)
+      throw ScriptError(.type, "the file name must be in quotes", at: name.span)
     }
     (span, self.session) = (name.span, session)
     do {

@@ -30,7 +30,7 @@ extension StatementRun {
   }
 
   static func notVirtual(_ name: QualifiedName) -> ScriptError {
-    ScriptError(.type, "`\(name.last.text)` is no virtual table", at: name.span)
+    ScriptError(.type, "`\(name.last.text)` is not a virtual table", at: name.span)
   }
 
   /// The statement that makes the table again.

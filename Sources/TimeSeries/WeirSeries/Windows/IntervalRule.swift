@@ -30,7 +30,7 @@ struct IntervalRule {
     } else {
       guard step.isCalendar == isCalendar, isCalendar ? step.months > 0 : step.ticks > 0,
         allowsGaps || (step.months <= length.months && step.ticks <= length.ticks)
-      else { throw KernelError.value("`sliding` takes a length up to that of the interval, of the same kind") }
+      else { throw KernelError.value("`sliding` must not be longer than `interval`, and can be in months only if `interval` is") }
     }
     guard isCalendar || length.ticks / step.ticks <= IntervalRule.windowsPerRowMax else {
       throw KernelError.value("a row can be in \(IntervalRule.windowsPerRowMax) windows at most")
@@ -73,7 +73,7 @@ struct IntervalRule {
   }
 
   private static let windowsPerRowMax: Int64 = 100_000
-  private static let tooFar = KernelError.value("the offset of an interval is shorter than the interval")
+  private static let tooFar = KernelError.value("the offset of an interval must be shorter than the interval")
 
   var isTumbling: Bool { length == step }
   /// Whether all windows have the same number of ticks, and so have the steps between them.

@@ -84,7 +84,7 @@ package struct PlanExecution {
     case .subquery(let table):
       let implied = plan.filters.compactMap { $0.implied { .column($0 - first) } }
       rows = try table.rows(source.layout, implied: implied, unread: plan.unreadColumns)
-    case .join: preconditionFailure("a join is no table")
+    case .join: preconditionFailure("a join is not a table")
     }
     if plan.filters.contains(where: \.isWritten) { session.access?.rowsScanned += rows.rowCount }
     let all = RowSet(rows, firstColumn: first, label: source.name ?? "a table", session.host.threads)

@@ -188,7 +188,7 @@ class Plan:
                 if name in session:
                     raise refusal("name", f"`{name}` is a Dask frame, and also a variable of the script")
             if job.function is not None and not isinstance(session.run(job.function), Value):
-                raise refusal("type", f"`{job.function}` is no function")
+                raise refusal("type", f"`{job.function}` is not a function")
             large = {**{name: _frames.empty_table(schema) for name, schema in job.schemas.items()}, **job.paths}
             options = job.keys, job.is_ordered, job.gather_limit, job.now
             arguments = job.query, tuple(large), tuple(large.values()), *options
