@@ -88,7 +88,7 @@ enum Ordering {
     } else {
       columns = try call.strings(1).map { name in
         guard let column = snapshot.columnIndex(name) else {
-          throw KernelError(.name, "\(call.name): the table has no column `\(name)`")
+          throw KernelError(.name, "\(call.name): the table has no column `\(name)`", hint: snapshot.columnsHint)
         }
         return snapshot.columns[column]
       }

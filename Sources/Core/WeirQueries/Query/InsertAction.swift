@@ -207,9 +207,7 @@ final class InsertAction: Action {
     for (place, name) in columns.enumerated() {
       guard let index = snapshot.columnIndex(name) else {
         throw KernelError(
-          .name,
-          "there is no column `\(name)`\(Suggestion.nearest(to: name, among: snapshot.names).map { "; did you mean `\($0)`?" } ?? "")"
-        )
+          .name, "there is no column `\(name)`", hint: Suggestion.hint(forColumn: name, among: snapshot.names))
       }
       guard places[index] == nil else { throw KernelError(.name, "the column `\(name)` is named twice") }
       places[index] = place

@@ -48,8 +48,8 @@ package struct TableJoin {
 
   private static func index(of name: String, in source: SourceRows, _ side: String) throws -> Int {
     if let index = source.index(of: name) { return index }
-    let hint = Suggestion.nearest(to: name, among: source.names).map { "; did you mean `\($0)`?" } ?? ""
-    throw KernelError(.name, "the \(side) table has no column `\(name)`\(hint)")
+    throw KernelError(
+      .name, "the \(side) table has no column `\(name)`", hint: Suggestion.hint(forColumn: name, among: source.names))
   }
 
   /// How rows are found that belong together.

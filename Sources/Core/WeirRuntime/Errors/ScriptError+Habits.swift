@@ -17,6 +17,8 @@ extension ScriptError {
       error.hint = "`<-` joins values: write `\(comparison)`"
     } else if let hint = habit(in: source) ?? ForeignForm.hint(for: self, in: source) {
       error.hint = hint
+    } else if hint == nil, kind != .user {
+      error.hint = ReferenceHints.hint(forMessage: text)
     }
     return error
   }

@@ -198,7 +198,7 @@ extension Lowerer {
     {
       return failed(
         .syntax, "only `count` accepts `*` as an argument", at: star.span,
-        hint: "write a call for each column: `\(function.name)(x)`")
+        hint: "replace `*` with the name of a column, and repeat the call for each column")
     }
     var bound: [Node?]
     do {

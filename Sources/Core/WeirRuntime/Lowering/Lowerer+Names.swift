@@ -168,7 +168,12 @@ extension Lowerer {
     if standsAlone, columns.isEmpty {
       return session.catalog.foreignHint(name, standsAlone: true) ?? "the query has no `from`"
     }
-    return session.hint(for: name, among: known, standsAlone: standsAlone)
+    let hint: String? = session.hint(for: name, among: known, standsAlone: standsAlone)
+    guard standsAlone, session.catalog.foreignHint(name, standsAlone: true) == nil else { return hint }
+    // Among thousands of functions, one resembles almost any column name.
+    let isFunction: Bool =
+      Suggestion.nearest(to: name, among: known).map { !columns.contains($0) && session.catalog.documents($0) } ?? false
+    return hint == nil || isFunction ? Suggestion.hint(forColumn: name, among: columns) : hint
   }
 
   /// Lowers the two sides of an operator. A word that names nothing and stands beside a column of texts is taken for a

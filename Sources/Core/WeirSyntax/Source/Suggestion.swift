@@ -24,6 +24,13 @@ package enum Suggestion {
     return best?.name
   }
 
+  /// The hint for an unknown column: the most similar name, or else the first columns.
+  package static func hint(forColumn name: String, among columns: [String]) -> String? {
+    if let similar = nearest(to: name, among: columns) { return "did you mean `\(similar)`?" }
+    guard !columns.isEmpty else { return nil }
+    return "the columns are " + columns.prefix(12).joined(separator: ", ") + (columns.count > 12 ? ", …" : "")
+  }
+
   /// How little a name has to do with the misspelled one, among names that differ by as many letters: least where it
   /// ends with it (`isNothing` for `nothing`), less where both begin with one letter.
   private static func strangeness(_ name: String, _ letters: [UInt8]) -> Int {

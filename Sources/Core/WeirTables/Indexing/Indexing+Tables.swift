@@ -84,8 +84,7 @@ extension Indexing {
 
   static func columnIndex(_ table: TableSnapshot, _ name: String) throws -> Int {
     guard let index = table.existingColumnIndex(name) else {
-      let list: String = table.names.prefix(12).joined(separator: ", ") + (table.names.count > 12 ? ", …" : "")
-      throw KernelError(.name, "the table has no column `\(name)`", hint: list.isEmpty ? nil : "it has \(list)")
+      throw KernelError(.name, "the table has no column `\(name)`", hint: table.columnsHint)
     }
     return index
   }
@@ -221,5 +220,12 @@ extension Indexing {
       values.storage == .any || rows.isPosition
     else { return value.copy() }
     return values.cell(at: place)
+  }
+}
+
+extension TableSnapshot {
+  /// The hint for an unknown column, with the first column names.
+  package var columnsHint: String? {
+    names.isEmpty ? nil : "the columns are " + names.prefix(12).joined(separator: ", ") + (names.count > 12 ? ", …" : "")
   }
 }

@@ -148,7 +148,7 @@ extension ResolvedIndex {
   static func notAnIndex(_ index: borrowing Cell) -> KernelError {
     .type(
       "a \(index.isScalar ? "\(index.elementType.name)" : "\(index.form) of \(index.elementType.name)") cannot be an index here"
-    )
+    ).hinting("positions are integers that count from 0, as in `x[0]` or `x[1:3]`")
   }
 }
 

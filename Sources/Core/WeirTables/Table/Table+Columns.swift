@@ -2,7 +2,7 @@
 extension Table {
   /// - Throws: `.name` when there is no such column.
   package static func require(_ name: String, in snapshot: TableSnapshot) throws -> Int {
-    guard let index = snapshot.columnIndex(name) else { throw noColumn(name) }
+    guard let index = snapshot.columnIndex(name) else { throw noColumn(name, in: snapshot) }
     return index
   }
 
@@ -11,13 +11,13 @@ extension Table {
   static func require(all names: [String], in snapshot: TableSnapshot) throws -> [Int] {
     var finder = ColumnFinder(snapshot.names)
     return try names.map { name in
-      guard let index = finder.index(of: name) else { throw noColumn(name) }
+      guard let index = finder.index(of: name) else { throw noColumn(name, in: snapshot) }
       return index
     }
   }
 
-  private static func noColumn(_ name: String) -> KernelError {
-    KernelError(.name, "The column <\(name)> does not exist.")
+  private static func noColumn(_ name: String, in snapshot: TableSnapshot) -> KernelError {
+    KernelError(.name, "The column <\(name)> does not exist.", hint: snapshot.columnsHint)
   }
 
   /// Other columns with the same rows, so that the index stays right.
@@ -105,7 +105,7 @@ extension Table {
           throw KernelError.shape("All columns must be of the same length. RefId:S02010")
             .hinting("`\(name)` has \(column.count) values, and the table has \(snapshot.rowCount) rows")
         }
-        guard let index = finder.index(of: name) else { throw Table.noColumn(name) }
+        guard let index = finder.index(of: name) else { throw Table.noColumn(name, in: snapshot) }
         next[index] = column.sharingHeader()
       }
       snapshot.columns = next

@@ -101,7 +101,7 @@ extension Call {
 
   private func checked(_ size: Int64, _ place: Int, _ step: Int64) throws -> Int64 {
     guard try bounded(size, place) > 0, size % step == 0 else {
-      throw invalid(place, "must be a multiple of `step`, got \(size)")
+      throw invalid(place, "must be a multiple of `step`, got \(size)").hinting("`step` is \(step)")
     }
     guard size / step <= StepWindows.closedMax else {
       throw invalid(

@@ -115,7 +115,7 @@ extension ExpressionBinder {
     if operand.isConstant, operand.type.form == .text, case .text(let text) = try operand.scalar(now: 0),
       clock.ticks(ofMoment: text) == nil
     {
-      throw KernelError.value("`\(text)` is not a timestamp")
+      throw KernelError.value("`\(text)` is not a timestamp").hinting(KernelError.timestampHint)
     }
     if !operand.isNull { try requireNoTicks(between: [operand.type, .timestamp]) }
     return operand.converted(to: .timestamp, clock)

@@ -36,10 +36,12 @@ extension ExpressionScope {
 }
 
 extension KernelError {
+  static let timestampHint: String = "write a time such as `'2024-01-31 09:30:00'` or `now - 1d`"
+
   static func noColumn(_ name: String, among known: [String]) -> KernelError {
     KernelError(
       missing: .column, "there is no column `\(name)`",
-      hint: Suggestion.nearest(to: name, among: known).map { "did you mean `\($0)`?" })
+      hint: Suggestion.hint(forColumn: name, among: known))
   }
 }
 
@@ -163,7 +165,7 @@ struct ExpressionBinder {
     case .duration: return .constant(.integer(try ticks(expression)), .bigint)
     case .temporal(let literal):
       if let ticks = clock.ticks(ofText: literal.text) { return .constant(.integer(ticks), .timestamp) }
-      guard let caller else { throw KernelError.value("`\(literal.text)` is not a timestamp") }
+      guard let caller else { throw KernelError.value("`\(literal.text)` is not a timestamp").hinting(KernelError.timestampHint) }
       return try self.constant(try caller.session.evaluate(CodeObject(.expression(expression))))
     }
   }

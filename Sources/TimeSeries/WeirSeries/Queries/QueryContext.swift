@@ -95,7 +95,7 @@ struct QueryContext {
     case .integer(let tick): return tick
     case .text(let text):
       if let tick = clock.ticks(ofMoment: text) { return tick }
-      throw ScriptError(.value, "`\(text)` is not a timestamp", at: expression.span)
+      throw ScriptError(.value, "`\(text)` is not a timestamp", at: expression.span, hint: KernelError.timestampHint)
     default: return nil
     }
   }

@@ -17,6 +17,7 @@ struct WindowList {
   /// More windows than this are a mistake in the range.
   private static let filledMax = 10_000_000
   private static let tooMany = KernelError.range("`fill` would give more than \(filledMax) windows")
+    .hinting("restrict the timestamps in `where`, or use a longer interval")
 
   /// - Parameter order: the keys by which partitions are ordered; by default their first rows.
   init(

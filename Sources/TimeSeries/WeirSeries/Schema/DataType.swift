@@ -137,6 +137,7 @@ extension DataType {
   private static func unknown(_ name: TypeName) -> KernelError {
     KernelError(
       .type, "there is no type `\(name.words.joined(separator: " "))` in a time-series database", rule: .typeName)
+      .hinting("the usual types are timestamp, bool, int, bigint, float, double, varchar(n) and nchar(n)")
   }
 
   /// As `describe` shows it, without the length.

@@ -128,11 +128,13 @@ extension SeriesColumn {
 
   private func mismatch(_ text: String?) -> KernelError {
     KernelError(
-      .type, "`\(text ?? "")` is no \(type.name) for `\(name)`", cause: .unfitValue(typeCode: UInt8(type.clientCode))).hinting("give `\(name)` a value of type \(type.name)")
+      .type, "`\(text ?? "")` is not a valid \(type.name) for `\(name)`", cause: .unfitValue(typeCode: UInt8(type.clientCode)))
+      .hinting(type.form == .time ? KernelError.timestampHint : "give `\(name)` a value of type \(type.name)")
   }
 
   private var tooLong: KernelError {
     KernelError(.value, "a string is longer than `\(name)` can hold: \(type.declaration)", rule: .valueLength)
+      .hinting("shorten it, or increase the length with `alter table … modify column` or `modify tag`")
   }
 
   private var outOfRange: KernelError {
