@@ -3,232 +3,267 @@ import WeirRuntime
 extension StandardCatalog {
   /// What SQL, pandas, numpy and kdb+ call the functions of this language. A name that this language has too means
   /// that; here it stands only for calls with more arguments than that takes.
-  package static let foreignNames: [ForeignName] = [
-    // Statistics and moving windows.
-    ForeignName("stddev stddev_samp stdev", "std(X)"),
-    ForeignName("stddev_pop stdevp", "stdp(X)"),
-    ForeignName("variance var_samp", "var(X)"),
-    ForeignName("var_pop", "varp(X)"),
-    ForeignName("average", "avg(X)"),
-    ForeignName("row_mean", "rowAvg(X)"),
-    ForeignName("covariance covar_samp", "covar(X, Y)"),
-    ForeignName("covar_pop", "covarp(X, Y)"),
-    ForeignName("correlation", "corr(X, Y)"),
-    ForeignName("percentile_cont quantile_cont", "quantile(X, q)"),
-    ForeignName("kurt", "kurtosis(X)"),
-    ForeignName("nanmean", "avg(X)"),
-    ForeignName("nansum", "sum(X)"),
-    ForeignName("nanstd", "std(X)"),
-    ForeignName("vwap", "wavg(price, quantity)"),
-    ForeignName("moving_average moving_avg rolling_mean", "mavg(X, window)"),
-    ForeignName("moving_sum rolling_sum", "msum(X, window)"),
-    ForeignName("moving_std rolling_std", "mstd(X, window)"),
-    ForeignName("moving_max rolling_max", "mmax(X, window)"),
-    ForeignName("moving_min rolling_min", "mmin(X, window)"),
-    ForeignName("cum_return cumulative_return", "cumprod(1 + X) - 1"),
-    ForeignName("mdev", "mstdp(X, window)"),
-    ForeignName("ewm ewma", "ewmMean(X, com)"),
-    ForeignName("pct_change", "percentChange(X)"),
-    ForeignName("count_distinct approx_count_distinct n_unique", "nunique(X)"),
-    ForeignName("value_counts", "groupby(count, X, X)"),
-    ForeignName("sums", "cumsum(X)"),
-    ForeignName("prds", "cumprod(X)"),
-    ForeignName("maxs", "cummax(X)"),
-    ForeignName("mins", "cummin(X)"),
-    ForeignName("avgs", "cumavg(X)"),
-    // Size, nulls and order.
-    ForeignName("arg_max max_by", "atImax(key, X)"),
-    ForeignName("arg_min min_by", "atImin(key, X)"),
-    ForeignName("nlargest", "select * from t order by x desc limit n"),
-    ForeignName("nsmallest", "select * from t order by x limit n"),
-    ForeignName("duplicated", "isDuplicated(X)"),
-    ForeignName("length len", "size(X)", "strlen(text)"),
-    ForeignName("char_length", "strlenu(text)"),
-    ForeignName("is_empty", "size(X) == 0", "strlen(text) == 0"),
-    ForeignName("nrow nrows", "rows(t)"),
-    ForeignName("ncol ncols", "cols(t)"),
-    ForeignName("dim", "shape(X)"),
-    ForeignName("nvl ifnull coalesce fillna", "nullFill(X, value)"),
-    ForeignName("isna isnan is_null", "isNull(X)"),
-    ForeignName("notna notnull", "isValid(X)"),
-    ForeignName("isinf isfinite", "isNanInf(X)"),
-    ForeignName("fills", "ffill(X)"),
-    ForeignName("greatest", "max(X, Y)"),
-    ForeignName("least", "min(X, Y)"),
-    ForeignName("argmax idxmax", "imax(X)"),
-    ForeignName("argmin idxmin", "imin(X)"),
-    ForeignName("argsort iasc", "isort(X)"),
-    ForeignName("idesc", "isort(X, false)"),
-    ForeignName("sorted", "sort(X)"),
-    ForeignName("reversed", "reverse(X)"),
-    ForeignName("unique", "distinct(X)"),
-    ForeignName("drop_duplicates", "select distinct * from t"),
-    ForeignName("isin", "in(X, Y)"),
-    ForeignName("nonzero flatnonzero", "at(X)"),
-    // Making and joining vectors.
-    ForeignName("arange", "til(n)"),
-    ForeignName("range generate_series", "til(n)", "first..last"),
-    ForeignName("zeros", "take(0.0, n)"),
-    ForeignName("ones", "take(1.0, n)"),
-    ForeignName("full", "take(value, n)"),
-    ForeignName("tile rep", "take(X, n)"),
-    ForeignName("concatenate", "join(X, Y)"),
-    ForeignName("extend append", "append!(X, Y)"),
-    ForeignName("vstack", "concatMatrix(X, false)"),
-    ForeignName("hstack", "concatMatrix(X)"),
-    ForeignName("raze", "flatten(X)"),
-    ForeignName("matmul", "dot(X, Y)"),
-    ForeignName("trace", "sum(diag(X))"),
-    ForeignName("outer", "cross(mul, X, Y)"),
-    // Time.
-    ForeignName("to_char strftime date_format format_date", "temporalFormat(X, format)"),
-    ForeignName("to_date to_timestamp to_datetime strptime str_to_date parse_date", "temporalParse(text, format)"),
-    ForeignName("date_trunc time_bucket xbar", "bar(X, interval)", "date(X)", "month(X)"),
-    ForeignName("date_add dateadd timedelta", "temporalAdd(X, n, unit)"),
-    ForeignName("add_years", "temporalAdd(X, n, \"y\")"),
-    ForeignName("add_months", "temporalAdd(X, n, \"M\")"),
-    ForeignName("add_weeks", "temporalAdd(X, n, \"w\")"),
-    ForeignName("add_days", "temporalAdd(X, n, \"d\")"),
-    ForeignName("add_hours", "temporalAdd(X, n, \"H\")"),
-    ForeignName("add_minutes", "temporalAdd(X, n, \"m\")"),
-    ForeignName("add_seconds", "temporalAdd(X, n, \"s\")"),
-    ForeignName("is_trading_day", "date in getMarketCalendar(market, date, date)"),
-    ForeignName("datediff date_diff", "temporalDiff(X, Y)"),
-    ForeignName("extract date_part", "year(X)", "monthOfYear(X)", "hour(X)"),
-    ForeignName("day dayofmonth", "dayOfMonth(X)"),
-    ForeignName("current_date curdate", "today()"),
-    ForeignName("current_timestamp getdate sysdate clock", "now()"),
-    ForeignName("from_unixtime", "timestamp(X)"),
-    ForeignName("unix_timestamp epoch epoch_ms", "long(X)"),
-    // Texts.
-    ForeignName("substring mid", "substr(text, offset, length)"),
-    ForeignName("instr position charindex locate str_find", "strpos(text, part)"),
-    ForeignName("regexp_replace re_sub", "regexReplace(text, pattern, new)"),
-    ForeignName("regexp_like regexp_matches", "regexFind(text, pattern)"),
-    ForeignName("concat_ws string_agg listagg group_concat str_join join_strings", "concat(X, separator)"),
-    ForeignName("concat", "X + Y + Z"),
-    ForeignName("split_part", "split(text, delimiter)"),
-    ForeignName("btrim", "trim(text)"),
-    ForeignName("lstrip", "ltrim(text)"),
-    ForeignName("rstrip", "rtrim(text)"),
-    ForeignName("ucase toupper to_upper_case", "upper(text)"),
-    ForeignName("lcase tolower to_lower_case", "lower(text)"),
-    ForeignName("str to_string tostring", "string(X)"),
-    ForeignName("to_number to_numeric", "double(text)"),
-    ForeignName("to_int to_integer", "int(X)"),
-    ForeignName("to_float", "float(X)", "double(X)"),
-    // Types and output.
-    ForeignName("typeof gettype", "typestr(X)"),
-    ForeignName("isinstance", "isInstanceOf(object, class)"),
-    ForeignName("astype try_cast convert", "cast(X, type)"),
-    ForeignName("printf println echo", "print(X)"),
-    // Rows of a window.
-    ForeignName("lag", "move(X, n)"),
-    ForeignName("delay", "move(X, n)", "sleep(milliseconds)"),
-    ForeignName("lead", "move(X, -n)"),
-    ForeignName("first_value any_value", "first(X)"),
-    ForeignName("last_value", "last(X)"),
-    ForeignName("row_number rownum", "rowNo(X)", standsAlone: true),
-    ForeignName("dense_rank", "denseRank(X)"),
-    ForeignName("percent_rank", "rank(X, percent=true)"),
-    ForeignName("ntile", "qcut(X, n)"),
-    ForeignName("array_agg list groupArray", "toArray(X)"),
-    ForeignName("countIf count_if", "sum(condition)"),
-    ForeignName("sumIf", "sum(iif(condition, X, 0))"),
-    ForeignName("avgIf", "avg(iif(condition, X, NULL))"),
-    ForeignName("uniqExact", "nunique(X)"),
-    // Random numbers.
-    ForeignName("random", "rand(1.0, n)"),
-    ForeignName("randint", "rand(n, count)"),
-    ForeignName("uniform", "randUniform(lower, upper, count)"),
-    ForeignName("choice", "rand(X, count)"),
-    ForeignName("seed", "setRandomSeed(n)"),
-    // Elements and texts.
-    ForeignName("diff", "deltas(X)"),
-    ForeignName("filter", "X[condition]"),
-    ForeignName("ifelse if where", "iif(condition, X, Y)"),
-    ForeignName(".where .query", "select * from t where condition"),
-    ForeignName("contains includes", "in(value, X)", "strpos(text, part) >= 0"),
-    ForeignName("has_key contains_key", "in(key, d)"),
-    ForeignName(".get", "X[key]"),
-    ForeignName(".items", "keys(d)", "values(d)"),
-    ForeignName("index indexOf", "find(X, value)"),
-    ForeignName("string_to_array", "split(text, delimiter)"),
-    ForeignName("array_to_string", "concat(X, delimiter)"),
-    ForeignName("toStartOfMonth", "monthBegin(X)"),
-    ForeignName("json_agg json_object row_to_json", "toStdJson(X)"),
-    // Files.
-    ForeignName("read_parquet scan_parquet load_parquet", "parquet::loadParquet(file)"),
-    ForeignName("to_parquet write_parquet save_parquet", "parquet::saveParquet(table, file)"),
-    ForeignName("extract_parquet_schema", "parquet::extractParquetSchema(file)"),
-    ForeignName("read_csv read_csv_auto read_excel read_table load_csv import_csv", "loadText(file)"),
-    ForeignName("to_csv write_csv save_csv export_csv", "saveText(t, file)"),
-    ForeignName("read_json", "parseJsonTable(text)"),
-    ForeignName("to_json json_dumps", "toStdJson(X)"),
-    ForeignName("json_loads parse_json", "fromStdJson(text)"),
-    ForeignName("json_extract", "jsonExtract(text, location, type)"),
-    ForeignName("open", "file(path, mode)"),
-    ForeignName("hopen", "xdb(host, port)"),
-    // Databases and streams.
-    ForeignName("create_database", "database(directory, partitionType, partitionScheme)"),
-    ForeignName("list_databases show_databases", "getClusterDFSDatabases()"),
-    ForeignName("table_exists has_table", "existsTable(database, table)"),
-    ForeignName("create_stream_table", "streamTable(capacity:size, columns, types)"),
-    ForeignName("subscribe", "subscribeTable(, table, action, offset, handler)"),
-    ForeignName("unsubscribe", "unsubscribeTable(, table, action)"),
-    // Tables.
-    ForeignName("DataFrame", "table(X as a, Y as b)"),
-    ForeignName(".agg .aggregate", "select sum(x) from t group by key"),
-    ForeignName(".iterrows .itertuples", "each(func, t)"),
-    ForeignName(".to_numpy", "t.column", "matrix(t)"),
-    ForeignName("describe summarize", "summary(t)"),
-    ForeignName("iloc", "t[first:end]"),
-    ForeignName("dtypes info meta", "schema(t)"),
-    ForeignName("sort_values xasc", "sortBy!(t, column)"),
-    ForeignName("xdesc", "sortBy!(t, column, false)"),
-    ForeignName("xkey set_index", "keyedTable(column, t)"),
-    ForeignName("xcols", "reorderColumns!(t, columns)"),
-    ForeignName("xcol rename", "rename!(t, oldNames, newNames)"),
-    ForeignName("assign", "update!(t, columns, expressions)"),
-    ForeignName("melt", "unpivot(t, keys, values)"),
-    ForeignName("pivot_table crosstab", "pivot(func, data, rows, columns)"),
-    ForeignName("explode unnest arrayJoin", "ungroup(t)"),
-    // Functions of functions.
-    ForeignName("apply map applymap", "each(func, X)"),
-    ForeignName("fold over", "reduce(func, X)"),
-    ForeignName("scan", "accumulate(func, X)"),
-    ForeignName("fby transform", "contextby(func, X, groups)"),
-    // Joins.
-    ForeignName("ij inner_join equi_join", "ej(left, right, columns)"),
-    ForeignName("left_join", "lj(left, right, columns)"),
-    ForeignName("merge_asof asof_join as_of_join", "aj(left, right, columns)"),
-    ForeignName("left_semi_join", "lsj(left, right, columns)"),
-    ForeignName("right_join", "rj(left, right, columns)"),
-    ForeignName("prefix_join", "pj(left, right, columns)"),
-    ForeignName("uj", "unionAll(t, u)"),
-    ForeignName("window_join", "wj(left, right, window, aggregates, columns)"),
-    ForeignName("cross_join", "cj(left, right)"),
-    ForeignName("full_join outer_join", "fj(left, right, columns)"),
-    // Mathematics.
-    ForeignName("arcsin", "asin(X)"),
-    ForeignName("arccos", "acos(X)"),
-    ForeignName("arctan", "atan(X)"),
-    ForeignName("radians", "deg2rad(X)"),
-    ForeignName("degrees", "rad2deg(X)"),
-    ForeignName("ln", "log(X)"),
-    ForeignName("ceiling", "ceil(X)"),
-    ForeignName("sqr", "square(X)"),
-    // Words of the language.
-    ForeignName("none nan nil null undefined", "NULL"),
-    ForeignName("true", "true"),
-    ForeignName("false", "false"),
-    ForeignName("elif elsif elseif", "else if"),
-    ForeignName("raise", "throw text"),
-    ForeignName("is", "isNull(X)", "X == Y"),
-    ForeignName("ascending", "asc"),
-    ForeignName("descending", "desc"),
-    ForeignName("group", "group by"),
-    ForeignName("order orderby", "order by"),
-    ForeignName("begin commit rollback", "transaction { … }"),
-  ]
+  package static let foreignNames: [ForeignName] = foreignTable.split(separator: "\n")
+    .filter { $0.first != "#" }.map { ForeignName(line: $0) }
+
+  /// The lines for `ForeignName(line:)`. They are text, because each element of an array literal takes machine code.
+  private static let foreignTable: String = """
+    # Statistics and moving windows.
+    expanding | cumsum(X) | cumavg(X)
+    regr_slope | beta(Y, X)
+    stddev stddev_samp stdev | std(X)
+    stddev_pop stdevp | stdp(X)
+    variance var_samp | var(X)
+    var_pop | varp(X)
+    average | avg(X)
+    row_mean | rowAvg(X)
+    covariance covar_samp | covar(X, Y)
+    covar_pop | covarp(X, Y)
+    correlation | corr(X, Y)
+    percentile_cont quantile_cont percentile_disc quantile_disc approx_quantile | quantile(X, q)
+    kurt | kurtosis(X)
+    nanmean | avg(X)
+    nansum | sum(X)
+    nanstd | std(X)
+    vwap | wavg(price, quantity)
+    moving_average moving_avg rolling_mean | mavg(X, window)
+    moving_sum rolling_sum | msum(X, window)
+    moving_std rolling_std | mstd(X, window)
+    moving_max rolling_max | mmax(X, window)
+    moving_min rolling_min | mmin(X, window)
+    cum_return cumulative_return | cumprod(1 + X) - 1
+    mdev | mstdp(X, window)
+    ewm ewma | ewmMean(X, com)
+    pct_change | percentChange(X)
+    count_distinct approx_count_distinct n_unique | nunique(X)
+    value_counts | groupby(count, X, X)
+    sums cum_sum running_sum | cumsum(X)
+    prds | cumprod(X)
+    maxs cum_max | cummax(X)
+    mins cum_min | cummin(X)
+    avgs | cumavg(X)
+    # Size, nulls and order.
+    null_count | sum(isNull(X))
+    backward_fill | bfill(X)
+    bool_and | all(X)
+    bool_or | any(X)
+    array_length cardinality | size(X)
+    arg_max max_by | atImax(key, X)
+    arg_min min_by | atImin(key, X)
+    nlargest | select * from t order by x desc limit n
+    nsmallest | select * from t order by x limit n
+    duplicated | isDuplicated(X)
+    length len | size(X) | strlen(text)
+    char_length character_length len_chars | strlenu(text)
+    is_empty | size(X) == 0 | strlen(text) == 0
+    nrow nrows | rows(t)
+    ncol ncols | cols(t)
+    dim | shape(X)
+    nvl ifnull coalesce fillna fill_null fill_nan | nullFill(X, value)
+    isna isnan is_null | isNull(X)
+    notna notnull is_not_null | isValid(X)
+    isinf isfinite | isNanInf(X)
+    fills forward_fill locf | ffill(X)
+    greatest | max(X, Y)
+    least | min(X, Y)
+    argmax idxmax | imax(X)
+    argmin idxmin | imin(X)
+    argsort iasc | isort(X)
+    idesc | isort(X, false)
+    sorted | sort(X)
+    reversed | reverse(X)
+    unique | distinct(X)
+    drop_duplicates | select distinct * from t
+    isin is_in | in(X, Y)
+    nonzero flatnonzero | at(X)
+    # Making and joining vectors.
+    arange | til(n)
+    range generate_series | til(n) | first..last
+    zeros | take(0.0, n)
+    ones | take(1.0, n)
+    full | take(value, n)
+    tile rep | take(X, n)
+    concatenate | join(X, Y)
+    extend append push | append!(X, Y)
+    vstack | concatMatrix(X, false)
+    hstack | concatMatrix(X)
+    raze | flatten(X)
+    matmul | dot(X, Y)
+    trace | sum(diag(X))
+    outer | cross(mul, X, Y)
+    # Time.
+    date_range | 2024.01.01..2024.01.31
+    last_day eomonth | monthEnd(X)
+    tz_convert convert_tz convert_time_zone timezone | convertTZ(X, "UTC", "Asia/Tokyo")
+    dayname day_name isodow | weekday(X)
+    monthname month_name | temporalFormat(X, "MMM")
+    quarter | quarterOfYear(X)
+    to_char strftime date_format format_date | temporalFormat(X, format)
+    to_date to_timestamp to_datetime strptime str_to_date parse_date | temporalParse(text, format)
+    date_trunc time_bucket xbar | bar(X, interval) | date(X) | month(X)
+    date_add dateadd timedelta date_sub timestampadd adddate | temporalAdd(X, n, unit)
+    add_years | temporalAdd(X, n, "y")
+    add_months | temporalAdd(X, n, "M")
+    add_weeks | temporalAdd(X, n, "w")
+    add_days | temporalAdd(X, n, "d")
+    add_hours | temporalAdd(X, n, "H")
+    add_minutes | temporalAdd(X, n, "m")
+    add_seconds | temporalAdd(X, n, "s")
+    is_trading_day | date in getMarketCalendar(market, date, date)
+    datediff date_diff timestampdiff timestamp_diff age | temporalDiff(X, Y)
+    extract date_part | year(X) | monthOfYear(X) | hour(X)
+    day dayofmonth | dayOfMonth(X)
+    current_date curdate | today()
+    current_timestamp getdate sysdate clock | now()
+    from_unixtime | timestamp(X)
+    unix_timestamp epoch epoch_ms | long(X)
+    # Texts.
+    regexp_extract regexp_substr findall | regexFindStr(text, pattern)
+    zfill rjust | lpad(text, length, "0")
+    sprintf | stringFormat("%d", n)
+    str_replace replace_all gsub | strReplace(text, old, new)
+    substring mid | substr(text, offset, length)
+    instr position charindex locate str_find | strpos(text, part)
+    regexp_replace re_sub | regexReplace(text, pattern, new)
+    regexp_like regexp_matches | regexFind(text, pattern)
+    concat_ws string_agg listagg group_concat str_join join_strings | concat(X, separator)
+    concat | X + Y + Z
+    split_part string_split str_split substring_index | split(text, delimiter)
+    btrim | trim(text)
+    lstrip | ltrim(text)
+    rstrip | rtrim(text)
+    ucase toupper to_upper_case to_uppercase uppercase | upper(text)
+    lcase tolower to_lower_case to_lowercase lowercase | lower(text)
+    str to_string tostring | string(X)
+    to_number to_numeric | double(text)
+    to_int to_integer | int(X)
+    to_float | float(X) | double(X)
+    # Types and output.
+    typeof gettype | typestr(X)
+    isinstance | isInstanceOf(object, class)
+    astype try_cast convert | cast(X, type)
+    printf println echo | print(X)
+    # Rows of a window.
+    lag | move(X, n)
+    delay | move(X, n) | sleep(milliseconds)
+    lead | move(X, -n)
+    first_value any_value | first(X)
+    last_value | last(X)
+    row_number rownum | rowNo(X) | ALONE
+    dense_rank | denseRank(X)
+    percent_rank | rank(X, percent=true)
+    ntile | qcut(X, n)
+    array_agg list groupArray | toArray(X)
+    countIf count_if | sum(condition)
+    sumIf | sum(iif(condition, X, 0))
+    avgIf | avg(iif(condition, X, NULL))
+    uniqExact | nunique(X)
+    # Random numbers.
+    random | rand(1.0, n)
+    randint | rand(n, count)
+    uniform | randUniform(lower, upper, count)
+    choice | rand(X, count)
+    seed | setRandomSeed(n)
+    # Elements and texts.
+    diff | deltas(X)
+    filter | X[condition]
+    ifelse if where | iif(condition, X, Y)
+    .where .query | select * from t where condition
+    contains includes | in(value, X) | strpos(text, part) >= 0
+    has_key contains_key | in(key, d)
+    .get | X[key]
+    .items | keys(d) | values(d)
+    index indexOf | find(X, value)
+    string_to_array | split(text, delimiter)
+    array_to_string | concat(X, delimiter)
+    toStartOfMonth | monthBegin(X)
+    json_agg json_object row_to_json | toStdJson(X)
+    # Files.
+    read_parquet scan_parquet load_parquet | parquet::loadParquet(file)
+    to_parquet write_parquet save_parquet | parquet::saveParquet(table, file)
+    extract_parquet_schema | parquet::extractParquetSchema(file)
+    read_csv read_csv_auto read_excel read_table load_csv import_csv scan_csv read_text | loadText(file)
+    to_csv write_csv save_csv export_csv | saveText(t, file)
+    read_json | parseJsonTable(text)
+    to_json json_dumps | toStdJson(X)
+    json_loads parse_json | fromStdJson(text)
+    json_extract | jsonExtract(text, location, type)
+    open | file(path, mode)
+    hopen | xdb(host, port)
+    # Databases and streams.
+    create_database | database(directory, partitionType, partitionScheme)
+    list_databases show_databases | getClusterDFSDatabases()
+    table_exists has_table | existsTable(database, table)
+    create_stream_table | streamTable(capacity:size, columns, types)
+    subscribe | subscribeTable(, table, action, offset, handler)
+    unsubscribe | unsubscribeTable(, table, action)
+    # Tables.
+    with_columns with_column mutate | update t set z = x * 2
+    .select | select a, b from t
+    drop_nulls | select * from t where x is not null
+    drop_column drop_columns | dropColumns!(t, names)
+    colnames | columnNames(t)
+    rbind bind_rows | unionAll(t, u)
+    to_dict | transpose(t)
+    DataFrame | table(X as a, Y as b)
+    .agg .aggregate group_by | select sum(x) from t group by key
+    .iterrows .itertuples | each(func, t)
+    .to_numpy | t.column | matrix(t)
+    describe summarize | summary(t)
+    iloc | t[first:end]
+    dtypes info meta | schema(t)
+    sort_values xasc sort_by order_by arrange | sortBy!(t, column)
+    xdesc | sortBy!(t, column, false)
+    xkey set_index | keyedTable(column, t)
+    xcols | reorderColumns!(t, columns)
+    xcol rename | rename!(t, oldNames, newNames)
+    assign | update!(t, columns, expressions)
+    melt | unpivot(t, keys, values)
+    pivot_table crosstab | pivot(func, data, rows, columns)
+    explode unnest arrayJoin | ungroup(t)
+    # Functions of functions.
+    enumerate | til(size(X))
+    zip | loop(func, X, Y) | table(X as a, Y as b)
+    apply map applymap | each(func, X)
+    fold over | reduce(func, X)
+    scan | accumulate(func, X)
+    fby transform | contextby(func, X, groups)
+    # Joins.
+    ij inner_join equi_join | ej(left, right, columns)
+    left_join | lj(left, right, columns)
+    merge_asof asof_join as_of_join join_asof | aj(left, right, columns)
+    left_semi_join | lsj(left, right, columns)
+    right_join | rj(left, right, columns)
+    prefix_join | pj(left, right, columns)
+    uj | unionAll(t, u)
+    window_join | wj(left, right, window, aggregates, columns)
+    cross_join | cj(left, right)
+    full_join outer_join | fj(left, right, columns)
+    # Mathematics.
+    arcsin | asin(X)
+    arccos | acos(X)
+    arctan | atan(X)
+    radians | deg2rad(X)
+    degrees | rad2deg(X)
+    ln | log(X)
+    ceiling | ceil(X)
+    sqr | square(X)
+    # Words of the language.
+    varchar nvarchar | STRING
+    bigint int64 | LONG
+    integer int32 | INT
+    float64 | DOUBLE
+    boolean | BOOL
+    none nan nil null undefined | NULL
+    true | true
+    false | false
+    elif elsif elseif | else if
+    raise | throw text
+    is | isNull(X) | X == Y
+    ascending | asc
+    descending | desc
+    group | group by
+    order orderby | order by
+    begin commit rollback | transaction { … }
+    """
 }

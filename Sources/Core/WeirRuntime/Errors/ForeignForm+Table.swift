@@ -8,6 +8,14 @@ extension ForeignForm {
   ///   ends of a statement, `HERE` the start of the error, and `PLAIN` a name that is not a keyword.
   static let table: String = """
     KINDS syntax unknown
+    columns ( * )
+      `columns(*)` is not supported: name each column, as in `select max(a), max(b) from t`
+    group_concat ( ... separator STRING )
+      write `concat(x, ",")`
+    START show columns/fields from/in NAME
+      write `schema(t).colDefs`, or `describe t` for a time-series table
+    START show stable/table/database/stream/topic END
+      write the plural, as in `show tables` or `show stables`
     with recursive NAME ... END
       `with recursive` is not supported: repeat a query in a `do { … } while (…)` loop, or write `1..n` for a series
     * exclude/except NAME
@@ -73,6 +81,16 @@ extension ForeignForm {
       to make a table of constants, write `table([1, 2] as a, [3, 4] as b)`
 
     KINDS syntax
+    from dfs :
+      write `from loadTable("dfs://db", "t")`
+    create super table
+    create supertable
+      write `create stable`
+    (/,/= < NAME ( ... ) HERE ,
+    (/,/= < NAME ( ... ) as NAME HERE ,
+      put several expressions in brackets, as in `<[sum(qty), max(price)]>`
+    , HERE from
+      remove the comma before `from`
     union by name
     union all by name
       write `unionAll(t, u, byColName=true)`
@@ -127,6 +145,10 @@ extension ForeignForm {
       write `!` to negate a condition
 
     KINDS unknown
+    HERE pl/polars . col
+      name columns directly in a query, as in `select a, b * 2 as c from t where a > 1`
+    wj/pwj ( ... : ... , NAME ( HERE NAME
+      write the aggregates as metacode, as in `<avg(price)>`
     select NAME :
       write the alias after the expression: `sum(x) as total`
     r STRING
@@ -150,6 +172,8 @@ extension ForeignForm {
       put the file name in quotes
 
     KINDS name
+    tags ( NAME =
+      give only the values, in the order of the tags: `tags (1, 'a')`
     alter table NAME rename to NAME
       to rename a table, assign it to another variable, or write `renameTable(db, "old", "new")`
     information_schema . tables/columns
@@ -193,6 +217,10 @@ extension ForeignForm {
       write `x between 1 and 2`
 
     KINDS arguments
+    START truncate NAME END
+      to remove all rows, write `delete from t`
+    START drop NAME END
+      write `drop table t`
     count ( )
       write `count(*)` in a query, or `size(t)`
     dict ( )
@@ -214,7 +242,31 @@ extension ForeignForm {
     loadtext ( ... dtype/names/parse_dates = ... )
       change the names or types in the result of `extractTextSchema(file)`, and pass it as `schema`
 
+    KINDS shape
+    select * NAME END
+      write `from` before the table
+    addcolumn ( ... )
+      `addColumn` takes one type for each name; to add a column with values, write `t["z"] = values`
+
+    KINDS operator
+    STRING % NAME/NUMBER/(/STRING
+      write `"n = " + n` or `stringFormat("n = %d", n)`
+
+    KINDS unsupported
+    create database STRING partition by
+      write `partitioned by`
+    alter table NAME modify/change PLAIN PLAIN END
+      to change the type of a column, write `t.replaceColumn!("x", double(t.x))`
+
     KINDS type
+    HERE NUMBER : NUMBER : NUMBER END
+      a time has two digits in each part, as in `09:30:00`
+    values ( NUMBER - NUMBER - NUMBER ... )
+      put the time in quotes, as in `'2024-01-31 09:30:00'`
+    limit/top HERE STRING
+      write the number without quotes
+    replacecolumn! ( ... , int/long/double/float/string/symbol/date/timestamp )
+      pass the converted values, as in `t.replaceColumn!("x", double(t.x))`
     merge ( ... , STRING ... )
       `merge` aligns indexed series; to join tables, write `ej(t, u, "key")` or `lj(t, u, "key")`
     select/distinct PLAIN PLAIN PLAIN

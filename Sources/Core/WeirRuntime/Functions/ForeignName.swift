@@ -8,10 +8,13 @@ package struct ForeignName: Sendable {
   /// Whether it may be meant where a query has a name without parentheses, which mostly is that of a column.
   let standsAlone: Bool
 
-  /// - Parameter names: separated by blanks.
-  package init(_ names: String, _ calls: String..., standsAlone: Bool = false) {
-    self.names = names.lowercased().split(separator: " ").map(String.init)
+  /// - Parameter line: names and calls, as in `length len | size(X) | strlen(text)`. A last part `ALONE` sets
+  ///   `standsAlone`.
+  package init(line: Substring) {
+    let parts: [String] = (line + " ").split(separator: "|").map { String($0.drop { $0 == " " }.dropLast()) }
+    let calls: [String] = parts.dropFirst().filter { $0 != "ALONE" }
+    self.names = parts[0].lowercased().split(separator: " ").map(String.init)
     self.calls = calls
-    self.standsAlone = standsAlone || calls.contains { !$0.contains("(") || $0.hasSuffix("()") }
+    self.standsAlone = parts.last == "ALONE" || calls.contains { !$0.contains("(") || $0.hasSuffix("()") }
   }
 }
