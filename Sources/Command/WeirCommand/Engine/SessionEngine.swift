@@ -75,7 +75,9 @@ final class SessionEngine: Engine, @unchecked Sendable {
         if session.host.isSimulated { session.site.jobs.cancelAll() }
         return .interrupted(failure(errors[0], in: unit))
       }
-      return .failed(errors.map { failure($0, in: unit) })
+      var failures: [ScriptFailure] = errors.map { failure($0, in: unit) }
+      failures[0].rendered += ErrorHelp.text(for: errors[0], in: session)
+      return .failed(failures)
     }
   }
 

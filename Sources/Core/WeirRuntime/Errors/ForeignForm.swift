@@ -5,7 +5,7 @@ import WeirSyntax
 /// Forms are searched only in the line of an error, so they cannot change the meaning of a script.
 ///
 ///     error.hint = ForeignForm.hint(for: error, in: source) ?? error.hint
-final class ForeignForm: Sendable {
+package final class ForeignForm: Sendable {
   /// Longer lines are generated, and are not searched.
   private static let lineBytesMax: Int = 600
   private static let all: [ForeignForm] = parse(table)
@@ -23,7 +23,7 @@ final class ForeignForm: Sendable {
   }
 
   /// The hint of the first form within which the error begins, or with which it ends.
-  static func hint(for error: ScriptError, in source: SourceText) -> String? {
+  package static func hint(for error: ScriptError, in source: SourceText) -> String? {
     let kind: String = error.cause == .unknownName ? "unknown" : error.kind.rawValue
     let start: Int = source.startOfLine(at: error.span.start)
     let bytes: ArraySlice<UInt8> = source.bytes[start...].prefix(lineBytesMax).prefix { $0 != UInt8(ascii: "\n") }
