@@ -43,7 +43,7 @@ import WeirCommand
 
   @Test(
     arguments: [
-      (["--jsn"], "unknown option '--jsn'"),
+      (["--jsn"], "unknown option '--jsn'; did you mean '--json'?"),
       (["-e", "1"], "unknown option '-e'; use -c SCRIPT"),
       (["--format=csv"], "unknown option '--format=csv'; use --mode, as in '--mode csv'"),
       (["-c"], "'-c' needs a script"),

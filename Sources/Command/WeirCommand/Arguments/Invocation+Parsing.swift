@@ -1,6 +1,16 @@
+import WeirSyntax
+
 /// A command line that was not understood; the text says why.
 package struct UsageError: Error, Equatable, CustomStringConvertible {
   package var description: String
+
+  /// The end of the message for a misspelt option; empty if no option is similar.
+  static func suggestion(for word: String, among options: [String]) -> String {
+    let names: [String] = options.filter { $0.hasPrefix("--") }.map { String($0.dropFirst(2)) }
+    let name = String(word.drop { $0 == "-" })
+    let meant: String? = names.contains(name) ? name : Suggestion.nearest(to: name, among: names)
+    return meant.map { "; did you mean '--\($0)'?" } ?? ""
+  }
 }
 
 extension Invocation {
@@ -64,8 +74,24 @@ extension Invocation {
     case "format", "csv", "tsv", "markdown": "; use --mode, as in '--mode csv'"
     case "o", "output": "; redirect the output, as in 'weir --mode csv FILE >result.csv'"
     case "db", "database", "data-dir": "; use --home DIR for the data directory"
-    default: ""
+    case "threads", "memory", "memory-limit": "; put settings in a file, and use --config FILE"
+    default:
+      Subcommand.named("serve")?.options.contains { $0.name == word } == true
+        ? "; it must follow a command, as in 'weir serve \(word)'"
+        : UsageError.suggestion(for: word, among: CommandOption.all.flatMap(\.names))
     }
+  }
+
+  /// Advice for a script that could not be opened, if its name looks like a command or like a script's text.
+  static func advice(forMissingScript word: String) -> String? {
+    if word.contains(where: { " (".contains($0) }), !word.hasSuffix(".dos"), !word.hasSuffix(".sql") {
+      return "To run the text of a script, put -c before it."
+    }
+    guard word.allSatisfy(\.isLetter) else { return nil }
+    let meant: String? =
+      CommandOption.named("--" + word) != nil ? "--" + word : Suggestion.nearest(to: word, among: Subcommand.all.map(\.word))
+    return "'\(word)' is not a command either. "
+      + (meant.map { "Did you mean 'weir \($0)'?" } ?? "Run a script with 'weir FILE', or try 'weir --help'.")
   }
 
   private static func shell(_ reader: inout WordReader) throws(UsageError) -> Shell {

@@ -48,10 +48,10 @@ package struct CommandLineTool: Sendable {
         throw UsageError(description: "'--iso-times' needs '--mode' with csv, tsv, spreadsheet, json or jsonl")
       }
       if let failure = tool.readConfiguration() { status = failure } else { status = try tool.runWithTools(invocation) }
-      if status == .inputOutput, case .run(.file(let word), _, _) = invocation, word.allSatisfy(\.isLetter),
-        !isScript(word)
+      if status == .inputOutput, case .run(.file(let word), _, _) = invocation, !isScript(word),
+        let advice = Invocation.advice(forMissingScript: word)
       {
-        streams.report("'\(word)' is not a command either. Run a script with 'weir FILE', or try 'weir --help'.")
+        streams.report(advice)
       }
     } catch {
       streams.report("weir: \(error)\nTry 'weir --help'.")

@@ -68,7 +68,8 @@ struct SubcommandArguments {
         let parts = Self.nameAndValue(word, isShort: hasShortNames && !word.hasPrefix("--"))
         // An error shows no value, which may be a secret.
         guard let option = known.first(where: { $0.name == parts[0] || $0.shortName == parts[0] }) else {
-          throw UsageError(description: "unknown option '\(parts[0])' for '\(command)'")
+          let hint: String = UsageError.suggestion(for: parts[0], among: known.map(\.name))
+          throw UsageError(description: "unknown option '\(parts[0])' for '\(command)'" + hint)
         }
         guard parts.count == 1 || !option.isFlag else { throw UsageError(description: "'\(parts[0])' takes no value") }
         guard let value = parts.count == 2 ? parts[1] : option.needsValue ? rest.popFirst() : "" else {
