@@ -8,6 +8,17 @@ extension ForeignForm {
   ///   ends of a statement, `HERE` the start of the error, and `PLAIN` a name that is not a keyword.
   static let table: String = """
     KINDS syntax unknown
+    START set @ NAME = ... END
+    START declare NAME/@ ... END
+      a variable needs no declaration: write `x = 1`
+    START switch ( ... ) ... END
+    if ( ... ) HERE then
+      write `if (condition) { … } else if (condition) { … } else { … }`
+    START with open ( ... ) ... END
+      write `loadText("t.csv")` for a table, or `file("a.txt").readLines()` for lines
+    like NAME %
+    like %
+      put the pattern in quotes, as in `like "A%"`
     columns ( * )
       `columns(*)` is not supported: name each column, as in `select max(a), max(b) from t`
     group_concat ( ... separator STRING )
@@ -81,6 +92,8 @@ extension ForeignForm {
       to make a table of constants, write `table([1, 2] as a, [3, 4] as b)`
 
     KINDS syntax
+    as PLAIN HERE PLAIN from/,
+      put a comma between columns, and write an alias as one word, such as `total_qty`
     from dfs :
       write `from loadTable("dfs://db", "t")`
     create super table
@@ -145,6 +158,10 @@ extension ForeignForm {
       write `!` to negate a condition
 
     KINDS unknown
+    HERE json . loads/dumps
+      write `fromStdJson(text)` or `toStdJson(x)`
+    HERE math/np . pi/e
+      write `pi` or `e` without a prefix
     HERE pl/polars . col
       name columns directly in a query, as in `select a, b * 2 as c from t where a > 1`
     wj/pwj ( ... : ... , NAME ( HERE NAME
@@ -188,6 +205,10 @@ extension ForeignForm {
       write `columnNames(t)`
 
     KINDS arguments type unsupported
+    HERE datetime/date/time . now/today/sleep (
+      call the function without a prefix, as in `now()`, `today()` or `sleep(1000)`
+    exists select
+      put the subquery in parentheses: `exists (select …)`
     . groupby ( STRING )
     . groupby ( [ ... ] )
       write `select sum(x) from t group by key`
@@ -217,6 +238,12 @@ extension ForeignForm {
       write `x between 1 and 2`
 
     KINDS arguments
+    count ( distinct NAME , ... )
+      write `select count(*) from (select distinct a, b from t)`
+    skipna = ... )
+      aggregates always skip nulls, so remove that argument
+    inplace = ... )
+      remove that argument: functions whose names end in `!` work in place
     START truncate NAME END
       to remove all rows, write `delete from t`
     START drop NAME END
@@ -242,6 +269,10 @@ extension ForeignForm {
     loadtext ( ... dtype/names/parse_dates = ... )
       change the names or types in the result of `extractTextSchema(file)`, and pass it as `schema`
 
+    KINDS range
+    NAME [ - NUMBER ] =
+      positions count from 0, and the last element is `x[size(x) - 1]`
+
     KINDS shape
     select * NAME END
       write `from` before the table
@@ -249,6 +280,10 @@ extension ForeignForm {
       `addColumn` takes one type for each name; to add a column with values, write `t["z"] = values`
 
     KINDS operator
+    DURATION +/- DURATION
+      add each duration to the time in turn, as in `ts + 1d + 2H`
+    - STRING
+      write numbers, dates and durations without quotes, as in `2024.01.31` or `1d`
     STRING % NAME/NUMBER/(/STRING
       write `"n = " + n` or `stringFormat("n = %d", n)`
 
@@ -259,6 +294,8 @@ extension ForeignForm {
       to change the type of a column, write `t.replaceColumn!("x", double(t.x))`
 
     KINDS type
+    =/==/</>/<=/>=/between/and NUMBER NUMBER : NUMBER
+      write a date with a time as `2024.01.31T09:30:00`
     HERE NUMBER : NUMBER : NUMBER END
       a time has two digits in each part, as in `09:30:00`
     values ( NUMBER - NUMBER - NUMBER ... )

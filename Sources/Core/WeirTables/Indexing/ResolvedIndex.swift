@@ -69,7 +69,7 @@ enum ResolvedIndex {
     guard position >= 0, position < extent else {
       throw KernelError.range(
         "Assignment statement failed probably due to invalid indices: \(position < 0 ? "a null or negative index" : "index \(position)") where there are \(extent) elements."
-      )
+      ).hinting("positions count from 0, and `append!` adds elements")
     }
   }
 }

@@ -25,7 +25,8 @@ enum TemporalOperators {
     if operation.isLogical { return try NumericOperators.apply(operation, left.mapped(raw), right.mapped(raw)) }
     guard let common = commonType(left.type, right.type) else {
       throw KernelError.type(
-        "a \(left.type.name) and a \(right.type.name) have no common unit for `\(operation.spelling)`")
+        "a \(left.type.name) and a \(right.type.name) have no common unit for `\(operation.spelling)`"
+      ).hinting("convert one side to the type of the other, with a function such as `date(x)`, `month(x)` or `time(x)`")
     }
     let first = try left.mapped { try TemporalAlignment.convert($0, to: common) }
     let second = try right.mapped { try TemporalAlignment.convert($0, to: common) }

@@ -54,7 +54,9 @@ extension Session {
     draft.series = target
     try draft.add(records)
     guard draft.rowCount > 0 else { return }
-    guard !draft.names.isEmpty else { throw KernelError.value("the timestamp in the first column of a row must not be missing or null") }
+    guard !draft.names.isEmpty else {
+      throw KernelError.value("the timestamp in the first column of a row must not be missing or null")
+    }
     try target.insert(try draft.finished(), utcColumns: draft.utcColumns)
   }
 }

@@ -78,6 +78,7 @@ extension ExpressionBinder {
   /// - Throws: `.value` where the binder `refusesTicks`.
   func requireNoTicks() throws {
     guard refusesTicks else { return }
-    throw KernelError.value("a subquery has a finer precision than the table: write times as strings, and durations with units")
+    throw KernelError.value(
+      "a subquery has a finer precision than the table: write times as strings, and durations with units")
   }
 }

@@ -14,7 +14,9 @@ extension ValueFunction {
     },
     "sha": sha1, "sha1": sha1,
     "sha2": bytes(2...2, [.text, .bigint]) { row, result in
-      guard let hash = sha2[row[1]] else { throw KernelError.value("the length of `sha2` must be 224, 256, 384 or 512") }
+      guard let hash = sha2[row[1]] else {
+        throw KernelError.value("the length of `sha2` must be 224, 256, 384 or 512")
+      }
       hash.digest(row.text(0)) { result.append(hexadecimal: $0) }
     },
     "crc32": checksum, "char": letters, "to_base64": toBase64, "base64": toBase64,

@@ -66,7 +66,8 @@ struct InlineSource {
     for (index, column) in columns.enumerated() {
       let value = try reader.value(row[index], for: column)
       guard index > 0 || !value.isNull else {
-        throw KernelError(.value, "the timestamp in the first column of a row must not be missing or null", rule: .timestampValue)
+        throw KernelError(
+          .value, "the timestamp in the first column of a row must not be missing or null", rule: .timestampValue)
       }
       try column.type.append(value, to: &stored[index], context.clock.precision)
     }

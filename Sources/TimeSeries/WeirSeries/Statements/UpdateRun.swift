@@ -150,7 +150,8 @@ final class UpdateRun {
       _ = try context.binder(scope).bind(expression)
       guard let index = scope.named.filter({ $0 < source.valueCount }).min() else { continue }
       throw ScriptError(
-        .value, "an `update` of tags can filter only by tags and `tbname`, not by `\(column(index).name)`", at: expression.span)
+        .value, "an `update` of tags can filter only by tags and `tbname`, not by `\(column(index).name)`",
+        at: expression.span)
     }
     let result = try select([source.columns.count - 1], settings, readsTags: true)
     let shown = try result.table(clock).snapshot.columns

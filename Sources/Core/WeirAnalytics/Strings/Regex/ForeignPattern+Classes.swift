@@ -13,7 +13,7 @@ extension ForeignPattern {
     let isNegated = accept("^")
     var excluded = UnicodeClasses.complement(try members())
     while accept("&&") { excluded += UnicodeClasses.complement(try members()) }
-    guard accept("]") else { throw problem("a class without end") }
+    guard accept("]") else { throw problem("an unclosed `[`") }
     return isNegated ? excluded : UnicodeClasses.complement(excluded)
   }
 

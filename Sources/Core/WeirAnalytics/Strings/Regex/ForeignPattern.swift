@@ -140,7 +140,7 @@ package struct ForeignPattern {
     guard depth < Self.depthMax else { throw problem("too many groups in groups") }
     try alternatives()
     depth -= 1
-    guard accept(")") else { throw problem("a group without end") }
+    guard accept(")") else { throw problem("an unclosed `(`") }
     output += ")"
     flags = outer
     if let number, depth == 0, !["?", "*", "{"].contains(rest.first) { matchedGroups.insert(number) }

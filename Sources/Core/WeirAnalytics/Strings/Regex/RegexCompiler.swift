@@ -140,7 +140,7 @@ extension RegexCompiler {
       try alternatives()
       instructions.append(.save(number * 2 + 1))
     }
-    guard accept(")") else { throw problem("a group without end") }
+    guard accept(")") else { throw problem("an unclosed `(`") }
   }
 
   private mutating func escape() throws {
@@ -212,7 +212,7 @@ extension RegexCompiler {
       ranges = try classItem()
     }
     while let byte = current, byte != UInt8(ascii: "]") { ranges += try classItem() }
-    guard accept("]") else { throw problem("a class without end") }
+    guard accept("]") else { throw problem("an unclosed `[`") }
     add(CharacterClass(withForeignBytes(ranges), isNegated: isNegated))
   }
 
