@@ -72,7 +72,10 @@ def test_the_zone_of_the_session_a_finer_table_and_a_refused_row(broker, tmp_pat
     prelude = "set timezone 'Europe/Berlin'\n" + TABLES.replace("database p", "database p precision 'us'")
     times, ticks = zip(*spellings(INSTANTS, "Europe/Berlin"), strict=True)
     stored, notices = deliver(broker, tmp_path, JSON, 'seriesTable("p.m")', [None, *times], prelude, TZ="Asia/Shanghai")
-    assert stored == [1000 * tick for tick in ticks] and "the timestamp in the first column of a row must not be missing or null" in notices
+    assert (
+        stored == [1000 * tick for tick in ticks]
+        and "the timestamp in the first column of a row must not be missing or null" in notices
+    )
 
 
 @pytest.mark.parametrize("zone", ZONES)

@@ -125,7 +125,10 @@ def test_a_stream_gets_the_rows_beside_one_that_cannot_be_stored(tmp_path):
         insert into news values (2024.01.01T08:00:00.000 + [0, NULL, 2, 3], ["a", "b", repeat("c", 20000), "d"])
         print(exec n from minutes)"""
     done = subprocess.run([BINARY, "--home", tmp_path, "-c", script], capture_output=True, text=True, timeout=60)
-    assert done.stdout == "[2]\n" and "the timestamp in the first column of a row must not be missing or null" in done.stderr
+    assert (
+        done.stdout == "[2]\n"
+        and "the timestamp in the first column of a row must not be missing or null" in done.stderr
+    )
 
 
 @pytest.mark.parametrize("distance", ["SquaredEuclidean", "InnerProduct"])

@@ -9,7 +9,8 @@ extension CommandLineTool {
       throw UsageError(description: "'--profile-stacks' needs the name of the report, and would overwrite '\(path)'")
     }
     switch (invocation, settings.isDebugged) {
-    case (_, true) where settings.isProfiled: throw UsageError(description: "'--debug' cannot be combined with '--profile'")
+    case (_, true) where settings.isProfiled:
+      throw UsageError(description: "'--debug' cannot be combined with '--profile'")
     case (.run(let source, let arguments, .console), true) where source != .standardInput:
       return debugScript(source, arguments: arguments)
     case (_, true):

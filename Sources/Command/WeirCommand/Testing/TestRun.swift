@@ -10,7 +10,9 @@ struct TestRun {
   init(tool: CommandLineTool, request: TestRequest) throws(UsageError) {
     var tool = tool
     if request.coveragePath != nil {
-      guard tool.site.probes == nil else { throw UsageError(description: "'--coverage' cannot be combined with '--profile'") }
+      guard tool.site.probes == nil else {
+        throw UsageError(description: "'--coverage' cannot be combined with '--profile'")
+      }
       tool.site.probes = ScriptProbes(.counting)
     }
     self.tool = tool
