@@ -1,4 +1,5 @@
 import WeirHost
+import WeirRuntime
 import WeirTables
 
 // Benchmarks of kernels: `weir-bench [ROWS]`, the best of seven runs each, in milliseconds.
@@ -15,6 +16,8 @@ func time(_ name: String, _ body: () throws -> Void) throws {
   }
   print("\(name)\t\(Double(best / 1000) / 1000)")
 }
+
+if !Build.isOptimised { print("weir-bench: this build is not optimised; measure with `swift run -c release`") }
 
 let words = Array(CommandLine.arguments.dropFirst())
 if words.first == "native-get" {
