@@ -20,7 +20,10 @@ struct RobustnessTests {
   }
 
   /// These texts are well formed, so only their depth can be the error.
-  @Test(arguments: [("(", ")"), ("f(", ")"), ("[", "]"), ("!", ""), ("if(1){", "}"), ("(select * from ", ")")])
+  @Test(arguments: [
+    ("(", ")"), ("f(", ")"), ("[", "]"), ("!", ""), ("if(1){", "}"), ("(select * from ", ")"), ("- ", ""), ("x[", "]"),
+    ("f{", "}"), ("a ? b : ", ""), ("x->", ""), ("timer{", "}"), ("try{", "}catch(e){}"),
+  ])
   func onlyTheDepthIsRefused(opening: String, closing: String) {
     func errors(depth: Int) -> String {
       let text = String(repeating: opening, count: depth) + "t" + String(repeating: closing, count: depth)
