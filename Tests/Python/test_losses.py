@@ -254,3 +254,55 @@ def test_only_a_stored_time_literal_counts_as_cut(tmp_path: Path) -> None:
     insert into ns.t select ts, {fine} from ns.t;"""
     run = weir(tmp_path, script)
     assert run.returncode == 0 and re.findall(r"-c:(\d+):\d+: warning", run.stderr) == ["2", "3", "4"], run.stderr
+
+
+# `fine` has more digits than the database keeps. The table `hiding` has a column of that name.
+CUT_TIMES = [
+    "insert into t values (now, fine + 1s)",
+    "insert into t values (now, times[0])",
+    "insert into t values (now, same(fine))",
+    "insert into t values (now, (select fine from m))",
+    "insert into t select ts, fine + 1s from m",
+    "insert into t select ts, same(fine) from m",
+    "insert into t select ts, iif(n > 0, fine, nanotimestamp(ts)) from m",
+    "insert into t select ts, coalesce(fine, ts) from m",
+    "insert into t select last(ts), last(fine) from m",
+    "insert into t select ts, s.f from (select ts, fine as f from m) s",
+    "insert into t select ts, f from (select ts, ts as f from m union all select ts, fine from m)",
+    "insert into t select ts, fine from hiding union all select ts, fine from m",
+    "insert into t select _wstart, last(ts) from m where ts between 1700000000000 and 1700000001000 "
+    "interval(1s) fill(value, fine)",
+    "update t set v = times[0]",
+    "update t set v = greatest(v, fine)",
+    "def put(x) { insert into d.t values (now, x) }; put(fine)",
+    "def copyRows(x) { insert into d.t select ts, x from d.m }; copyRows(fine)",
+    "def change(x) { update d.t set v = x }; change(fine)",
+]
+WHOLE_TIMES = [
+    "insert into t values (now, case when now > fine then now end)",
+    "insert into t values (now, (select last(ts) from m where ts < fine))",
+    "insert into t values (now, timestamp(fine))",
+    "insert into t values (now, times[1])",
+    "insert into t select ts, fine from hiding",
+    "insert into t select ts, case ts when fine then null else ts end from m",
+    "insert into t select ts, nullif(ts, fine) from m",
+    "insert into t select ts, if(ts < fine, ts, null) from m",
+    "insert into t select ts, timetruncate(fine, 1s) from m",
+    "insert into t select ts, ts from (select ts, fine as f from m) where ts < f",
+    "insert into t select ts, ts from m except select ts, fine from m",
+    "insert into t select ts, ts from m order by timediff(ts, fine)",
+    "update hiding set fine = fine + 1s",
+    "update t set v = (select last(ts) from m where ts < fine)",
+    "def other(fine) { insert into d.t select ts, fine from d.m }; other(times[1])",
+]
+
+
+def test_a_cut_time_is_reported_only_if_it_is_stored(tmp_path: Path) -> None:
+    script = SERIES + "create table t (ts timestamp, v timestamp); create table hiding (ts timestamp, fine timestamp); "
+    script += "insert into hiding select ts, ts from m; def same(x) { return x }; "
+    script += "fine = 2024.03.15T09:30:01.500000007; times = [fine, fine - 7]"
+    lines = [script, *CUT_TIMES, *WHOLE_TIMES]
+    run = weir(tmp_path, ";\n".join(lines))
+    assert run.returncode == 0, run.stderr
+    warned = re.findall(r"-c:(\d+):\d+: warning.*lost-time", run.stderr)
+    assert [lines[int(line) - 1] for line in warned] == CUT_TIMES

@@ -189,8 +189,11 @@ extension SeriesSite: TimeSeriesStatements {
     func stored(_ query: SelectStatement, _ variables: CapturedVariables) throws -> (TableSnapshot, TimeZone?) {
       _ = try withLock(on: scope, target)
       if let rows = try query.resultOfLists(among: variables, in: session)?.cell.table { return (rows.snapshot, nil) }
-      let (rows, clock) = try run(query, variables, isInserted: true, in: session)
-      if rows.count > 0 { try clock.checkConstants(of: query, variables) }
+      let cuts: CutTimes = CutTimes()
+      let (rows, clock) = try CutTimes.ofTask.withValue(cuts) {
+        try run(query, variables, isInserted: true, in: session)
+      }
+      if rows.count > 0 { try cuts.report(storedBy: query) }
       return (try rows.table(SeriesClock(precision: clock.precision, zone: .utc)).snapshot, .utc)
     }
     let (new, zone): (TableSnapshot, TimeZone?) =

@@ -90,7 +90,8 @@ struct ExpressionBinder {
     expectLosses(inChoice: expression)
     do {
       let start = scope.bareColumns?.mark
-      let bound = try binder.bound(expression)
+      let bound: VectorExpression =
+        try CutTimes.ofTask.value?.binding(expression.span) { try binder.bound(expression) } ?? binder.bound(expression)
       if let start { scope.bareColumns?.note(bound, of: expression, since: start, isRowWise: isRowWise(expression)) }
       return flagConditions.contains(expression.span) ? try requiringFlags(bound, at: expression.span) : bound
     } catch { throw ScriptError(error, at: expression.span) }
@@ -164,7 +165,10 @@ struct ExpressionBinder {
       return try bindName(name, of: nil)
     case .duration: return .constant(.integer(try ticks(expression)), .bigint)
     case .temporal(let literal):
-      if let ticks = clock.ticks(ofText: literal.text) { return .constant(.integer(ticks), .timestamp) }
+      if let ticks = clock.ticks(ofText: literal.text) {
+        if literal.text.withBytes({ clock.precision.dropsDigits(of: $0) }) { CutTimes.ofTask.value?.note(literal.text) }
+        return .constant(.integer(ticks), .timestamp)
+      }
       guard let caller else { throw KernelError.value("`\(literal.text)` is not a timestamp").hinting(KernelError.timestampHint) }
       return try self.constant(try caller.session.evaluate(CodeObject(.expression(expression))))
     }

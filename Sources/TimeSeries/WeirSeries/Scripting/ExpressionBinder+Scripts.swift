@@ -6,7 +6,7 @@ import WeirTables
 extension ExpressionBinder {
   func bindScript(_ expression: Expression) throws -> VectorExpression {
     if let value = try subquery(expression) { return value }
-    return try scriptCall(expression).expression
+    return CutTimes.watching(try scriptCall(expression).expression, at: expression.span)
   }
 
   /// - Throws: `.unsupported` outside of statements, `.name` for functions that do not exist.

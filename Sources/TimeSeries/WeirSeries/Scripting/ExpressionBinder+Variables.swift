@@ -83,7 +83,7 @@ extension ExpressionBinder {
     }
     let ticks = divided(nanoseconds, by: clock.precision.nanosecondsPerTick)
     if units % clock.precision.nanosecondsPerTick != 0, type == .nanotimestamp {
-      CutTime.ofTask.value?.example = Cell.integer(units, type).text
+      CutTimes.ofTask.value?.note(Cell.integer(units, type).text)
     }
     guard ticks.magnitude <= Int128(Int64.max / clock.precision.unitsPerTick).magnitude else {
       return .farTime(ticks < 0 ? -.max : .max)

@@ -116,8 +116,11 @@ final class UpdateRun {
       for condition in statement.conditions { _ = try binder.bind(condition) }
     }
     let run = QueryRun(context: context)
-    var result = try context.caller?.whileLearning { try run.run(query) } ?? run.run(query)
-    if result.count > 0 { try context.clock.checkConstants(of: query, context.variables) }
+    let cuts: CutTimes = CutTimes()
+    var result: SeriesResult = try CutTimes.ofTask.withValue(cuts) {
+      try context.caller?.whileLearning { try run.run(query) } ?? run.run(query)
+    }
+    if result.count > 0 { try cuts.report(storedBy: query) }
     if result.precision > source.precision {
       let finer: SeriesClock = SeriesClock(precision: result.precision, zone: clock.zone)
       let shown: ArraySlice<Vector> = try result.table(finer).snapshot.columns[keys.count...]

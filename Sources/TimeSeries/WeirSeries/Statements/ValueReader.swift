@@ -57,11 +57,15 @@ struct ValueReader {
       default: break
       }
     }
-    let cut: CutTime = CutTime()
-    let bound = try CutTime.ofTask.withValue(cut) {
-      try context.constants.bind(try ParameterLiterals(context.variables).replacing(in: expression))
-    }
-    if column.type.form == .time, let example = cut.example { try column.report(count: 1, example: example) }
+    guard column.type.form == .time else { return try computed(expression, for: column) }
+    let cuts: CutTimes = CutTimes()
+    let time: Scalar = try CutTimes.ofTask.withValue(cuts) { try computed(expression, for: column) }
+    if let example = cuts.example(storedBy: expression) { try column.report(count: 1, example: example) }
+    return time
+  }
+
+  private func computed(_ expression: Expression, for column: SeriesColumn) throws -> Scalar {
+    let bound = try context.constants.bind(try ParameterLiterals(context.variables).replacing(in: expression))
     let kind = column.type.kind
     if kind == .varbinary, bound.type == .bytes {
       return try bound.converted(to: column.type, context.clock).scalar(now: context.now)
