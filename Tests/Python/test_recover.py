@@ -438,15 +438,61 @@ def test_a_lack_of_file_descriptors_is_no_damage() -> None:
     assert statuses == {0, 3}
 
 
-def test_rows_that_a_power_failure_left_unwritten_are_no_damage(tmp_path: Path) -> None:
-    home = tmp_path / "home"
-    script = "enableTableShareAndPersistence(streamTable(1:0, [`v], [INT]), `st, asynWrite=false)\ngo\n"
-    succeed("--home", home, "-c", script + "for (i in 1..3) insert into st values (i)")
-    data, index = home / "persistence/st/data0.log", home / "persistence/st/index.log"
-    first_mark = index.read_bytes()[:24]
-    start = int.from_bytes(first_mark[12:20], "little")
-    data.write_bytes(data.read_bytes()[:start].ljust(data.stat().st_size, b"\0"))
-    # The mark of the orderly end shows that the rows were on the disk.
-    assert "index.log lists rows" in weir("verify", home).stderr
-    index.write_bytes(first_mark)
-    succeed("verify", home)
+STREAM_LOG = Path("home/persistence/st/data0.log")
+
+
+def stream(rows: int, writes: int, flush_mode: int = 0) -> str:
+    table = "streamTable(1:0, [`v], [INT]), `st, asynWrite=false, compress=false"
+    filling = f"for (i in 0:{writes}) objByName(`st).append!(table(1..{rows} as v))"
+    return f"enableTableShareAndPersistence({table}, flushMode={flush_mode}); {filling}"
+
+
+def run_and_kill(script: str) -> None:
+    command = [BINARY, "--home", "home", "-c", script + "; print(`done); sleep(60000)"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
+        assert "done\n" in process.stdout
+        process.kill()
+
+
+def zero_second_half(path: Path) -> None:
+    data = path.read_bytes()
+    path.write_bytes(data[: len(data) // 1024 * 512].ljust(len(data), b"\0"))
+
+
+def cut_second_half(path: Path) -> None:
+    os.truncate(path, path.stat().st_size // 1024 * 512)
+
+
+@pytest.mark.parametrize("harm", [zero_second_half, cut_second_half])
+def test_rows_that_a_power_failure_left_unwritten_are_no_damage(harm) -> None:
+    run_and_kill(stream(20_000, 4))
+    harm(STREAM_LOG)
+    succeed("verify", "home")
+    STREAM_LOG.unlink()
+    assert "data0.log' is missing" in weir("verify", "home").stderr
+
+
+@pytest.mark.parametrize(
+    "lives",
+    [
+        pytest.param([(run, stream(1000, 1))], id="one write"),
+        pytest.param([(run, stream(20_000, 4))], id="orderly end"),
+        pytest.param([(run_and_kill, stream(20_000, 4, flush_mode=1))], id="synced writes"),
+        pytest.param([(run_and_kill, stream(10, 4200))], id="many writes"),
+        pytest.param([(run_and_kill, stream(1000, 4)), (run_and_kill, stream(1, 0))], id="opened again"),
+    ],
+)
+def test_zeros_in_place_of_synced_rows_are_damage(lives) -> None:
+    for live, script in lives:
+        live(script)
+    succeed("verify", "home")
+    zero_second_half(STREAM_LOG)
+    assert "index.log lists rows" in weir("verify", "home").stderr
+
+
+def test_zeros_in_place_of_the_only_message_of_a_topic_are_damage() -> None:
+    rows = "table(timestamp(1700000000000 + 1..500) as ts, rand(1000000, 500) as v)"
+    run(f"{SERIES} create topic news as select * from d.t; seriesTable('d.t').append!({rows})")
+    succeed("verify", "home")
+    zero_second_half(file("topics/*/data0.log"))
+    assert "index.log lists rows" in weir("verify", "home").stderr

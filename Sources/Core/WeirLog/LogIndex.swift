@@ -19,10 +19,10 @@ final class LogIndex {
   /// The number of marks that were given to the file.
   private var storedCount: Int
   /// Whether new marks wait for `store`, and removed ones leave the disk at once.
-  private let isExact: Bool
+  let isExact: Bool
 
   private static let markBytes = 24
-  static let distanceBytes = 64 << 10
+  private static let distanceBytes = 64 << 10
 
   /// - Throws: `.io`
   init(_ path: String, on disk: any Disk, isExact: Bool) throws {

@@ -19,7 +19,7 @@ package final class RecordLog: @unchecked Sendable {
   /// A write failed, and the file may have something behind its records.
   package private(set) var isBroken = false
   /// Records that were added since the last sync.
-  private var unsyncedCount = 0
+  private(set) var unsyncedCount = 0
 
   fileprivate init(path: String, file: any OpenFile, end: LogEnd, endBefore: LogEnd? = nil) {
     self.path = path

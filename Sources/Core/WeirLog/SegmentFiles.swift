@@ -118,16 +118,23 @@ struct SegmentFiles {
   /// - Returns: the file, and the offset behind its last entry.
   func open(_ segment: LogSegment, _ index: LogIndex) throws -> (RecordLog, endOffset: Int) {
     var end = segment.firstOffset
+    var lastOffset: Int = end
     var lastPosition: LogPosition?
     try removeWrongMarks(in: segment, index)
     try read(segment, from: index.last(in: segment.number)?.offset ?? end, index) { entry, position in
       index.note(entry.firstOffset, at: position, in: segment.number)
+      lastOffset = entry.firstOffset
       (end, lastPosition) = (entry.endOffset, position)
       return true
     }
     let log = try RecordLog.open(
       path(segment.number), on: disk, identity: identity(of: segment.number), from: lastPosition
     ) { _, _ in }
+    // Opening has synced the entries that a killed process has left.
+    if index.isExact, let lastPosition {
+      index.note(lastOffset, at: lastPosition, in: segment.number, isFinal: true)
+      index.store()
+    }
     return (log, end)
   }
 

@@ -2,6 +2,7 @@ import WeirHost
 
 extension SegmentedLog {
   /// Checks that the offsets have no gap, from the first entry that the index lists to its last one.
+  /// - Precondition: the log has an exact index.
   /// - Throws: `.io` that names the file.
   package static func verify(in directory: String, on disk: any Disk) throws {
     try requireFiles(in: directory, on: disk)
@@ -9,17 +10,13 @@ extension SegmentedLog {
     let marks = try indexMarks(in: directory, on: disk)
     var next = marks.first?.offset
     var last = marks.first?.file ?? 0
-    var endsInHole: Bool = false
     for number in try disk.list(directory).compactMap(SegmentFiles.number).sorted() {
       let file = try disk.map(files.path(number))
       file.watch()
       defer { withExtendedLifetime(file) {} }
       var reader = LogReader(file.bytes, files.path(number))
       try reader.requireWholeSectors()
-      var end: Int = 0
-      defer { endsInHole = hasUnwrittenSector(file.bytes, from: end) }
       while let record = try reader.next() {
-        end = reader.position.byteOffset
         guard record.kind == .whole else { continue }
         let entry = try SegmentFiles.entry(record)
         if let next, entry.firstOffset > next { throw lost(from: next, in: files.path(last)) }
@@ -27,24 +24,7 @@ extension SegmentedLog {
         try Interruption.check()
       }
     }
-    // The index may reach the disk before unsynced entries, of which a power failure leaves zeros.
-    let mark: LogIndex.Mark? = endsInHole && last == marks.last?.file ? lastRecordedEnd(among: marks) : marks.last
-    if let next, let mark, mark.offset >= next { throw lost(from: next, in: files.path(mark.file)) }
-  }
-
-  /// Whether a sector, or the rest of the one at `offset`, has only zeros.
-  private static func hasUnwrittenSector(_ bytes: UnsafeRawBufferPointer, from offset: Int) -> Bool {
-    let size: Int = LogFragment.sectorBytes
-    return (offset / size..<bytes.count / size).contains { sector in
-      bytes[max(offset, sector * size)..<(sector + 1) * size].allSatisfy { $0 == 0 }
-    }
-  }
-
-  /// The last mark that must be one of `markEnd`, because it closely follows another.
-  private static func lastRecordedEnd(among marks: [LogIndex.Mark]) -> LogIndex.Mark? {
-    zip(marks, marks.dropFirst()).filter { before, mark in
-      before.file == mark.file && mark.position.byteOffset - before.position.byteOffset < LogIndex.distanceBytes
-    }.last?.1
+    if let next, let mark = marks.last, mark.offset >= next { throw lost(from: next, in: files.path(mark.file)) }
   }
 
   private static func lost(from offset: Int, in path: String) -> KernelError {

@@ -94,6 +94,9 @@ package final class SegmentedLog: @unchecked Sendable {
   /// The offset that the oldest entry begins with; `endOffset` when there is none.
   package var firstOffset: Int { segments[0].firstOffset }
 
+  /// Whether the next entry is the first of its file.
+  package var isAtStartOfFile: Bool { endOffset == segments[segments.count - 1].firstOffset }
+
   // MARK: Changes
 
   /// Adds entries with one write. A crash meanwhile leaves the first of them, up to any one.
@@ -110,8 +113,11 @@ package final class SegmentedLog: @unchecked Sendable {
     }
     try last.append(records, syncs: syncs)
     let file = segments[segments.count - 1].number
-    index.note(endOffset, at: position, in: file)
     if let count = entries.last?.count {
+      // A record log also syncs by itself, before it gets too many unsynced records.
+      if last.unsyncedCount == records.count { index.store() }
+      index.note(endOffset, at: position, in: file)
+      if syncs { index.store() }
       lastEntry = last.positionOfLast.map { LogIndex.Mark(offset: next - count, file: file, position: $0) }
     }
     endOffset = next

@@ -133,19 +133,23 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
   /// - Throws: `.io` when files cannot be removed.
   func clear(_ table: Table) throws {
     guard let persistence = table.sink as? TablePersistence else { return }
-    _ = try close(table)
+    _ = try close(table, keepsFiles: false)
     try inventory.remove(StreamCheck.schema(in: persistence.files.directory))
     try persistence.files.remove()
   }
 
   /// - Returns: why rows were lost; nil where none was.
-  private func close(_ table: Table) throws -> KernelError? {
+  private func close(_ table: Table, keepsFiles: Bool = true) throws -> KernelError? {
     try monitor.withLock {
       guard let persistence = table.sink as? TablePersistence else { return nil }
       try table.detachSink()
       tables[persistence.name] = nil
       defer { persistence.files.close() }
-      return persistence.queue?.close()
+      let failure: KernelError? = persistence.queue?.close()
+      do { if keepsFiles { try persistence.files.markEnd() } } catch let error as KernelError {
+        return failure ?? error
+      }
+      return failure
     }
   }
 

@@ -106,7 +106,7 @@ package final class ReplicaFiles: @unchecked Sendable {
   }
 
   /// - Throws: `.io`
-  package func sync() throws { try files.sync() }
+  package func sync() throws { try files.markEnd() }
 
   /// Releases the lock of the files.
   package func close() { files.close() }

@@ -42,7 +42,8 @@ final class StreamFiles: @unchecked Sendable {
         try StreamFiles.removeContents(directory, on: disk)
         try StreamSchema(table).write(to: directory, on: disk)
       }
-      return try SegmentedLog(directory, on: disk, clock: host.clock, identity: 0, segmentBytes: fileBytes)
+      return try SegmentedLog(
+        directory, on: disk, clock: host.clock, identity: 0, segmentBytes: fileBytes, hasExactIndex: true)
     }
   }
 
@@ -91,7 +92,8 @@ final class StreamFiles: @unchecked Sendable {
         let count = min(entryRows, block.rowCount - first)
         return (count, try encode(block.columns.map { $0.slice(first, count) }))
       }
-      try log.append(entries, syncs: options.syncsWrites)
+      // The index lists only synced rows, and needs one of each file to notice the loss of that file.
+      try log.append(entries, syncs: options.syncsWrites || log.isAtStartOfFile)
       WrittenRows.persistedStreams.add(block.rowCount)
     }
   }
@@ -124,11 +126,8 @@ final class StreamFiles: @unchecked Sendable {
     }
   }
 
-  /// Returns when all rows have reached the disk.
+  /// Syncs the rows and records their end, so that a check notices a file that was cut.
   /// - Throws: `.io`
-  func sync() throws { try monitor.withLock { try log.sync() } }
-
-  /// Records the end of the rows, so that a backup notices a file that was cut.
   func markEnd() throws {
     try monitor.withLock {
       guard lock != nil else { return }
@@ -147,12 +146,7 @@ final class StreamFiles: @unchecked Sendable {
   }
 
   /// Lets another process, or another table, have the files.
-  func close() {
-    monitor.withLock {
-      if lock != nil { log.markEnd() }
-      lock = nil
-    }
-  }
+  func close() { monitor.withLock { lock = nil } }
 
   /// Removes the files.
   /// - Throws: `.io`; then some of them may be there, and no table.
