@@ -33,6 +33,11 @@ struct RobustnessTests {
     #expect(errors(depth: 3_000).contains("nested"))
   }
 
+  @Test func aLongListOfTablesIsRefused() {
+    let text: String = "select * from t" + String(repeating: ", t", count: 20_000)
+    #expect("\(parseUnit(SourceText(name: "long", text: text)).diagnostics)".contains("a chain of more than"))
+  }
+
   /// These pieces make one comment, list or name, however often they are repeated.
   @Test(arguments: ["-", "`", "_$"])
   func longTokensAreRead(piece: String) {

@@ -4,7 +4,10 @@ extension Parser {
   /// grammar: tableSource
   mutating func parseTableSource() throws(SyntaxError) -> TableSource {
     var source = try parseJoinedSource()
+    var length: Int = 0
     while isAt(.comma), startsSourceBehindComma(), !mode.isArgument || hasClauseBehindComma() {
+      length += 1
+      try checkChain(length)
       advance()
       let right = try parseJoinedSource()
       source = TableSource(.product(source, right), span: source.span.through(right.span))
