@@ -83,11 +83,11 @@ extension Parser {
   /// An end of a `between`: `1:5`, or as in standard SQL a sum.
   private mutating func parseBetweenEnd() throws(SyntaxError) -> Expression {
     if mode.isQuery { return try parseNested(levelAbove(.predicate)) }
-    let start = index
     let tight = try parseNested(levelAbove(.multiplicative))
     guard !isPair(tight), let infix = infixHere(after: tight), infix.level >= .additive else { return tight }
-    index = start
-    return try parseNested(.additive)
+    try enter()
+    defer { nesting -= 1 }
+    return try parseOperators(.additive, after: tight)
   }
 
   /// Whether it is a pair, or one with something added.

@@ -62,7 +62,15 @@ extension Parser {
   ///
   /// grammar: operation
   mutating func parseOperators(_ minimum: OperatorLevel) throws(SyntaxError) -> Expression {
-    var left = try parseOperand()
+    try parseOperators(minimum, after: try parseOperand())
+  }
+
+  /// grammar: operation
+  @inline(__always)
+  mutating func parseOperators(
+    _ minimum: OperatorLevel, after first: consuming Expression
+  ) throws(SyntaxError) -> Expression {
+    var left: Expression = first
     var length = 0
     while let infix = infixHere(after: left), level(of: infix) >= minimum {
       length += 1
