@@ -163,3 +163,22 @@ def test_a_parameter_does_not_become_null_in_an_ordinary_table(session, change, 
 def test_the_markers_of_other_libraries_get_a_hint(session, table, marker, values):
     with pytest.raises(weir.Error, match="is not a parameter: write `\\?`"):
         session.sql(f"select * from {table} where v = {marker}", values)
+
+
+@pytest.mark.parametrize("zone", [None, timezone.utc])
+@pytest.mark.parametrize(
+    ("statement", "is_stored"),
+    [
+        ("insert into t (ts) values (?)", True),
+        ("insert into t (ts) values (? + 1s)", True),
+        ("insert into t (ts) select ?", True),
+        ("insert into t (ts) select ? from u", True),
+        ("insert into t (ts) select iif(v > 0, ?, null) from u", True),
+        ("insert into t (ts) select ts from u where ts < ?", False),
+        ("insert into t (ts) values (case when now > ? then now end)", False),
+    ],
+)
+def test_a_stored_time_reports_its_cut(session, capsys, statement, is_stored, zone):
+    for microseconds, is_cut in [(5000, False), (5007, is_stored)]:
+        session.sql(statement, [datetime(2024, 3, 15, microsecond=microseconds, tzinfo=zone)])
+        assert ("lost-time" in capsys.readouterr().err) == is_cut
