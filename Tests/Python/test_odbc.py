@@ -37,6 +37,12 @@ def test_values_are_bound_and_names_are_quoted(database, tmp_path):
     assert rows.description[0][0] == 'a" ?'
 
 
+def test_sqlite_keeps_no_memory_statistics(tmp_path):
+    script = """odbc::execute(c, "pragma hard_heap_limit = 500000")
+        odbc::query(c, "select length(randomblob(900000)) / 100000 as n").n[0]"""
+    assert printed(tmp_path, CONNECT + script) == ["9"]
+
+
 def test_columns_widen_and_strings_stay_whole(database, tmp_path):
     database.execute("create table t (a int, b int, c int, d int, e datetime, s varchar(2))")
     rows = [(1, 1, 1, 1, None, "价" * 5000), (2, 5000000000, 2.5, "x", "9999-12-31 00:00:00", "y" * 1000)]

@@ -35,9 +35,23 @@ final class ODBCLibrary: Sendable {
     @convention(c) (Handle, UInt16, Int16, Int16, Int16, Int, Int16, UnsafeRawPointer?, Int, Output) -> Int16
   let endTransaction: @convention(c) (Int16, Handle, Int16) -> Int16
 
+  /// Turns off SQLite's memory statistics, whose global lock its driver would take twice for each value. That works
+  /// only before the first connection. A program that already uses SQLite keeps its own choice.
+  private static let sqlitePreparation: Result<Void, any Error> = Result {
+    typealias Configure = @convention(c) (Int32, Int32) -> Int32
+    do {
+      guard let address = try DynamicLibrary("libsqlite3.so.0").symbol("sqlite3_config") else { return }
+      // `SQLITE_CONFIG_MEMSTATUS`
+      _ = unsafeBitCast(address, to: Configure.self)(9, 0)
+    } catch let error as KernelError where error.cause == .missingLibrary {
+      // The other drivers do not need that library.
+    }
+  }
+
   init() throws {
     let load: SystemLibrary = try SystemLibrary(
       ["libodbc.so.2"], variable: "WEIR_LIBODBC", package: "libodbc2", prefix: "SQL")
+    try Self.sqlitePreparation.get()
     allocateHandle = try load("AllocHandle")
     diagnose = try load("GetDiagRec")
     free = try load("FreeHandle")
