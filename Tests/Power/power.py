@@ -57,6 +57,7 @@ WORKLOADS: dict[str, Workload] = {
     "datax": services.datax(),
     "search": services.search(),
     "accounts": services.accounts(),
+    "jobs": services.jobs(),
     "cluster": services.cluster(),
     "backups": services.backups(),
 }

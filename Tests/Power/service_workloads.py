@@ -1,4 +1,4 @@
-"""Workloads on wide and search tables, DataX jobs, accounts, clusters and backups."""
+"""Workloads on wide and search tables, DataX jobs, accounts, scheduled jobs, clusters and backups."""
 
 from __future__ import annotations
 
@@ -120,6 +120,30 @@ def accounts() -> Workload:
         ],
         write='createGroup("later"); 0',
         written='"later" in getGroupList()',
+        weight=0.5,
+    )
+
+
+def jobs() -> Workload:
+    """The write after a failure replaces the restored job `later`, if that was stored."""
+
+    def schedule(job: str, size: int) -> str:
+        return f'scheduleJob("{job}", "{size}", sum{{1..{size}}}, 12:00m, 2200.01.01, 2200.01.02, "D")'
+
+    delete = 'deleteScheduledJob("{}"); 0'.format
+    listed = 'select jobId, jobDesc from getScheduledJobs() where jobId {} "later" order by jobId'.format
+    return Workload(
+        steps=[
+            schedule("a b", 2),
+            schedule("later", 3),
+            schedule("a/b", 9000),
+            delete("a b"),
+            schedule("a b", 4),
+            delete("a/b"),
+        ],
+        queries=[listed("!=")],
+        write=schedule("later", 5),
+        written=listed("=="),
         weight=0.5,
     )
 
