@@ -86,7 +86,9 @@ final class KeyLookup {
   func element(of source: borrowing Cell, _ frame: Frame) throws -> Cell? {
     guard let reader else { return nil }
     do {
-      if let table = source.unretainedTable, givesVector { return try frame.element(of: table, withKey: values, reader) }
+      if let table = source.unretainedTable, givesVector {
+        return try frame.element(of: table, withKey: values, reader)
+      }
       return try frame.withValues(of: values) { try read(source, $0, reader) }
     } catch { throw ScriptError(error, at: span) }
   }
