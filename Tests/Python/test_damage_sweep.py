@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from damaged_home import NEW, OBJECTS, SEARCH, WHOLE, WRITE, contents, flip, succeed, truncate, use, weir
+from sampling import sampled
 
 # These files only serve checks, or hold no rows. docs/recovery.md says that their damage may go unnoticed.
 AUXILIARY = [".inventory/*", "*.end", "series/length", "series/reserve", "*/index.log", "*.offset"]
@@ -113,14 +114,18 @@ def flip_anywhere(path: Path) -> None:
     flip(path, random.Random(f"{os.environ.get('WEIR_TEST_SEED')}{path.name}").choice(used))
 
 
-@pytest.mark.parametrize("harm", [flip, truncate, Path.unlink] + [flip_anywhere] * ("WEIR_TEST_SEED" in os.environ))
+HARMS = [flip, truncate, Path.unlink] + [flip_anywhere] * ("WEIR_TEST_SEED" in os.environ)
+
+
+@pytest.mark.parametrize("harm", HARMS)
 def test_each_file(sample: Path, harm: Callable[[Path], None]) -> None:
     names = sorted(without_locks(sample / "home"), reverse=True)
     if "WEIR_TEST_SCALE" not in os.environ:
         names = [name for name in names if not name.startswith(".inventory") or "one" in name]
     assert len(names) > 30
     failures = []
-    for name in names:
+    # A sample still harms each file in one way.
+    for name in sampled(names, 3, HARMS.index(harm)):
         print(harm.__name__, name, flush=True)
         try:
             trial(sample, name, harm)

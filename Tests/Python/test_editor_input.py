@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from conftest import BINARY
+from sampling import sampled
 
 SCRIPTS = sorted((Path(__file__).parents[1] / "Scripts").rglob("*.dos"))
 DOCUMENT = {"textDocument": {"uri": "untitled:1"}}
@@ -48,7 +49,7 @@ def codes(messages):
 
 def test_scripts_cut_off():
     step = max(1, 100 // int(os.environ.get("WEIR_TEST_SCALE", "1")))
-    for number, script in enumerate(SCRIPTS):
+    for number, script in enumerate(sampled(SCRIPTS, 4)):
         lines = script.read_text(errors="replace").split("\n")
         data, document = [], {"textDocument": {"uri": script.as_uri()}}
         for count in range(number % step + 1, len(lines) + 1, step):

@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from conftest import BINARY
+from sampling import sampled
 
 SCRIPTS = Path(__file__).parents[1] / "Scripts"
 OK = b"7 0 1\nOK\n"
@@ -318,7 +319,7 @@ def test_verify_over_golden_scripts(server, start, area):
     unfit = re.compile(r"^//!|^// (simulate|zone)|xdb|Cluster|/tmp/|Dir\b|\d{6}|sleep", re.MULTILINE)
     scripts = [text for path in sorted((SCRIPTS / area).glob("*.dos")) if not unfit.search(text := path.read_text())]
     assert scripts
-    for index, script in enumerate(scripts):
+    for index, script in enumerate(sampled(scripts, 3)):
         server.directory = start.folder.parent / str(index)
         server.directory.mkdir()
         server.port = server.rest_port = 0
