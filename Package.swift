@@ -1,9 +1,6 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-/// In debug builds, types check what they promise after each change: the functions `checkInvariants`.
-let internalChecks: [SwiftSetting] = [.define("WEIR_INTERNAL_CHECKS", .when(configuration: .debug))]
-
 /// The C loops compile in seconds, so every build has the same ones.
 let optimised: [CSetting] = [.unsafeFlags(["-O2"], .when(configuration: .debug))]
 
@@ -30,7 +27,7 @@ let package = Package(
     .target(name: "WeirSyntax", dependencies: ["CKernels"]),
     .target(name: "CKernels", cSettings: optimised),
     .target(name: "WeirLog", dependencies: ["WeirHost", "CKernels"]),
-    .target(name: "WeirTables", dependencies: ["WeirHost", "CKernels"], swiftSettings: internalChecks),
+    .target(name: "WeirTables", dependencies: ["WeirHost", "CKernels"]),
     .target(name: "WeirRaft", dependencies: ["WeirLog", "WeirHost"]),
     .target(name: "WeirStorage", dependencies: ["WeirTables", "WeirLog", "WeirHost", "CKernels"]),
     .target(name: "WeirAnalytics", dependencies: ["WeirTables", "WeirHost", "CKernels"]),
@@ -210,6 +207,15 @@ for (modules, flag) in [
   for target in package.targets where modules.contains(target.name) {
     target.swiftSettings = (target.swiftSettings ?? []) + [.unsafeFlags([flag], .when(configuration: .release))]
   }
+}
+
+// In debug builds, types check what they promise after each change: the functions `checkInvariants`. Each batch of files
+// reads its whole module, so there is one batch for each core.
+for target in package.targets where target.name.hasPrefix("Weir") {
+  target.swiftSettings = (target.swiftSettings ?? []) + [
+    .define("WEIR_INTERNAL_CHECKS", .when(configuration: .debug)),
+    .unsafeFlags(["-driver-batch-size-limit", "200"], .when(configuration: .debug)),
+  ]
 }
 
 // Processors with Intel's JCC erratum run a loop more slowly if one of its jumps crosses a border of 32 bytes. Without
