@@ -227,7 +227,7 @@ def test_errors_have_the_codes_and_words_of_tdengine(server):
         ("alter table n modify column x varchar(1)", 0x264B, "Only varbinary/binary/nchar/geometry"),
         ("alter table t add column w int", 0x2649, "Invalid alter table statement"),
         ("insert into t values (1)", 0x263F, "Illegal number of columns"),
-        ("insert into t values (1, 'x')", 0x216, "invalid int data: `x` is no INT"),
+        ("insert into t values (1, 'x')", 0x216, "invalid int data: `x` is not a valid INT"),
         ("insert into t values (1, 3000000000)", 0x216, "int data overflow"),
         ("insert into t values ('x', 1)", 0x216, "invalid timestamp"),
         ("insert into t values (99999999999999999, 1)", 0x60B, "Timestamp data out of range"),

@@ -112,7 +112,7 @@ def test_wrong_parameters_cost_one_request(server: Server) -> None:
     assert act(link, "prepare", stmt_id=number, sql="insert into a values (?, ?, ?)")["is_insert"]
     wrong = [
         ([[1], [2]], "3 values"),
-        ([[1], ["two"], ["x"]], "is no INT"),
+        ([[1], ["two"], ["x"]], "is not a valid INT"),
         ([[1, 2], [1, 2**40], ["x", "y"]], "out of the range"),
         ([[None], [2], ["x"]], "needs a timestamp"),
         ([[1], [2], ["x" * 21]], "longer"),

@@ -69,6 +69,8 @@ final class ErrorHelp {
     let called: [String] = zip(words, words.dropFirst()).filter { $1 == "(" }.map(\.0)
     let named: [String] = error.text.split(separator: " ").prefix(3).map { String($0.filter { !"`:".contains($0) }) }
     if let name = (named + quoted).first(where: called.contains), let help = help(name) { return help }
+    // A hint, or a rule of a definition, is about the place of the call rather than its arguments.
+    guard error.hint == nil, words.first?.lowercased() != "create" else { return nil }
     var depth: Int = 0
     for index in words.indices.dropFirst(start + 1).reversed() {
       depth += words[index] == ")" ? 1 : words[index] == "(" ? -1 : 0
@@ -87,7 +89,7 @@ final class ErrorHelp {
     let lowered: [String] = words.map { $0.lowercased() }
     let isSyntax: Bool = error.kind == .syntax
     let named: [Int] = quoted.prefix(1).compactMap { name in lowered.lastIndex { (name + " ").hasPrefix($0 + " ") } }
-    let places: [Int] = isSyntax ? named.filter { _ in isSeries } + (0..<start).reversed() : named + [start]
+    let places: [Int] = isSyntax ? named + (0..<start).reversed() : named + [start]
     for place in places + (isSeries ? (0..<start).reversed() : []) {
       let phrase: String = lowered.dropFirst(place).prefix(2).joined(separator: " ")
       let examples: [String] = StatementExamples.examples(for: phrase, isSeries: isSeries, isSyntax: isSyntax)

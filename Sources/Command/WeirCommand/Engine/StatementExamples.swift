@@ -84,8 +84,11 @@ enum StatementExamples {
       alter table d1 set tag city = 'Bergen'
     delete
       delete from d1 where ts < '2024-01-01'
-    interval/sliding/partition
+    interval/sliding/partition/slimit
       select _wstart, avg(v) from meters where v > 0 partition by city interval(10m) sliding(5m)
+    group
+      select city, avg(v) from meters group by city
+      select _wstart, city, avg(v) from meters partition by city interval(10m)
     fill
       select _wstart, avg(v) from meters where ts >= '2024-01-31' and ts < '2024-02-01' interval(1h) fill(value, 0)
     range/every

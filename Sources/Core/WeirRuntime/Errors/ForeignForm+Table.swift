@@ -3,9 +3,9 @@ extension ForeignForm {
   ///
   /// - A `KINDS` line lists the kinds of error for the forms below it. `unknown` is the error for an unknown name.
   /// - An indented line is the hint for the patterns above it.
-  /// - A pattern has tokens in lower case, with `/` between alternatives. `NAME`, `NUMBER`, `DURATION` and `STRING`
-  ///   match one token of that class, and `...` matches any tokens with balanced brackets. `START` and `END` match the
-  ///   ends of a statement, `HERE` the start of the error, and `PLAIN` a name that is not a keyword.
+  /// - A pattern has tokens in lower case, with `/` between alternatives. `NAME`, `NUMBER`, `TIME`, `DURATION` and
+  ///   `STRING` match one token of that class, and `...` matches any tokens with balanced brackets. `START` and `END`
+  ///   match the ends of a statement, `HERE` the start of the error, and `PLAIN` a name that is not a keyword.
   static let table: String = """
     KINDS syntax unknown
     START set @ NAME = ... END
@@ -294,7 +294,7 @@ extension ForeignForm {
       to change the type of a column, write `t.replaceColumn!("x", double(t.x))`
 
     KINDS type
-    =/==/</>/<=/>=/between/and NUMBER NUMBER : NUMBER
+    TIME NUMBER : NUMBER
       write a date with a time as `2024.01.31T09:30:00`
     HERE NUMBER : NUMBER : NUMBER END
       a time has two digits in each part, as in `09:30:00`

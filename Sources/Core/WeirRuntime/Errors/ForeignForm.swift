@@ -112,6 +112,7 @@ private final class TokenLine {
     switch tokens[index].kind {
     case .identifier: "NAME"
     case .number: "NUMBER"
+    case .temporal: "TIME"
     case .duration: "DURATION"
     case .doubleQuoted, .singleQuoted, .word, .closedWord: "STRING"
     default: ""

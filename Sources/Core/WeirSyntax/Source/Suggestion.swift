@@ -27,8 +27,10 @@ package enum Suggestion {
   /// The hint for an unknown column: the most similar name, or else the first columns.
   package static func hint(forColumn name: String, among columns: [String]) -> String? {
     if let similar = nearest(to: name, among: columns) { return "did you mean `\(similar)`?" }
-    guard !columns.isEmpty else { return nil }
-    return "the columns are " + columns.prefix(12).joined(separator: ", ") + (columns.count > 12 ? ", …" : "")
+    var names: [String] = []
+    for column in columns where names.count <= 12 && !names.contains(column) { names.append(column) }
+    guard !names.isEmpty else { return nil }
+    return "the columns are " + names.prefix(12).joined(separator: ", ") + (names.count > 12 ? ", …" : "")
   }
 
   /// How little a name has to do with the misspelled one, among names that differ by as many letters: least where it
