@@ -233,7 +233,7 @@ extension LegacyRules {
   package var closesWithLaterRow: Bool { isUpTo4 }
   /// Only the first of several windows with one start is an event.
   package var mergesEqualStarts: Bool { isUpTo4 }
-  /// The windows of a trigger are written like those of the older `create stream`: see `WindowStreamCore.isTrigger`.
+  /// The windows of a trigger are written like those of the older `create stream`: see `EventRules.writesAsWindows`.
   package var writesTriggersAsWindows: Bool { isUpTo4 }
   /// A window opens with its first row, before `true_for` holds, and empty intervals do not open.
   package var opensWindowsAtOnce: Bool { isUpTo4 }

@@ -90,7 +90,7 @@ extension WindowStreamCore {
       encoder.add(words: windows.map(\.start))
     }
     states.saveWritten(of: partitions, &encoder)
-    closing.save(&encoder)
+    output.closing.save(&encoder)
     var timers = agenda.clockRule
     if selected != nil { timers.moveWindows(to: 0) }
     timers.save(&encoder)
@@ -110,13 +110,11 @@ extension WindowStreamCore {
       for start in try decoder.words() { agenda.changes.insert(start, in: selected ?? partition) }
     }
     try states.restoreWritten(of: partitions, &decoder)
-    let open = try MinHeap<DueWindow>(saved: &decoder)
+    output.restore(closing: try MinHeap(saved: &decoder))
     try agenda.clockRule.restore(&decoder)
     if let selected {
       agenda.clockRule.moveWindows(to: selected)
       noteOpenWindows()
-    } else {
-      closing = open
     }
     agenda.lateRows = try LateRows(saved: &decoder)
     historyEnd = try decoder.word()

@@ -25,7 +25,7 @@ struct ClockRule {
   var due: Set<WindowID> = []
 
   /// For `force_window_close`: the length between two moments at which windows end.
-  private let interval: IntervalRule?
+  let interval: IntervalRule?
   /// The start of the next window that the clock closes.
   var nextStart: Int64 = .max
   /// The windows that the clock has closed since the last output.

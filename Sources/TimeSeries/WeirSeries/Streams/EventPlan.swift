@@ -124,8 +124,8 @@ final class EventPlan {
   }
 
   /// The windows of all partitions; nil for the clock and for nested windows.
-  func makeWindows(now: Int64) -> WindowStreamCore? {
-    layers.isEmpty ? trigger.windows.map { makeCore($0, options.windows, now: now) } : nil
+  func makeWindows(_ output: TriggerOutput, now: Int64) -> WindowStreamCore? {
+    layers.isEmpty ? trigger.windows.map { makeCore($0, options.windows, output, now: now) } : nil
   }
 
   /// The windows of one layer, which gets its rows in order.
@@ -133,14 +133,16 @@ final class EventPlan {
     var inOrder = options.windows
     inOrder.watermark = 0
     inOrder.ignoresExpired = false
-    let layer = makeCore(layers[level].windows, inOrder, now: now)
+    let layer = makeCore(layers[level].windows, inOrder, TriggerOutput(EventRules(self)), now: now)
     layer.extendPartitions(to: 1)
     layer.selected = 0
     return layer
   }
 
-  private func makeCore(_ query: WindowedQuery, _ options: StreamOptions, now: Int64) -> WindowStreamCore {
-    WindowStreamCore(query, source, options, clock, readsClock: false, eventRules: EventRules(self), now: now)
+  private func makeCore(
+    _ query: WindowedQuery, _ options: StreamOptions, _ output: TriggerOutput, now: Int64
+  ) -> WindowStreamCore {
+    WindowStreamCore(query, source, options, clock, readsClock: false, output: output, now: now)
   }
 
   /// Whether the query gives the same again when its events are found anew.

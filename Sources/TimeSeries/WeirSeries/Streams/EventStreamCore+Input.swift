@@ -97,7 +97,7 @@ extension EventStreamCore {
       where tick < groups[Int(number)].latest.clampedDifference(expiry) { singles.insert(Int(number)) }
     }
     let timely = try rows.excluding(singles)
-    let batch = try windows.add(timely: timely, now: now)
+    let batch = try windows.add(timely: timely, rules, now: now)
     if plan.options.expiry != nil {
       for (tick, number) in zip(timely.ticks, timely.partitions) {
         groups[Int(number)].latest = max(groups[Int(number)].latest, tick)
@@ -132,7 +132,7 @@ extension EventStreamCore {
             changes = changes.dropFirst()
           }
           windows.noteDelays(now)
-          try windows.findEvents(&draft)
+          try EventFinder(windows, rules).findEvents(&draft)
         }
       }
       guard draft.events.count >= eventsMax || index + 1 == numbers.count, !draft.events.isEmpty else { continue }
@@ -151,7 +151,7 @@ extension EventStreamCore {
       return try windows.selecting(number) {
         let hasRows = try apply(try withoutExpired(input, group, now), to: windows, in: number, now)
         // Whether a delete still finds the rows of final windows depends on a flush.
-        if hasRows || input.deleted == nil { try windows.findEvents(&draft) }
+        if hasRows || input.deleted == nil { try EventFinder(windows, rules).findEvents(&draft) }
       }
     }
     let input = try withoutExpired(input, group, now)
@@ -190,7 +190,7 @@ extension EventStreamCore {
       let openStart = waitingStart ?? windows.firstOpenStart(in: number)
       windows.noteSilentRemoval()
       try windows.apply(try StreamInput(deleting: deleted), now: now)
-      try windows.discardEvents()
+      try EventFinder(windows, rules).discardEvents()
       if let openStart { windows.markClosedWindows(from: openStart, in: number) }
     }
     windows.finalWindows = admitted.final

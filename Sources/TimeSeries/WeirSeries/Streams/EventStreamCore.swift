@@ -56,8 +56,9 @@ final class EventStreamCore: StreamCore {
   init(_ plan: EventPlan, now: Int64) {
     self.plan = plan
     rules = EventRules(plan)
-    windows = plan.makeWindows(now: now)
-    windows?.readRows = { [unowned self] in try plan.rowsBeforePendingSteps(groups[$0].key, $1) }
+    let output = TriggerOutput(rules)
+    windows = plan.makeWindows(output, now: now)
+    output.readRows = { [unowned self] in try plan.rowsBeforePendingSteps(groups[$0].key, $1) }
     if case .period(let rule) = plan.trigger { times = (now, rule.next(after: now)) }
   }
 
@@ -122,7 +123,7 @@ final class EventStreamCore: StreamCore {
   /// Removes a group with its state. The last group gets its number.
   func removeGroup(_ number: Int) {
     let (group, last) = (groups[number], groups.count - 1)
-    if let windows, windows.fillsTail, let latest = windows.selecting(number, { windows.latest }),
+    if let windows, windows.gaps != nil, let latest = windows.selecting(number, { windows.latest }),
       plan.source.ledger.expiry > .min, !plan.options.dropsOutput
     {
       let number = StreamTarget.groupNumber(group.key)
@@ -186,8 +187,9 @@ final class EventStreamCore: StreamCore {
       return
     }
     for (number, group) in groups.enumerated() {
-      let closings = try withWindows(of: number) { $0.earlyClosings() } ?? group.nested?.earlyClosings()
-      if plan.options.countsDeleted { withWindows(of: number) { $0.noteEarlyResults() } }
+      let closings =
+        try withWindows(of: number) { EventFinder($0, rules).earlyClosings() } ?? group.nested?.earlyClosings()
+      if plan.options.countsDeleted { withWindows(of: number) { EventFinder($0, rules).noteEarlyResults() } }
       try handle(closings ?? [], number, now)
     }
     try finishStep()
@@ -261,7 +263,7 @@ final class EventStreamCore: StreamCore {
     for (number, group) in groups.enumerated() {
       let occasions = try withWindows(of: number) { windows in
         try windows.recalculate(times, now: now)
-        return try windows.takeOccasions()
+        return try EventFinder(windows, rules).takeOccasions()
       }
       try handle(try occasions ?? group.nested?.recalculate(times, now: now) ?? [], number, now)
     }
@@ -285,7 +287,7 @@ final class EventStreamCore: StreamCore {
     for number in groups.indices where windows?.states[number].agenda?.clockRule.wakeTime ?? .max <= now {
       let occasions = try withWindows(of: number) { windows in
         try windows.wake(now: now)
-        return try windows.takeOccasions()
+        return try EventFinder(windows, rules).takeOccasions()
       }
       try handle(occasions ?? [], number, now)
     }

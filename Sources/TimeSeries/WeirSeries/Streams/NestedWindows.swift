@@ -96,12 +96,12 @@ final class NestedWindows {
     }
     return try root?.visitLeaf(at: limit) { leaf in
       try leaf.core.wake(now: due)
-      return try leaf.core.takeOccasions()
+      return try leaf.events.takeOccasions()
     } ?? []
   }
 
   func earlyClosings() throws -> [StreamOccasion] {
-    try root?.visitLeaf(at: limit) { $0.core.earlyClosings() } ?? []
+    try root?.visitLeaf(at: limit) { $0.events.earlyClosings() } ?? []
   }
 
   /// Gives the layers the rows up to a new limit.
@@ -205,6 +205,7 @@ private final class LayerWindows {
   private let level: Int
   /// The time of the first row.
   let firstTick: Int64
+  private let rules: EventRules
   private(set) var core: WindowStreamCore
   /// The next layer within `window`; nil when that has ended.
   private(set) var inner: LayerWindows?
@@ -215,9 +216,11 @@ private final class LayerWindows {
     self.plan = plan
     self.level = level
     self.firstTick = firstTick
+    rules = EventRules(plan)
     core = plan.makeLayer(level, now: now)
   }
 
+  var events: EventFinder { EventFinder(core, rules) }
   private var isLeaf: Bool { level == plan.outerLayers.count }
   var byteCount: Int { core.byteCount + (inner?.byteCount ?? 0) }
   var wakeTime: Int64 { isLeaf ? core.wakeTime : inner?.wakeTime ?? .max }
@@ -226,8 +229,8 @@ private final class LayerWindows {
   func take(_ rows: SeriesSource.Rows, at tick: Int64, now: Int64) throws -> [StreamOccasion] {
     let input = StreamInput(deleted: nil, replaced: nil, inserted: rows, stored: rows)
     try core.apply(input, now: now)
-    if isLeaf { return try visitLeaf(at: tick) { try $0.core.takeOccasions() } }
-    guard let last = core.lastWindow else { return [] }
+    if isLeaf { return try visitLeaf(at: tick) { try $0.events.takeOccasions() } }
+    guard let last = events.lastWindow else { return [] }
     let program = core.query.program
     let holdsRows = program.lastTick(of: last) >= tick
     var found: [StreamOccasion] = []
@@ -253,8 +256,8 @@ private final class LayerWindows {
     if isLeaf {
       return try visitLeaf(at: tick) { _ in
         core.latest = tick
-        let closed = try core.takeOccasions()
-        return plan.options.flushesInner ? closed + core.earlyClosings() : closed
+        let closed = try events.takeOccasions()
+        return plan.options.flushesInner ? closed + events.earlyClosings() : closed
       }
     }
     defer { inner = nil }

@@ -84,10 +84,17 @@ struct PartitionState {
   /// The start of the last interval that was written, whether it has been evicted or not.
   var lastWrittenStart: Int64? { written.times.last ?? horizon?.firstStart.clampedDifference(1) }
 
+  /// The intervals before the first remaining window that have had their events. `written` begins with that window, so
+  /// a late row before them would otherwise replace their results with empty ones.
+  var startsOfKeptResults: Range<Int64> {
+    guard let end = self[.silentEnd], let first = self[.firstEventStart], horizon == nil else { return 0..<0 }
+    return first..<max(first, min(end, written.times.first ?? .max))
+  }
+
   var byteCount: Int { written.byteCount + keptEntries.count * MemoryLayout<Word>.size }
 
   #if WEIR_INTERNAL_CHECKS
-    fileprivate func checkInvariants(as partition: Int, of book: any WindowBook, hasOwnTimeline: Bool) {
+    fileprivate func checkInvariants(as partition: Int, of book: any WindowBook) {
       for starts in [written.times, opened.times] {
         precondition(zip(starts, starts.dropFirst()).allSatisfy { $0 < $1 }, "the starts of windows do not ascend")
       }
@@ -102,9 +109,6 @@ struct PartitionState {
         }
       }
       precondition(self[.silentEnd] == nil || self[.firstEventStart] != nil, "results are kept without an event")
-      let foreign: [Border] = hasOwnTimeline ? [.droppedEnd, .shortenedStart, .loadedTick] : [.firstEventStart]
-      precondition(foreign.allSatisfy { self[$0] == nil }, "a border belongs to the other syntax")
-      precondition(hasOwnTimeline || agenda == nil && opened.times.isEmpty, "only a trigger has events")
       guard let agenda else { return }
       let windows = agenda.changes.sorted() + agenda.clockRule.waiting + agenda.clockRule.due
       precondition(windows.allSatisfy { $0.partition == partition }, "the agenda has a window of another partition")
@@ -158,11 +162,12 @@ struct PartitionStates {
     self[partition].agenda?.moveWindows(to: partition)
   }
 
-  func checkInvariants(of partitions: Range<Int>, in book: any WindowBook, haveOwnTimelines: Bool) {
+  func checkInvariants(of partitions: Range<Int>, in book: any WindowBook, _ output: any WindowOutput) {
     #if WEIR_INTERNAL_CHECKS
       precondition(all.count <= book.keys.count, "a state belongs to no partition")
       for partition in partitions {
-        self[partition].checkInvariants(as: partition, of: book, hasOwnTimeline: haveOwnTimelines)
+        self[partition].checkInvariants(as: partition, of: book)
+        precondition(output.admits(self[partition]), "a part of the state belongs to the other syntax")
       }
       for bit in counts.indices where partitions == indices {
         precondition(counts[bit] == all.count { $0.presence >> bit & 1 == 1 }, "the borders are miscounted")

@@ -124,7 +124,7 @@ struct StreamBuilder {
     let columns = windows.items.map { SeriesColumn(name: $0.name, type: $0.expression.type) }
     let core = WindowStreamCore(
       windows, try StreamSource(source, used: windows.used), options, context.clock,
-      readsClock: StreamChecks.readsClock(query), now: site.now)
+      readsClock: StreamChecks.readsClock(query), output: ResultOutput(), now: site.now)
     let keyPlaces = statement.items.map { item in
       windows.keys.firstIndex(where: { $0.isNamed(by: item.expression) })
     }

@@ -120,7 +120,7 @@ struct StreamReferee {
     if case .maxDelay = options.trigger { options.trigger = .atOnce }
     // A clock that closes windows begins when the stream was made.
     let referee = WindowStreamCore(
-      core.query, stream.source, options, core.clock, readsClock: false,
+      core.query, stream.source, options, core.clock, readsClock: false, output: ResultOutput(),
       now: core.agenda.clockRule.isForced ? stream.created : now)
     try referee.takeHistory(rows, now: now)
     // A row that was deleted since may have closed windows.

@@ -41,23 +41,23 @@ extension WindowStreamCore {
   /// Takes the rows out of an input that lie only in final windows, as far as these are in memory.
   /// - Returns: the other rows, and the final windows if the input comes near one.
   func withoutFinalRows(_ input: StreamInput, now: Int64) throws -> (input: StreamInput, final: FinalWindows?) {
-    let (expiry, isPlain) = (input.expiry, query.program.rule.isInterval && query.fill == nil)
+    let expiry = input.expiry
     guard expiry > .min, !agenda.clockRule.isForced, let limit = threshold else { return (input, nil) }
     let earliest = input.earliestTick
-    guard mayChangeClosedWindows(input, earliest, limit), !isPlain || earliest < expiry + reach else {
-      return (input, nil)
-    }
+    guard let effect = lateEffect(of: input, from: earliest) else { return (input, nil) }
+    let isPlain = effect == .values && gaps == nil
+    guard !isPlain || earliest < expiry + reach else { return (input, nil) }
     collectChanges()
     var known: [Int: FinalBounds] = [:]
     func bounds(_ partition: Int) -> FinalBounds {
       if let found = known[partition] { return found }
       var found = finalBounds(in: partition, expiry: expiry)
       if partition < 0, mayLoad(input) { found = FinalBounds() }
-      if input.isMove, firstDeletedTick < found.tick, partition < 0 || !query.program.rule.isInterval {
+      if input.isMove, firstDeletedTick < found.tick, partition < 0 || effect == .bounds {
         // Rows that have left an open window of their old partition must count in the new one, except in a window that
         // is final there.
         found.tick = max(firstDeletedTick, found.end)
-        found.start = min(found.start, firstStart(ofWindowAt: found.tick))
+        found.start = min(found.start, book.lastStart(forRowAt: found.tick))
       } else if input.isMove {
         // Expired rows that have stayed in their old partition do not move into one that is loading history.
         found.tick = max(found.tick, min(firstDeletedTick, expiry))
@@ -69,7 +69,7 @@ extension WindowStreamCore {
       let times = rows.ticks
       var rows = rows
       // The marked rows of a table that moves have stayed in final windows of an earlier partition.
-      let keys = input.isMove && !query.program.rule.isInterval ? rows.ledgerKeys(query.encoder) : nil
+      let keys = input.isMove && effect == .bounds ? rows.ledgerKeys(query.encoder) : nil
       let kept = times.indices.filter { row in
         (times[row] < bounds(partitions[row]).tick || keys.map { ledger.hasOwnMark($0[row]) } == true) == isFinal
       }
@@ -96,18 +96,14 @@ extension WindowStreamCore {
     if isPlain { final.others = finalBounds(in: -1, expiry: expiry).start }
     for (partition, found) in known where partition >= 0 {
       final.firstStarts[partition] = found.start
-      if endsFinalState(found.end, in: partition, expiry: expiry) { final.lastingStarts[partition] = found.end }
-      // The gap after the last closed window is filled from an open one. A trigger writes its gaps when they close.
-      guard query.fill != nil, !isTrigger else { continue }
-      let last = max(
-        lastClosedStart(in: partition, limit), fillsTail ? states[partition].written.times.last ?? .min : .min)
-      if last > .min { final.firstStarts[partition] = min(found.start, last + 1) }
+      if found.isRevocable { final.lastingStarts[partition] = found.end }
+      if gaps != nil {
+        final.firstStarts[partition] = min(found.start, output.firstOpenGap(self, in: partition, limit))
+      }
     }
     let admitted = isIgnoring ? try part(isFinal: false) : input
-    if query.fill != nil, eventRules == nil {
-      for partition in try partitionsWithLateChanges(admitted, limit, now: now) where partition >= 0 {
-        final.lastingStarts[partition] = bounds(partition).start
-      }
+    for partition in try output.partitionsWithFinalGaps(self, after: admitted, limit, now: now) where partition >= 0 {
+      final.lastingStarts[partition] = bounds(partition).start
     }
     guard isIgnoring else { return (input, final) }
     try markIgnored(ignored, now: now)
@@ -117,50 +113,23 @@ extension WindowStreamCore {
     return (admitted, final)
   }
 
-  /// Takes the expired rows out of a delete that no window has. A flush retains all rows only for open intervals.
+  /// Takes the expired rows out of a delete that no window has.
   /// - Precondition: the input has no rows of final windows.
   func withoutUncountedRows(_ input: StreamInput) throws -> StreamInput {
-    guard let deleted = input.deleted, !query.program.rule.isInterval, deleted.earliestTick < input.expiry else {
-      return input
-    }
-    let ticks = max(0, deleted.earliestTick)...max(0, input.expiry - 1)
-    let keys = partitions.flatMap { book.rowKeys(in: $0, ticks) }
-    let counted = Set(keys.map { RowLedger.Key(time: $0.time, table: $0.table) })
-    let rest = try deleted.selecting { $0 >= input.expiry || counted.contains(RowLedger.Key(time: $0, table: $1)) }
+    guard let deleted = input.deleted, deleted.earliestTick < input.expiry else { return input }
+    let rest = try book.retained(among: deleted, in: partitions, expiry: input.expiry)
     var input = input
     input.deleted = rest.count > 0 ? rest : nil
     return input
   }
 
-  /// - Parameter earliest: the time of the input's earliest row.
-  func mayChangeClosedWindows(_ input: StreamInput, _ earliest: Int64, _ limit: Int64) -> Bool {
-    // Any row before the next state may join a closed one.
-    let isState = query.program.rule.isState
-    if earliest < (isState ? latest ?? limit : limit + (query.program.closesAtLimit ? 1 : 0)) { return true }
-    // The row at the limit may have closed a window, so removing it is late too.
-    return (input.deleted != nil || input.replaced != nil) && (earliest == limit || isState || query.fill != nil)
-  }
-
-  /// Whether a final state window is the last window that starts before a tick.
-  private func endsFinalState(_ end: Int64, in partition: Int, expiry: Int64) -> Bool {
-    guard query.program.rule.isState, end > states[partition][.finalStart] ?? .min, let threshold else { return false }
-    // Rows with one timestamp may belong to two windows.
-    let open = book.firstOpenPlace(in: partition, finalLimit(in: partition, threshold))
-    return book.place(of: end, in: partition) <= min(open, book.place(of: expiry, in: partition))
-  }
-
-  /// The partitions that an input changes otherwise than by new rows in open intervals. Only such rows may still change
-  /// an expired gap, because the window after it is not complete without them.
-  private func partitionsWithLateChanges(_ input: StreamInput, _ limit: Int64, now: Int64) throws -> Set<Int> {
-    var found: Set<Int> = []
-    for case let rows? in [input.deleted, input.replaced] { found.formUnion(try countedPartitions(of: rows, now: now)) }
-    guard case .interval(let rule) = query.program.rule else { return found }
-    let end = input.isMove ? .max : rule.endOfClosedWindows(limit)
-    let late = try input.inserted.selecting { time, _ in time < end }
-    guard late.count > 0 else { return found }
-    for (partition, time) in zip(try knownPartitions(of: late, now: now), late.ticks)
-    where input.isMove || time < rule.endOfClosedWindows(finalLimit(in: partition, limit)) { found.insert(partition) }
-    return found
+  /// Nil for an input that changes no closed window or gap.
+  /// - Parameter earliest: the time of its earliest row.
+  func lateEffect(of input: StreamInput, from earliest: Int64) -> LateEffect? {
+    guard let limit = threshold else { return nil }
+    let removesRows = input.deleted != nil || input.replaced != nil
+    return book.lateEffect(from: earliest, removesRows: removesRows, limit, latest: latest ?? limit)
+      ?? (removesRows && gaps != nil ? .values : nil)
   }
 
   /// Keeps windows final from now on.
@@ -173,15 +142,6 @@ extension WindowStreamCore {
       states[partition][.finalStart] = start
       book.endWindows(before: start, in: partition)
     }
-  }
-
-  private func firstStart(ofWindowAt tick: Int64) -> Int64 {
-    if case .interval(let rule) = query.program.rule { rule.start(before: tick) } else { tick }
-  }
-
-  private func lastClosedStart(in partition: Int, _ limit: Int64) -> Int64 {
-    let place = book.firstOpenPlace(in: partition, limit)
-    return place > 0 ? book.window(place - 1, of: partition).start : .min
   }
 
   /// Whether the new partitions of an input may be loading history.
@@ -211,7 +171,7 @@ extension WindowStreamCore {
     try computeSparingFinalWindows(now: now)
     // The expiry of this step decides which rows from before the stream count. A delete has to wait: it may be the
     // first half of a change of tags, which the table does not have yet.
-    guard evictable != nil, historyEnd != nil, input.inserted.count > 0 else { return }
+    guard recomputesWindows, historyEnd != nil, input.inserted.count > 0 else { return }
     finalWindows = final
     defer { finalWindows = nil }
     try source.afterPresentStep { try computeEarly(now: now) }
@@ -222,7 +182,7 @@ extension WindowStreamCore {
     guard let final = finalWindows else { return }
     defer { finalWindows = nil }
     // Other windows have neighbours, which their output may write too.
-    guard evictable != nil else { return try computeEarly(now: now) }
+    guard recomputesWindows else { return try computeEarly(now: now) }
     collectChanges()
     _ = agenda.changes.take { $0.start < final.firstStart(in: $0.partition) }
   }
@@ -260,20 +220,18 @@ extension WindowStreamCore {
     collectChanges()
     let partitions = some ?? Array(self.partitions)
     var wanted: [Int: Range<Int64>] = [:]
-    for partition in partitions where !query.program.rule.isInterval || readsPreviousInterval {
+    for partition in partitions {
       guard let horizon = states[partition].horizon else { continue }
-      // The last final interval may have only rows that have not expired.
-      let last = query.program.rule.isInterval ? expiry.clampedSum(reach) : expiry
-      let (first, end) = (states[partition].lowestTick, min(last, horizon.firstTick))
-      if first < end, horizon.firstStart >= expiry || readsPreviousInterval { wanted[partition] = first..<end }
+      let end = book.endOfDecidingRows(before: horizon, expiry: expiry, readsPrevious: readsPreviousInterval)
+      if case let first = states[partition].lowestTick, first < end { wanted[partition] = first..<end }
     }
     let evicted = try countedEntries(wanted, now: clock.precision.ticks(ofNanoseconds: now))
     var needed: [(partition: Int, ticks: ClosedRange<Int64>)] = []
     for partition in partitions {
       let expiring = ExpiringRows(
         expiry: expiry, limit: finalLimit(in: partition, threshold), latest: states[partition][.loadedTick] ?? latest,
-        evicted: evicted[partition] ?? [], readsPreviousInterval: readsPreviousInterval, queriesTable: readRows != nil,
-        waitingStart: readRows == nil ? nil : agenda.changes.sorted().first?.start)
+        evicted: evicted[partition] ?? [], readsPreviousInterval: readsPreviousInterval,
+        queriesTable: output.queriesTable, waitingStart: output.waitingStart(self, in: partition))
       let (floor, ranges) = try book.neededTimes(among: expiring, in: partition, states[partition])
       needed += ranges.map { (partition, $0) }
       if keepsLedger, floor > states[partition][.floor] ?? .min {
@@ -281,18 +239,17 @@ extension WindowStreamCore {
         removeKeptEntries(in: partition) { $0[0] < floor }
       }
     }
-    if !allowsHorizons, evictable == nil { dropFinalWindows(of: partitions, expiry: expiry) }
+    if !allowsHorizons, !recomputesWindows { dropFinalWindows(of: partitions, expiry: expiry) }
     return needed
   }
 
   /// Lets the expired rows be read back by which an open window grows to an earlier start.
   func lowerFloors(for input: StreamInput, now: Int64) throws {
-    guard states.contains(.floor), !query.program.rule.isInterval, input.inserted.earliestTick < input.expiry else {
-      return
-    }
+    guard states.contains(.floor), input.inserted.earliestTick < input.expiry else { return }
     let rows = try filtered(input.inserted, clock.precision.ticks(ofNanoseconds: now))
-    for (partition, time) in zip(try knownPartitions(of: rows, now: now), rows.ticks)
-    where time < states[partition][.floor] ?? .min { states[partition][.floor] = time }
+    for (partition, time) in zip(try knownPartitions(of: rows, now: now), rows.ticks) {
+      if let old = states[partition][.floor] { states[partition][.floor] = book.floor(old, afterRowAt: time) }
+    }
   }
 
   private var readsPreviousInterval: Bool { query.fill != nil || query.looksBeyondWindows }
@@ -327,7 +284,7 @@ extension WindowStreamCore {
     for partition in partitions where states[partition][.shortenedStart] == nil {
       var end = finalBounds(in: partition, expiry: expiry).start
       // A delete can still empty a final interval that overlaps a later one.
-      if end > .min, case .interval(let rule) = query.program.rule { end = rule.firstStart(reaching: end) }
+      if end > .min { end = book.firstStart(overlapping: end) }
       var place = book.place(of: end, in: partition) - 1
       while place > 0, !query.program.qualifies(book.window(place, of: partition)) { place -= 1 }
       guard place > 1, book.beginsTimestamp(window: place - 1, in: partition) else {
@@ -336,8 +293,8 @@ extension WindowStreamCore {
       let first = book.window(place - 1, of: partition).start
       firstTicks[partition] = first
       _ = states[partition].written.replace(after: .min, before: first, with: [])
-      if eventRules != nil { _ = states[partition].opened.replace(after: .min, before: first - reach, with: []) }
+      _ = states[partition].opened.replace(after: .min, before: first - reach, with: [])
     }
-    if !firstTicks.isEmpty { keepRows(in: Set(firstTicks.keys), from: { firstTicks[$0] ?? .min }) }
+    if !firstTicks.isEmpty { keepRows(from: firstTicks) }
   }
 }

@@ -18,7 +18,7 @@ extension WindowStreamCore {
   }
 
   /// Whether the ledger gets all ignored rows, and the partitions get floors, because rows may be read back.
-  var keepsLedger: Bool { allowsHorizons || evictable == nil && allowsFolds }
+  var keepsLedger: Bool { allowsHorizons || !recomputesWindows && allowsFolds }
 
   func findFoldEnd() { timelines[selected ?? 0].foldEnd = partitions.reduce(.min) { max($0, book.folds(in: $1).end) } }
 
@@ -117,25 +117,5 @@ extension WindowStreamCore {
       keys.append(RowLedger.Key(time: $0[0], table: $0[1], second: $0[2]))
     }
     return keys
-  }
-}
-
-extension SeriesStream {
-  /// Reads folded rows back, before a statement after which the table may not return them as they were counted.
-  /// - Parameter tables: states of tables, whose partitions of a trigger are meant; nil for all partitions.
-  func unfoldWindows(around tables: [TableState]? = nil, now: Int64) {
-    guard let windows = core.windows, suspension == nil, windows.hasFolds else { return }
-    let tick = windows.clock.precision.ticks(ofNanoseconds: now)
-    windows.source.pendingSteps = backlog[...]
-    defer { windows.source.pendingSteps = [] }
-    func unfold() throws { try windows.unfold(Array(windows.partitions), now: tick) }
-    do {
-      try StreamWatch(obeysStatement: !isReplaying).run {
-        guard let tables, let events = core as? EventStreamCore else { return try windows.forEachTimeline(unfold) }
-        let keys = try events.plan.keys(of: tables)
-        guard !events.plan.isPartedByTable, keys.first != keys.last else { return }
-        for number in keys.compactMap(events.number(of:)) { try windows.selecting(number, unfold) }
-      }
-    } catch { handle(error, now: now) }
   }
 }

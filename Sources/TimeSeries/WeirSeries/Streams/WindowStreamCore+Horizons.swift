@@ -1,7 +1,7 @@
 import WeirHost
 import WeirTables
 
-// Windows that depend on their neighbours cannot be computed one by one, as `WindowStreamCore+Eviction` does. A flush
+// Windows that depend on their neighbours cannot be computed one by one, as `StoredIntervals` does. A flush
 // drops the rows before a horizon. A late row first reads the rows from its window on back from the table.
 extension WindowStreamCore {
   /// Whether the windows after an anchor follow from the stored rows from that anchor on.
@@ -9,7 +9,7 @@ extension WindowStreamCore {
     guard !readsClock, !keepsAllWindows else { return false }
     // The rows of a virtual table stay as they were counted when its tags or sources change, which needs the ledger.
     // A stream that an earlier release has stored may have evicted its intervals without one.
-    guard evictable == nil || source.store.isVirtual && evictedBefore == nil else { return false }
+    guard !recomputesWindows || source.store.isVirtual && evictedBefore == nil else { return false }
     return query.program.rule.resumesAtAnchor
   }
 
@@ -41,7 +41,7 @@ extension WindowStreamCore {
       _ = states[partition].written.replace(after: .min, before: new.firstStart, with: [])
     }
     guard !firstTicks.isEmpty else { return }
-    keepRows(in: Set(firstTicks.keys), from: { firstTicks[$0] ?? .min })
+    keepRows(from: firstTicks)
     forEachTimeline {
       findSafeTick()
       noteOpenWindows()
@@ -49,12 +49,8 @@ extension WindowStreamCore {
   }
 
   /// Rebuilds the windows of some partitions from a part of their rows. That counts as no change.
-  func keepRows(in partitions: Set<Int>, from firstTick: (Int) -> Int64) {
-    if let intervals = book as? IntervalBook, selected == nil {
-      book = copy(of: intervals, from: firstTick)
-    } else {
-      for partition in partitions { book.keepRows(in: partition, from: firstTick(partition), of: { _ in true }) }
-    }
+  func keepRows(from firstTicks: [Int: Int64]) {
+    book = book.keepingRows(from: firstTicks, among: partitions, of: source.source)
     noteOpenWindows()
   }
 
@@ -88,29 +84,15 @@ extension WindowStreamCore {
     collectChanges()
     let openStarts = partitions.map(firstOpenStart)
     try unfold(partitions, now: clock.precision.ticks(ofNanoseconds: now))
-    if query.fill != nil, eventRules == nil, !agenda.clockRule.isForced {
-      for partition in partitions { noteDroppedResults(in: partition, of: isDropped) }
-    }
-    for partition in partitions { book.keepRows(in: partition, from: .min, of: { !isDropped($0) }) }
-    noteOpenWindows()
-    for case (let partition, let start?) in zip(partitions, openStarts) where options.trigger != .atOnce {
-      if eventRules == nil {
-        states[partition][.shortenedStart] = min(start, states[partition][.shortenedStart] ?? .max)
-      } else {
-        markClosedWindows(from: start, in: partition)
-      }
-    }
     for partition in partitions {
-      let windows = (0..<book.windowCount(of: partition)).map { book.window($0, of: partition) }
-      // An interval has no rows if those that it covers came after it had closed.
-      protectOutput(besides: query.program.rule.isInterval ? windows.filter { !$0.isMissing } : windows, in: partition)
+      output.willDropRows(self, of: isDropped, in: partition)
+      book.keepRows(in: partition, from: .min, of: { !isDropped($0) })
+    }
+    noteOpenWindows()
+    for (partition, openStart) in zip(partitions, openStarts) {
+      if options.trigger != .atOnce { output.didDropRows(self, in: partition, openStart: openStart) }
+      protectOutput(in: partition)
       doubtAnchor(in: partition)
-      guard options.trigger != .atOnce, eventRules == nil, let limit = threshold else { continue }
-      // An open window may have another start now. One that the watermark has passed waits for rows instead.
-      for window in windows where query.program.closingTick(of: window) >= limit {
-        closing.insert(
-          DueWindow(time: query.program.closingTick(of: window), partition: partition, start: window.start))
-      }
     }
   }
 
@@ -123,26 +105,12 @@ extension WindowStreamCore {
     }
   }
 
-  /// Notes how far the written windows and gaps depend on the rows of some tables.
-  private func noteDroppedResults(in partition: Int, of isDropped: (_ table: Word) -> Bool) {
-    guard let lastWritten = states[partition].lastWrittenStart else { return }
-    var lastTick = Int64.min
-    book.forEachEntry(in: partition, before: .max) { if isDropped($0[1]) { lastTick = max(lastTick, $0[0]) } }
-    let next = book.place(of: lastTick + 1, in: partition)
-    let end = next < book.windowCount(of: partition) ? book.window(next, of: partition).start : .max
-    states[partition][.droppedEnd] = max(min(end, lastWritten + 1), states[partition][.droppedEnd] ?? .min)
-  }
-
   /// Forgets that windows without rows were written, so that no later step removes their output. `fill` spares those
   /// after the last window by itself, because it must not write all of them again.
-  private func protectOutput(besides windows: [SeriesWindow], in partition: Int) {
-    let starts = Set(windows.map(\.start))
-    let first = states[partition].horizon == nil ? windows.first?.start ?? .max : .min
-    // An interval that is computed from the table loses its output only by a change of its own rows.
-    var keptEnd = Int64.min
-    if let rule = evictable?.rule, let limit = threshold {
-      keptEnd = options.trigger == .atOnce ? .max : rule.firstStart(reaching: limit)
-    }
+  private func protectOutput(in partition: Int) {
+    let starts = Set(book.occupiedStarts(in: partition))
+    let first = states[partition].horizon == nil ? starts.min() ?? .max : .min
+    let keptEnd = stored?.firstUnprotectedStart ?? .min
     states[partition].written = SortedTimes(
       states[partition].written.times.filter { start in
         guard query.fill == nil else { return start >= first }
@@ -169,23 +137,23 @@ extension WindowStreamCore {
     // A row that was counted under other values may be in any partition.
     var earliestOfAll = Int64.max
     var doubted: Set<Int> = []
+    let recalling = historyEnd == nil ? nil : stored
+    let isSilent = deletesSilently && book.removesUnread(expiry: ledger.expiry)
     for (kind, batch) in [input.deleted, input.replaced, input.inserted].enumerated() {
       let (isDeleted, isRemoved) = (kind == 0, kind < 2)
-      func firstChanged(_ time: Int64) -> Int64 { isRemoved ? time : firstRecalledTick(byRowAt: time) }
+      func firstChanged(_ time: Int64) -> Int64 {
+        isRemoved ? time : recalling?.firstRecalledTick(byRowAt: time) ?? time
+      }
       guard let batch, firstChanged(batch.earliestTick) < safeTick else { continue }
       let isRegular = !isRemoved || batch.earliestTick > max(ledger.lastMarkedTick, ledger.lastRetaggedTick)
       let rows = isRegular ? try filtered(batch, tick) : batch
       let spread = isRemoved ? spreadTables(of: rows) : []
       for (key, partition) in zip(rows.ledgerKeys(query.encoder), try knownPartitions(of: rows, now: now)) {
         let (time, horizon) = (firstChanged(key.time), states[partition].horizon)
-        let isIgnored = options.ignoresExpired && !isDeleted && time < limit && !hasOpenAnchor(in: partition)
-        if isIgnored, !query.program.rule.mayCountLateRows || time < horizon?.firstTick ?? .max { continue }
+        let isIgnored = options.ignoresExpired && !isDeleted && time < limit
+        if isIgnored, book.ignoresRow(at: time, in: partition, horizon, limit) { continue }
         if spread.contains(key.table) { earliestOfAll = min(earliestOfAll, time) }
         guard let horizon, time < horizon.safeTick else { continue }
-        // Only its window tells whether the row is in a final one.
-        let isSilent =
-          deletesSilently && !query.program.rule.movesLaterBorders
-          && (ledger.expiry == .min || query.program.rule.isInterval)
         if isDeleted, isSilent, time < horizon.firstTick, !ledger.isMarked(key) {
           doubted.insert(partition)
         } else {
@@ -201,12 +169,6 @@ extension WindowStreamCore {
     return hasMoved
   }
 
-  /// Whether a late row has joined the anchor to an open session. Rows before the horizon can then join it too.
-  private func hasOpenAnchor(in partition: Int) -> Bool {
-    guard case .session = query.program.rule, let horizon = states[partition].horizon else { return false }
-    return firstOpenStart(in: partition) ?? .max < horizon.safeTick
-  }
-
   /// Reads windows back, and gives a new anchor to each partition that may have lost its own. Every step that can
   /// cause output begins with it.
   /// - Parameters:
@@ -219,12 +181,12 @@ extension WindowStreamCore {
     var ticks = ticks
     for (partition, horizon) in safeTick == .max ? horizons : [:] where horizon.safeTick == .max {
       // The windows that a dropped table has closed are still to be written, so the new anchor is before them.
-      let waiting = selected == nil ? states[partition][.shortenedStart] : agenda.changes.sorted().first?.start
+      let waiting = output.waitingStart(self, in: partition)
       ticks[partition] = min(limit, waiting ?? .max, ticks[partition] ?? .max)
     }
     collectChanges()
     let oldStarts = ticks.keys.map { (partition: $0, start: states[$0].horizon?.firstStart ?? .min) }
-    var (open, span) = (ticks, query.program.rule.movesLaterBorders ? .max : clock.precision.ticksPerSecond)
+    var (open, span) = (ticks, max(book.anchorSpanMin(), clock.precision.ticksPerSecond))
     while true {
       open = open.filter { !anchor(before: $1, in: $0, limit) }
       guard let earliest = open.map({ min($1, states[$0].horizon?.firstTick ?? .max) }).min() else { break }
@@ -278,25 +240,18 @@ extension WindowStreamCore {
       guard query.program.shows(window), starts.last != window.start else { continue }
       // The anchor may have lost its rows, so the last gap reaches up to the next window that was written.
       if window.start >= end, states[partition].written.contains(window.start) { end = window.start }
-      let gapEnd = min(window.start, end)
-      if query.fill != nil, case .interval(let rule) = query.program.rule, let last = starts.last,
-        rule.stepCount(from: last, to: window.start) <= gapMax
-      {
-        starts += sequence(first: rule.next(after: last), next: rule.next(after:)).prefix { $0 < gapEnd }
-      }
+      if let gaps, let last = starts.last { starts += gaps.starts(between: last, window.start).prefix { $0 < end } }
       guard window.start < end else { break }
       starts.append(window.start)
     }
-    if query.fill != nil, case .interval(let rule) = query.program.rule {
-      if let last = starts.last, last < end, rule.stepCount(from: last, to: end) <= gapMax {
-        starts += sequence(first: rule.next(after: last), next: rule.next(after:)).prefix { $0 < end }
-      } else if starts.isEmpty, end > .min, states[partition].horizon == nil {
+    if let gaps {
+      if let last = starts.last {
+        starts += gaps.starts(between: last, end)
+      } else if end > .min, states[partition].horizon == nil {
         end = max(end, book.windowCount(of: partition) > 0 ? book.window(0, of: partition).start : .max)
       }
     }
     _ = states[partition].written.replace(after: .min, before: end, with: starts)
-    // An earlier session, state or event may have its start only because the book lacks rows.
-    let firstStart = query.program.rule.isInterval ? .min : states[partition].horizon?.firstStart ?? .min
-    if eventRules?.followsOpenings == true { states[partition].opened.formUnion(starts.filter { $0 >= firstStart }) }
+    output.didReadBack(self, starts, in: partition)
   }
 }

@@ -8,24 +8,20 @@ extension WindowStreamCore {
   func markIrregularRows(of input: StreamInput, now: Int64) throws {
     guard options.ignoresExpired || options.ignoresUpdates || !ledger.formerTags.isEmpty, keepsLedger else { return }
     // An earlier row lies in a closed window, which keeps the version that it has counted.
-    var (lateEnd, countsPartly) = (options.ignoresExpired ? threshold ?? .min : .min, false)
-    if lateEnd > .min, case .interval(let rule) = query.program.rule {
-      lateEnd = min(lateEnd, rule.endOfClosedWindows(lateEnd))
-      countsPartly = !rule.isTumbling
-    }
+    let lateEnds = (options.ignoresExpired ? threshold : nil).map(book.lateEnds) ?? (closed: .min, shared: .min)
     func part(_ rows: SeriesSource.Rows, before end: Int64) throws -> SeriesSource.Rows? {
       guard rows.earliestTick < end || rows.earliestTick <= ledger.lastRetaggedTick else { return nil }
       return try rows.selecting { $0 < end || ledger.tags(at: $0, of: $1) != nil }
     }
     let hasCopies = options.ignoresUpdates && input.stored.count < input.inserted.count
     try mark(
-      old: [try input.replaced.flatMap { try part($0, before: options.ignoresUpdates ? .max : lateEnd) }],
-      new: try part(input.inserted, before: hasCopies ? .max : countsPartly ? lateEnd : .min), now: now)
+      old: [try input.replaced.flatMap { try part($0, before: options.ignoresUpdates ? .max : lateEnds.closed) }],
+      new: try part(input.inserted, before: hasCopies ? .max : lateEnds.shared), now: now)
   }
 
   /// Marks the keys of an input that the windows do not get.
   func markIgnored(_ input: StreamInput, now: Int64) throws {
-    guard evictable == nil else {
+    guard !recomputesWindows else {
       if input.isMove { markRowsLeftBehind(input.inserted) }
       return
     }
@@ -80,19 +76,6 @@ extension WindowStreamCore {
     }
   }
 
-  /// Marks the new rows among those from before the stream, where evicted windows leave no other trace of them. A
-  /// change of tags needs that for all rows, and `withoutExpiredHistory` for those that have expired.
-  func markRewrittenRows(_ rows: SeriesSource.Rows) {
-    guard ledger.lastMarkedTick > .min, rows.earliestTick <= ledger.lastMarkedTick, evictable != nil else { return }
-    // Nested windows would take such a mark for that of an ignored row.
-    guard eventRules == nil else { return }
-    let readsTags = source.tagColumns.contains { reads($0) || source.used.contains($0) }
-    guard readsTags || rows.earliestTick < ledger.expiry else { return }
-    let keys = rows.ledgerKeys(query.encoder).filter { $0.time <= ledger.earlierTick(of: $0.table) }
-    // The next flush removes the marks of expired rows, unless their windows are open.
-    ledger.mark(readsTags && ledger.hasRoom(forLateRows: keys.count) ? keys : keys.filter { $0.time < ledger.expiry })
-  }
-
   /// Leaves out the expired rows from before the stream. Only a flush decides whether the table has those.
   func withoutExpiredHistory(_ stored: SeriesSource.Rows) throws -> SeriesSource.Rows {
     guard stored.earliestTick < ledger.expiry, stored.earliestTick <= ledger.lastMarkedTick else { return stored }
@@ -110,7 +93,7 @@ extension WindowStreamCore {
   func rewrittenTicks(of table: TableState) throws -> Set<Int64> {
     let (ordinal, last) = (Word(table.ordinal), ledger.earlierTick(of: Word(table.ordinal)))
     guard last > .min else { return [] }
-    guard evictable == nil else { return ledger.ownMarks(of: ordinal, through: last) }
+    guard !recomputesWindows else { return ledger.ownMarks(of: ordinal, through: last) }
     var ticks: Set<Int64> = []
     func note(_ entry: UnsafePointer<Word>) { if entry[1] == ordinal, entry[0] <= last { ticks.insert(entry[0]) } }
     for partition in try partitions(of: [table]) ?? Array(partitions) {
@@ -144,13 +127,7 @@ extension WindowStreamCore {
     guard let first = ticks.values.map(\.lowerBound).min(), let end = ticks.values.map(\.upperBound).max() else {
       return [:]
     }
-    let batches: [SeriesSource.Rows]
-    if let selected, let readRows {
-      batches = try readRows(selected, first...end - 1)
-    } else {
-      let tables = try tablesOfPartitions().map { tables in ticks.keys.flatMap { tables[$0] ?? [] }.sorted() }
-      batches = try source.rowsBeforePendingSteps(first...end - 1, of: tables)
-    }
+    let batches = try output.storedRows(self, first...end - 1, of: Array(ticks.keys))
     try BufferPool.checkRoom(bytes: batches.reduce(0) { $0 + $1.count } * Self.readRowBytes)
     var entries: [Int: [Word]] = [:]
     for rows in batches {

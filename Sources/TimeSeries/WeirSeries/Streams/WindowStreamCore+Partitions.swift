@@ -9,12 +9,12 @@ extension WindowStreamCore {
   var partitions: Range<Int> { selected.map { $0..<$0 + 1 } ?? book.keys.indices }
 
   /// Checks the states of `partitions` in a debug build.
-  func checkInvariants() { states.checkInvariants(of: partitions, in: book, haveOwnTimelines: eventRules != nil) }
+  func checkInvariants() { states.checkInvariants(of: partitions, in: book, output) }
 
-  func timeline(of partition: Int) -> Timeline { timelines[eventRules == nil ? 0 : partition] }
+  func timeline(of partition: Int) -> Timeline { timelines[output.timelineIndex(of: partition)] }
 
   func threshold(in partition: Int) -> Int64? {
-    eventRules == nil ? threshold : timelines[partition].threshold(watermark: options.watermark)
+    agenda.clockRule.isForced ? threshold : timeline(of: partition).threshold(watermark: options.watermark)
   }
 
   func selecting<Result>(_ partition: Int, _ step: () throws -> Result) rethrows -> Result {
@@ -25,8 +25,7 @@ extension WindowStreamCore {
 
   /// Runs a step once for each partition of a trigger, or once for all partitions of another stream.
   func forEachTimeline(_ step: () throws -> Void) rethrows {
-    guard eventRules != nil else { return try step() }
-    for partition in timelines.indices { try selecting(partition, step) }
+    try output.forEachTimeline(self, step)
   }
 
   /// - Returns: the empty agenda of the core, if the partition has its own.
@@ -51,7 +50,7 @@ extension WindowStreamCore {
   }
 
   /// The agendas of all timelines, as far as they have one.
-  private var agendas: [Agenda] { eventRules == nil ? [agenda] : states.all.compactMap(\.agenda) }
+  private var agendas: [Agenda] { output.agendas(self) }
 
   var unfilledGap: Int64? { query.fill == nil ? nil : agendas.compactMap(\.unfilledGap).min() }
 
@@ -94,10 +93,7 @@ extension WindowStreamCore {
   func untimelyPartitions(of rows: TriggerRows) -> Set<Int> {
     let checksLateRows = options.ignoresExpired || ledger.expiry > .min
     // A row at the watermark may still join a final window, and so may a later row between two states.
-    var watermark = options.watermark
-    if ledger.expiry > .min {
-      watermark = query.program.rule.isState ? 0 : watermark - (query.program.closesAtLimit ? 1 : 0)
-    }
+    let watermark = ledger.expiry > .min ? -book.firstTimelyTick(-options.watermark, latest: 0) : options.watermark
     let (timelines, lastRetaggedTick) = (timelines, ledger.lastRetaggedTick)
     var found: Set<Int> = []
     for (tick, partition) in zip(rows.ticks, rows.partitions) {
@@ -112,14 +108,15 @@ extension WindowStreamCore {
 
   /// Adds the rows of all timely partitions at once. An expression that fails leaves the state unchanged.
   /// - Returns: the partitions that may have events, and the changes that their steps need, both ascending.
-  func add(timely rows: TriggerRows, now: Int64) throws -> (partitions: [Int], changes: [WindowID]) {
+  func add(timely rows: TriggerRows, _ rules: EventRules, now: Int64) throws -> (partitions: [Int], changes: [WindowID])
+  {
     let counted = try rows.counted()
     if counted.rows.count > 0 {
       try book.add(counted.rows, to: counted.partitions, now: clock.precision.ticks(ofNanoseconds: now))
       try book.settle()
     }
     // `appendClosedStarts` finds these windows when they close.
-    if eventRules?.followsOpenWindows == false { book.ignoreChanges(after: { timelines[$0].closedStart }) }
+    if !rules.followsOpenWindows { book.ignoreChanges(after: { timelines[$0].closedStart }) }
     var changed = ChangedWindows()
     changed.insert(book.takeChanges())
     let windows = changed.sorted()
@@ -168,6 +165,32 @@ extension WindowStreamCore {
       guard query.program.closingTick(of: window) < limit else { return }
       place += 1
       if query.program.isClosed(window, isLast: place == count, limit) { starts.append(window.start) }
+    }
+  }
+
+  /// No row of an open window of the selected partition is earlier.
+  var firstOpenTick: Int64 { threshold.map { book.firstOpenTick(in: partitions.lowerBound, $0) } ?? .min }
+
+  /// Notes that rows of the selected partition go without an event, whether they are in memory or not.
+  func noteSilentRemoval() {
+    guard let selected, states[selected][.firstEventStart] != nil else { return }
+    states[selected][.silentEnd] = firstOpenTick
+  }
+
+  /// Sets `_twrownum` of the closings of any partitions.
+  /// - Precondition: their partitions have had no input since they were found.
+  func countRows(of events: inout [TriggerEvent]) {
+    var rows: [WindowedQuery.Row] = []
+    rows.reserveCapacity(events.count)
+    for index in events.indices where events[index].place != nil {
+      let (start, end) = (events[index].occasion.start, events[index].occasion.end)
+      rows.append(
+        WindowedQuery.Row(partition: events[index].partition, start: start, end: end, place: events[index].place))
+    }
+    var counts = book.rowCounts(of: rows).makeIterator()
+    for index in events.indices where events[index].place != nil {
+      events[index].occasion.rowCount = Int64(counts.next() ?? 0)
+      events[index].place = nil
     }
   }
 }

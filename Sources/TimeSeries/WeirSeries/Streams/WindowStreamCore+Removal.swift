@@ -30,7 +30,6 @@ extension WindowStreamCore {
     let unused = agenda.changes.isEmpty ? try unusedPartitions() : []
     guard !unused.isEmpty else { return false }
     let numbers = book.partitionNumbers
-    (book as? IntervalBook)?.addLines()
     // The old number of each partition, by its new one.
     var order = Array(book.keys.indices)
     for partition in unused { removedPartitions.insert(hash: StreamTarget.groupNumber(key(partition))) }
@@ -72,7 +71,7 @@ extension WindowStreamCore {
   private func renumberState(_ newNumbers: [Int?]) {
     findSafeTick()
     recalled = recalled.renumbered { newNumbers[$0] }
-    closing = closing.renumbered { newNumbers[$0] }
+    output.renumber { newNumbers[$0] }
     agenda.clockRule.renumberWindows { newNumbers[$0] }
   }
 

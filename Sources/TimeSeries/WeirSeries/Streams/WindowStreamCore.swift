@@ -8,13 +8,13 @@ final class WindowStreamCore: StreamCore {
   let clock: SeriesClock
   let source: StreamSource
   var book: any WindowBook
-  /// Windows that start before it are not in `book`: see `WindowStreamCore+Eviction`.
+  /// Windows that start before it are not in `book`: see `StoredIntervals`.
   var evictedBefore: Int64?
   var states = PartitionStates()
   /// One for all partitions, or one for each partition of a trigger.
   var timelines: [Timeline]
-  /// Nil unless the windows are those of a trigger.
-  let eventRules: EventRules?
+  /// The policy of the syntax, which the builder of the stream has chosen.
+  let output: any WindowOutput
   /// For a trigger: the partition of the present step. See `WindowStreamCore+Partitions`.
   var selected: Int?
   /// The agenda of the present step. Between the steps of a trigger it is empty.
@@ -31,28 +31,20 @@ final class WindowStreamCore: StreamCore {
   var firstDeletedTick = Int64.max
   /// Output that was computed around such a step.
   var earlyOutputs: [StreamOutput] = []
-  /// For a trigger: reads the stored rows of a partition in a range of ticks.
-  var readRows: ((_ partition: Int, ClosedRange<Int64>) throws -> [SeriesSource.Rows])?
   var isReplaying = false
-  var hasMoreOutput = false
-  /// Open windows whose `max_delay` has passed, until all steps of the output are taken.
-  var dueWindows: Set<WindowID> = []
   /// Whether output that is discarded leaves out the windows without rows.
   private(set) var skipsGaps = false
   var copyCount: Word = 0
-  /// Windows that are not closed yet, by their last tick. A trigger has its `timelines` instead.
-  var closing = MinHeap<DueWindow>()
   /// The time of the last row that was stored before the stream was made, and is not counted.
   var historyEnd: Int64?
   /// Closed windows that also count the rows from before the stream.
   var recalled: Set<WindowID> = []
   /// With `continuous_window_close` all windows of the history are written.
   var lastHistoryStart: Int64?
-  /// Whether closed windows without rows are written before there is one with rows behind them.
-  let fillsTail: Bool
-  /// Whether the windows are those of a trigger of format 5 or later. Then `max_delay` also writes an event without an
-  /// end and a window that is too short for `true_for`, and a closed window is written again only if it has changed.
-  let isTrigger: Bool
+  /// Nil unless intervals without rows have output too.
+  let gaps: GapFiller?
+  /// Whether the result of a window follows from its own rows alone.
+  let hasIndependentResults: Bool
   /// Whether closed windows stay in memory, because later ones ask for them.
   let keepsAllWindows: Bool
   /// Whether the query asks for the time of the statement.
@@ -60,19 +52,18 @@ final class WindowStreamCore: StreamCore {
 
   init(
     _ query: WindowedQuery, _ source: StreamSource, _ options: StreamOptions, _ clock: SeriesClock, readsClock: Bool,
-    eventRules: EventRules? = nil, now: Int64
+    output: any WindowOutput, now: Int64
   ) {
-    self.eventRules = eventRules
-    fillsTail = eventRules != nil && query.fill != nil
-    isTrigger = eventRules?.writesAsWindows == false
-    keepsAllWindows = eventRules?.readsPrevious == true
-    timelines = eventRules == nil ? [Timeline()] : []
+    self.output = output
+    gaps = GapFiller(query, lengthMax: output.gapMax)
+    hasIndependentResults = !output.queriesTable && StoredIntervals.computes(query)
+    keepsAllWindows = output.readsEarlierWindows
+    timelines = output.firstTimelines
     (self.query, self.source, self.options, self.clock, self.readsClock) = (query, source, options, clock, readsClock)
     book = query.program.makeBook(query.encoder, source.source)
     agenda = Agenda(ClockRule(options, query.program.rule, clock, now: now))
     historyEnd = options.fillsHistory ? nil : source.lastTime
-    (book as? IntervalBook)?.knowsAllRows =
-      !options.ignoresExpired && !options.ignoresUpdates && !readsClock && historyEnd == nil
+    book.assumeAllRows(!options.ignoresExpired && !options.ignoresUpdates && !readsClock && historyEnd == nil)
   }
 
   var dependsOnStatements: Bool {
@@ -102,10 +93,8 @@ final class WindowStreamCore: StreamCore {
   /// The index of `tbname` among the keys of the partitions.
   var tableKeyIndex: Int? { query.keys.firstIndex { $0.expression.column == source.source.columns.count - 1 } }
 
-  /// Whether its windows are sessions that may have rows of several tables.
-  var hasSharedSessions: Bool {
-    if case .session = query.program.rule { source.family != nil && tableKeyIndex == nil } else { false }
-  }
+  /// Whether a row of one table can join the windows of others.
+  var hasSharedSessions: Bool { query.program.rule.joinsWindows && source.family != nil && tableKeyIndex == nil }
 
   /// Whether it takes in new rows without reading the table or using the session.
   func runsOnAnyThread(_ input: StreamInput) -> Bool {
@@ -123,7 +112,7 @@ final class WindowStreamCore: StreamCore {
   func emptied(now: Int64) -> any StreamCore {
     var options = options
     options.fillsHistory = true
-    let core = WindowStreamCore(query, source, options, clock, readsClock: readsClock, now: now)
+    let core = WindowStreamCore(query, source, options, clock, readsClock: readsClock, output: ResultOutput(), now: now)
     core.agenda.lateRows = agenda.lateRows
     ledger.removeAll()
     return core
@@ -133,7 +122,7 @@ final class WindowStreamCore: StreamCore {
 
   func skipGaps(_ skips: Bool) { skipsGaps = skips }
 
-  func noteMissingRows() { (book as? IntervalBook)?.knowsAllRows = false }
+  func noteMissingRows() { book.assumeAllRows(false) }
 
   func noteOtherTags() {
     noteMissingRows()
@@ -164,7 +153,7 @@ final class WindowStreamCore: StreamCore {
 
   /// Whether a row in a range of times came too late for some of its windows.
   func mayHaveIgnoredRows(_ times: Range<Int64>) -> Bool {
-    agenda.lateRows.mayHave(times) || (book as? IntervalBook)?.hasFloors(times) == true
+    agenda.lateRows.mayHave(times) || book.hasFloors(times)
       || options.ignoresExpired && ledger.hasOwnMark(in: times)
   }
 
@@ -181,9 +170,7 @@ final class WindowStreamCore: StreamCore {
 
   func take(_ input: StreamInput, now: Int64) throws {
     // With `max_delay`, a closed window keeps its result if it opens again, so it has to be written before.
-    if case .maxDelay = options.trigger, !query.program.rule.isInterval, let limit = threshold,
-      mayChangeClosedWindows(input, input.earliestTick, limit)
-    {
+    if case .maxDelay = options.trigger, lateEffect(of: input, from: input.earliestTick) == .bounds {
       try computeEarly(now: now)
     }
     try restoreRemovedPartitions(for: input, now: now)
@@ -231,7 +218,7 @@ final class WindowStreamCore: StreamCore {
     }
     if agenda.clockRule.isForced { noteChanged([input.deleted, input.replaced], now) }
     intake.ignoresExpired = options.ignoresExpired
-    try sparingClosedWindows {
+    try output.takeNewRows(self) {
       if let replaced = input.replaced, !options.ignoresUpdates { try remove(replaced, intake) }
       try add(options.ignoresUpdates ? input.inserted : input.stored, intake, now)
     }
@@ -240,17 +227,6 @@ final class WindowStreamCore: StreamCore {
     if let last = UnsafeBufferPointer(start: ticks, count: times.count).max() { latest = max(latest ?? .min, last) }
     try book.settle()
     noteDelays(now)
-  }
-
-  /// Under `ignore_disorder`, a row of an open interval is no event for the closed ones that overlap it. The book does
-  /// not count it there, but their query would.
-  private func sparingClosedWindows(_ change: () throws -> Void) rethrows {
-    guard isTrigger, options.ignoresExpired, case .interval(let rule) = query.program.rule, !rule.isTumbling,
-      let limit = threshold
-    else { return try change() }
-    collectChanges()
-    try change()
-    agenda.changes.insert(book.takeChanges().filter { rule.end(of: $0.start) > limit })
   }
 
   /// Notes rows that went after the clock had written their windows.
@@ -267,7 +243,7 @@ final class WindowStreamCore: StreamCore {
   /// Whether a row was counted may depend on the time at which it came, or on tags of then: the book knows.
   private func remove(_ rows: SeriesSource.Rows, _ intake: Intake) throws {
     let rows = try withoutEvicted(rows, isRemoved: true, intake)
-    guard let intervals = book as? IntervalBook, intervals.knowsAllRows else { return try book.remove(rows, intake) }
+    guard book.knowsAllRows else { return try book.remove(rows, intake) }
     guard rows.earliestTick <= max(ledger.lastMarkedTick, ledger.lastRetaggedTick) else {
       return try book.remove(filtered(rows, intake.now), intake)
     }
@@ -278,8 +254,8 @@ final class WindowStreamCore: StreamCore {
     try regular.keep(isIrregular.indices.filter { !isIrregular[$0] })
     try irregular.keep(isIrregular.indices.filter { isIrregular[$0] })
     try book.remove(filtered(regular, intake.now), intake)
-    intervals.knowsAllRows = false
-    defer { intervals.knowsAllRows = true }
+    book.assumeAllRows(false)
+    defer { book.assumeAllRows(true) }
     try book.remove(irregular, intake)
   }
 
@@ -295,6 +271,7 @@ final class WindowStreamCore: StreamCore {
   }
 
   private func add(_ rows: SeriesSource.Rows, _ intake: Intake, _ now: Int64) throws {
+    output.noteAddedRows(self, rows)
     let rows = try filtered(try withoutEvicted(rows, isRemoved: false, intake), intake.now)
     guard rows.count > 0 else { return }
     var intake = intake
@@ -308,26 +285,15 @@ final class WindowStreamCore: StreamCore {
       let times = Set(late)
       ledger.mark(try rows.selecting { time, _ in times.contains(time) }.ledgerKeys(query.encoder))
     }
-    if !options.ignoresExpired, evictable == nil { try recallHistory(for: rows, intake) }
+    if historyEnd != nil, !options.ignoresExpired, !recomputesWindows { try stored?.recallHistory(for: rows, intake) }
   }
 
   func recalculate(_ times: ClosedRange<Int64>, now: Int64) throws {
     guard !agenda.clockRule.isForced else {
       throw KernelError.unsupported("the clock closes the windows of this stream")
     }
-    var (first, last) = (times.lowerBound, times.upperBound)
-    if case .interval(let rule) = query.program.rule, (0...clock.precision.ticksMax).contains(first) {
-      first = rule.starts(over: first).last ?? first
-      last = max(last, rule.end(of: rule.start(before: times.lowerBound)) - 1)
-    }
-    let tick = clock.precision.ticks(ofNanoseconds: now)
-    // Open windows are in memory, and closed ones from before this tick are final.
-    let live = max(first, ledger.expiry)
-    let storedEnd = min(last, max(evictedBefore ?? .min, endOfEarlierWindows))
-    if evictable != nil, live <= storedEnd {
-      let rows = try source.storedRows(live...storedEnd)
-      try noteStoredWindows(of: rows, isRemoved: false, Intake(limit: threshold, now: tick))
-    }
+    let (widened, tick) = (book.widened(times), clock.precision.ticks(ofNanoseconds: now))
+    try stored?.recalculate(widened, now: tick)
     let lowest = max(times.lowerBound, ledger.expiry)
     let higher = horizons.filter { $0.value.safeTick > lowest }
     try lowerHorizons(before: higher.mapValues { _ in lowest }, now: tick)
@@ -336,22 +302,14 @@ final class WindowStreamCore: StreamCore {
     for partition in partitions {
       let firstStart = finalBounds(in: partition, expiry: ledger.expiry).start
       final.firstStarts[partition] = firstStart
-      var place = book.place(of: first, in: partition)
-      while !query.program.rule.isInterval, place > 0, book.window(place - 1, of: partition).end >= first { place -= 1 }
-      place = max(place, book.place(of: firstStart, in: partition))
+      var place = max(book.firstPlace(overlapping: widened, in: partition), book.place(of: firstStart, in: partition))
       while place < book.windowCount(of: partition), book.window(place, of: partition).start <= times.upperBound {
         agenda.changes.insert(book.window(place, of: partition).start, in: partition)
         place += 1
       }
-      guard fillsTail else { continue }
-      // The query of a trigger has also run for intervals without rows.
-      for start in states[partition].written.times where start >= max(first, firstStart) && start <= times.upperBound {
-        agenda.changes.insert(start, in: partition)
-      }
     }
-    guard ledger.expiry > .min else { return }
-    finalWindows = final
-    if readRows == nil { try computeSparingFinalWindows(now: now) }
+    if ledger.expiry > .min { finalWindows = final }
+    try output.recalculate(self, starts: widened.lowerBound...times.upperBound, now: now)
   }
 
   /// Marks as changed the last window of each partition, and the others that reach a tick.
@@ -365,50 +323,5 @@ final class WindowStreamCore: StreamCore {
         agenda.changes.insert(window.start, in: partition)
       }
     }
-  }
-
-  // MARK: Rows from before the stream
-
-  /// The time from which a late row may bring rows into the book: see `recallHistory`.
-  func firstRecalledTick(byRowAt time: Int64) -> Int64 {
-    guard let historyEnd, time < endOfEarlierWindows, !options.ignoresExpired, evictable == nil,
-      case .interval(let rule) = query.program.rule, case let start = rule.firstStart(reaching: time),
-      start <= historyEnd
-    else { return time }
-    return min(time, start)
-  }
-
-  /// A closed window that is computed again counts the rows that were there before the stream, too.
-  private func recallHistory(for rows: SeriesSource.Rows, _ intake: Intake) throws {
-    guard let historyEnd, let limit = intake.limit, let intervals = book as? IntervalBook else { return }
-    let column = rows.columns[query.encoder.timeColumn]
-    let times = column.pointer(Int64.self)
-    let late = (0..<rows.count).filter { intervals.isExpired(times[$0], limit) }
-    guard !late.isEmpty else { return }
-    let partitions = try intervals.finder.partitions(of: rows, now: intake.now)
-    var wanted: [Int64: Set<Int>] = [:]
-    for row in late {
-      try Interruption.check()
-      for start in intervals.rule.starts(over: times[row]) where start <= historyEnd && start >= ledger.expiry {
-        guard recalled.insert(WindowID(partition: partitions[row], start: start)).inserted else { continue }
-        wanted[start, default: []].insert(partitions[row])
-      }
-    }
-    for (start, partitions) in wanted.sorted(by: { $0.key < $1.key }) {
-      try recall(start, in: partitions, intervals, intake)
-    }
-  }
-
-  private func recall(_ start: Int64, in wanted: Set<Int>, _ intervals: IntervalBook, _ intake: Intake) throws {
-    let folded = wanted.filter { book.folds(in: $0).first?.endTick ?? .max < intervals.rule.end(of: start) }
-    try unfold(Array(folded), now: intake.now)
-    let stored = try source.storedRows(start...intervals.rule.end(of: start) - 1, of: try source.readable(nil))
-    var rows = try filtered(stored, intake.now)
-    let (partitions, times) = (try intervals.finder.knownPartitions(of: rows, now: intake.now), rows.ticks)
-    let missing = times.indices.filter { row in
-      wanted.contains(partitions[row]) && !intervals.hasRow(at: times[row], of: rows.tables[row], in: partitions[row])
-    }
-    try rows.keep(missing)
-    _ = try book.add(rows, intake)
   }
 }

@@ -107,6 +107,7 @@ extension IntervalBook {
   // MARK: Partitions
 
   func removePartition(_ partition: Int) {
+    addLines()
     removeSlices(of: partition)
     let last = lines.count - 1
     lines.swapAt(partition, last)

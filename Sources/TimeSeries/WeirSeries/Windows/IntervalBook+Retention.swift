@@ -71,4 +71,30 @@ extension IntervalBook {
   func beginsTimestamp(window place: Int, in partition: Int) -> Bool { true }
 
   func isExpired(_ time: Int64, _ partition: Int, _ limit: Int64) -> Bool { isExpired(time, limit) }
+
+  /// A book with the rows of each partition from the start of a slice on.
+  /// This book is of no use afterwards.
+  func copy(of source: SeriesSource, from firstTick: (Int) -> Int64) -> IntervalBook {
+    let kept = emptied(source)
+    kept.hasMovedRows = hasMovedRows
+    let firstTicks = lines.indices.map(firstTick)
+    writeEntries(from: firstTicks)
+    for (partition, line) in lines.enumerated() {
+      for slice in line.slices[slicePlace(of: firstTicks[partition], in: partition)...] {
+        for number in entries(of: slice) { kept.restoreEntry(rows[number], in: partition) }
+      }
+      kept.adopt(folds(in: partition), in: partition)
+    }
+    kept.ignoreChanges()
+    return kept
+  }
+
+  /// A book without rows that numbers the partitions alike.
+  func emptied(_ source: SeriesSource) -> IntervalBook {
+    let book = IntervalBook(program, rule, encoder, source)
+    book.finder.restore(finder.numbers)
+    book.knowsAllRows = knowsAllRows
+    book.addLines()
+    return book
+  }
 }

@@ -364,6 +364,7 @@ final class IntervalBook: WindowBook {
   }
 
   func settle() {}
+  func assumeAllRows(_ hasAll: Bool) { knowsAllRows = hasAll }
   func noteMovedRows() { hasMovedRows = true }
 
   func takeChanges() -> [WindowID] {

@@ -33,7 +33,11 @@ extension SequenceBook {
     if last >= 0, case let window = window(last, of: partition), window.start >= end {
       end = program.lastTick(of: window) + 1
     }
-    return FinalBounds(start: start, tick: max(start, end), end: end)
+    // A state window is closed by the next one. Rows with one timestamp may belong to two windows.
+    let endsState: Bool =
+      program.rule.isState && end > state[.finalStart] ?? .min
+      && place(of: end, in: partition) <= min(firstOpenPlace(in: partition, limit), place(of: expiry, in: partition))
+    return FinalBounds(start: start, tick: max(start, end), end: end, isRevocable: endsState)
   }
 
   func endWindows(before tick: Int64, in partition: Int) { lines[partition].breakTick = tick }
@@ -70,7 +74,7 @@ extension SequenceBook {
       while first > 0, !line.beginsTimestamp(window: first) { first -= 1 }
       floor = min(floor, line.windows[first].start)
     }
-    if let waiting = rows.waitingStart { floor = min(floor, waiting) }
+    if rows.queriesTable, let waiting = rows.waitingStart { floor = min(floor, waiting) }
     var last: Int64?
     line.rows.forEach(from: line.rows.position(of: RowStamp(time: floor))) { row in
       if row[0] < expiry { last = row[0] }

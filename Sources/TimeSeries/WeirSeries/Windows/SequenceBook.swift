@@ -212,6 +212,10 @@ final class SequenceBook: WindowBook {
 
   func noteMovedRows() { hasMovedRows = true }
 
+  /// A row is always found by its stamp.
+  var knowsAllRows: Bool { false }
+  func assumeAllRows(_ hasAll: Bool) {}
+
   /// - Returns: whether the partition had the row.
   private func remove(_ row: UnsafePointer<Word>, from partition: Int, _ intake: Intake) -> Bool {
     guard partition < lines.count else { return false }

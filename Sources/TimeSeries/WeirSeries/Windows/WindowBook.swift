@@ -34,7 +34,7 @@ struct Intake {
 
 /// The windows of a stream, partition by partition in the order of their start, with their aggregates. They keep their
 /// rows, so that rows can come and go.
-protocol WindowBook: WindowRetention, WindowFolding {
+protocol WindowBook: WindowGeometry, WindowRetention, WindowFolding {
   var program: PartitionProgram { get }
   /// The words of each partition's key.
   var keys: PartitionNumbers.Keys { get }
@@ -86,6 +86,9 @@ protocol WindowBook: WindowRetention, WindowFolding {
   /// Rows that are removed from now on may be in another partition than the one that their values say.
   func noteMovedRows()
   var hasMovedRows: Bool { get }
+  /// Whether `remove` trusts that the book has each row with the given values. A book may always look rows up.
+  var knowsAllRows: Bool { get }
+  func assumeAllRows(_ hasAll: Bool)
   /// Finds the windows anew that rows since the last call have changed.
   func settle() throws
 

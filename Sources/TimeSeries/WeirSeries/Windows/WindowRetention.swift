@@ -23,6 +23,8 @@ struct FinalBounds {
   var tick = Int64.min
   /// The first tick after the last final session, state, event or count window.
   var end = Int64.min
+  /// Whether the windows before `end` are final only while later rows stay, so that the partition has to remember it.
+  var isRevocable = false
 }
 
 /// The rows of a partition that a flush is about to remove from the table, and how the stream uses its windows.
@@ -38,7 +40,7 @@ struct ExpiringRows {
   let readsPreviousInterval: Bool
   /// Whether the results come from a query on the table, as those of a trigger do.
   let queriesTable: Bool
-  /// The first window that a dropped table has closed, and for which that query has not run yet.
+  /// The first window that a dropped table has closed, and that has had no output yet.
   let waitingStart: Int64?
 }
 
@@ -92,6 +94,12 @@ extension WindowBook {
     return place
   }
 
+  /// Nil without a closed window.
+  func lastClosedStart(in partition: Int, _ limit: Int64) -> Int64? {
+    let place = firstOpenPlace(in: partition, limit)
+    return place > 0 ? window(place - 1, of: partition).start : nil
+  }
+
   /// `lastHorizon` for windows that need an anchor.
   func lastAnchor(in partition: Int, after old: WindowHorizon?, _ limit: Int64) -> WindowHorizon? {
     let known = old?.firstTick ?? .min
@@ -132,14 +140,8 @@ extension WindowRule {
   /// Whether the start of a window follows from the window before it, as with `extend(2)`.
   var startsAfterPrevious: Bool { if case .state(let rule) = self { rule.side == .next } else { false } }
 
-  /// Whether a row in the anchor may still count where late rows are ignored: it may also lie in an open window.
-  var mayCountLateRows: Bool {
-    switch self {
-    case .interval, .state: true
-    case .count(let size, let step): step < size
-    default: false
-    }
-  }
+  /// Whether a new row can join two windows.
+  var joinsWindows: Bool { if case .session = self { true } else { false } }
 
   /// A count window begins at a multiple of its step from the first row of the partition.
   var movesLaterBorders: Bool { if case .count(_, let step) = self { step > 1 } else { false } }

@@ -1,0 +1,75 @@
+import WeirHost
+import WeirTables
+
+// The steps by which rows leave the memory of a stream or its table, and return.
+extension SeriesStream {
+  var evictedBefore: Int64? {
+    get { (core as? WindowStreamCore)?.evictedBefore }
+    set { (core as? WindowStreamCore)?.evictedBefore = newValue }
+  }
+
+  /// Lets closed windows leave memory, where the table can give them again.
+  func evictClosedWindows() {
+    guard !isHeld, !isDirty, backlog.isEmpty, source.isAttached else { return }
+    do { if try core.removeUnusedPartitions() { target.forgetChildren() } } catch { fail(error) }
+    core.evictClosedWindows()
+    // Reading rows back would call script code again, also during replay.
+    if !bindings.callsScripts { core.windows?.foldWindows() }
+  }
+
+  /// Drops that follow each other within so many nanoseconds remain one step.
+  private static let dropsGapMax: Int64 = 1_000_000_000
+
+  /// Prepares the stream for a table that leaves its partition.
+  ///
+  /// A flush keeps only the last final window as the neighbour of later ones. If that window goes with the table, an
+  /// earlier one must not take its place merely because no flush has removed it yet.
+  func releaseFinalRows(around table: SeriesTable, now: Int64) {
+    guard source.family != nil, core.windows?.readsFinalNeighbours == true, expiry(now: now) > .min else { return }
+    if backlog.count != 1 || !backlog[0].isDrop || now - backlog[0].now > Self.dropsGapMax { catchUp() }
+    guard suspension == nil, backlog.allSatisfy(\.isDrop) else { return }
+    core.rereadSource?.ledger.expiry = expiry(now: now)
+    do { try core.releaseFinalRows(around: source.state(of: table), besides: &releasedPartitions, now: now) } catch {
+      handle(IncompleteState(cause: error), now: now)
+    }
+  }
+
+  /// Prepares the stream for a flush that removes the rows before a tick.
+  /// - Parameter retained: gets the earlier rows that the stream still needs.
+  func expireRows(before tick: Int64, retaining retained: inout RetainedTimes, now: Int64) {
+    guard suspension == nil, !isHeld || core.windows?.hasFolds == true else { return }
+    let precision = source.source.precision
+    // The steps that wait for the end of a pause or a hold may need any row.
+    guard !isHeld, !isPaused || worksWhilePaused else { return retained.add(.min...tick, of: nil, precision) }
+    expiredBefore = max(expiredBefore, tick)
+    var superseded = RetainedTimes()
+    do {
+      var batches = TimeBatches(source, from: 0, through: tick - 1, rowsMax: 1 << 20)
+      while let ticks = try batches.nextTicks(), ticks.upperBound < tick - 1 {
+        try core.expireRows(before: ticks.upperBound + 1, retaining: &superseded, now: now)
+      }
+      try core.expireRows(before: tick, retaining: &retained, now: now)
+    } catch { return handle(IncompleteState(cause: error), now: now) }
+    core.rereadSource?.ledger.removeMarks { [retained] key in
+      key.time < tick && precision.stored(key.time) < retained.ranges(of: Int(key.table)).first?.lowerBound ?? .max
+    }
+  }
+
+  /// Reads folded rows back, before a statement after which the table may not return them as they were counted.
+  /// - Parameter tables: states of tables, whose partitions of a trigger are meant; nil for all partitions.
+  func unfoldWindows(around tables: [TableState]? = nil, now: Int64) {
+    guard let windows = core.windows, suspension == nil, windows.hasFolds else { return }
+    let tick = windows.clock.precision.ticks(ofNanoseconds: now)
+    windows.source.pendingSteps = backlog[...]
+    defer { windows.source.pendingSteps = [] }
+    func unfold() throws { try windows.unfold(Array(windows.partitions), now: tick) }
+    do {
+      try StreamWatch(obeysStatement: !isReplaying).run {
+        guard let tables, let events = core as? EventStreamCore else { return try windows.forEachTimeline(unfold) }
+        let keys = try events.plan.keys(of: tables)
+        guard !events.plan.isPartedByTable, keys.first != keys.last else { return }
+        for number in keys.compactMap(events.number(of:)) { try windows.selecting(number, unfold) }
+      }
+    } catch { handle(error, now: now) }
+  }
+}

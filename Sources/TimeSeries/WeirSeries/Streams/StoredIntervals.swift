@@ -1,0 +1,220 @@
+import WeirTables
+
+/// The closed intervals of a stream that follow from the rows of the table, each by itself.
+///
+/// Closed windows leave memory when their rows are written to segments. A row that comes or goes in such a window only
+/// marks it as changed, and the next output computes it from the table. So does a row in a closed window that began
+/// before the stream, whether that window is in memory or not.
+struct StoredIntervals {
+  private let core: WindowStreamCore
+  private let intervals: IntervalBook
+
+  /// Nil for windows that follow from their neighbours. The value is valid until the core replaces its book.
+  init?(_ core: WindowStreamCore) {
+    guard let intervals = core.book as? IntervalBook else { return nil }
+    self.core = core
+    self.intervals = intervals
+  }
+
+  /// False where a closed window depends on more than its present rows.
+  static func computes(_ query: WindowedQuery) -> Bool {
+    query.program.rule.isInterval && query.fill == nil && !query.looksBeyondWindows
+  }
+
+  private var rule: IntervalRule { intervals.rule }
+
+  /// The first tick after the windows that may have rows from before the stream.
+  var endOfEarlierWindows: Int64 {
+    guard let last = core.historyEnd else { return .min }
+    return rule.end(of: rule.start(before: last))
+  }
+
+  /// The first interval that loses its output with a dropped table. One that is computed from the table loses it only
+  /// by a change of its own rows.
+  var firstUnprotectedStart: Int64 {
+    guard core.recomputesWindows, let limit = core.threshold else { return .min }
+    return core.options.trigger == .atOnce ? .max : rule.firstStart(reaching: limit)
+  }
+
+  func evictClosedWindows() {
+    guard let limit = core.threshold, limit > 0, core.agenda.changes.isEmpty,
+      let firstOpen = rule.starts(over: limit).last, firstOpen > core.evictedBefore ?? .min
+    else { return }
+    core.book = intervals.copy(of: core.source.source, from: { _ in firstOpen })
+    // Only of windows that began before the stream is it unknown whether they were written.
+    for partition in core.states.indices {
+      _ = core.states[partition].written.replace(after: core.historyEnd ?? .min, before: firstOpen, with: [])
+      core.removeKeptEntries(in: partition) { $0[0] < firstOpen }
+    }
+    core.recalled = core.recalled.filter { $0.start >= firstOpen }
+    core.evictedBefore = firstOpen
+  }
+
+  /// Marks the windows of some rows as changed that are computed from the table.
+  /// - Returns: the rows that belong in the book.
+  func withoutEvicted(_ rows: SeriesSource.Rows, isRemoved: Bool, _ intake: Intake) throws -> SeriesSource.Rows {
+    if core.ledger.hasUntreatedRows, !isRemoved {
+      core.ledger.mark(rows.ledgerKeys(core.query.encoder).filter(core.ledger.isUntreated))
+    }
+    let firstKept = core.evictedBefore ?? .min
+    let end = max(firstKept, min(endOfEarlierWindows, intake.limit ?? .min))
+    guard rows.earliestTick < end else { return rows }
+    try noteStoredWindows(of: try rows.selecting { time, _ in time < end }, isRemoved: isRemoved, intake)
+    return try rows.since(firstKept)
+  }
+
+  /// Marks the windows in a range of ticks as changed that are computed from the table.
+  /// - Parameter now: in ticks.
+  func recalculate(_ times: ClosedRange<Int64>, now: Int64) throws {
+    // Open windows are in memory, and closed ones from before the expiry are final.
+    let first = max(times.lowerBound, core.ledger.expiry)
+    let last = min(times.upperBound, max(core.evictedBefore ?? .min, endOfEarlierWindows))
+    guard core.recomputesWindows, first <= last else { return }
+    try noteStoredWindows(
+      of: try core.source.storedRows(first...last), isRemoved: false, Intake(limit: core.threshold, now: now))
+  }
+
+  /// Marks the closed windows of some rows as changed that are evicted, or began before the stream.
+  private func noteStoredWindows(of rows: SeriesSource.Rows, isRemoved: Bool, _ intake: Intake) throws {
+    guard let limit = intake.limit else { return }
+    let rows = try core.filtered(rows, intake.now)
+    let find = isRemoved ? intervals.finder.knownPartitions : intervals.finder.partitions
+    let (partitions, times) = (try find(rows, intake.now), rows.ticks)
+    intervals.addLines()
+    core.collectChanges()
+    var last: (partition: Int, slice: Int64)?
+    for (partition, time) in zip(partitions, times) where partition >= 0 {
+      let slice = intervals.sliceRule.start(before: time)
+      if let last, last == (partition, slice) { continue }
+      try Interruption.check()
+      // The windows that also cover the previous slice are marked.
+      let known = last.flatMap { $0.partition == partition && $0.slice < slice ? $0.slice : nil } ?? .min
+      last = (partition, slice)
+      for start in rule.starts(over: time, after: known) where rule.end(of: start) <= limit {
+        if start <= core.historyEnd ?? .min {
+          // Removing a row from before the stream gives no result to a window that has had none.
+          let window = WindowID(partition: partition, start: start)
+          let hasResult = core.states[partition].written.contains(start) || core.recalled.contains(window)
+          if isRemoved, !hasResult, core.place(of: start, in: partition) == nil { continue }
+          core.recalled.insert(window)
+        }
+        core.agenda.changes.insert(start, in: partition)
+      }
+    }
+  }
+
+  /// Windows of all their partitions' tables that are computed at once, which bounds the memory.
+  private static let recomputedWindowsMax = 1024
+
+  /// Takes the windows out of `changes` that are evicted or recalled, and computes them from the table.
+  func evictedOutput(now: Int64) throws -> [StreamOutput] {
+    guard core.recomputesWindows else { return [] }
+    var changed: [Int64: [Int]] = [:]
+    let firstKept = core.evictedBefore ?? .min
+    for window in core.agenda.changes.take(where: { $0.start < firstKept || core.recalled.contains($0) })
+    where window.start >= core.ledger.firstStart {
+      changed[window.start, default: []].append(window.partition)
+      if window.start <= core.historyEnd ?? .min { core.states[window.partition].written.insert(window.start) }
+    }
+    guard !core.isReplaying, !changed.isEmpty else { return [] }
+    let tables = try intervals.finder.tablesOfPartitions()
+    var (outputs, rest): ([StreamOutput], ArraySlice<Int64>) = ([], changed.keys.sorted()[...])
+    while let first = rest.first {
+      try Interruption.check()
+      var (windows, partitions, last): ([WindowID], Set<Int>, Int64) = ([], [], first)
+      var (startCount, tableCount) = (0, tables == nil ? core.source.source.ordinals.count : 0)
+      while let start = rest.first, start <= rule.next(after: last),
+        startCount * tableCount < Self.recomputedWindowsMax
+      {
+        for partition in changed[start] ?? [] {
+          windows.append(WindowID(partition: partition, start: start))
+          if partitions.insert(partition).inserted { tableCount += tables?[partition]?.count ?? 0 }
+        }
+        (last, startCount, rest) = (start, startCount + 1, rest.dropFirst())
+      }
+      let batches = try core.source.rowsBeforePendingSteps(
+        first...rule.end(of: last) - 1,
+        of: tables.map { tables in partitions.flatMap { tables[$0] ?? [] }.sorted() })
+      outputs += try recomputed(windows, from: batches, now: now)
+    }
+    return outputs
+  }
+
+  private func recomputed(
+    _ windows: [WindowID], from batches: [SeriesSource.Rows], now: Int64
+  ) throws -> [StreamOutput] {
+    let (ticks, book) = (core.clock.precision.ticks(ofNanoseconds: now), intervals.emptied(core.source.source))
+    // Other output may come after its rows have expired, and then still counts them.
+    let hidesExpired = core.finalWindows != nil || windows.contains { core.states[$0.partition][.loadedTick] != nil }
+    for var rows in batches {
+      if hidesExpired { rows = try core.withoutExpiredHistory(rows) }
+      if core.ledger.hasUntreatedRows {
+        // An untreated row counts once it has been written again.
+        let keys = rows.ledgerKeys(core.query.encoder)
+        try rows.keep(keys.indices.filter { !core.ledger.isUntreated(keys[$0]) || core.ledger.hasOwnMark(keys[$0]) })
+      }
+      _ = try book.add(try core.filtered(rows, ticks), Intake(now: ticks))
+    }
+    var (shown, parts): ([WindowedQuery.Row], [StreamTarget.Part]) = ([], [])
+    for (partition, own) in Dictionary(grouping: windows, by: \.partition).sorted(by: { $0.key < $1.key }) {
+      var (first, removed): (Int, [StreamTarget.RemovedRow]) = (shown.count, [])
+      for start in own.map(\.start) {
+        let place = book.place(of: start, in: partition)
+        let window = place < book.windowCount(of: partition) ? book.window(place, of: partition) : nil
+        if let window, window.start == start, !window.isMissing {
+          shown.append(WindowedQuery.Row(partition: partition, start: start, end: window.end, place: place))
+        } else {
+          removed.append(StreamTarget.RemovedRow(time: start))
+        }
+      }
+      parts.append(
+        StreamTarget.Part(partition: partition, key: core.key(partition), rows: first..<shown.count, removed: removed))
+    }
+    return [StreamOutput(parts: parts, columns: try core.query.columns(of: shown, book, now: ticks))]
+  }
+
+  // MARK: Rows from before the stream
+
+  /// The time from which a late row may bring rows into the book: see `recallHistory`.
+  func firstRecalledTick(byRowAt time: Int64) -> Int64 {
+    guard let last = core.historyEnd, time < endOfEarlierWindows, !core.options.ignoresExpired, !core.recomputesWindows,
+      case let start = rule.firstStart(reaching: time),
+      start <= last
+    else { return time }
+    return min(time, start)
+  }
+
+  /// A closed window that is computed again counts the rows that were there before the stream, too.
+  func recallHistory(for rows: SeriesSource.Rows, _ intake: Intake) throws {
+    guard let last = core.historyEnd, let limit = intake.limit else { return }
+    let column = rows.columns[core.query.encoder.timeColumn]
+    let times = column.pointer(Int64.self)
+    let late = (0..<rows.count).filter { intervals.isExpired(times[$0], limit) }
+    guard !late.isEmpty else { return }
+    let partitions = try intervals.finder.partitions(of: rows, now: intake.now)
+    var wanted: [Int64: Set<Int>] = [:]
+    for row in late {
+      try Interruption.check()
+      for start in rule.starts(over: times[row]) where start <= last && start >= core.ledger.expiry {
+        guard core.recalled.insert(WindowID(partition: partitions[row], start: start)).inserted else { continue }
+        wanted[start, default: []].insert(partitions[row])
+      }
+    }
+    for (start, partitions) in wanted.sorted(by: { $0.key < $1.key }) {
+      try recall(start, in: partitions, intake)
+    }
+  }
+
+  private func recall(_ start: Int64, in wanted: Set<Int>, _ intake: Intake) throws {
+    let folded = wanted.filter { intervals.folds(in: $0).first?.endTick ?? .max < rule.end(of: start) }
+    try core.unfold(Array(folded), now: intake.now)
+    let stored = try core.source.storedRows(start...rule.end(of: start) - 1, of: try core.source.readable(nil))
+    var rows = try core.filtered(stored, intake.now)
+    let (partitions, times) = (try intervals.finder.knownPartitions(of: rows, now: intake.now), rows.ticks)
+    let missing = times.indices.filter { row in
+      wanted.contains(partitions[row]) && !intervals.hasRow(at: times[row], of: rows.tables[row], in: partitions[row])
+    }
+    try rows.keep(missing)
+    _ = try intervals.add(rows, intake)
+  }
+}
