@@ -131,6 +131,8 @@ extension LegacyRules {
   package var skipsIndexCheck: Bool { isUpTo5 }
   /// A JSON tag may hold lists and objects, and may stand beside other tags.
   package var acceptsAnyJSONTag: Bool { isUpTo2 }
+  /// A computed time such as `datetime(x)` is stored as a number of ticks, whatever its unit.
+  package var storesTimeUnitsAsTicks: Bool { isUpTo2 }
   /// The name of a stream is unique among all databases.
   package var hasGlobalStreamNames: Bool { isUpTo2 }
   /// A query without a time-series table of its own counts in milliseconds.

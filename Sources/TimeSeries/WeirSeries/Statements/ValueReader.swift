@@ -66,6 +66,12 @@ struct ValueReader {
 
   private func computed(_ expression: Expression, for column: SeriesColumn) throws -> Scalar {
     let bound = try context.constants.bind(try ParameterLiterals(context.variables).replacing(in: expression))
+    // A time of the script language has its own unit.
+    let hasUnit: Bool = bound.type.sessionElement?.hasDate == true && !context.owner.legacy.storesTimeUnitsAsTicks
+    if column.type.form == .time, hasUnit {
+      let convert: () -> VectorExpression = { bound.storable(context.clock) }
+      return try (CutTimes.ofTask.value?.binding(expression.span, convert) ?? convert()).scalar(now: context.now)
+    }
     let kind = column.type.kind
     if kind == .varbinary, bound.type == .bytes {
       return try bound.converted(to: column.type, context.clock).scalar(now: context.now)
