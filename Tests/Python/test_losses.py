@@ -264,6 +264,7 @@ CUT_TIMES = [
     "insert into t values (now, (select fine from m))",
     "insert into t select ts, fine + 1s from m",
     "insert into t select ts, same(fine) from m",
+    "insert into t select ts, times[0] + 1s from m",
     "insert into t select ts, iif(n > 0, fine, nanotimestamp(ts)) from m",
     "insert into t select ts, coalesce(fine, ts) from m",
     "insert into t select last(ts), last(fine) from m",

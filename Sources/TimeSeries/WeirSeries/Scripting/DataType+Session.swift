@@ -54,7 +54,10 @@ extension SeriesClock {
 
   /// A column of the session in the form in which values are computed with.
   func received(_ values: Vector, _ type: DataType) throws -> Vector {
-    if type.form == .time { return try ticks(ofShown: values) }
+    if type.form == .time {
+      CutTimes.ofTask.value?.note(values, cutTo: precision)
+      return try ticks(ofShown: values)
+    }
     let plain = type.form == .text && values.type != .string ? try values.cast(to: .string) : values
     return try SeriesColumn(name: "", type: type).values(of: plain, precision)
   }
@@ -78,10 +81,10 @@ extension VectorExpression {
     let own = self.type
     let convert: (Vector) throws -> Vector
     switch type.form {
-    case .time where element.hasDate: convert = { try clock.ticks(ofShown: clock.shown($0, own)) }
+    case .time where element.hasDate: convert = { try clock.received(clock.shown($0, own), type) }
     case .text where element.isTemporal: convert = { try clock.shown($0, own).cast(to: .string) }
     default: return nil
     }
-    return VectorExpression(type, isConstant: isConstant) { try convert(try values($0)) }
+    return CutTimes.watching(VectorExpression(type, isConstant: isConstant) { try convert(try values($0)) })
   }
 }

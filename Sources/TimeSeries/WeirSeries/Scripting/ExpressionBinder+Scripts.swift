@@ -6,7 +6,7 @@ import WeirTables
 extension ExpressionBinder {
   func bindScript(_ expression: Expression) throws -> VectorExpression {
     if let value = try subquery(expression) { return value }
-    return CutTimes.watching(try scriptCall(expression).expression, at: expression.span)
+    return CutTimes.watching(try scriptCall(expression).expression)
   }
 
   /// - Throws: `.unsupported` outside of statements, `.name` for functions that do not exist.

@@ -122,7 +122,6 @@ final class ScriptCall {
       throw KernelError.type(
         "`\(text)` gives \(ValueDescription.short(value)), and a column of this query has single values")
     }
-    if type.form == .time { CutTimes.ofTask.value?.note(values, cutTo: clock.precision) }
     let isSingle = value.isScalar
     if isSingle != shape.isSingle, isSingle ? count > 1 && hasColumns : values.count != 1 {
       try caller.learn(ScriptCaller.Shape(type: type, isSingle: isSingle), of: key, text)

@@ -31,13 +31,13 @@ final class CutTimes: @unchecked Sendable {
     let outer: SourceSpan? = exchange(&current, with: span)
     defer { current = outer }
     let bound: VectorExpression = try bind()
-    if bound.type.form != .time { untimed.insert(span) }
+    if !bound.type.hasDate { untimed.insert(span) }
     return bound
   }
 
-  /// Wraps a call of the script language, whose results are cut only when it runs.
-  static func watching(_ call: VectorExpression, at span: SourceSpan) -> VectorExpression {
-    guard call.type.form == .time, ofTask.value != nil else { return call }
+  /// Wraps a call or a conversion that is being bound, whose values are cut only when it runs.
+  static func watching(_ call: VectorExpression) -> VectorExpression {
+    guard call.type.form == .time, let span = ofTask.value?.current else { return call }
     return VectorExpression(call.type, isConstant: call.isConstant) { [values = call.values] batch in
       guard let cuts = ofTask.value else { return try values(batch) }
       let outer: SourceSpan? = exchange(&cuts.current, with: span)
