@@ -490,9 +490,11 @@ def test_zeros_in_place_of_synced_rows_are_damage(lives) -> None:
     assert "index.log lists rows" in weir("verify", "home").stderr
 
 
-def test_zeros_in_place_of_the_only_message_of_a_topic_are_damage() -> None:
-    rows = "table(timestamp(1700000000000 + 1..500) as ts, rand(1000000, 500) as v)"
-    run(f"{SERIES} create topic news as select * from d.t; seriesTable('d.t').append!({rows})")
+def test_zeros_in_place_of_the_messages_of_a_topic_are_damage() -> None:
+    with tarfile.open(SAMPLES / "topics/home.tar.gz") as archive:
+        archive.extractall("home")
     succeed("verify", "home")
-    zero_second_half(file("topics/*/data0.log"))
+    log = file("topics/*/data0.log")
+    first_message = int.from_bytes(log.with_name("index.log").read_bytes()[12:20], "little")
+    log.write_bytes(log.read_bytes()[:first_message].ljust(log.stat().st_size, b"\0"))
     assert "index.log lists rows" in weir("verify", "home").stderr
