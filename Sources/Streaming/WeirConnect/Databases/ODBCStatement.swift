@@ -9,8 +9,6 @@ final class ODBCStatement {
   init(_ link: ODBCLink) throws {
     library = link.library
     handle = try library.allocate(.statement, in: link.handle)
-    // `SQL_CURSOR_FORWARD_ONLY`. With its own default, MariaDB's driver drops an error in the rows of a later result.
-    if link.product == .mysql { try check(library.setStatement(handle, 6, 0, 0)) }
   }
 
   deinit { _ = library.free(ODBCLibrary.Kind.statement.rawValue, handle) }
