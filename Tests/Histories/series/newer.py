@@ -16,6 +16,8 @@ class Group:
     """One partition of the trigger."""
 
     counted: dict[tuple, Row] = field(default_factory=dict)
+    floors: dict[tuple, int] = field(default_factory=dict)
+    """With `ignore_disorder`, the event time at which each row came. It counts in no interval that had ended before."""
     tables: dict[object, Row] = field(default_factory=dict)
     """A row of each table, for its tags."""
     latest: int = NEVER
@@ -124,6 +126,8 @@ class NewerModel(StreamModel):
             self._retag(*change.retagged)
         for partition in [*self.groups] if change.dropped else ():
             self._forget(partition, change.dropped)
+        if stream.keys and (change.retagged or change.dropped):
+            self._end_partitions()
         if change.recalculated and change.recalculated[0] == stream.name:
             self._recalculate(*change.recalculated[1:])
         for partition in {stream.partition(row) for row in change.inserted + change.deleted}:
@@ -178,7 +182,7 @@ class NewerModel(StreamModel):
         return [row for row in self.stored if row.table == table and row.time >= first and not self.stream.passes(row)]
 
     def _forget(self, partition: tuple, tables: dict) -> None:
-        """A partition ends with its last table."""
+        """Takes the rows of some tables out of a partition."""
         group = self.groups[partition]
         if not group.tables.keys() & tables.keys():
             return
@@ -189,9 +193,12 @@ class NewerModel(StreamModel):
                 del group.counted[key]
         group.counted = {key: row for key, row in group.counted.items() if row.table not in tables}
         group.windows = self._without_event(partition)
-        if self.stream.keys and not group.tables:
-            self.dropped_ends[partition] = max(group.latest, self.dropped_ends.get(partition, NEVER))
-            del self.groups[partition]
+
+    def _end_partitions(self) -> None:
+        """A partition ends with its last table, whether or not the stream has counted a row of that table."""
+        for partition in self.groups.keys() - {*map(self.stream.partition, self.tables)}:
+            latest = self.groups.pop(partition).latest
+            self.dropped_ends[partition] = max(latest, self.dropped_ends.get(partition, NEVER))
 
     def _take(self, partition: tuple, inserted: list[Row], deleted: list[Row]) -> None:
         stream, group, limit = self.stream, self.groups[partition], self.threshold(partition)
@@ -211,7 +218,8 @@ class NewerModel(StreamModel):
             if not self.is_interval and self.is_expired_and_late(row, limit, open_starts):
                 continue
             group.latest = max(group.latest, row.time)
-            group.counted.pop(row.key, None)
+            if not group.counted.pop(row.key, None) and stream.ignores_late:
+                group.floors[row.key] = limit
             if stream.passes(row):
                 group.counted[row.key] = row
                 group.fresh.add(row.key)
@@ -291,6 +299,8 @@ class NewerModel(StreamModel):
         stream, group = self.stream, self.groups[partition]
         times = [row.time for row in inserted + deleted]
         first_time = min((row.time for row in group.counted.values()), default=END_OF_TIME)
+        # A row before all others makes events of the empty intervals between them, even if they were events before.
+        former_start = min((window.start for window in before.values() if window.rows), default=END_OF_TIME)
         recomputes = stream.has_delete_recalc if deleted else not stream.ignores_late
         is_early = stream.has_history or stream.has_delay or stream.has_open_events
         # A change moves the numbers of all later rows, or the previous window of a later one.
@@ -323,7 +333,7 @@ class NewerModel(StreamModel):
                 )
                 self._compute(partition, window, not is_late and (bool(window.rows) or window.start >= first_time))
             elif window.start in group.unsettled or (
-                not window.rows and follows and inserted and (is_early or not is_shown)
+                not window.rows and follows and inserted and (is_early or not is_shown or window.start < former_start)
             ):
                 self._compute(partition, window, is_sure=False)
             elif recomputes and (
@@ -380,7 +390,10 @@ class NewerModel(StreamModel):
     def _windows(self, partition: tuple) -> dict[tuple, Window]:
         stream, group, limit = self.stream, self.groups[partition], self.threshold(partition)
         rows, windows = in_order(group.counted.values()), {}
-        found = intervals(stream, rows, group.first_time, limit) if self.is_interval else runs(stream, rows, limit)
+        if self.is_interval:
+            found = intervals(stream, rows, group.first_time, limit, group.floors)
+        else:
+            found = runs(stream, rows, limit)
         if stream.variant == "extend(2)" and found and group.retired:
             start = min(found[0].start, group.final_end + 1)
             found[0] = replace(found[0], start=start, times=(start, found[0].end))

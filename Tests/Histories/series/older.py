@@ -133,9 +133,10 @@ class OlderModel(StreamModel):
             if final:
                 self.final_ends[partition] = end
                 self.retired[partition] += final
-                self.counted = [each for each in self.counted if each.row not in final]
-                self.runs[partition] = [window for window in windows if window.start > final[-1].time]
-                for key in {(partition, window.start) for window in windows if window.start <= final[-1].time}:
+                gone = {*map(id, final)}
+                self.counted = [each for each in self.counted if id(each.row) not in gone]
+                self.runs[partition] = [window for window in windows if id(window.rows[0]) not in gone]
+                for key in {(partition, window.start) for window in windows if id(window.rows[0]) in gone}:
                     result, _ = self.windows.pop(key)
                     if key in self.stale:
                         self.stale.remove(key)
@@ -216,16 +217,17 @@ class OlderModel(StreamModel):
             released = self.released(rows, change.dropped, self.stream.starts_over(self.threshold(partition))[0])
             self.counted = [each for each in self.counted if each.row.key not in released]
         self.counted = [each for each in self.counted if each.row.table not in change.dropped]
-        arrived = change.inserted
+        arrived, left = change.inserted, change.deleted
         if moves_rows and stream.moves_rows:
             table, tag, value = change.retagged
             arrived = self._moving_rows(change)
+            left = [each.row for each in self.counted if each.row.table == table and each.ceiling == END_OF_TIME]
             for row in self.seen.values():
                 if row.table == table and self.doubts.covers(stream.partition(row), row.time):
                     # If it is open whether a row counts, it is also open whether it moves.
                     self.doubts.add_row(row)
                     self.doubts.add_row(row._replace(**{tag: value}))
-        for row in arrived + change.deleted if stream.fill else ():
+        for row in arrived + left if stream.fill else ():
             if not self._is_final(row) and stream.starts_over(row.time)[0] + stream.length * self.unit <= self._floor(
                 row
             ):
@@ -296,6 +298,8 @@ class OlderModel(StreamModel):
         for each in versions:
             if self.stream.kind == "interval":
                 each.ceiling = min(each.ceiling, max(floor, self._floor(each.row)))
+                if each.ceiling < self.stream.starts_over(each.row.time)[0] + self.stream.length * self.unit:
+                    each.ceiling = NEVER
             elif not self._is_final(each.row):
                 each.ceiling = NEVER
         self.counted = [each for each in self.counted if each.ceiling > max(each.floor, each.row.time)]

@@ -94,7 +94,8 @@ class StreamModel:
             return NEVER, []
         last = final[-1].rows[self.stream.step - 1 if self.stream.kind == "count" else -1]
         gap = self.stream.length * self.unit if self.stream.kind == "session" else 0
-        return final[-1].end + gap, [row for row in rows if row.key <= last.key]
+        # The copies of a row under `ignore update 1` have one key, and a window may begin between them.
+        return final[-1].end + gap, rows[: [*map(id, rows)].index(id(last)) + 1]
 
     def spread_doubts(self, rows: list[Row], limit: int) -> None:
         """A late change among doubtful windows is uncertain too, if it matters which of them are closed."""

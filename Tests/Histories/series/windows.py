@@ -6,7 +6,7 @@ from itertools import groupby
 from trigger_model import Window, counts, events, sessions
 
 from .definitions import Definition
-from .tables import Row
+from .tables import NEVER, Row
 
 GAP_MAX = 1_000_000
 """The number of windows in the longest gap that a stream fills (`docs/limits.md`)."""
@@ -61,7 +61,7 @@ def _nested(stream: Definition, rows: list[Row]) -> list[Window]:
         if stream.inner == "count":
             inners = counts(stream.length, stream.step)(outer.rows, outer.end)
         else:
-            inners = intervals(stream, outer.rows, outer.start, outer.end)
+            inners = intervals(stream, outer.rows, outer.start, outer.end, floors={})
         for inner in inners:
             times = max(inner.times[0], outer.start), min(inner.times[1], outer.end)
             is_closed = inner.is_closed or (has_ended and stream.variant == "flush_on_outer_close")
@@ -78,13 +78,17 @@ def _nested(stream: Definition, rows: list[Row]) -> list[Window]:
     return windows
 
 
-def intervals(stream: Definition, rows: list[Row], first_time: int, limit: int) -> list[Window]:
-    """Returns the intervals of a trigger that have rows, and the empty ones from `first_time` onwards."""
+def intervals(stream: Definition, rows: list[Row], first_time: int, limit: int, floors: dict) -> list[Window]:
+    """Returns the intervals of a trigger that have rows, and the empty ones from `first_time` onwards.
+
+    A row counts in no interval that ends before the time that `floors` has for its key.
+    """
     length, step, shift = stream.length * stream.scale.unit, stream.step * stream.scale.unit, stream.shift
     members: dict[int, list[Row]] = {}
     for row in rows:
         for start in stream.starts_over(row.time):
-            members.setdefault(start, []).append(row)
+            if start + shift + length > floors.get(row.key, NEVER):
+                members.setdefault(start, []).append(row)
     if not stream.has_ignore_empty:
         after = stream.starts_over(first_time)[0]
         for border in sorted([*members, stream.starts_over(limit + 1)[0]]):
