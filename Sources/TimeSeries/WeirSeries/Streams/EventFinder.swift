@@ -186,7 +186,9 @@ struct EventFinder {
     let due = core.agenda.clockRule.takeDue()
     draft.starts.removeAll(keepingCapacity: true)
     core.appendClosedStarts(in: partition, limit, to: &draft.starts)
+    let closedBefore: Int64 = core.timelines[partition].closedStart
     core.noteOpenWindows()
+    if fillsGap, core.gaps != nil { noteClosedEarlyResults(after: closedBefore) }
     // The gap after a window that is written now is filled with it.
     if fillsGap, core.gaps != nil, draft.starts.last ?? .min <= core.firstWritableStart(in: partition) {
       noteClosedGap()
@@ -221,6 +223,18 @@ struct EventFinder {
     guard !draft.output.removed.isEmpty, let rule = core.gaps?.rule else { return }
     let removed = draft.output.removed.filter { core.agenda.changes.contains($0, in: partition) }
     draft.append(removed.map { StreamOccasion(event: .close, start: $0, end: rule.end(of: $0)) }, in: partition)
+  }
+
+  /// Marks the intervals as changed that have just closed, and that `max_delay` has computed while they were open.
+  /// Those without rows would otherwise pass for having had their closings.
+  private func noteClosedEarlyResults(after closedBefore: Int64) {
+    guard case .maxDelay = core.options.trigger else { return }
+    let closedStart: Int64 = core.timelines[partition].closedStart
+    let written: [Int64] = core.states[partition].written.times
+    for start in written[written.partitionPoint(where: { $0 <= closedBefore })...] {
+      guard start <= closedStart else { return }
+      core.agenda.changes.insert(start, in: partition)
+    }
   }
 
   /// Marks the first interval as changed that has closed after all others. No row of a window tells of that.
