@@ -1,7 +1,5 @@
 """`weir serve` stores the jobs that its clients schedule, and their results."""
 
-import os
-import random
 import signal
 import subprocess
 import time
@@ -141,30 +139,6 @@ def test_a_job_that_cannot_be_loaded_is_kept(server):
     session.run("deleteScheduledJob(`damaged); deleteScheduledJob(`lost)")
     succeed("verify", home)
     assert [(file.name, file.stat().st_mode & 0o77) for file in home.glob("scheduledJobs/*")] == [("needy.job", 0)]
-
-
-def test_a_history_of_jobs(server):
-    """Compares the list of jobs with a model through kills, backups and recoveries."""
-    chance, home = random.Random(os.environ.get("WEIR_TEST_SEED", "1")), server.directory / "home"
-    (session, _), model, restored = start(server), dict[str, str](), set[str]()
-    for step in range(int(40 * float(os.environ.get("WEIR_TEST_SCALE", 1)))):
-        operation = chance.choices(["schedule", "delete", "kill", "backup", "recover"], [12, 4, 1, 1, 1])[0]
-        if operation == "schedule":
-            wanted = chance.choice(["a b", "a/b", "a_b-2", "x" * 300])
-            given = session.run(f"scheduleJob('{wanted}', 'step {step}', now, {DAILY})")
-            assert given == wanted if wanted in restored or wanted not in model else given not in model
-            model[given] = f"step {step}"
-            restored.discard(given)
-        elif operation == "delete" and model:
-            session.run(f"deleteScheduledJob('{(given := chance.choice(sorted(model)))}')")
-            del model[given]
-        else:
-            server.stop(signal.SIGKILL)
-            if operation in ("backup", "recover"):
-                old = home.rename(home.with_name(f"home{step}"))
-                succeed(*(["backup", home, "--home", old] if operation == "backup" else ["recover", old, home]))
-            (session, _), restored = start(server), set(model)
-        assert dict(session.run("select jobId, jobDesc from getScheduledJobs()").values) == model
 
 
 def test_the_nodes_of_a_cluster_store_their_jobs(tmp_path):

@@ -20,6 +20,8 @@ from . import checker
 from .kinds import CLUSTER, Replicated, shown
 from .plans import CANCELLED, Operation, Plan
 
+BOOL_TAG = b"\1\0"
+
 
 class History:
     """A plan, its data directory, and the operations that have run."""
@@ -146,14 +148,22 @@ class SimulatedHistory(History):
 class Client:
     """A connection of DolphinDB's protocol, for scripts that return a string."""
 
-    def __init__(self, port: int):
+    def __init__(self, port: int, user: str = "admin", password: str = "123456"):
         self.socket = socket.create_connection(("127.0.0.1", port), ANSWER_SECONDS)
         self.link = self.socket.makefile("rwb")
-        self.run(f"login('admin', '123456'); {CANCELLED}; ''")
+        self._request(f"connect\nlogin\n{user}\n{password}\n0")
+        self.run(f"{CANCELLED}; ''")
+
+    def close(self) -> None:
+        self.link.close()
+        self.socket.close()
 
     def run(self, script: str) -> tuple[str | None, str | None]:
         """Returns the result and the error, one of which is None."""
-        body = f"script\n{script}".encode()
+        return self._request(f"script\n{script}")
+
+    def _request(self, text: str) -> tuple[str | None, str | None]:
+        body = text.encode()
         self.link.write(b"API 0 %d / 0_1_4_2\n" % len(body) + body)
         self.link.flush()
         header, status = self.link.readline(), self.link.readline()
@@ -161,7 +171,8 @@ class Client:
             raise ConnectionError(header)
         if status != b"OK\n":
             return None, status.decode().strip()
-        self._read(2)
+        if self._read(2) == BOOL_TAG:
+            return str(self._read(1) == b"\1"), None
         return b"".join(iter(lambda: self._read(1), b"\0")).decode(), None
 
     def require(self, script: str) -> str:
