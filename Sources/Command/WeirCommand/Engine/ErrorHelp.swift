@@ -69,8 +69,8 @@ final class ErrorHelp {
     let called: [String] = zip(words, words.dropFirst()).filter { $1 == "(" }.map(\.0)
     let named: [String] = error.text.split(separator: " ").prefix(3).map { String($0.filter { !"`:".contains($0) }) }
     if let name = (named + quoted).first(where: called.contains), let help = help(name) { return help }
-    // A hint, or a rule of a definition, is about the place of the call rather than its arguments.
-    guard error.hint == nil, words.first?.lowercased() != "create" else { return nil }
+    // A hint, a refusal or a rule of a definition is about the place of the call rather than its arguments.
+    guard error.hint == nil, error.kind != .unsupported, words.first?.lowercased() != "create" else { return nil }
     var depth: Int = 0
     for index in words.indices.dropFirst(start + 1).reversed() {
       depth += words[index] == ")" ? 1 : words[index] == "(" ? -1 : 0
