@@ -209,8 +209,8 @@ for (modules, flag) in [
   }
 }
 
-// In debug builds, types check what they promise after each change: the functions `checkInvariants`. Each batch of files
-// reads its whole module, so there is one batch for each core.
+// In debug builds, types check what they promise after each change: the functions `checkInvariants`. Each batch of
+// files reads its whole module, so there is one batch for each core.
 for target in package.targets where target.name.hasPrefix("Weir") {
   target.swiftSettings = (target.swiftSettings ?? []) + [
     .define("WEIR_INTERNAL_CHECKS", .when(configuration: .debug)),
