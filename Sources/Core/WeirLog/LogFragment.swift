@@ -106,8 +106,8 @@ struct LogChain {
         let start = LogFragment.start(behind: bytes.count)
         let piece = UnsafeRawBufferPointer(rebasing: rest.prefix(LogFragment.room(at: start)))
         rest = rest.dropFirst(piece.count)
-        let end = start + LogFragment.headerBytes + piece.count
-        bytes.append(contentsOf: repeatElement(0, count: end - bytes.count))
+        bytes.append(contentsOf: repeatElement(0, count: start + LogFragment.headerBytes - bytes.count))
+        bytes.append(contentsOf: piece)
         let kind = kind.ofFragment(isFirst: isFirst, isLast: rest.isEmpty)
         bytes.withUnsafeMutableBytes { bytes in
           encode(
