@@ -339,6 +339,8 @@ SCENARIOS = {
     "newer_stream_no_alarm": meters(
         NEWER.replace("interval(1h) sliding(1h)", "event_window(start with v > 200 end with v < 150)"), steps=6),
     "older_stream_one_state": endless(OLDER.replace("interval(1h)", "state_window(cast(v >= 0 as int))")),
+    "older_stream_long_interval": endless(OLDER.replace("interval(1h)", "interval(100y)")),
+    "newer_stream_long_count": endless(NEWER.replace("interval(1h) sliding(1h)", "count_window(1000000000)")),
     "older_stream_session": endless(SESSIONS),
     "newer_stream_one_state": endless(NEWER.replace("interval(1h) sliding(1h)", "state_window(cast(v >= 0 as int))")),
     "newer_stream_session": endless(NEWER.replace("interval(1h) sliding(1h)", "session(ts, 1h)")),

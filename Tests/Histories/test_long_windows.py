@@ -1,9 +1,10 @@
-"""A flush replaces the rows of a long session, state or event with their aggregates, and that changes no result.
+"""A flush replaces the rows of a long window with their aggregates, and that changes no result.
 
 Each day has its rows in the hours after `day(n)`, and `expire_before` shortens `keep`, so no row expires during a test.
 """
 
 import random
+import re
 import time
 
 import pytest
@@ -17,8 +18,18 @@ WINDOWS = {
     "state": "state_window(s)",
     "session": "session(ts, 2d)",
     "event": "event_window start with s = 1 end with s = 2",
+    "interval": f"interval(361h, {FIRST_DAY % (361 * HOUR)}a)",
+    "count": "count_window(8100)",
+    "keys": "state_window(s, cast(v >= 0 as int))",
+    "streaks": "event_window start with s = 1 end with s >= 2 true_for(start(count 3), end(count 2))",
 }
-TRIGGERS = WINDOWS | {"event": "event_window(start with s = 1 end with s = 2)"}
+# These windows close during a random history.
+SHORTER = {
+    "interval": "interval(97h) sliding(97h)",
+    "sliding": "interval(98h) sliding(49h)",
+    "count": "count_window(410)",
+    "keys": "state_window(s, case when v % 5 > 1 then 1 end)",
+}
 SCHEMA = """create database results; create database d duration 1d; use d;
 create stable m (ts timestamp, s int, v int, w varchar(8)) tags (g int);"""
 ITEMS = [
@@ -50,21 +61,33 @@ def run(weir: Process, *statements: str) -> list:
     return answers
 
 
-def both_streams(kind: str) -> list[str]:
+def trigger_of(window: str) -> str:
+    """The same window in the 3.4 syntax."""
+    window = re.sub(r"interval\((\w+), \w+\)", r"\g<0> sliding(\1)", window)
+    return re.sub(r"event_window (.*= 2)", r"event_window(\1)", window)
+
+
+def late_rows(kind: str, ignores: str) -> str:
+    """The 3.3 syntax has count windows only with these options."""
+    return "watermark 1a ignore expired 1" if kind == "count" else f"ignore expired {ignores}"
+
+
+def both_streams(kind: str, source: str = "m") -> list[str]:
     items = "count(*) n, sum(v) total, max(v) high"
     return [
         SCHEMA + "create table c using m tags (0)",
-        "create stream older trigger window_close ignore expired 0 ignore update 0 into results.older as "
-        f"select _wstart ts, {items} from m partition by tbname {WINDOWS[kind]}",
-        f"create stream newer {TRIGGERS[kind]} from m partition by tbname into results.newer as "
+        "create vtable virt (ts timestamp, s int from c.s, v int from c.v)",
+        f"create stream older trigger window_close {late_rows(kind, '0')} ignore update 0 into results.older as "
+        f"select _wstart ts, {items} from {source} partition by tbname {WINDOWS[kind]}",
+        f"create stream newer {trigger_of(WINDOWS[kind])} from {source} partition by tbname into results.newer as "
         f"select _twstart ts, {items} from %%trows",
     ]
 
 
-@pytest.mark.parametrize("kind", WINDOWS)
-def test_an_open_window_stays_small_and_takes_changes_of_expired_rows(kind):
+@pytest.mark.parametrize(("kind", "source"), [*((kind, "m") for kind in WINDOWS), ("interval", "virt")])
+def test_an_open_window_stays_small_and_takes_changes_of_expired_rows(kind, source):
     with Process() as weir:
-        run(weir, *both_streams(kind))
+        run(weir, *both_streams(kind, source))
         for number in range(8):
             run(weir, append("c", day(number), 1000), expire_before(number), "flush database d")
         weir.restart()
@@ -77,17 +100,20 @@ def test_an_open_window_stays_small_and_takes_changes_of_expired_rows(kind):
         weir.restart(kill=True)
         run(weir, f"delete from c where ts >= {day(1) + 500_000} and ts < {day(1) + 600_000};", "flush database d")
         weir.restart()
+        run(weir, append("c", day(8), 199))
         run(weir, f"insert into c values ({day(20)}, 2, 0, '') ({day(20) + 1}, 3, 0, '')")
-        expected = (7901 + (kind == "event"), 79 * sum(range(100)) + 700, 700)
+        expected = (8100 + (kind in ("event", "streaks")), 81 * sum(range(100)) - 99 + 700, 700)
         for target in ("older", "newer"):
             assert run(weir, f"select n, total, high from results.{target} order by ts limit 1")[0].data == [expected]
 
 
 def stream(chance: random.Random, name: str) -> str:
-    kind = chance.choice(list(WINDOWS))
-    keys = chance.choice(["tbname", "g", "g"]) if kind == "session" else "tbname"
+    kind, window = chance.choice(list((WINDOWS | SHORTER).items()))
+    keys = chance.choice(["tbname", "g", "g"]) if kind in ("session", "interval", "sliding") else "tbname"
     if chance.random() < 0.5:
-        trigger = TRIGGERS[kind] + (chance.choice(["", " extend(1)", " extend(2)"]) if kind == "state" else "")
+        trigger = trigger_of(window) + (
+            chance.choice(["", " extend(1)", " extend(2)"]) if kind in ("state", "keys") else ""
+        )
         option = chance.choice(
             ["delete_recalc", "ignore_disorder", "watermark(1m)", "pre_filter(v != 7)", "expired_time(1d)"]
         )
@@ -97,10 +123,10 @@ def stream(chance: random.Random, name: str) -> str:
         )
     return (
         f"create stream {name} trigger {chance.choice(['at_once', 'at_once', 'window_close'])} "
-        f"ignore expired {chance.choice('001')} ignore update {chance.choice('001')} into results.{name} as "
+        f"{late_rows(kind, chance.choice('001'))} ignore update {chance.choice('001')} into results.{name} as "
         f"select _wstart t, _wend u, {chance.choice(ITEMS)} from m "
         f"{chance.choice(['', 'where v != 7', 'where g < 2'])} "
-        f"partition by {keys} {WINDOWS[kind]}"
+        f"partition by {keys} {window} {chance.choice(['', 'fill(prev)']) if kind == 'interval' else ''}"
     )
 
 

@@ -93,7 +93,8 @@ import WeirHost
     }
   }
 
-  @Test(arguments: ["ledger", "borders", "folds", "retagged"]) func theHistoryOfAStreamOpens(name: String) throws {
+  @Test(arguments: ["ledger", "borders", "folds", "folded-slices", "retagged"])
+  func theHistoryOfAStreamOpens(name: String) throws {
     let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/\(name)'")
     #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
     #expect(try sandbox.run("weir \(folder)/read.dos | diff \(folder)/expected.txt -") == "")
