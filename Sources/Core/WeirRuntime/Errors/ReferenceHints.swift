@@ -5,7 +5,7 @@ enum ReferenceHints {
     S02009 write `exec x from t`
     S02020 group by a column or an expression of columns, without quotes or aggregates
     S03000 call `unsubscribeTable(tableName="t", actionName="a")`; `getStreamingStat().pubTables` lists the actions
-    S03005 use a cumulative or moving function, such as `cumsum(x)` or `mavg(x, 10)`
+    S03005 remove the aggregate; a reactive state engine accepts `cumsum(x)` or `mavg(x, 10)`
     S03007 create it with `share streamTable(…) as name`, and subscribe to that name
     S03014 put each column in an aggregate, as in `<[last(price), sum(qty)]>`
     S03017 values fill the columns by position: check their order, or convert them with a function such as `int(x)`
