@@ -225,10 +225,10 @@ struct EventFinder {
     draft.append(removed.map { StreamOccasion(event: .close, start: $0, end: rule.end(of: $0)) }, in: partition)
   }
 
-  /// Marks the intervals as changed that have just closed, and that `max_delay` has computed while they were open.
+  /// Marks the intervals as changed that have just closed, and that `max_delay` or the history has computed before.
   /// Those without rows would otherwise pass for having had their closings.
   private func noteClosedEarlyResults(after closedBefore: Int64) {
-    guard case .maxDelay = core.options.trigger else { return }
+    guard core.states[partition].written.times.last ?? .min > closedBefore else { return }
     let closedStart: Int64 = core.timelines[partition].closedStart
     let written: [Int64] = core.states[partition].written.times
     for start in written[written.partitionPoint(where: { $0 <= closedBefore })...] {
