@@ -111,10 +111,10 @@ class Definition:
     def seen_sources(self) -> list[int]:
         """The indices of the sources of a virtual table whose rows the stream sees.
 
-        A trigger that ignores late rows and names columns sees only the sources of those.
+        A trigger that ignores late rows and names columns sees only the sources of those. A period has no late rows.
         """
         named = [0] * (self.kind in ("state", "nested")) + [1] * bool(self.least_value or self.kind == "event")
-        return named if named and self.is_newer and self.has_ignore_late else [0, 1]
+        return named if named and self.is_newer and self.has_ignore_late and self.kind != "period" else [0, 1]
 
     @cached_property
     def shift(self) -> int:

@@ -232,6 +232,16 @@ class NewerModel(StreamModel):
             self._open(partition, before, is_sure=not deleted and all(row.time > latest for row in inserted))
         if self.is_interval:
             self._compute_emptied(partition, before, bool(deleted), limit)
+            self._compute_open_gaps(partition)
+
+    def _compute_open_gaps(self, partition: tuple) -> None:
+        """The open intervals before one that has an early result may get their first results too."""
+        if self.stream.has_ignore_empty or not (self.stream.has_delay or self.stream.has_history):
+            return
+        starts = {start for own, start in self.shown if own == partition}
+        for window in self.groups[partition].windows.values():
+            if not window.is_closed and window.start < max(starts, default=NEVER) and window.start not in starts:
+                self._compute(partition, window, is_sure=False)
 
     def _doubt_rereading(self, partition: tuple, inserted: list[Row], deleted: list[Row], limit: int) -> None:
         """Nested windows may read the table again, which also has rows that they have not counted."""
@@ -290,9 +300,14 @@ class NewerModel(StreamModel):
                 if self.stream.query in ("table", "%%tbname"):
                     first = end - self.is_interval
                 is_first = (partition, window.start) not in self.shown.keys() | self.allowed.keys()
+                opening = replace(window, end=end, times=(window.times[0], first))
                 self._compute(
-                    partition, replace(window, end=end, times=(window.times[0], first)), is_sure and is_new and is_first
+                    partition, opening, is_sure and is_new and is_first and self._has_begun(partition, window)
                 )
+
+    def _has_begun(self, partition: tuple, window: Window) -> bool:
+        """It is open whether intervals before the first remaining row are events."""
+        return any(row.time <= window.times[1] for row in self.groups[partition].counted.values())
 
     def _close(self, partition: tuple, before: dict, inserted: list[Row], deleted: list[Row], limit: int) -> None:
         """Computes the windows that have closed, and the closed ones that have changed."""
@@ -322,6 +337,9 @@ class NewerModel(StreamModel):
                 # The result may be the final one of a dropped table.
                 if is_early or not is_shown:
                     self._compute(partition, window, is_sure=False)
+            elif key not in before and is_shown and not window.rows and window.times[1] <= limit:
+                # The result of a removed row has stayed in a gap that was too long to fill.
+                self._compute(partition, window, is_sure=False)
             elif before.get(key) != window:
                 # It is open whether intervals before the first remaining row are events, and whether a row that
                 # joins an open window computes a closed one whose border it moves.
@@ -453,6 +471,5 @@ class NewerModel(StreamModel):
         for partition, window in self._all_windows():
             overlaps = self.first_kept <= window.start <= last and window.end >= first
             if overlaps and window.is_closed and self._is_long_enough(window):
-                # It is open whether intervals before the first remaining row are events.
-                has_begun = any(row.time <= window.times[1] for row in self.groups[partition].counted.values())
+                has_begun = self._has_begun(partition, window)
                 self._compute(partition, window, window.times[0] <= last and window.times[1] >= first and has_begun)

@@ -357,7 +357,8 @@ class Plan:
         now = max(self._anchor.now + unit, self._anchor.cursor + lead + unit // 2)
         if now <= database.now or (self.is_served and not self.keep):
             return
-        if any(exemptions.needs_statement_before_wait(each, self._upstreams(each)) for each in self.streams.values()):
+        streams, has_keep = self.streams.values(), bool(self.keep)
+        if any(exemptions.needs_statement_before_wait(each, self._upstreams(each), has_keep) for each in streams):
             self._add("show streams")
         milliseconds, database.now = (now - database.now) // self.scale.ticks_per_millisecond, now
         database.first_kept = now - self.keep if self.keep else NEVER
@@ -525,10 +526,10 @@ class Plan:
         if stream.is_on_virtual_table:
             if not self._prepare_virtual(source):
                 return
-            if self.database.rows:
-                stream.flags.add("earlier_rows")
         elif not stream.is_chained:
             self._family(source)
+        if self.database.rows and not stream.is_chained:
+            stream.flags.add("earlier_rows")
         for other in self._upstreams(stream):
             self._resume_stream(other.name)
         *preparations, create = stream.statements()
