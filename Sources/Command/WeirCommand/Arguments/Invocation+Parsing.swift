@@ -89,7 +89,8 @@ extension Invocation {
     }
     guard word.allSatisfy(\.isLetter) else { return nil }
     let meant: String? =
-      CommandOption.named("--" + word) != nil ? "--" + word : Suggestion.nearest(to: word, among: Subcommand.all.map(\.word))
+      CommandOption.named("--" + word) != nil
+      ? "--" + word : Suggestion.nearest(to: word, among: Subcommand.all.map(\.word))
     return "'\(word)' is not a command either. "
       + (meant.map { "Did you mean 'weir \($0)'?" } ?? "Run a script with 'weir FILE', or try 'weir --help'.")
   }
