@@ -54,7 +54,7 @@ extension StandardCatalog {
     Builtin("\(name)(X)") { call in
       let isArrayVector: Bool = call[0].vector is ArrayVector
       func allRows(_ rows: RowValues) throws -> (values: Vector, ends: [Int])? {
-        guard rows.rowCount > 0 || isArrayVector else { return nil }
+        guard rows.rowCount > 0 else { return nil }
         let hasKernel: Bool = RunningRows.takes(rows.values, operation)
         guard hasKernel || isArrayVector else { return nil }
         let lists: ArrayVector = try rows.lists()

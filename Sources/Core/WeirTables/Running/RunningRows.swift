@@ -1,19 +1,20 @@
 /// Cumulative sums, products and extremes within each row of an array vector. A null repeats the previous result, and
-/// the results have the type of the values, except that sums of BOOL are LONG.
+/// the results have the type of the values.
 ///
 ///     if RunningRows.takes(lists.values, .add) { return try RunningRows.values(of: lists, .add) }
 package enum RunningRows {
   /// - Parameter operation: `add`, `multiply`, `minimum` or `maximum`.
   package static func takes(_ values: Vector, _ operation: BinaryOperation) -> Bool {
     let type: ElementType = values.rowType
-    return type == .bool || type.isNumeric || type.isDecimal && operation != .multiply
+    if type == .bool { return operation != .add }
+    return type.isNumeric || type.isDecimal && operation != .multiply
   }
 
   /// Returns the results of all rows, row after row.
   /// - Throws: `.overflow` for decimals. Integers wrap around.
   package static func values(of lists: ArrayVector, _ operation: BinaryOperation) throws -> Vector {
     precondition(takes(lists.values, operation), "no kernel for this type")
-    let type: ElementType = lists.type == .bool && operation == .add ? .long : lists.type
+    let type: ElementType = lists.type
     let result: Vector
     if type.isDecimal {
       let wide = try DecimalScale.rescaled(lists.values, to: .decimal128, scale: lists.scale)
