@@ -133,6 +133,8 @@ extension LegacyRules {
   package var acceptsAnyJSONTag: Bool { isUpTo2 }
   /// A computed time such as `datetime(x)` is stored as a number of ticks, whatever its unit.
   package var storesTimeUnitsAsTicks: Bool { isUpTo2 }
+  /// A choice among times of different units, such as `coalesce(ts, datetime(x))`, gives integers.
+  package var choosesTimesAsIntegers: Bool { isUpTo6 }
   /// The name of a stream is unique among all databases.
   package var hasGlobalStreamNames: Bool { isUpTo2 }
   /// A query without a time-series table of its own counts in milliseconds.

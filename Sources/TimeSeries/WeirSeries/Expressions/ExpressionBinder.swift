@@ -388,8 +388,17 @@ struct ExpressionBinder {
 
   /// The results among which an expression chooses. Beside strings a truth value is a word, as `cast` gives it.
   private func worded(_ results: [VectorExpression]) -> [VectorExpression] {
-    guard !legacy.keepsTruthValuesNumeric, SeriesFunctions.commonType(results).form == .text else { return results }
+    guard !legacy.keepsTruthValuesNumeric, SeriesFunctions.commonType(results).form == .text else {
+      return inOneUnit(results)
+    }
     return results.map { $0.type == .bool ? SeriesFunctions.cast($0, to: .text, clock) : $0 }
+  }
+
+  /// Times of different units as timestamps of the database. Other values stay as they are.
+  private func inOneUnit(_ values: [VectorExpression]) -> [VectorExpression] {
+    let areTimes = values.allSatisfy { $0.isNull || $0.type.hasDate }
+    guard areTimes, !SeriesFunctions.commonType(values).hasDate, !legacy.choosesTimesAsIntegers else { return values }
+    return values.map { $0.isNull ? $0 : $0.storable(clock) }
   }
 
   // MARK: Calls
@@ -415,6 +424,7 @@ struct ExpressionBinder {
     if let first = ["if": 1, "nvl2": 1, "ifnull": 0, "nvl": 0, "coalesce": 0][name] {
       bound = bound.prefix(first) + worded(Array(bound.dropFirst(first)))
     }
+    if name == "least" || name == "greatest" { bound = inOneUnit(bound) }
     // There is no logarithm to the base 0.
     if name == "log", bound.count == 2, !legacy.acceptsLogarithmBaseZero, bound[1].known?.number ?? 0 == 0 {
       let base = bound[1].converted(to: .double, clock)
