@@ -60,10 +60,12 @@ package enum TableRules {
   }
 
   private static func checkStream(_ operation: TableOperation) throws {
+    let hint = "a stream table only accepts new rows, so change a copy: `rows = select * from t`"
     switch operation {
     case .insert, .addColumn: return
-    case .update, .moveRows, .addColumnByUpdate: throw KernelError.unsupported("The table is not allowed to update.")
-    case .delete, .erase: throw KernelError.unsupported("The table is not allowed to delete.")
+    case .update, .moveRows, .addColumnByUpdate:
+      throw KernelError(.unsupported, "The table is not allowed to update.", hint: hint)
+    case .delete, .erase: throw KernelError(.unsupported, "The table is not allowed to delete.", hint: hint)
     case .upsert, .drop, .replace, .reorder, .rename, .sort:
       throw KernelError.unsupported("The operation \(operation.name) is not supported for a stream table.")
     }

@@ -269,7 +269,7 @@ final class EventBuilder {
     let columns = try query.run(plan.moment(nothing), now: site.now).columns
     guard plan.options.notifiesOnly || columns.first?.type.form == .time else {
       throw ScriptError(
-        .type, "the first item is a timestamp, which the rows of the target are known by",
+        .type, "the first selected column of a stream must be a timestamp, such as `_twstart`",
         at: statement.items.first?.span ?? statement.span)
     }
     return columns
