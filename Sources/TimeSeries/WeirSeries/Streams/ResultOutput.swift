@@ -119,7 +119,7 @@ final class ResultOutput: WindowOutput {
     return found
   }
 
-  func write(_ core: WindowStreamCore, _ run: GapRun, _ gaps: GapFiller, to draft: inout OutputDraft) {
+  func write(_ core: WindowStreamCore, _ run: GapRun, _ gaps: IntervalGaps, to draft: inout OutputDraft) {
     // The results of dropped tables stay in a gap if they have expired.
     let droppedEnd: Int64? = core.states[draft.partition][.droppedEnd]
     if let droppedEnd, run.low >= droppedEnd, core.book.isClosed(run.before, draft.partition, run.limit) {

@@ -140,7 +140,7 @@ final class TriggerOutput: WindowOutput {
     []
   }
 
-  func write(_ core: WindowStreamCore, _ run: GapRun, _ gaps: GapFiller, to draft: inout OutputDraft) {
+  func write(_ core: WindowStreamCore, _ run: GapRun, _ gaps: IntervalGaps, to draft: inout OutputDraft) {
     let partition = draft.partition
     if !core.skipsGaps, run.high == .max, let last = draft.neighbours.last {
       gaps.fillTail(core, after: last, run.limit, &draft)

@@ -71,7 +71,7 @@ protocol WindowOutput: AnyObject {
     _ core: WindowStreamCore, after input: StreamInput, _ limit: Int64, now: Int64
   ) throws -> Set<Int>
   /// Decides which lines of a run are written.
-  func write(_ core: WindowStreamCore, _ run: GapRun, _ gaps: GapFiller, to draft: inout OutputDraft)
+  func write(_ core: WindowStreamCore, _ run: GapRun, _ gaps: IntervalGaps, to draft: inout OutputDraft)
 
   // MARK: Results
 

@@ -42,7 +42,7 @@ final class WindowStreamCore: StreamCore {
   /// With `continuous_window_close` all windows of the history are written.
   var lastHistoryStart: Int64?
   /// Nil unless intervals without rows have output too.
-  let gaps: GapFiller?
+  let gaps: IntervalGaps?
   /// Whether the result of a window follows from its own rows alone.
   let hasIndependentResults: Bool
   /// Whether closed windows stay in memory, because later ones ask for them.
@@ -55,7 +55,7 @@ final class WindowStreamCore: StreamCore {
     output: any WindowOutput, now: Int64
   ) {
     self.output = output
-    gaps = GapFiller(query, lengthMax: output.gapMax)
+    gaps = IntervalGaps(query, lengthMax: output.gapMax)
     hasIndependentResults = !output.queriesTable && StoredIntervals.computes(query)
     keepsAllWindows = output.readsEarlierWindows
     timelines = output.firstTimelines

@@ -18,7 +18,7 @@ struct GapRun {
 }
 
 /// Adds the intervals without rows to the output of a stream.
-final class GapFiller {
+final class IntervalGaps {
   let rule: IntervalRule
   /// The number of windows in the longest gap that is filled.
   private let lengthMax: Int64
