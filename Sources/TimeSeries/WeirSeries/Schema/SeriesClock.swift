@@ -143,7 +143,10 @@ struct SeriesClock: Sendable {
 
   /// Ticks of what the session holds as times without a zone.
   func ticks(ofShown times: Vector) throws -> Vector {
-    let utc = zone.isUTC ? times : try ZoneConversion.convert(times, from: zone, to: .utc)
+    // A month, day or hour stands for its first moment in the zone.
+    let isCoarse: Bool = times.type == .month || times.type == .date || times.type == .dateHour
+    let local: Vector = isCoarse ? try times.cast(to: .timestamp) : times
+    let utc = zone.isUTC ? local : try ZoneConversion.convert(local, from: zone, to: .utc)
     return try precision.ticks(of: try utc.cast(to: precision.storage))
   }
 }
