@@ -430,7 +430,7 @@ def test_an_import_pads_and_skips_rows(server: Server, connect: Connect) -> None
     (server.directory / "a.csv").write_bytes(content)
     outputs = page.run(f"tRejects.line[0]\n{answer['script']}tRejects.line[0]")
     assert [output["text"] for output in outputs[:2]] == ["4", "4"]
-    assert "no workbook" in upload(page, "a.csv", content, sheet='"')
+    assert "not a workbook" in upload(page, "a.csv", content, sheet='"')
 
 
 @pytest.mark.parametrize("line", [".shell touch made", "\\! touch made", ".edit made", ".cd /"])

@@ -173,6 +173,6 @@ def test_mistakes_get_clear_errors(server, tmp_path):
     assert "Authentication failure" in copy(tmp_path, url(server), *local, status=3)
     assert "no database" in copy(tmp_path, url(server, "e"), *local, *login, status=3)
     assert "secret-1" not in copy(tmp_path, url(server).replace("//", "//root:secret-1@"), *local, status=2)
-    assert "is no time" in copy(tmp_path, url(server), *local, "--from", "yesterday", status=2)
+    assert "is not a time" in copy(tmp_path, url(server), *local, "--from", "yesterday", status=2)
     assert "same database" in copy(tmp_path, url(server), url(server), status=2)
     assert "complete: 0 rows" in copy(tmp_path, url(server), *local, *login)

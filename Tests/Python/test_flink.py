@@ -70,7 +70,7 @@ def test_golden_plan(script):
         (ROWS + "2024-05-01 08:00:01,3,b,m1\n", "line 4: `m1` has other tags"),
         (ROWS + "2024-05-01 08:00:01,1.5,a,m1\n", "line 4: '1.5' is no INT, the type of `v`"),
         (ROWS + "2024-05-01 08:00:01,3000000000,a,m1\n", "line 4: '3000000000' is no INT"),
-        (ROWS + "2024-05-01 08:00:01,1,too long,m3\n", "line 4: a text is longer"),
+        (ROWS + "2024-05-01 08:00:01,1,too long,m3\n", "line 4: a string is longer"),
         (ROWS + "noon,1,a,m1\n", "line 4: `noon` is not a valid TIMESTAMP"),
         (ROWS + ",1,a,m1\n", "line 4: the timestamp in the first column of a row must not be missing or null"),
         (ROWS + "2024-05-01 08:00:01,1,a,\n", "line 4: a row needs its `tbname`"),

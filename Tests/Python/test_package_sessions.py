@@ -107,7 +107,7 @@ def test_values_that_do_not_fit(s):
             s["x"] = value
     with pytest.raises(weir.Error, match="contains itself"):
         s.run("syncDict(STRING, ANY, `d)\ngo\nd[`me] = d; d")
-    with pytest.raises(weir.Error, match="no name"):
+    with pytest.raises(weir.Error, match="not a name"):
         s.upload({"x": 1, "a b": 2})
     with pytest.raises(KeyError):
         s["x"]

@@ -114,7 +114,7 @@ def test_wrong_parameters_cost_one_request(server: Server) -> None:
         ([[1], [2]], "3 values"),
         ([[1], ["two"], ["x"]], "is not a valid INT"),
         ([[1, 2], [1, 2**40], ["x", "y"]], "out of the range"),
-        ([[None], [2], ["x"]], "needs a timestamp"),
+        ([[None], [2], ["x"]], "must not be missing or null"),
         ([[1], [2], ["x" * 21]], "longer"),
     ]
     for columns, words in wrong:

@@ -104,7 +104,7 @@ def test_errors_name_the_file_without_its_secrets(web, tmp_path):
         'loadText("@/*.csv?status=404")': "patterns need s3://",
         'loadText("@/ring?status=302")': "more than 10 redirects",
         f'loadText("@/?status=302&to=file://{tmp_path}/a.csv")': "must begin with http",
-        'feather::load("@/a.csv")': "no Arrow IPC file",
+        'feather::load("@/a.csv")': "not an Arrow IPC file",
         'saveText(1 2, "@/a.csv")': "can only be read",
         'saveText(1 2, "s3://b/a.csv", append=true)': "only whole files",
         'loadText("s3://b/../a.csv")': "cannot have `.` or `..`",

@@ -173,7 +173,7 @@ import Weir
     expectError(.name, "`time`") { try session.append([Trade()], to: "t") }
     expectError(.name, "two keys") { try session.append([["x": 1, "X": 2]], to: "t") }
     expectError(.immutable) { try session.append([One(x: 1)], to: "fixed") }
-    expectError(.type, "no table") { try session.append([One(x: 1)], to: "n") }
+    expectError(.type, "not a table") { try session.append([One(x: 1)], to: "n") }
     #expect(try session.query("t").isEmpty)
   }
 
