@@ -18,7 +18,7 @@ struct OutputDraft {
   var parts: [StreamTarget.Part] = []
   /// The number of lines of the earlier partitions.
   var endedCount = 0
-  /// Buffers of `IntervalGaps`: the indices of the windows around some gaps, and the starts of the lines that are written.
+  /// Buffers of `IntervalGaps`: the indices of the windows around some gaps, and the starts of the written lines.
   var neighbours: [Int] = []
   var starts: [Int64] = []
 
