@@ -185,20 +185,20 @@ extension SeriesSite: TimeSeriesStatements {
   ) throws {
     let scope = scope(of: [table], in: session)
     func target() throws -> Found { try insertTarget(table, in: session) }
-    /// The rows of a query, with their times in UTC.
-    func stored(_ query: SelectStatement, _ variables: CapturedVariables) throws -> (TableSnapshot, TimeZone?) {
+    /// The rows of a query, with their timestamps in UTC, and its columns.
+    func stored(_ query: SelectStatement, _ variables: CapturedVariables) throws -> (TableSnapshot, [SeriesColumn]) {
       _ = try withLock(on: scope, target)
-      if let rows = try query.resultOfLists(among: variables, in: session)?.cell.table { return (rows.snapshot, nil) }
+      if let rows = try query.resultOfLists(among: variables, in: session)?.cell.table { return (rows.snapshot, []) }
       let cuts: CutTimes = CutTimes()
       let (rows, clock) = try CutTimes.ofTask.withValue(cuts) {
         try run(query, variables, isInserted: true, in: session)
       }
       if rows.count > 0 { try cuts.report(storedBy: query) }
-      return (try rows.table(SeriesClock(precision: clock.precision, zone: .utc)).snapshot, .utc)
+      return (try rows.table(SeriesClock(precision: clock.precision, zone: .utc)).snapshot, rows.columns)
     }
-    let (new, zone): (TableSnapshot, TimeZone?) =
+    let (new, results): (TableSnapshot, [SeriesColumn]) =
       switch rows {
-      case .ordinary(let rows): (rows, nil)
+      case .ordinary(let rows): (rows, [])
       case .query(let query, let variables): try stored(query, variables)
       case .table(let name): try stored(try everything(of: name, in: session), [:])
       }
@@ -206,7 +206,7 @@ extension SeriesSite: TimeSeriesStatements {
     session.statement?.seriesVersions = nil
     let filled = try withLock(on: scope, reads: false) { () -> [String] in
       let found = try target()
-      try BulkInsert(self, session, zone: zone).insert(new, into: found, columns: columns.isEmpty ? nil : columns)
+      try BulkInsert(self, session).insert(new, of: results, into: found, columns: columns.isEmpty ? nil : columns)
       // Without a list of columns, a supertable takes them by their names.
       guard columns.isEmpty, case .table(let own) = found else { return columns }
       return own.columns.map(\.name)

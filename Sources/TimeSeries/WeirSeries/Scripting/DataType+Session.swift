@@ -35,6 +35,9 @@ extension DataType {
 
   /// Whether the values are moments: a timestamp, or one of the coarser types of the script language.
   var hasDate: Bool { form == .time || sessionElement?.hasDate == true }
+
+  /// Whether the values are moments as the clocks of the session show them, where a timestamp counts in UTC.
+  var isLocalTime: Bool { sessionElement?.hasDate == true }
 }
 
 extension SeriesClock {

@@ -28,6 +28,19 @@ struct BulkInsert {
     }
   }
 
+  /// Adds the result of a query, whose timestamps are in UTC.
+  /// - Parameter results: the columns of the query; empty for the rows of an ordinary table.
+  func insert(_ rows: TableSnapshot, of results: [SeriesColumn], into target: SeriesSite.Found, columns: [String]?)
+    throws
+  {
+    var (insert, names) = (self, columns ?? rows.names)
+    if columns == nil, !results.isEmpty, case .table(let table) = target { names = table.columns.map(\.name) }
+    for (name, result) in zip(names, results) where !result.type.isLocalTime {
+      insert.utcColumns.insert(name.lowercased())
+    }
+    try insert.insert(rows, into: target, columns: columns)
+  }
+
   fileprivate func part(_ rows: TableSnapshot, for target: SeriesSite.Found, columns: [String]?) throws -> InsertPart {
     switch target {
     case .table(let table):

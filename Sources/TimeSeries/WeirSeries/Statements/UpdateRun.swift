@@ -1,3 +1,4 @@
+import WeirHost
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -142,9 +143,10 @@ final class UpdateRun {
   private func updateRows(_ settings: [Setting]) throws {
     var keys = source.orderingColumns
     if case .family = found { keys.append(source.columns.count - 1) }
-    let rows = try select(keys, settings, readsTags: false).table(clock).snapshot
-    try BulkInsert(owner.site, owner.session, zone: .utc).insert(
-      rows, into: found, columns: (keys + settings.map(\.index)).map { column($0).name })
+    let result: SeriesResult = try select(keys, settings, readsTags: false)
+    try BulkInsert(owner.site, owner.session, zone: context.clock.zone).insert(
+      try result.table(clock).snapshot, of: result.columns, into: found,
+      columns: (keys + settings.map(\.index)).map { column($0).name })
   }
 
   private func updateTags(_ settings: [Setting]) throws {
@@ -160,7 +162,8 @@ final class UpdateRun {
     let shown = try result.table(clock).snapshot.columns
     let values = try settings.enumerated().map { offset, setting in
       let tag = column(setting.index)
-      let stored: Vector = try tag.fitting(shown[offset + 1], clock)
+      let zone: TimeZone = result.columns[offset + 1].type.isLocalTime ? context.clock.zone : .utc
+      let stored: Vector = try tag.fitting(shown[offset + 1], SeriesClock(precision: source.precision, zone: zone))
       try tag.checkLosses(shown[offset + 1], source.precision)
       return try tag.values(of: stored, source.precision)
     }

@@ -67,7 +67,7 @@ struct ValueReader {
   private func computed(_ expression: Expression, for column: SeriesColumn) throws -> Scalar {
     let bound = try context.constants.bind(try ParameterLiterals(context.variables).replacing(in: expression))
     // A time of the script language has its own unit.
-    let hasUnit: Bool = bound.type.sessionElement?.hasDate == true && !context.owner.legacy.storesTimeUnitsAsTicks
+    let hasUnit: Bool = bound.type.isLocalTime && !context.owner.legacy.storesTimeUnitsAsTicks
     if column.type.form == .time, hasUnit {
       let convert: () -> VectorExpression = { bound.storable(context.clock) }
       return try (CutTimes.ofTask.value?.binding(expression.span, convert) ?? convert()).scalar(now: context.now)
