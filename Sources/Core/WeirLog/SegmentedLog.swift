@@ -163,6 +163,8 @@ package final class SegmentedLog: @unchecked Sendable {
     let segment = segments[segments.count - 1]
     (last, endOffset) = try files.open(segment, index)
     guard offset < endOffset else { return }
+    // Opening has marked entries again.
+    index.removeMarks { $0.offset >= offset }
     var position = segment.start
     try files.read(segment, from: offset, index) { entry, found in
       precondition(entry.firstOffset == offset, "no entry begins with \(offset)")
