@@ -33,10 +33,18 @@ struct BulkInsert {
   func insert(_ rows: TableSnapshot, of results: [SeriesColumn], into target: SeriesSite.Found, columns: [String]?)
     throws
   {
-    var (insert, names) = (self, columns ?? rows.names)
-    if columns == nil, !results.isEmpty, case .table(let table) = target { names = table.columns.map(\.name) }
-    for (name, result) in zip(names, results) where !result.type.isLocalTime {
-      insert.utcColumns.insert(name.lowercased())
+    var (insert, rows, names) = (self, rows, columns ?? rows.names)
+    let targets: [SeriesColumn] =
+      switch target {
+      case .table(let table): table.columns
+      case .family(let family): family.columns + family.tags
+      }
+    if columns == nil, !results.isEmpty, case .table = target { names = targets.map(\.name) }
+    for (index, name) in zip(results.indices, names.map { $0.lowercased() }) {
+      guard let column = targets.first(where: { $0.name.lowercased() == name }) else { continue }
+      let given = try column.zoned(rows.columns[index], ofType: results[index].type, sessionZone: zone)
+      rows.columns[index] = given.values
+      if given.zone.isUTC { insert.utcColumns.insert(name) }
     }
     try insert.insert(rows, into: target, columns: columns)
   }
@@ -152,5 +160,17 @@ extension NewRows {
     guard !(0..<times.count).contains(where: { ticks[$0] < 0 }) else { throw KernelError.timeOutOfRange }
     let vectors = try columns.indices.map { try given[$0] ?? columns[$0].type.storage(precision).nulls(count: count) }
     self.init(columns: vectors, omitted: Set(columns.indices).subtracting(given.keys))
+  }
+}
+
+extension SeriesColumn {
+  /// A column of a query's result as this column takes it, with the zone of its times. Timestamps come in UTC, while
+  /// strings and the times of the script language are local.
+  func zoned(_ values: Vector, ofType given: DataType, sessionZone: TimeZone) throws -> (values: Vector, zone: TimeZone)
+  {
+    if given.form == .time, type.form == .text, !sessionZone.isUTC {
+      return (try ZoneConversion.convert(values, from: .utc, to: sessionZone), sessionZone)
+    }
+    return (values, given.isLocalTime || given.form == .text ? sessionZone : .utc)
   }
 }

@@ -1,4 +1,3 @@
-import WeirHost
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -162,8 +161,9 @@ final class UpdateRun {
     let shown = try result.table(clock).snapshot.columns
     let values = try settings.enumerated().map { offset, setting in
       let tag = column(setting.index)
-      let zone: TimeZone = result.columns[offset + 1].type.isLocalTime ? context.clock.zone : .utc
-      let stored: Vector = try tag.fitting(shown[offset + 1], SeriesClock(precision: source.precision, zone: zone))
+      let (given, zone) = try tag.zoned(
+        shown[offset + 1], ofType: result.columns[offset + 1].type, sessionZone: context.clock.zone)
+      let stored: Vector = try tag.fitting(given, SeriesClock(precision: source.precision, zone: zone))
       try tag.checkLosses(shown[offset + 1], source.precision)
       return try tag.values(of: stored, source.precision)
     }
