@@ -158,6 +158,14 @@ extension ForeignForm {
       write `!` to negate a condition
 
     KINDS unknown
+    select HERE top ( NUMBER )
+      write `select top 5 * from t`
+    HERE np/pd . nan/na/nat
+      write `NULL`
+    HERE np/pd . array/series (
+      write a vector as `[1, 2, 3]`
+    PLAIN HERE by NAME
+      the word before `by` must be `group`, `order`, `context` or `pivot`
     HERE json . loads/dumps
       write `fromStdJson(text)` or `toStdJson(x)`
     HERE math/np . pi/e
@@ -189,6 +197,8 @@ extension ForeignForm {
       put the file name in quotes
 
     KINDS name
+    from NAME . csv/tsv
+      to query a file, write `select * from loadText("t.csv")`
     tags ( NAME =
       give only the values, in the order of the tags: `tags (1, 'a')`
     alter table NAME rename to NAME
@@ -238,6 +248,8 @@ extension ForeignForm {
       write `x between 1 and 2`
 
     KINDS arguments
+    NAME . join ( ... how/on = ... )
+      to join tables, write `ej(t, u, "key")` or `lj(t, u, "key")`
     count ( distinct NAME , ... )
       write `select count(*) from (select distinct a, b from t)`
     skipna = ... )
