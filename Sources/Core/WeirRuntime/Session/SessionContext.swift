@@ -232,7 +232,22 @@ package final class SessionContext: TableReader {
   /// - Throws: `.arguments` for too many arguments, or when a required one is omitted.
   @inline(__always)
   package func checkArgumentCount(_ function: Function, _ arguments: UnsafeMutablePointer<Cell>, _ count: Int) throws {
-    guard function.parameters.accept(arguments, count) else { throw argumentCountError(function, count) }
+    guard function.parameters.accept(arguments, count) else { throw argumentError(function, arguments, count) }
+  }
+
+  /// The error for arguments that `accept` refuses. Its hint names a required parameter that the call skips.
+  @inline(never)
+  func argumentError(_ function: Function, _ arguments: UnsafeMutablePointer<Cell>, _ count: Int) -> KernelError {
+    let error: KernelError = argumentCountError(function, count)
+    for (index, parameter) in function.parameters.list.prefix(count).enumerated()
+    where !parameter.isOptional && !parameter.isVariadic && arguments[index].isMissing {
+      var hint: String = "`\(parameter.name)` is missing: pass it as `\(parameter.name)=…`"
+      if let first = function.parameters.list.first, first.isOptional, !arguments[0].isMissing {
+        hint += ", since the first argument is `\(first.name)`"
+      }
+      return error.hinting(hint + (error.hint.map { "; " + $0 } ?? ""))
+    }
+    return error
   }
 
   /// The same when no argument is omitted.
@@ -304,8 +319,11 @@ package final class SessionContext: TableReader {
     if let column = Suggestion.nearest(to: name, among: value.table?.snapshot.names ?? []) {
       return "did you mean `\(column)`?"
     }
-    guard functions[name] != nil || catalog.function(name) != nil else { return catalog.foreignHint(name) }
-    return "`\(name)` is a function: write `\(name)(\(text(of: span)))`"
+    let isFunction: Bool = functions[name] != nil || catalog.function(name) != nil
+    let call: String? =
+      isFunction ? "`\(name)` is a function: write `\(name)(\(text(of: span)))`" : catalog.foreignHint(name)
+    guard let columns = value.table?.snapshot.columnsHint else { return call }
+    return columns + (call.map { "; if no column is meant, " + $0 } ?? "")
   }
 
   /// - Throws: `.value` when a shared object is in use.

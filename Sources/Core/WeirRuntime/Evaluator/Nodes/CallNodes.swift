@@ -136,7 +136,7 @@ package final class CallNode: Node {
       try arguments[ready].evaluate(frame, into: slab + ready)
       ready &+= 1
     }
-    guard function.parameters.accept(slab, count) else { throw frame.session.argumentCountError(function, count) }
+    guard function.parameters.accept(slab, count) else { throw frame.session.argumentError(function, slab, count) }
     if fuses, (0..<count).contains(where: { slab[$0].isHeap }) {
       return try ChainEvaluation.call(function, slab, count: count, frame, feedsChain)
     }
