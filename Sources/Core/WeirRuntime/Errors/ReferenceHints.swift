@@ -11,7 +11,6 @@ enum ReferenceHints {
     S03017 values fill the columns by position: check their order, or convert them with a function such as `int(x)`
     S03028 call `setStreamTableFilterColumn(t, "sym")` before subscribing
     S03038 `getStreamEngineStat()` lists the engines
-    S05004 columns are matched by position: check their order, or convert them with a function such as `int(x)`
     S05012 keep one row for each key first, as in `select * from t context by id limit -1`
     """
 

@@ -221,7 +221,9 @@ package struct TableDefinition: Sendable {
         .type,
         "The column [\(columns[index].name)] expects type of \(Table.typeName(shape.columns[index])), but the actual type is \(refused.name). RefId:S05004",
         hint: refused == .char && columns[index].type.isLiteral
-          ? "one letter in single quotes is a CHAR: write `\"A\"`" : nil)
+          ? "one letter in single quotes is a CHAR: write `\"A\"`"
+          : "columns are matched by position: give all \(columns.count) in order, or convert them with a function such as `int(x)`; "
+            + Table.listing(columns: shape.names))
     }
     return try Table.converted(rows, for: shape, .regular)
   }

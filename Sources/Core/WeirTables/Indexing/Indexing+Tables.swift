@@ -226,6 +226,6 @@ extension Indexing {
 extension TableSnapshot {
   /// The hint for an unknown column, with the first column names.
   package var columnsHint: String? {
-    names.isEmpty ? nil : "the columns are " + names.prefix(12).joined(separator: ", ") + (names.count > 12 ? ", …" : "")
+    names.isEmpty ? nil : Table.listing(columns: names)
   }
 }

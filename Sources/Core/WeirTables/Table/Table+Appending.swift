@@ -31,7 +31,7 @@ extension Table {
   /// - Returns: how many rows came in.
   func addRows(_ columns: [Vector], to snapshot: inout TableSnapshot) throws -> Int {
     guard let complete = try snapshot.completed(columns) else {
-      throw Table.wrongColumnCount(kind, columns.count, expected: snapshot.columns.count)
+      throw Table.wrongColumnCount(kind, columns.count, expected: snapshot.names)
     }
     return try addComplete(try Table.converted(complete, for: snapshot, kind), to: &snapshot)
   }
@@ -70,7 +70,7 @@ extension Table {
   package static func converted(_ columns: [Vector], for snapshot: TableSnapshot, _ kind: TableKind) throws -> [Vector]
   {
     guard columns.count == snapshot.columns.count else {
-      throw wrongColumnCount(kind, columns.count, expected: snapshot.columns.count)
+      throw wrongColumnCount(kind, columns.count, expected: snapshot.names)
     }
     let count = columns.first?.count ?? 0
     let rows: [Vector] = try columns.indices.map { index in
@@ -122,11 +122,16 @@ extension Table {
 
   package static func typeName(_ column: Vector) -> String { column.type.name + (column.storage == .array ? "[]" : "") }
 
-  package static func wrongColumnCount(_ kind: TableKind, _ given: Int, expected: Int) -> KernelError {
+  /// The first names of the columns, for a hint.
+  package static func listing(columns names: [String]) -> String {
+    "the columns are " + names.prefix(12).joined(separator: ", ") + (names.count > 12 ? ", …" : "")
+  }
+
+  package static func wrongColumnCount(_ kind: TableKind, _ given: Int, expected: [String]) -> KernelError {
     let counts: String =
-      given == expected
+      given == expected.count
       ? "leave out the timestamp column, which the table fills in"
-      : "the table has \(expected) column(s), and the new rows have \(given)"
+      : "the table has \(expected.count) column(s), and the new rows have \(given); " + listing(columns: expected)
     guard kind.isStream else {
       return .shape("The number of columns of the current table must match that of the target table. RefId:S01015.")
         .hinting(counts)

@@ -22,7 +22,7 @@ extension Table {
   package func prepared(_ columns: [Vector]) throws -> [Vector] {
     var shape = try shape()
     guard let complete = try shape.completed(columns) else {
-      throw Table.wrongColumnCount(kind, columns.count, expected: shape.columns.count)
+      throw Table.wrongColumnCount(kind, columns.count, expected: shape.names)
     }
     return try Table.converted(complete, for: shape, kind)
   }

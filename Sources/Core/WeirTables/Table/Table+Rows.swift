@@ -78,7 +78,7 @@ extension RowTarget {
     let shape = try columnShape()
     // Which error it is the table knows that gets the rows.
     guard values.count <= shape.columns.count, acceptsRows(of: values.count, shape) || kind.isStream else {
-      throw Table.wrongColumnCount(kind, values.count, expected: shape.columns.count)
+      throw Table.wrongColumnCount(kind, values.count, expected: shape.names)
     }
     let columns = Array(shape.columns.prefix(values.count))
     let rows = Self.rowCount(values, columns)

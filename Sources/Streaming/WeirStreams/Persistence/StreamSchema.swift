@@ -38,7 +38,7 @@ struct StreamSchema: Equatable {
     }
     let (known, given) = (try read(directory, on: disk), try StreamSchema(table))
     guard known.columns.count == given.columns.count else {
-      throw Table.wrongColumnCount(.stream, given.columns.count, expected: known.columns.count)
+      throw Table.wrongColumnCount(.stream, given.columns.count, expected: known.columns.map(\.name))
     }
     for (old, new) in zip(known.columns, given.columns) where old != new {
       guard old.name == new.name else {

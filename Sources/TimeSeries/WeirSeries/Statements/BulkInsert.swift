@@ -63,6 +63,7 @@ struct BulkInsert {
   ) throws -> NewRows {
     guard names.count == rows.columns.count else {
       throw KernelError(.shape, "\(rows.columns.count) columns for \(names.count) of the table", rule: .columnCount)
+        .hinting(Table.listing(columns: names))
     }
     var given: [Int: Vector] = [:]
     for (name, values) in zip(names, rows.columns) {

@@ -285,7 +285,7 @@ final class InsertRun {
     let tagIndices = target.columns.map { family.tags.index(of: $0) }
     for row in rows {
       try Interruption.check(atRow: row)
-      let first = try firstValue(of: row, width: target.columns.count)
+      let first = try firstValue(of: row, width: target.columns.count, names: target.columns.map(\.text))
       guard case .text(let name) = try value(at: first + position, for: nameColumn, reader) else {
         throw KernelError.value("`tbname` is the name of a child table")
       }
@@ -359,7 +359,8 @@ final class InsertRun {
     let width = draft.names.isEmpty ? columns.count : draft.names.count
     for row in run.rows {
       try Interruption.check(atRow: row)
-      let first = try firstValue(of: row, width: width)
+      let first = try firstValue(
+        of: row, width: width, names: draft.names.isEmpty ? columns.map(\.name) : draft.names.map(\.text))
       for (position, column) in draft.slots {
         let read = try value(at: first + position, for: columns[column], draft.reader, isCell: isOfFile)
         if column == 0 {
@@ -378,10 +379,11 @@ final class InsertRun {
 
   /// The index of a row's first value.
   /// - Throws: `.shape` unless the row has `width` values.
-  private func firstValue(of row: Int, width: Int) throws -> Int {
+  private func firstValue(of row: Int, width: Int, names: @autoclosure () -> [String]) throws -> Int {
     let count = written.rowStarts[row + 1] - written.rowStarts[row]
     guard count == width else {
       throw KernelError(.shape, "a row of \(count) values for \(width) columns", rule: .columnCount)
+        .hinting(Table.listing(columns: names()))
     }
     return written.rowStarts[row]
   }
