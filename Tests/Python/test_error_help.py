@@ -13,6 +13,7 @@ TABLES = """t = table(2024.01.31T09:30:00 + 0 1 as ts, `A`B as sym, 1 2 as qty, 
 u = table(`A`B as sym); x = 1;
 """
 SERIES = "create database d; use d; create table m (ts timestamp, v int);\n"
+STORED = 'database("dfs://shop", VALUE, `A`B).createPartitionedTable(select sym, ts, qty from t, `trades, `sym);\n'
 
 
 def run(folder: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
@@ -63,3 +64,34 @@ def test_every_example_of_a_statement_runs(tmp_path: Path, table: str, setup: st
 )
 def test_the_command_line_gets_advice(tmp_path: Path, words: list[str], advice: str) -> None:
     assert advice in run(tmp_path, *words).stderr
+
+
+@pytest.mark.parametrize(
+    ("script", "advice"),
+    [
+        (STORED + 'loadTable("dfs://shop", "trade")', "did you mean `trades`?"),
+        (STORED + 'loadTable("dfs://elsewhere", "trades")', "the databases are dfs://shop"),
+        (STORED + "select * from trades", 'loadTable("dfs://shop", "trades")'),
+        ("select * from orders", "the tables are t, u; `getDFSTables()`"),
+        ('saveText(t, "t.csv"); loadText("t.cvs")', "did you mean `t.csv`?"),
+        ('loadText("absent/t.csv")', "there is no directory `absent/`"),
+        ('getStreamEngine("e")', "there are no engines"),
+        (SERIES + "select * from d.readings", "the tables are m"),
+        ("for i in range(3): print(i)", "also `range`: in Weir, write `til(n)`"),
+        ('t.sort_values("qty", ascending=False)', "order by x desc"),
+        ("insert into t values (1, 2)", "the columns are ts, sym, qty, price"),
+        (STORED + 'loadTable("dfs://shop", "trades").append!(select sym, qty from t)', "columns are sym, ts, qty"),
+        (SERIES + "insert into m values (now, 1, 2)", "the columns are ts, v"),
+        ("select date_trunc('hour', ts) from t", "bar(ts, 1H)"),
+        ("select * from t join u on t.sym = u.symbol", "`symbol`; the columns are sym"),
+        ('subscribeTable("s", handler=t, msgAsTable=true)', "`tableName` is missing"),
+        ("select * from t.csv", 'from loadText("t.csv")'),
+    ],
+)
+def test_an_error_shows_a_way_forward(tmp_path: Path, script: str, advice: str) -> None:
+    assert advice in run(tmp_path, "-c", TABLES + script).stderr
+
+
+def test_a_name_that_the_script_defines_is_not_foreign(tmp_path: Path) -> None:
+    errors = run(tmp_path, "-c", "def zeros(n) { return n }; zeros(1) + ones(2) + )").stderr
+    assert "also `ones`" in errors and "also `zeros`" not in errors

@@ -118,7 +118,7 @@ final class AssistantTools: @unchecked Sendable {
       let isOver = Double(session.host.clock.monotonicNanoseconds() - start) >= seconds * 1e9
       let errors = ScriptError.list(error)
       var lines = errors.map { DiagnosticRenderer.render($0, in: session.sources) }
-      lines[0] += ErrorHelp.text(for: errors[0], in: session)
+      lines[0] += ErrorHelp.text(for: errors, in: session)
       if errors.contains(where: { $0.cause == .forbiddenPath }) { lines.append(fileAdvice) }
       return ((isOver ? ["stopped at the time limit of \(Self.text(seconds)) s"] : []) + lines).joined(separator: "\n")
     }

@@ -7,6 +7,8 @@ final class ErrorHelp {
   /// Longer scripts are generated, and are not tokenized again.
   private static let scriptBytesMax: Int = 200_000
   private static let kinds: [ScriptError.Kind] = [.syntax, .name, .type, .shape, .value, .arguments, .unsupported]
+  /// Foreign names of functions that also precede a parenthesis in valid statements.
+  private static let clauseWords: [String] = ["over", "filter", "where", "if", "group", "varchar", "list", "index"]
 
   private let error: ScriptError
   private let session: SessionContext
@@ -16,12 +18,18 @@ final class ErrorHelp {
   private let start: Int
   private let isSeries: Bool
 
-  /// The text to append to the rendered error; empty if there is no help, or if the hint names a better form.
-  static func text(for error: ScriptError, in session: SessionContext) -> String {
-    guard kinds.contains(error.kind), let source = session.sources[error.span], source.bytes.count <= scriptBytesMax,
-      ForeignForm.hint(for: error, in: source) == nil
-    else { return "" }
-    return ErrorHelp(error, source, session).lines.map { "\n" + $0 }.joined()
+  /// The text to append to the first of the rendered errors; empty if there is no help.
+  static func text(for errors: [ScriptError], in session: SessionContext) -> String {
+    let error: ScriptError = errors[0]
+    guard let source = session.sources[error.span], source.bytes.count <= scriptBytesMax else { return "" }
+    let help = ErrorHelp(error, source, session)
+    let isForeign: Bool = ForeignForm.hint(for: error, in: source) != nil
+    var lines: [String] = kinds.contains(error.kind) && !isForeign ? help.lines : []
+    if let hint = MissingObjectHelp(session: session).hint(for: error, table: isForeign ? nil : help.unknownTable) {
+      lines.insert("hint: " + hint, at: 0)
+    }
+    if kinds.contains(error.kind) { lines += help.linesForOtherNames(in: source, besides: errors) }
+    return lines.map { "\n" + $0 }.joined()
   }
 
   private init(_ error: ScriptError, _ source: SourceText, _ session: SessionContext) {
@@ -48,6 +56,40 @@ final class ErrorHelp {
     }
     guard error.hint == nil, error.cause == nil || error.kind != .unsupported else { return [] }
     return statementExamples.map { "example: " + $0 }
+  }
+
+  /// The unknown name, if it stands in the place of a table.
+  private var unknownTable: String? {
+    guard error.cause == .unknownName || error.cause == .missing(.table), start > 0, start == words.count - 1,
+      ["from", "join", "into", "update"].contains(words[start - 1].lowercased()),
+      error.hint == nil || error.hint?.hasPrefix("did you mean") == true
+    else { return nil }
+    return words[start]
+  }
+
+  /// The advice for the foreign calls and constants in the error's line that none of the errors explains.
+  private func linesForOtherNames(in source: SourceText, besides errors: [ScriptError]) -> [String] {
+    let tokens: [Token] = tokenize(source, session.timeSeriesNames)
+    let texts: [String] = tokens.map { source.text(SourceSpan(start: $0.start, end: $0.end)) }
+    // The script may define a name in a part that has not run.
+    var skipped = Set<String>(zip(texts, texts.dropFirst()).compactMap { $0 == "def" ? $1 : $1 == "=" ? $0 : nil })
+    let first: Int = source.startOfLine(at: error.span.start)
+    let end: Int = source.bytes[first...].firstIndex(of: UInt8(ascii: "\n")) ?? source.bytes.count
+    var lines: [String] = []
+    for index in tokens.indices.dropLast() where (first..<end).contains(Int(tokens[index].start)) {
+      let (token, name): (Token, String) = (tokens[index], texts[index])
+      guard token.kind == .identifier, token.keyword == .none, !token.flags.contains(.timeSeries),
+        texts[index + 1] == "(" || ["True", "False", "None"].contains(name), skipped.insert(name).inserted,
+        !Self.clauseWords.contains(name.lowercased()), session.function(named: name) == nil,
+        !session.globals.isDefined(name),
+        !errors.contains(where: { $0.span.start == token.start || $0.text.hasSuffix(" " + name) })
+      else { continue }
+      let method: String? = index > 0 && texts[index - 1] == "." ? session.catalog.foreignHint("." + name) : nil
+      if let hint = method ?? session.catalog.foreignHint(name), !errors.contains(where: { $0.hint == hint }) {
+        lines.append("also `\(name)`: \(hint)")
+      }
+    }
+    return lines
   }
 
   /// The parts of the message that are in backquotes.

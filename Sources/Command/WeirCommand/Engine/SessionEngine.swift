@@ -76,7 +76,7 @@ final class SessionEngine: Engine, @unchecked Sendable {
         return .interrupted(failure(errors[0], in: unit))
       }
       var failures: [ScriptFailure] = errors.map { failure($0, in: unit) }
-      failures[0].rendered += ErrorHelp.text(for: errors[0], in: session)
+      failures[0].rendered += ErrorHelp.text(for: errors, in: session)
       return .failed(failures)
     }
   }
