@@ -214,7 +214,7 @@ for (modules, flag) in [
 for target in package.targets where target.name.hasPrefix("Weir") {
   target.swiftSettings = (target.swiftSettings ?? []) + [
     .define("WEIR_INTERNAL_CHECKS", .when(configuration: .debug)),
-    .unsafeFlags(["-driver-batch-size-limit", "200"], .when(configuration: .debug)),
+    .unsafeFlags(["-driver-batch-size-limit", "200", "-index-ignore-system-modules"], .when(configuration: .debug)),
   ]
 }
 
