@@ -221,9 +221,14 @@ struct CapturedNodes {
   func values(_ frame: Frame) throws -> CapturedVariables {
     var values: CapturedVariables = [:]
     for (name, node) in nodes {
-      let value = try node.eval(frame)
-      if value.isVoid, ExactForm.isVariable(name) { continue }
-      values[name] = EmbeddedValue(value, name: name)
+      do {
+        let value = try node.eval(frame)
+        if value.isVoid, ExactForm.isVariable(name) { continue }
+        values[name] = EmbeddedValue(value, name: name)
+      } catch let error as ScriptError where error.kind == .name {
+        // The variable has no value yet. The word may be a column or an alias, and otherwise the binder reports it.
+        continue
+      }
     }
     return values
   }
