@@ -8,7 +8,7 @@ final class ErrorHelp {
   private static let scriptBytesMax: Int = 200_000
   private static let kinds: [ScriptError.Kind] = [.syntax, .name, .type, .shape, .value, .arguments, .unsupported]
   /// Foreign names of functions that also precede a parenthesis in valid statements.
-  private static let clauseWords: [String] = ["over", "filter", "where", "if", "group", "varchar", "list", "index"]
+  private static let clauseWords: [String] = ["ifnull", "nvl", "varchar", "list", "index"]
 
   private let error: ScriptError
   private let session: SessionContext
@@ -25,7 +25,8 @@ final class ErrorHelp {
     let help = ErrorHelp(error, source, session)
     let isForeign: Bool = ForeignForm.hint(for: error, in: source) != nil
     var lines: [String] = kinds.contains(error.kind) && !isForeign ? help.lines : []
-    if let hint = MissingObjectHelp(session: session).hint(for: error, table: isForeign ? nil : help.unknownTable) {
+    let missing = MissingObjectHelp(session: session, words: Array(help.words[help.start...]))
+    if let hint = missing.hint(for: error, isTable: !isForeign && help.isUnknownTable) {
       lines.insert("hint: " + hint, at: 0)
     }
     if kinds.contains(error.kind) { lines += help.linesForOtherNames(in: source, besides: errors) }
@@ -58,13 +59,11 @@ final class ErrorHelp {
     return statementExamples.map { "example: " + $0 }
   }
 
-  /// The unknown name, if it stands in the place of a table.
-  private var unknownTable: String? {
-    guard error.cause == .unknownName || error.cause == .missing(.table), start > 0, start == words.count - 1,
-      ["from", "join", "into", "update"].contains(words[start - 1].lowercased()),
-      error.hint == nil || error.hint?.hasPrefix("did you mean") == true
-    else { return nil }
-    return words[start]
+  /// Whether an unknown name stands in the place of a table.
+  private var isUnknownTable: Bool {
+    guard error.cause == .unknownName || error.cause == .missing(.table), start > 0, start == words.count - 1
+    else { return false }
+    return ["from", "join", "into", "update"].contains(words[start - 1].lowercased())
   }
 
   /// The advice for the foreign calls and constants in the error's line that none of the errors explains.
@@ -78,11 +77,14 @@ final class ErrorHelp {
     var lines: [String] = []
     for index in tokens.indices.dropLast() where (first..<end).contains(Int(tokens[index].start)) {
       let (token, name): (Token, String) = (tokens[index], texts[index])
-      guard token.kind == .identifier, token.keyword == .none, !token.flags.contains(.timeSeries),
+      // SQL's window functions are valid before `over`.
+      let isWindow: Bool = texts[index...].prefix(20).drop { $0 != ")" }.dropFirst().first?.lowercased() == "over"
+      guard token.kind == .identifier, token.keyword == .none || name == "range", !isWindow,
+        !token.flags.contains(.timeSeries),
         texts[index + 1] == "(" || ["True", "False", "None"].contains(name), skipped.insert(name).inserted,
         !Self.clauseWords.contains(name.lowercased()), session.function(named: name) == nil,
         !session.globals.isDefined(name),
-        !errors.contains(where: { $0.span.start == token.start || $0.text.hasSuffix(" " + name) })
+        !errors.contains(where: { $0.span.start == token.start })
       else { continue }
       let method: String? = index > 0 && texts[index - 1] == "." ? session.catalog.foreignHint("." + name) : nil
       if let hint = method ?? session.catalog.foreignHint(name), !errors.contains(where: { $0.hint == hint }) {

@@ -10,51 +10,65 @@ import WeirTables
 /// The search runs only when an error is shown, so an error that a script catches costs nothing more.
 struct MissingObjectHelp {
   private static let namesMax: Int = 8
+  private static let fileFunctions: [String] = [
+    "loadText", "ploadText", "extractTextSchema", "textChunkDS", "loadParquet", "loadNpy", "file", "run",
+  ]
 
   let session: SessionContext
 
-  /// - Parameter table: the unknown name, if it stands where a statement expects a table.
-  func hint(for error: ScriptError, table: String?) -> String? {
+  /// The tokens that the error spans.
+  let words: [String]
+
+  /// - Parameter isTable: whether the error spans one name, in the place of a table.
+  func hint(for error: ScriptError, isTable: Bool) -> String? {
     // The lists are not filtered by privileges.
-    guard !AccessGate.isActive, error.kind != .user else { return nil }
+    guard !AccessGate.isActive, let last = words.last else { return nil }
     do {
-      if let table { return try hint(forTable: table) }
-      return error.hint?.hasPrefix("did you mean") == true ? nil : try hint(forMessage: error.text)
+      if isTable, try session.timeSeries?.outlines().contains(where: { $0.tables.contains { $0.name == last } }) != true
+      {
+        return try hint(forTable: last, isExplained: error.hint != nil)
+      }
+      if error.cause == .missing(.database) {
+        return list(try session.timeSeries?.outlines().map(\.name) ?? [], "time-series databases")
+      }
+      guard error.cause == .missing(.table), error.hint == nil else { return try hintForCall(error) }
+      let name: String? = zip(words, words.dropFirst()).first { $1 == "." }?.0 ?? session.timeSeriesDatabase
+      return try session.timeSeries?.outlines().first { $0.name == name }.map { list($0.tables.map(\.name), "tables") }
     } catch { return "similar names cannot be listed: " + ScriptError(error, at: .none).text }
   }
 
-  private func hint(forMessage text: String) throws -> String? {
-    func part(_ before: String, _ after: String = "\n") -> String? {
-      guard let start = text.firstRange(of: before)?.upperBound else { return nil }
-      let rest: String = text[start...] + "\n"
-      return rest.firstRange(of: after).map { String(rest[..<$0.lowerBound]) }
-    }
-    if let path = part("cannot open '", "': No such file") { return try hint(forFile: path) }
-    if let name = part("The table ", " does not exist in "), let directory = part(" does not exist in ", ".\n") {
-      return choice(name, try session.databases.database(directory).tableNames, "tables")
-    }
-    if let name = part("The database dfs://", " does not exist") {
-      return choice("dfs://" + name, try session.databases.directories(), "databases")
-    }
-    if let name = part("Invalid engine: there is none called '", "'") {
+  /// Looks for the object that the failed call names in its first strings.
+  private func hintForCall(_ error: ScriptError) throws -> String? {
+    let strings: [String] = words.compactMap(string)
+    guard error.cause != .unknownName, error.cause != .forbiddenPath, !words.contains("+"), let name = strings.first,
+      let function = zip(words, words.dropFirst()).first(where: { $1 == "(" })?.0
+    else { return nil }
+    if error.kind == .io { return Self.fileFunctions.contains(function) ? try hint(forFile: name) : nil }
+    if function == "dropStreamTable" { return choice(name, session.shared.names, "shared variables") }
+    guard error.kind == .name else { return nil }
+    if function.hasSuffix("StreamEngine") {
       return choice(name, EngineBoard.of(session).allNamed.map(\.name), "engines")
     }
-    if let name = part("Can't find stream table ") ?? part("Can't find the object with name ") {
-      return choice(name, session.shared.names + session.globals.definedNames, "variables")
+    let takesTable: Bool = ["loadTable", "dropTable", "truncate"].contains(function)
+    guard name.hasPrefix("dfs://") else {
+      return takesTable && strings.count == 1
+        ? choice(name, try session.databases.all().flatMap(\.tableNames), "stored tables") : nil
     }
-    if let name = part("there is no table `", "`") {
-      return choice(name, SessionInspection(session: session).tables().map(\.name), "tables")
+    guard let database = try session.databases.existing(name) else {
+      return choice(name, try session.databases.directories(), "databases")
     }
-    if let name = part("Database not exist: ") {
-      return choice(name, try session.timeSeries?.outlines().map(\.name) ?? [], "time-series databases")
-    }
-    guard let path = part("Table does not exist: ")?.split(separator: "."), path.count == 2,
-      let database = try session.timeSeries?.outlines().first(where: { $0.name == path[0] })
-    else { return nil }
-    return choice(String(path[1]), database.tables.map(\.name), "tables")
+    return takesTable && strings.count > 1 ? choice(strings[1], database.tableNames, "tables") : nil
   }
 
-  private func hint(forTable name: String) throws -> String {
+  /// The value of a string literal or of a variable that holds a string.
+  private func string(_ word: String) -> String? {
+    if word.hasPrefix("`") { return word.filter { $0 != "`" } }
+    if word.hasPrefix("\"") || word.hasPrefix("'") { return String(word.dropFirst().dropLast()) }
+    guard let value = session.globals.value(word) else { return nil }
+    return value.stringValue
+  }
+
+  private func hint(forTable name: String, isExplained: Bool) throws -> String? {
     let databases: [Database] = try session.databases.all()
     let stored: [String] = databases.flatMap(\.tableNames)
     if let meant = stored.contains(name) ? name : Suggestion.nearest(to: name, among: stored),
@@ -62,6 +76,7 @@ struct MissingObjectHelp {
     {
       return "load the stored table first: `\(name) = loadTable(\"\(database.directory)\", \"\(meant)\")`"
     }
+    guard !isExplained else { return nil }
     let names: [String] = SessionInspection(session: session).tables().map(\.name)
     return (names.isEmpty ? "" : list(names, "tables") + "; ")
       + "`getDFSTables()` lists stored tables, `loadTable(\"dfs://db\", \"t\")` loads one, "
@@ -75,13 +90,15 @@ struct MissingObjectHelp {
     let folder: DataFile = try session.dataFile(prefix.isEmpty ? "." : prefix)
     guard try folder.disk.status(of: folder.path) != nil else { return "there is no directory `\(prefix)`" }
     let names: [String] = try folder.disk.list(folder.path).filter { !$0.hasPrefix(".") }.sorted()
+    guard !name.isEmpty, !name.hasPrefix("."), !name.contains("*"), !names.contains(name) else { return nil }
     let stem: String = name.prefix { $0 != "." } + "."
     let similar: String? = Suggestion.nearest(to: name, among: names) ?? names.first { $0.hasPrefix(stem) }
     return similar.map { "did you mean `\(prefix)\($0)`?" } ?? list(names, "files in that directory")
   }
 
-  private func choice(_ name: String, _ names: [String], _ noun: String) -> String {
-    Suggestion.nearest(to: name, among: names).map { "did you mean `\($0)`?" } ?? list(names, noun)
+  private func choice(_ name: String, _ names: [String], _ noun: String) -> String? {
+    guard !names.contains(name) else { return nil }
+    return Suggestion.nearest(to: name, among: names).map { "did you mean `\($0)`?" } ?? list(names, noun)
   }
 
   private func list(_ names: [String], _ noun: String) -> String {
