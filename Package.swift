@@ -91,7 +91,10 @@ let package = Package(
       dependencies: ["WeirWire", "WeirStreams", "WeirQueries", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"]),
     .target(name: "WeirBacktest", dependencies: ["WeirStreams", "WeirRuntime", "WeirTables", "WeirHost", "CKernels"]),
     .target(
-      name: "WeirConnect", dependencies: ["WeirStreams", "WeirBuiltins", "WeirStorage", "WeirRuntime", "WeirAnalytics", "WeirTables", "WeirHost"]),
+      name: "WeirConnect",
+      dependencies: [
+        "WeirStreams", "WeirBuiltins", "WeirStorage", "WeirRuntime", "WeirAnalytics", "WeirTables", "WeirHost",
+      ]),
     .target(name: "CWeir", exclude: ["README.md", "Topics"]),
     .target(
       name: "WeirArrow",
@@ -199,8 +202,8 @@ let hotModules: Set = [
 // WeirCommandIO. WeirTidyTests reads each character of the repository, and stays optimised.
 let coldModules = Set(package.targets.filter(\.isTest).map(\.name)).subtracting(["WeirTidyTests"])
   .union(["WeirCommand", "WeirEditor", "WeirFlink"])
-// This module is cold too, but has twice the machine code without optimisation.
-let compactModules: Set<String> = ["WeirAdmin"]
+// These modules are cold too, but have twice the machine code without optimisation.
+let compactModules: Set<String> = ["WeirAdmin", "WeirDistributed", "WeirPortability"]
 for (modules, flag) in [
   (hotModules, "-enforce-exclusivity=unchecked"), (coldModules, "-Onone"), (compactModules, "-Osize"),
 ] {
