@@ -276,12 +276,6 @@ class OlderModel(StreamModel):
         is_ignored = (
             self._is_late(row, limit) or (partition not in self.new and self._is_final(row)) or self._is_too_old(row)
         )
-        if stream.kind == "session" and self._is_final(row) and row.time >= self.first_kept:
-            tables = {one.table for one in self.tables}
-            last = max((one.time for one in self.retired[partition] if one.table in tables), default=NEVER)
-            if row.time > last + stream.length * self.unit:
-                # It is open whether the drop of a table shortens a final session.
-                self.doubts.add_row(row)
         removed = [each for each in versions if not self._is_late(each.row, limit)]
         for each in removed if is_ignored else ():
             if stream.partition(each.row) != partition:

@@ -25,7 +25,9 @@ extension SeriesStream {
   /// A flush keeps only the last final window as the neighbour of later ones. If that window goes with the table, an
   /// earlier one must not take its place merely because no flush has removed it yet.
   func releaseFinalRows(around table: SeriesTable, now: Int64) {
-    guard source.family != nil, core.windows?.readsFinalNeighbours == true, expiry(now: now) > .min else { return }
+    guard source.family != nil, let windows = core.windows, windows.readsFinalNeighbours || windows.remembersFinalEnds,
+      expiry(now: now) > .min
+    else { return }
     if backlog.count != 1 || !backlog[0].isDrop || now - backlog[0].now > Self.dropsGapMax { catchUp() }
     guard suspension == nil, backlog.allSatisfy(\.isDrop) else { return }
     core.rereadSource?.ledger.expiry = expiry(now: now)

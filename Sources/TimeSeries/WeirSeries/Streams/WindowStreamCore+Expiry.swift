@@ -257,11 +257,58 @@ extension WindowStreamCore {
   /// Whether a result depends on the window before it, however long ago that has expired.
   var readsFinalNeighbours: Bool { readsPreviousInterval || keepsAllWindows }
 
+  /// Whether a dropped table takes rows along that tell where the final windows end.
+  var remembersFinalEnds: Bool {
+    output is ResultOutput && (query.program.rule.isState || query.program.rule.joinsWindows)
+  }
+
+  /// Keeps the final windows of some partitions as long as they are now, whichever rows they lose.
+  private func rememberFinalEnds(in partitions: [Int], now: Int64) throws {
+    var ends: [Int: Int64] = [:]
+    for partition in partitions {
+      guard let end = try finalEnd(in: partition, now: now), end > states[partition][.finalStart] ?? .min else {
+        continue
+      }
+      // A window that an earlier drop has closed is still to be written.
+      if end <= states[partition][.shortenedStart] ?? .max { ends[partition] = end }
+    }
+    guard !ends.isEmpty else { return }
+    try computeEarly(now: now)
+    raiseFinalStarts(to: ends)
+  }
+
+  /// The tick after the last final window, evicted or not; nil if a later window shares its last timestamp.
+  private func finalEnd(in partition: Int, now: Int64) throws -> Int64? {
+    let (expiry, first): (Int64, Int64) = (ledger.expiry, states[partition].lowestTick)
+    guard let horizon = states[partition].horizon, horizon.firstStart >= expiry, let book = book as? SequenceBook else {
+      let bounds: FinalBounds = finalBounds(in: partition, expiry: expiry)
+      return bounds.isRevocable || !query.program.rule.isState ? bounds.end : nil
+    }
+    guard first < expiry else { return nil }
+    var span: Int64 = max(reach, clock.precision.ticksPerSecond)
+    while true {
+      let end: Int64 = min(expiry.clampedSum(span), horizon.firstStart)
+      let ticks: Range<Int64> = first..<max(first, min(end, horizon.firstTick))
+      let evicted: [Word] =
+        try countedEntries([partition: ticks], now: clock.precision.ticks(ofNanoseconds: now))[partition] ?? []
+      let line: PartitionLine = try book.rebuiltLine(of: partition, evicted: evicted, from: first, before: end)
+      let next: Int = line.index(of: expiry)
+      guard next > 0 else { return nil }
+      let tick: Int64 = line.windows[next - 1].end.clampedSum(reach + 1)
+      if next < line.windows.count { return tick <= line.windows[next].start ? tick : nil }
+      if end == horizon.firstStart { return tick }
+      span = span > .max / 4 ? .max : span * 4
+    }
+  }
+
   func releaseFinalRows(around table: TableState, besides done: inout Set<Int>, now: Int64) throws {
-    guard tableKeyIndex == nil else { return }
+    let releases: Bool = tableKeyIndex == nil && readsFinalNeighbours
+    guard releases || remembersFinalEnds else { return }
     let new = (try partitions(of: [table]) ?? Array(partitions)).filter { done.insert($0).inserted }
     guard !new.isEmpty else { return }
     collectChanges()
+    if remembersFinalEnds { try rememberFinalEnds(in: new, now: now) }
+    guard releases else { return }
     if !agenda.changes.isEmpty { try computeEarly(now: now) }
     try releaseFinalRows(in: new, now: now)
   }

@@ -42,6 +42,14 @@ extension SequenceBook {
 
   func endWindows(before tick: Int64, in partition: Int) { lines[partition].breakTick = tick }
 
+  /// The windows of some evicted entries, and of the rows in memory between two ticks.
+  func rebuiltLine(of partition: Int, evicted: [Word], from first: Int64, before end: Int64) throws -> PartitionLine {
+    var entries: [Word] = evicted
+    forEachEntry(in: partition, before: end) { if $0[0] >= first { append(encoded: $0, to: &entries) } }
+    let line: PartitionLine = lines[partition]
+    return PartitionLine(try ordered(entries), program, breakTick: line.breakTick, folds: line.folds) { _ in true }
+  }
+
   /// The rows from the last window on that starts before the expiry: where the later windows begin follows from them.
   func neededTimes(
     among rows: ExpiringRows, in partition: Int, _ state: PartitionState
@@ -51,10 +59,7 @@ extension SequenceBook {
     var floor = open < line.windows.count ? min(expiry, line.windows[open].start) : expiry
     var place = line.index(of: expiry) - 1
     if firstStart >= expiry {
-      var entries = rows.evicted
-      let first = state.lowestTick
-      forEachEntry(in: partition, before: expiry) { if $0[0] >= first { append(encoded: $0, to: &entries) } }
-      line = PartitionLine(try ordered(entries), program, breakTick: line.breakTick, folds: line.folds) { _ in true }
+      line = try rebuiltLine(of: partition, evicted: rows.evicted, from: state.lowestTick, before: expiry)
       (place, firstStart) = (line.windows.count - 1, .min)
     } else if program.rule.isState, place == open, place > 0 {
       // A run is open again when the rows after it are deleted.
