@@ -31,10 +31,10 @@ go
 """
 
 
-def answers(script, threads=1):
+def answers(script, threads=1, *options):
     """The values of the columns of each table that a script shows."""
     run = subprocess.run(
-        [BINARY, "--no-init", "--json", "-c", TABLES + script],
+        [BINARY, "--no-init", "--json", *options, "-c", TABLES + script],
         env={**os.environ, "WEIR_THREADS": str(threads)},
         capture_output=True,
         text=True,
@@ -64,6 +64,23 @@ def test_streams_equal_their_queries(threads):
     assert len(tables) == 8 * len(QUERIES)
     for written, computed in zip(tables[::2], tables[1::2], strict=True):
         assert computed[0]
+        assert rows(written, len(computed)) == rows(computed, len(computed))
+
+
+def test_folded_open_windows_take_timely_and_late_rows(tmp_path):
+    windows = ["interval(1d)", "session(ts, 1h)", "state_window(cast(v > 99 as int))"]
+    items = "count(*), sum(v), max(x), last(note)"
+    queries = [f"select _wstart w, {items} from m where v >= 0 partition by tbname {window}" for window in windows]
+    script = [f"create stream s{k} trigger at_once ignore expired 0 into o{k} as {q};" for k, q in enumerate(queries)]
+    # The third batch is late but follows the folded rows, and the fourth lies among them.
+    for start in (0, 100_000, 100_050, 20_050):
+        script += [f"seriesTable(`m).append!(batch(names[:5], {start}, 4500));"]
+        script += [f"select * from o{k};\n{query};" for k, query in enumerate(queries)]
+        script += ["flush database d;"] * (start == 0)
+    tables = answers("\n".join(script), 3, "--home", tmp_path)
+    assert len(tables) == 8 * len(queries)
+    for written, computed in zip(tables[::2], tables[1::2], strict=True):
+        assert len(computed[0]) == 5
         assert rows(written, len(computed)) == rows(computed, len(computed))
 
 
