@@ -111,7 +111,7 @@ extension StandardCatalog {
     add_minutes | temporalAdd(X, n, "m")
     add_seconds | temporalAdd(X, n, "s")
     is_trading_day | date in getMarketCalendar("XNYS", date, date)
-    datediff date_diff timestampdiff timestamp_diff age | temporalDiff(date(later), date(earlier))
+    datediff date_diff timestampdiff timestamp_diff age | date(later) - date(earlier)
     extract date_part | year(X) | monthOfYear(X) | hour(X)
     day dayofmonth | dayOfMonth(X)
     current_date curdate | today()
