@@ -258,9 +258,7 @@ extension WindowStreamCore {
   var readsFinalNeighbours: Bool { readsPreviousInterval || keepsAllWindows }
 
   /// Whether a dropped table takes rows along that tell where the final windows end.
-  var remembersFinalEnds: Bool {
-    output is ResultOutput && (query.program.rule.isState || query.program.rule.joinsWindows)
-  }
+  var remembersFinalEnds: Bool { output.keepsFinalEnds && book.dropsShortenFinalWindows }
 
   /// Keeps the final windows of some partitions as long as they are now, whichever rows they lose.
   private func rememberFinalEnds(in partitions: [Int], now: Int64) throws {
@@ -277,28 +275,12 @@ extension WindowStreamCore {
     raiseFinalStarts(to: ends)
   }
 
-  /// The tick after the last final window, evicted or not; nil if a later window shares its last timestamp.
   private func finalEnd(in partition: Int, now: Int64) throws -> Int64? {
-    let (expiry, first): (Int64, Int64) = (ledger.expiry, states[partition].lowestTick)
-    guard let horizon = states[partition].horizon, horizon.firstStart >= expiry, let book = book as? SequenceBook else {
-      let bounds: FinalBounds = finalBounds(in: partition, expiry: expiry)
-      return bounds.isRevocable || !query.program.rule.isState ? bounds.end : nil
-    }
-    guard first < expiry else { return nil }
-    var span: Int64 = max(reach, clock.precision.ticksPerSecond)
-    while true {
-      let end: Int64 = min(expiry.clampedSum(span), horizon.firstStart)
-      let ticks: Range<Int64> = first..<max(first, min(end, horizon.firstTick))
-      let evicted: [Word] =
-        try countedEntries([partition: ticks], now: clock.precision.ticks(ofNanoseconds: now))[partition] ?? []
-      let line: PartitionLine = try book.rebuiltLine(of: partition, evicted: evicted, from: first, before: end)
-      let next: Int = line.index(of: expiry)
-      guard next > 0 else { return nil }
-      let tick: Int64 = line.windows[next - 1].end.clampedSum(reach + 1)
-      if next < line.windows.count { return tick <= line.windows[next].start ? tick : nil }
-      if end == horizon.firstStart { return tick }
-      span = span > .max / 4 ? .max : span * 4
-    }
+    let bounds: FinalBounds = finalBounds(in: partition, expiry: ledger.expiry)
+    let tick: Int64 = clock.precision.ticks(ofNanoseconds: now)
+    return try book.finalEnd(
+      in: partition, states[partition], bounds, expiry: ledger.expiry, firstSpan: clock.precision.ticksPerSecond
+    ) { try countedEntries([partition: $0], now: tick)[partition] ?? [] }
   }
 
   func releaseFinalRows(around table: TableState, besides done: inout Set<Int>, now: Int64) throws {

@@ -27,6 +27,13 @@ extension IntervalBook {
   }
 
   /// An interval never grows.
+  var dropsShortenFinalWindows: Bool { false }
+
+  func finalEnd(
+    in partition: Int, _ state: PartitionState, _ bounds: FinalBounds, expiry: Int64, firstSpan: Int64,
+    evicted: (Range<Int64>) throws -> [Word]
+  ) throws -> Int64? { nil }
+
   func endWindows(before tick: Int64, in partition: Int) {}
 
   func neededTimes(

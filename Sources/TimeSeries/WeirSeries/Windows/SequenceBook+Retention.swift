@@ -40,6 +40,32 @@ extension SequenceBook {
     return FinalBounds(start: start, tick: max(start, end), end: end, isRevocable: endsState)
   }
 
+  var dropsShortenFinalWindows: Bool { program.rule.isState || program.rule.joinsWindows }
+
+  func finalEnd(
+    in partition: Int, _ state: PartitionState, _ bounds: FinalBounds, expiry: Int64, firstSpan: Int64,
+    evicted: (Range<Int64>) throws -> [Word]
+  ) throws -> Int64? {
+    guard let horizon = state.horizon, horizon.firstStart >= expiry else {
+      return bounds.isRevocable || !program.rule.isState ? bounds.end : nil
+    }
+    let first: Int64 = state.lowestTick
+    guard first < expiry else { return nil }
+    var span: Int64 = max(program.rule.reach, firstSpan)
+    while true {
+      let end: Int64 = min(expiry.clampedSum(span), horizon.firstStart)
+      let entries: [Word] = try evicted(first..<max(first, min(end, horizon.firstTick)))
+      let line: PartitionLine = try rebuiltLine(of: partition, evicted: entries, from: first, before: end)
+      let next: Int = line.index(of: expiry)
+      guard next > 0 else { return nil }
+      let tick: Int64 = line.windows[next - 1].end.clampedSum(program.rule.reach + 1)
+      // A later window may share the last timestamp.
+      if next < line.windows.count { return tick <= line.windows[next].start ? tick : nil }
+      if end == horizon.firstStart { return tick }
+      span = span > .max / 4 ? .max : span * 4
+    }
+  }
+
   func endWindows(before tick: Int64, in partition: Int) { lines[partition].breakTick = tick }
 
   /// The windows of some evicted entries, and of the rows in memory between two ticks.

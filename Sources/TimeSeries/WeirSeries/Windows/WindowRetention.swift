@@ -58,6 +58,14 @@ protocol WindowRetention: AnyObject {
 
   /// - Parameter partition: -1 for one without rows.
   func finalBounds(in partition: Int, _ state: PartitionState, expiry: Int64, _ limit: Int64) -> FinalBounds
+  /// Whether the end of the final windows has to be noted before a table is dropped.
+  var dropsShortenFinalWindows: Bool { get }
+  /// The tick after the last final window, evicted or not; nil if there is none to note.
+  /// - Parameter evicted: reads entries before the horizon, at first up to `firstSpan` after the expiry.
+  func finalEnd(
+    in partition: Int, _ state: PartitionState, _ bounds: FinalBounds, expiry: Int64, firstSpan: Int64,
+    evicted: (Range<Int64>) throws -> [Word]
+  ) throws -> Int64?
   /// Keeps the windows that start before a tick from growing beyond it.
   func endWindows(before tick: Int64, in partition: Int)
   /// The new floor, and the expired times that the table has to retain for the windows that are not final.
