@@ -26,7 +26,6 @@ extension IntervalBook {
     return FinalBounds(start: start, tick: start)
   }
 
-  /// An interval never grows.
   var dropsShortenFinalWindows: Bool { false }
 
   func finalEnd(
@@ -34,6 +33,7 @@ extension IntervalBook {
     evicted: (Range<Int64>) throws -> [Word]
   ) throws -> Int64? { nil }
 
+  /// An interval never grows.
   func endWindows(before tick: Int64, in partition: Int) {}
 
   func neededTimes(
