@@ -75,6 +75,8 @@ import WeirRuntime
       try await session.execute("insert into d.t values (\(round), 1)")
       #expect(try await session.query("select * from d.t").count == round)
     }
+    // This waits for the last release, which writes to the home on another thread.
+    _ = try Workspace(home: home, messages: { _ in })
   }
 
   @Test func theHandleOfATableEndsWithItsWorkspace() throws {
