@@ -14,6 +14,10 @@ struct ScriptTests {
     guard !ModeExceptions.skips(file.name) else { return }
     let text = try file.text()
     let script = GoldenScript(text)
+    // Some scripts write to fixed paths, and CI tests two builds at once.
+    let descriptor = open(ScriptFile.root, O_RDONLY | O_CLOEXEC)
+    defer { close(descriptor) }
+    if text.contains("/tmp/") { try #require(flock(descriptor, LOCK_EX) == 0) }
     if ScriptTests.isRewriting {
       let rewritten = script.rewritten(path: file.path)
       if rewritten != text { try Host.system.disk.replace(file.path, with: Array(rewritten.utf8)) }
