@@ -355,6 +355,7 @@ class StreamCheck:
                 other.source == stream.target and other.has_ignore_update for other in step.streams
             ):
                 changes[stream.target].repeated = self._repeated(stream, change, changes[stream.target], rows, computed)
+                changes[stream.target].overwritten = self._overwritten(stream, change, rows)
             if STATUS in answers and stream.name in self.cuts and "cuts" not in SWITCHED_OFF:
                 if not any(name == stream.name and message for name, _, message in answers[STATUS]):
                     raise Mismatch("a string is cut in silence", f"{STATUS}\n{stream.name} has no message")
@@ -391,7 +392,10 @@ class StreamCheck:
 
     def _input(self, stream: Definition, step: Step, changes: dict) -> tuple[Change, list[Row]]:
         if stream.is_chained:
-            return changes[stream.source], [*self.target_rows[stream.source].values()]
+            change = changes[stream.source]
+            if stream.has_ignore_update:
+                change = replace(change, inserted=change.overwritten + change.inserted)
+            return change, [*self.target_rows[stream.source].values()]
         if stream.name in step.orphans:
             return Change(), []
         if stream.is_on_virtual_table:
@@ -425,6 +429,16 @@ class StreamCheck:
             if (is_reached or stream.fill) and (may_be_double or stream.kind == "nested" or row not in effect.inserted):
                 repeated.append(row)
         return repeated
+
+    def _overwritten(self, stream: Definition, cause: Change, rows: list[tuple]) -> list[Row]:
+        if stream.kind != "rows" or stream.has_composite_key:
+            return []
+        model, tables = self.models[stream.name], {key_of(stream, cells): cells[0] for cells in rows}
+        return [
+            Row(*model.row_result(row.time, row), table, table)
+            for row in model.overwritten(cause.inserted)
+            if (table := tables.get((stream.partition(row), row.time)))
+        ]
 
     def _tables(self, stream: Definition, step: Step) -> list[Row]:
         if stream.is_chained:

@@ -89,6 +89,8 @@ class Change:
     """The virtual tables that show other rows without a write, because their sources have changed."""
     repeated: list[Row] = field(default_factory=list)
     """The results that a stream may have written once more, which reading its target cannot tell."""
+    overwritten: list[Row] = field(default_factory=list)
+    """The results that a stream has surely written, and then replaced within the statement."""
     uncertain: list[Row] = field(default_factory=list)
     """The rows of which the manual does not say whether, or with which values, a stream counts them from now on."""
 
