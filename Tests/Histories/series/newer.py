@@ -33,6 +33,8 @@ class Group:
     """Whether a removal of rows without an event may have begun a window, which then opens later."""
     unsettled: set[int] = field(default_factory=set)
     """The starts of open windows that a removal of rows has closed without an event. They may still get one."""
+    waiting: set[int] = field(default_factory=set)
+    """Those of them that have closed since the partition's last insert or delete."""
 
 
 class NewerModel(StreamModel):
@@ -228,6 +230,7 @@ class NewerModel(StreamModel):
             self._doubt_rereading(partition, inserted, deleted, limit)
         group.windows = self._windows(partition)
         self._close(partition, before, inserted, deleted, limit)
+        group.waiting.clear()
         if stream.has_open_events:
             self._open(partition, before, is_sure=not deleted and all(row.time > latest for row in inserted))
         if self.is_interval:
@@ -320,12 +323,14 @@ class NewerModel(StreamModel):
         is_early = stream.has_history or stream.has_delay or stream.has_open_events
         # A change moves the numbers of all later rows, or the previous window of a later one.
         moves_later = (stream.kind == "count" and stream.step > 1 and bool(deleted)) or stream.has_previous
+        # A session that a removal has closed is written at the latest when the event time advances.
+        is_due = stream.kind == "session" and self.threshold(partition) > limit
         for key, window in group.windows.items():
             if not self._is_long_enough(window) or not window.is_closed:
                 continue
             is_shown, follows = (partition, window.start) in self.shown, min(times) < window.start
             if window.start in group.unsettled and not is_shown:
-                self._compute(partition, window, is_sure=False)
+                self._compute(partition, window, is_sure=is_due and window.start in group.waiting)
             if self.is_interval and self._is_final(window.start, limit):
                 continue
             if self.is_interval and stream.ignores_late and not deleted and is_shown and window.times[1] < limit:
@@ -381,8 +386,12 @@ class NewerModel(StreamModel):
         group, windows = self.groups[partition], self._windows(partition)
         group.fresh.clear()
         group.has_lost_rows = True
-        first_open = min((one.start for one in group.windows.values() if not one.is_closed), default=END_OF_TIME)
-        group.unsettled |= {one.start for one in windows.values() if one.is_closed and one.end >= first_open}
+        # A window that waits for its event keeps waiting if another removal moves its start or splits it.
+        owed = [one.start for one in group.windows.values() if not one.is_closed or one.start in group.waiting]
+        first_owed = min(owed, default=END_OF_TIME)
+        closed = {one.start for one in windows.values() if one.is_closed and one.end >= first_owed}
+        group.unsettled |= closed
+        group.waiting = set() if self.is_interval else closed
         return windows
 
     def _is_final(self, start: int, limit: int) -> bool:
