@@ -94,7 +94,9 @@ final class TriggerOutput: WindowOutput {
   func willDropRows(_ core: WindowStreamCore, of isDropped: (_ table: Word) -> Bool, in partition: Int) {}
 
   func didDropRows(_ core: WindowStreamCore, in partition: Int, openStart: Int64?) {
-    if let openStart { core.markClosedWindows(from: openStart, in: partition) }
+    // The windows that an earlier drop has closed may have other starts now.
+    let waiting: Int64? = core.query.program.rule.isInterval ? nil : waitingStart(core, in: partition)
+    if let first = waiting ?? openStart { core.markClosedWindows(from: min(first, openStart ?? .max), in: partition) }
   }
 
   func waitingStart(_ core: WindowStreamCore, in partition: Int) -> Int64? { core.agenda.changes.sorted().first?.start }
