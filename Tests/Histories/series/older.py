@@ -234,7 +234,7 @@ class OlderModel(StreamModel):
                 # It is open whether `fill` sees the change in those of its intervals that are final.
                 self.doubts.add_row(row)
         for row in arrived:
-            self._add(row, limit)
+            self._add(row, limit, is_moved=moves_rows)
         for row in change.inserted:
             self.latest = max(self.latest, row.time)
 
@@ -265,17 +265,17 @@ class OlderModel(StreamModel):
             return False
         return not self.joins_open_window(row, self.runs.get(self.stream.partition(row), []))
 
-    def _add(self, row: Row, limit: int) -> None:
+    def _add(self, row: Row, limit: int, is_moved: bool) -> None:
         stream, partition = self.stream, self.stream.partition(row)
         floor = limit if stream.has_ignore_late and stream.kind == "interval" else NEVER
         versions = [] if stream.has_ignore_update else [each for each in self.counted if each.row.key == row.key]
         if row.time in self.doubts.uncertain.get(partition, ()):
             for each in versions:
                 self.doubts.add_row(each.row)
+        is_ignored = self._is_late(row, limit) or (partition not in self.new and self._is_final(row))
+        # A change of tags moves the rows of an open window at any age.
+        is_ignored = is_ignored or (not is_moved and self._is_too_old(row))
         # A closed window of another partition keeps the version that it has counted.
-        is_ignored = (
-            self._is_late(row, limit) or (partition not in self.new and self._is_final(row)) or self._is_too_old(row)
-        )
         removed = [each for each in versions if not self._is_late(each.row, limit)]
         for each in removed if is_ignored else ():
             if stream.partition(each.row) != partition:
