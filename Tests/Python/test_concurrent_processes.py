@@ -84,6 +84,24 @@ def test_listings_do_not_fail_beside_drops_and_renames(tmp_path, monkeypatch, se
     assert start(tmp_path, f"--simulate={seed}", "-c", TABLE + LISTINGS).communicate(timeout=60) == ("", "")
 
 
+CREATIONS = """
+def make() {
+  for (i in 0:150) {
+    database("dfs://d", VALUE, 1..2)
+    do {} while (existsDatabase("dfs://d"))
+  }
+}
+job = submitJob("make", "", make)
+do { if (existsDatabase("dfs://d")) dropDatabase("dfs://d") } while (isNull(getJobStatus(job).endTime[0]))
+getJobReturn(job, true)
+"""
+
+
+def test_a_creation_does_not_fail_when_its_database_is_dropped_at_once(tmp_path, monkeypatch):
+    monkeypatch.setenv("WEIR_INTERLEAVE", "1")
+    assert start(tmp_path, "--simulate=2", "-c", CREATIONS).communicate(timeout=120) == ("", "")
+
+
 def test_a_stopping_server_does_not_blame_the_password(server):
     def write():
         statuses, link = set(), http.client.HTTPConnection("127.0.0.1", server.rest_port, timeout=30)

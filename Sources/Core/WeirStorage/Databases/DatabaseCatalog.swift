@@ -229,20 +229,23 @@ package final class DatabaseCatalog: Sendable {
 
   /// Fills the draft of a database and commits it, or removes it.
   private func finish(_ database: Database, _ fill: (Database) throws -> Void) throws {
+    var isCommitted = false
     do {
       try AccessGate.noteCreation(of: database.secured())
       try fill(database)
+      // Other sessions find the database only when it is durable. A drop would remove the directory before its sync.
       try lock.withLock {
         try database.enter(.present)
+        isCommitted = true
         state.withLock { $0.databases[database.path] = database }
         schemas.reload()
+        try home.disk.syncCommit(in: database.path)
+        database.addToInventory()
       }
     } catch {
-      removeRemains(of: database, forget(database))
+      if !isCommitted { removeRemains(of: database, forget(database)) }
       throw error
     }
-    try home.disk.syncCommit(in: database.path)
-    database.addToInventory()
   }
 
   /// Lets go of a database that does not exist, and returns its tables.
