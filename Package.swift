@@ -212,12 +212,17 @@ for (modules, flag) in [
   }
 }
 
-// In debug builds, types check what they promise after each change: the functions `checkInvariants`. Each batch of
-// files reads its whole module, so there is one batch for each core.
+// Each batch of files reads its whole module, so debug builds have one batch for each core. Compiling whole modules
+// takes a third less processor time, but it is not incremental and uses few cores. That suits only `.ci/run`.
+let batching: [String] =
+  Context.environment["WEIR_WHOLE_MODULES"] == nil
+  ? ["-driver-batch-size-limit", "200"]
+  : ["-wmo", "-num-threads", "2", "-disable-batch-mode", "-no-emit-module-separately-wmo"]
+// In debug builds, types check what they promise after each change: the functions `checkInvariants`.
 for target in package.targets where target.name.hasPrefix("Weir") {
   target.swiftSettings = (target.swiftSettings ?? []) + [
     .define("WEIR_INTERNAL_CHECKS", .when(configuration: .debug)),
-    .unsafeFlags(["-driver-batch-size-limit", "200", "-index-ignore-system-modules"], .when(configuration: .debug)),
+    .unsafeFlags(batching + ["-index-ignore-system-modules"], .when(configuration: .debug)),
   ]
 }
 
