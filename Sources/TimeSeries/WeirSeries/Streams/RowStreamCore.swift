@@ -114,9 +114,10 @@ final class RowStreamCore: StreamCore {
   func take(_ input: StreamInput, now: Int64) throws {
     let tick = clock.precision.ticks(ofNanoseconds: now)
     if readsPlacesBack { try readPlacesBack(for: input, tick) }
+    var uncovered: UncoveredRows = [:]
     // The output of an expired row is final.
-    for case let rows? in [input.deleted, input.replaced] { try remove(try rows.since(input.expiry), tick) }
-    guard input.stored.count > 0 else { return }
+    for case let rows? in [input.deleted, input.replaced] { try remove(try rows.since(input.expiry), &uncovered, tick) }
+    guard input.stored.count > 0 else { return try write(uncovered, tick) }
     let rows = try filtered(input.stored, tick)
     var new = try outputRows(of: rows, tick)
     // Whether an expired rival is still stored would depend on a flush.
@@ -127,6 +128,8 @@ final class RowStreamCore: StreamCore {
     } else {
       formerPartitions.add(rows, of: source) { partitionKeys[new.partitions[$0]] }
     }
+    for row in uncovered.isEmpty ? [] : new.indices { uncovered[new.place(row)] = nil }
+    try write(uncovered, tick)
     try write(new)
   }
 
@@ -215,8 +218,12 @@ final class RowStreamCore: StreamCore {
 
   // MARK: Rows that go
 
+  /// The hidden rows whose places have lost their shown rows. They wait for the new rows of the same input, which may
+  /// hide them again.
+  private typealias UncoveredRows = [OutputContest.Place: OutputContest.SourceRow]
+
   /// The conditions are not looked at: they may have held when the row came, and hold no more.
-  private func remove(_ rows: SeriesSource.Rows, _ now: Int64) throws {
+  private func remove(_ rows: SeriesSource.Rows, _ uncovered: inout UncoveredRows, _ now: Int64) throws {
     guard rows.count > 0 else { return }
     var old = try outputRows(of: rows, now)
     if contest == nil, !source.ledger.formerTags.isEmpty {
@@ -224,7 +231,6 @@ final class RowStreamCore: StreamCore {
       for (row, key) in formerPartitions.remove(rows, of: source) { old.partitions[row] = number(of: key) }
     }
     var removed: [Int: [StreamTarget.RemovedRow]] = [:]
-    var next: [OutputContest.SourceRow] = []
     for row in old.indices {
       guard contest != nil else {
         removed[old.partitions[row], default: []].append(
@@ -233,19 +239,28 @@ final class RowStreamCore: StreamCore {
       }
       guard let change = contest?.remove(old.sources[row], at: old.place(row)) else { continue }
       removed[change.place.partition, default: []].append(StreamTarget.RemovedRow(time: change.place.time))
-      if let row = change.next { next.append(row) }
+      uncovered[change.place] = change.next
     }
     if !removed.isEmpty {
       let parts = removed.keys.sorted().map { part($0, removed: removed[$0] ?? []) }
       waiting.append(
         StreamOutput(parts: parts, columns: try items.map { try $0.type.form.stored.empty() }))
     }
-    if !next.isEmpty { try write(try outputRows(of: try present(next), now)) }
   }
 
-  /// Rows of the source as they are now, as far as they are there.
-  private func present(_ rows: [OutputContest.SourceRow]) throws -> SeriesSource.Rows {
-    let batches = try rows.map { try source.storedRows($0.time...$0.time, of: [Int($0.table)]) }
-    return try SeriesSource.Rows.joined(batches) ?? source.read(RowNumbers())
+  /// Writes uncovered rows with their present values, to the partitions in which they were counted.
+  private func write(_ uncovered: UncoveredRows, _ now: Int64) throws {
+    guard !uncovered.isEmpty else { return }
+    var batches: [SeriesSource.Rows] = []
+    var partitions: [Int] = []
+    for (place, row) in uncovered.sorted(by: { $0.value < $1.value }) {
+      let stored: SeriesSource.Rows = try source.storedRows(row.time...row.time, of: [Int(row.table)])
+      batches.append(stored)
+      partitions += repeatElement(place.partition, count: stored.count)
+    }
+    guard let rows = try SeriesSource.Rows.joined(batches) else { return }
+    var output: OutputRows = try outputRows(of: rows, now)
+    output.partitions = partitions
+    try write(output)
   }
 }
