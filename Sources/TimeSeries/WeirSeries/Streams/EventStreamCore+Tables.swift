@@ -100,7 +100,10 @@ extension EventStreamCore {
   func releaseFinalRows(around table: TableState, besides done: inout Set<Int>, now: Int64) throws {
     guard !plan.isPartedByTable, let number = number(of: try plan.keys(of: [table])[0]), done.insert(number).inserted
     else { return }
-    try withWindows(of: number) { try $0.releaseFinalRows(in: [number], now: now) }
+    try withWindows(of: number) { windows in
+      if windows.remembersFinalEnds { try windows.rememberFinalEnds(in: [number], now: now) }
+      if windows.readsFinalNeighbours { try windows.releaseFinalRows(in: [number], now: now) }
+    }
   }
 
   func expireRows(before tick: Int64, retaining retained: inout RetainedTimes, now: Int64) throws {

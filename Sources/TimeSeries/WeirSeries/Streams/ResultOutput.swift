@@ -54,8 +54,6 @@ final class ResultOutput: WindowOutput {
 
   // MARK: Dropped tables
 
-  var keepsFinalEnds: Bool { true }
-
   func willDropRows(_ core: WindowStreamCore, of isDropped: (_ table: Word) -> Bool, in partition: Int) {
     guard core.gaps != nil, !core.agenda.clockRule.isForced else { return }
     guard let lastWritten = core.states[partition].lastWrittenStart else { return }

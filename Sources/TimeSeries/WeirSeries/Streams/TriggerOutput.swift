@@ -89,8 +89,6 @@ final class TriggerOutput: WindowOutput {
 
   // MARK: Dropped tables
 
-  var keepsFinalEnds: Bool { false }
-
   func willDropRows(_ core: WindowStreamCore, of isDropped: (_ table: Word) -> Bool, in partition: Int) {}
 
   func didDropRows(_ core: WindowStreamCore, in partition: Int, openStart: Int64?) {

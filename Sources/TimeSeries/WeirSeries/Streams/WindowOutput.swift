@@ -38,8 +38,6 @@ protocol WindowOutput: AnyObject {
 
   // MARK: Dropped tables
 
-  /// Whether rows up to the end of a final window stay ignored when its own rows are dropped.
-  var keepsFinalEnds: Bool { get }
   /// Notes how far the written windows and gaps depend on the rows of some tables.
   func willDropRows(_ core: WindowStreamCore, of isDropped: (_ table: Word) -> Bool, in partition: Int)
   /// Arranges for the output of the windows that a drop has closed or moved.

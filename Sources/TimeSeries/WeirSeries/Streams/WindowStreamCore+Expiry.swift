@@ -258,17 +258,17 @@ extension WindowStreamCore {
   var readsFinalNeighbours: Bool { readsPreviousInterval || keepsAllWindows }
 
   /// Whether a dropped table takes rows along that tell where the final windows end.
-  var remembersFinalEnds: Bool { output.keepsFinalEnds && book.dropsShortenFinalWindows }
+  var remembersFinalEnds: Bool { book.dropsShortenFinalWindows }
 
   /// Keeps the final windows of some partitions as long as they are now, whichever rows they lose.
-  private func rememberFinalEnds(in partitions: [Int], now: Int64) throws {
+  func rememberFinalEnds(in partitions: [Int], now: Int64) throws {
     var ends: [Int: Int64] = [:]
     for partition in partitions {
       guard let end = try finalEnd(in: partition, now: now), end > states[partition][.finalStart] ?? .min else {
         continue
       }
       // A window that an earlier drop has closed is still to be written.
-      if end <= states[partition][.shortenedStart] ?? .max { ends[partition] = end }
+      if end <= output.waitingStart(self, in: partition) ?? .max { ends[partition] = end }
     }
     guard !ends.isEmpty else { return }
     try computeEarly(now: now)
@@ -286,7 +286,10 @@ extension WindowStreamCore {
   func releaseFinalRows(around table: TableState, besides done: inout Set<Int>, now: Int64) throws {
     let releases: Bool = tableKeyIndex == nil && readsFinalNeighbours
     guard releases || remembersFinalEnds else { return }
-    let new = (try partitions(of: [table]) ?? Array(partitions)).filter { done.insert($0).inserted }
+    let nameIndex: Int? = tableKeyIndex
+    let new = (try partitions(of: [table]) ?? Array(partitions)).filter { partition in
+      nameIndex.map { key(partition)[$0].letters == table.name } != false && done.insert(partition).inserted
+    }
     guard !new.isEmpty else { return }
     collectChanges()
     if remembersFinalEnds { try rememberFinalEnds(in: new, now: now) }

@@ -40,7 +40,10 @@ extension SequenceBook {
     return FinalBounds(start: start, tick: max(start, end), end: end, isRevocable: endsState)
   }
 
-  var dropsShortenFinalWindows: Bool { program.rule.isState || program.rule.joinsWindows }
+  var dropsShortenFinalWindows: Bool {
+    // A partition of count windows ends with its table, or else its stream ignores all late rows.
+    !program.rule.isCount
+  }
 
   func finalEnd(
     in partition: Int, _ state: PartitionState, _ bounds: FinalBounds, expiry: Int64, firstSpan: Int64,
@@ -59,6 +62,7 @@ extension SequenceBook {
       let next: Int = line.index(of: expiry)
       guard next > 0 else { return nil }
       let tick: Int64 = line.windows[next - 1].end.clampedSum(program.rule.reach + 1)
+      if case .event = program.rule, !line.windows[next - 1].isOpen { return tick }
       // A later window may share the last timestamp.
       if next < line.windows.count { return tick <= line.windows[next].start ? tick : nil }
       if end == horizon.firstStart { return tick }
