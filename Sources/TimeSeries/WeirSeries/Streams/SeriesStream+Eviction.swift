@@ -46,8 +46,11 @@ extension SeriesStream {
     expiredBefore = max(expiredBefore, tick)
     var superseded = RetainedTimes()
     do {
-      var batches = TimeBatches(source, from: 0, through: tick - 1, rowsMax: 1 << 20)
-      while let ticks = try batches.nextTicks(), ticks.upperBound < tick - 1 {
+      // The core may read evicted rows back, so many of them expire in several steps.
+      let evicted: Range<Int64> = core.windows?.ticksBeforeHorizons ?? 0..<Int64.max
+      let last: Int64 = min(tick, evicted.upperBound) - 1
+      var batches = TimeBatches(source, from: evicted.lowerBound, through: last, rowsMax: 1 << 20)
+      while let ticks = try batches.nextTicks(), ticks.upperBound < last {
         try core.expireRows(before: ticks.upperBound + 1, retaining: &superseded, now: now)
       }
       try core.expireRows(before: tick, retaining: &retained, now: now)

@@ -20,6 +20,18 @@ extension WindowStreamCore {
     return found
   }
 
+  /// A range with the times of all rows that can be read back from before a horizon.
+  var ticksBeforeHorizons: Range<Int64> {
+    var first: Int64 = .max
+    var end: Int64 = 0
+    for state in states.all {
+      guard let horizon = state.horizon, state.lowestTick < horizon.firstTick else { continue }
+      first = min(first, max(0, state.lowestTick))
+      end = max(end, horizon.firstTick)
+    }
+    return min(first, end)..<end
+  }
+
   func findSafeTick() { safeTick = partitions.reduce(.min) { max($0, states[$1].horizon?.safeTick ?? .min) } }
 
   // MARK: Dropping windows
