@@ -10,7 +10,7 @@ extension SeriesSite {
     // A longer `keep` does not bring back the rows that a flush has removed.
     for stream in network.streams where stream.source.lastTime != nil {
       let isRead = stream.sourceDatabase == database.name || stream.source.originDatabases.contains { $0 === database }
-      if isRead { stream.expiredBefore = stream.expiry(now: now) }
+      if isRead { stream.source.expiredBefore = stream.expiry(now: now) }
     }
     database.retention = retention
     database.hasReportedExpiredRows = false

@@ -22,14 +22,12 @@ def forbids_reader(reader: Definition, upstreams: list[Definition]) -> bool:
     return (reader.kind == "period" and any(map(_is_timed, upstreams))) or (picks_rows and reader.has_unordered_ties)
 
 
-def needs_statement_before_wait(reader: Definition, upstreams: list[Definition], has_keep: bool) -> bool:
+def needs_statement_before_wait(reader: Definition, upstreams: list[Definition]) -> bool:
     """A `max_delay` begins when its rows come, and a script runs timers only at a time-series statement.
 
     So the output of one timer starts the next one later if nothing is read between two waits (`StreamRules.md`).
-    A query that runs later also misses the rows that its trigger has not counted, if they have expired meanwhile.
     """
-    reads_uncounted = reader.is_newer and bool(reader.has_earlier_rows or reader.ignores_late or reader.expired_time)
-    return reader.has_delay and (any(map(_is_timed, upstreams)) or (has_keep and reads_uncounted))
+    return reader.has_delay and any(map(_is_timed, upstreams))
 
 
 def _is_timed(stream: Definition) -> bool:

@@ -52,6 +52,8 @@ class NewerModel(StreamModel):
         self.is_interval = stream.kind in ("interval", "sliding")
         self.allowed: dict[tuple, tuple] = {}
         """The results of the events of the statement."""
+        self.last_now = NEVER
+        """The time of the statement before, at which any running `max_delay` has begun."""
 
     def rows_of(self, partition: tuple) -> list[Row]:
         group = self.groups.get(partition, Group())
@@ -102,7 +104,7 @@ class NewerModel(StreamModel):
         return len({row.s for row in later} - {None}) < 2
 
     def start(self, history: list[Row], stored: list[Row]) -> dict[tuple, tuple]:
-        self.stored = stored
+        self.stored, self.last_now = stored, self.now
         if not self.stream.has_history:
             self.earlier_ends = {row.table: row.time for row in sorted(stored, key=lambda row: row.time)}
             return {}
@@ -123,7 +125,7 @@ class NewerModel(StreamModel):
         if stream.has_delay and change.has_waited and stream.kind != "sliding":
             # The timers of one wait run before their output is written, so they read a target as it was before.
             self._pass_delay()
-        self.stored = stored
+        self.stored, self.last_now = stored, self.now
         if change.retagged and stream.reads_tag(change.retagged[1]):
             self._retag(*change.retagged)
         for partition in [*self.groups] if change.dropped else ():
@@ -469,12 +471,17 @@ class NewerModel(StreamModel):
 
     def _pass_delay(self) -> None:
         """A timer of `max_delay` writes the open windows, and those that a removal of rows has closed."""
+        first_kept, scale = self.first_kept, self.stream.scale
+        if first_kept != NEVER:
+            # The query sees the rows that had not expired when the timer was due.
+            self.first_kept -= self.now - self.last_now - scale.unit_milliseconds // 4 * scale.ticks_per_millisecond
         for partition, group in self.groups.items():
             for window in group.windows.values():
                 if window.is_long_enough and (not window.is_closed or window.start in group.unsettled):
                     has_grown = any(row.key in group.fresh for row in window.rows)
                     self._compute(partition, window, is_sure=has_grown and not window.is_closed)
             group.fresh.clear()
+        self.first_kept = first_kept
 
     def _recalculate(self, first: int, last: int) -> None:
         for partition, window in self._all_windows():

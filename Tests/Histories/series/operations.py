@@ -357,8 +357,7 @@ class Plan:
         now = max(self._anchor.now + unit, self._anchor.cursor + lead + unit // 2)
         if now <= database.now or (self.is_served and not self.keep):
             return
-        streams, has_keep = self.streams.values(), bool(self.keep)
-        if any(exemptions.needs_statement_before_wait(each, self._upstreams(each), has_keep) for each in streams):
+        if any(exemptions.needs_statement_before_wait(each, self._upstreams(each)) for each in self.streams.values()):
             self._add("show streams")
         milliseconds, database.now = (now - database.now) // self.scale.ticks_per_millisecond, now
         database.first_kept = now - self.keep if self.keep else NEVER

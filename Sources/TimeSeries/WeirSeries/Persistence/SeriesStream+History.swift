@@ -4,7 +4,7 @@ import WeirTables
 // The state of streams that format 6 has added: what they cannot read back from their tables, and their pauses.
 extension SeriesStream {
   func saveHistory(_ encoder: inout ByteEncoder) throws {
-    encoder.add(expiredBefore)
+    encoder.add(source.expiredBefore)
     encoder.add(isTrue: target.isOwned)
     encoder.add(target.loss ?? "")
     try withheld.save(&encoder)
@@ -13,7 +13,7 @@ extension SeriesStream {
   }
 
   func restoreHistory(_ decoder: inout ByteDecoder, format: Int) throws {
-    expiredBefore = try decoder.number()
+    source.expiredBefore = try decoder.number()
     target.isOwned = try decoder.truth()
     let loss = try decoder.text()
     target.loss = loss.isEmpty ? nil : loss

@@ -344,6 +344,8 @@ final class StreamOccurrence {
   let now: Int64
   /// Whether the query runs for it. Otherwise the stream only tells of it.
   var isComputed = true
+  /// For a timer whose window has expired rows: the first tick that had not expired when it was due.
+  var expiry: Int64 = .max
 
   init(occasion: StreamOccasion, number: Int, key: [Scalar], rows: [SeriesSource.Rows] = [], now: Int64) {
     self.occasion = occasion

@@ -232,12 +232,13 @@ final class EventStreamCore: StreamCore {
 
   // MARK: Events
 
-  private func handle(_ occasions: [StreamOccasion], _ number: Int, _ now: Int64) throws {
-    for occasion in occasions { try handle(occasion, number, now) }
+  private func handle(_ occasions: [StreamOccasion], _ number: Int, _ now: Int64, due: Int64? = nil) throws {
+    for occasion in occasions { try handle(occasion, number, now, due: due) }
   }
 
   /// Lets the query run for an event, or only notifies.
-  func handle(_ occasion: StreamOccasion, _ number: Int, _ now: Int64) throws {
+  /// - Parameter due: the time of the `max_delay` timer that has caused the event.
+  func handle(_ occasion: StreamOccasion, _ number: Int, _ now: Int64, due: Int64? = nil) throws {
     let ledger = plan.source.ledger
     guard occasion.start >= ledger.firstStart else { return }
     // An empty interval of a new table must not replace the final result of a dropped one.
@@ -247,7 +248,7 @@ final class EventStreamCore: StreamCore {
       if occasion.start <= max(own ?? .min, removedTicks[Self.everyGroup] ?? .min) { return }
     }
     if occasion.event == .open ? rules.computesOpenings : rules.computesClosings {
-      try run(occasion, number, now)
+      try run(occasion, number, now, due: due)
     } else if hasComputedOutput, !isReplaying, !pending.isEmpty {
       // Notices keep the order of their events.
       let event = StreamOccurrence(occasion: occasion, number: number, key: groups[number].key, now: now)
@@ -284,15 +285,18 @@ final class EventStreamCore: StreamCore {
   private static let passedMax = 100_000
 
   func wake(now: Int64) throws {
-    for number in groups.indices where windows?.states[number].agenda?.clockRule.wakeTime ?? .max <= now {
-      let occasions = try withWindows(of: number) { windows in
-        try windows.wake(now: now)
-        return try EventFinder(windows, rules).takeOccasions()
+    for number in groups.indices {
+      while let due = windows?.states[number].agenda?.clockRule.wakeTime, due <= now, due < .max {
+        let occasions = try withWindows(of: number) { windows in
+          try windows.wake(now: due)
+          return try EventFinder(windows, rules).takeOccasions()
+        }
+        try handle(occasions ?? [], number, now, due: due)
       }
-      try handle(occasions ?? [], number, now)
     }
     for (number, group) in groups.enumerated() {
-      if let nested = group.nested, nested.wakeTime <= now { try handle(try nested.wake(now: now), number, now) }
+      guard let nested = group.nested, case let due = nested.wakeTime, due <= now else { continue }
+      try handle(try nested.wake(now: now), number, now, due: due)
     }
     guard case .period(let rule) = plan.trigger else { return try finishStep() }
     var passed = 0
@@ -320,14 +324,16 @@ final class EventStreamCore: StreamCore {
   /// So many events wait for each other at most. Their keys and rows then stay in the processor's cache.
   private static let pendingMax = 1 << 11
 
-  private func run(_ occasion: StreamOccasion, _ number: Int, _ now: Int64) throws {
+  private func run(_ occasion: StreamOccasion, _ number: Int, _ now: Int64, due: Int64? = nil) throws {
     try Interruption.check()
     let group = groups[number]
     guard plan.query != nil else {
       hasComputedOutput = true
       return try notify(occasion, group.key, nil, now)
     }
-    pending.append(StreamOccurrence(occasion: occasion, number: number, key: group.key, rows: group.rows, now: now))
+    let event = StreamOccurrence(occasion: occasion, number: number, key: group.key, rows: group.rows, now: now)
+    if let due, occasion.start < plan.source.ledger.expiry { event.expiry = plan.source.expiry(now: due) }
+    pending.append(event)
     guard !isReplaying else { return }
     hasComputedOutput = true
     if way == nil { way = try BatchedEventQuery.way(of: plan) }
@@ -350,16 +356,25 @@ final class EventStreamCore: StreamCore {
       }
       plan.source.countedRows = (windows.query.encoder, keys)
     }
-    defer { plan.source.countedRows = nil }
+    let ledger: RowLedger = plan.source.ledger
+    let expiry: Int64 = ledger.expiry
+    defer {
+      plan.source.countedRows = nil
+      ledger.expiry = expiry
+    }
     if way == nil { way = try BatchedEventQuery.way(of: plan) }
     if case .together(let query)? = way {
-      while let now = events.first?.now {
-        let together = events.prefix(Self.pendingMax).prefix { $0.now == now }
+      while let first = events.first {
+        let together = events.prefix(Self.pendingMax).prefix { $0.now == first.now && $0.expiry == first.expiry }
+        ledger.expiry = min(expiry, first.expiry)
         try run(together, query)
         events = events.dropFirst(together.count)
       }
     }
-    for event in events { try run(event) }
+    for event in events {
+      ledger.expiry = min(expiry, event.expiry)
+      try run(event)
+    }
   }
 
   private func run(_ events: ArraySlice<StreamOccurrence>, _ query: BatchedEventQuery) throws {

@@ -43,7 +43,14 @@ extension SeriesStream {
     let precision = source.source.precision
     // The steps that wait for the end of a pause or a hold may need any row.
     guard !isHeld, !isPaused || worksWhilePaused else { return retained.add(.min...tick, of: nil, precision) }
-    expiredBefore = max(expiredBefore, tick)
+    var tick: Int64 = tick
+    if case .maxDelay = options.trigger, core is EventStreamCore, core.wakeTime <= now {
+      // The query of a timer that is overdue needs the rows of its own time.
+      let first: Int64 = max(0, expiry(now: core.wakeTime))
+      if first < tick { retained.add(first...tick, of: nil, precision) }
+      tick = min(tick, first)
+    }
+    source.expiredBefore = max(source.expiredBefore, tick)
     var superseded = RetainedTimes()
     do {
       // The core may read evicted rows back, so many of them expire in several steps.

@@ -95,7 +95,10 @@ extension SeriesStream {
         try core.take(input, now: step.now)
         try requireRoom(afterTaking: input.inserted.count)
       case .history(let rows): try core.takeHistory(rows, now: step.now)
-      case .wake: if core.wakeTime <= step.now { try core.wake(now: step.now) }
+      case .wake:
+        // A core that was restored from a checkpoint has a source of its own.
+        core.rereadSource?.expiredBefore = source.expiredBefore
+        if core.wakeTime <= step.now { try core.wake(now: step.now) }
       case .output: try core.discardOutput(now: step.now)
       case .recalculate(let ticks): try core.recalculate(ticks, now: step.now)
       case .otherTags: core.noteOtherTags()

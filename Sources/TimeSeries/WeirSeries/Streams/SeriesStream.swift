@@ -41,8 +41,6 @@ final class SeriesStream {
   private(set) var isRebuilding = false
   /// The rows that came since the size of the state was checked.
   var unmeasuredRowCount = 0
-  /// Rows before this tick may have been removed, whatever the clock and `keep` say now.
-  var expiredBefore = Int64.min
   /// The partitions for which `releaseFinalRows` has run since the core's last step. It is not saved.
   var releasedPartitions: Set<Int> = []
   /// Steps that the core has not taken yet: see `SeriesStream+Steps`.
@@ -168,7 +166,7 @@ final class SeriesStream {
   var dependsOnStatements: Bool { core.dependsOnStatements || isPaused }
 
   /// The first tick that has not expired for the stream.
-  func expiry(now: Int64) -> Int64 { max(expiredBefore, source.firstTick(now: now)) }
+  func expiry(now: Int64) -> Int64 { source.expiry(now: now) }
 
   /// The rows of the head that have not expired. Whether an expired row is a repetition would depend on a flush.
   func unexpired(_ rows: Set<Int>, now: Int64) -> Set<Int> {

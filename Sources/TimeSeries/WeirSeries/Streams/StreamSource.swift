@@ -13,6 +13,8 @@ final class StreamSource {
   /// The step that the core is taking, and later ones, whose changes the table has already.
   var pendingSteps: ArraySlice<StreamStep> = []
   let ledger = RowLedger()
+  /// Rows before this tick may have been removed, whatever the clock and `keep` say now.
+  var expiredBefore = Int64.min
   /// While the query of a trigger runs: `keys` returns the rows that the windows of a partition have in a range of
   /// ticks, as `encoder` numbers them. Nil for nested windows.
   var countedRows: (encoder: RowEncoder, keys: (_ partition: [Scalar], ClosedRange<Int64>) throws -> [RowLedger.Key])?
@@ -215,6 +217,9 @@ final class StreamSource {
   func history(now: Int64) throws -> SeriesSource.Rows {
     try source.frozen(now: now).read(used, .min ... .max)
   }
+
+  /// The first tick that has not expired for the stream, under the present `keep` or an earlier one.
+  func expiry(now: Int64) -> Int64 { max(expiredBefore, firstTick(now: now)) }
 
   /// The first tick that has not expired.
   func firstTick(now: Int64) -> Int64 {
