@@ -186,7 +186,7 @@ extension EventStreamCore {
     if !plan.options.countsDeleted, let deleted = input.deleted.take() {
       // The windows are told of removed rows, which are no event.
       // The windows that a dropped table has closed still wait for their events.
-      let waitingStart = windows.query.program.rule.isInterval ? nil : windows.agenda.changes.sorted().first?.start
+      let waitingStart = windows.book.removalsMoveStarts ? windows.output.waitingStart(windows, in: number) : nil
       let openStart = waitingStart ?? windows.firstOpenStart(in: number)
       windows.noteSilentRemoval()
       try windows.apply(try StreamInput(deleting: deleted), now: now)

@@ -44,10 +44,8 @@ extension SeriesStream {
   /// The start of the earliest `interval` window over a tick; else the tick. Such a window may lose all its rows from
   /// that tick on, and its output then has to go although it has an earlier time.
   func firstIntervalStart(over tick: Int64) -> Int64 {
-    guard tick > 0, tick != .max, case .interval(let rule)? = (core as? WindowStreamCore)?.query.program.rule else {
-      return tick
-    }
-    return rule.starts(over: tick).min() ?? tick
+    guard tick > 0, tick != .max, let core = core as? WindowStreamCore else { return tick }
+    return core.book.widened(tick...tick).lowerBound
   }
 
   /// Suspends the stream after an error that leaves its state incomplete. Other errors only set its message.

@@ -93,7 +93,7 @@ final class TriggerOutput: WindowOutput {
 
   func didDropRows(_ core: WindowStreamCore, in partition: Int, openStart: Int64?) {
     // The windows that an earlier drop has closed may have other starts now.
-    let waiting: Int64? = core.query.program.rule.isInterval ? nil : waitingStart(core, in: partition)
+    let waiting: Int64? = core.book.removalsMoveStarts ? waitingStart(core, in: partition) : nil
     if let first = waiting ?? openStart { core.markClosedWindows(from: min(first, openStart ?? .max), in: partition) }
   }
 

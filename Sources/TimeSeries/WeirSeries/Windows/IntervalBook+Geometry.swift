@@ -45,6 +45,8 @@ extension IntervalBook {
 
   func firstUnsettledStart(in partition: Int, _ limit: Int64) -> Int64? { nil }
 
+  var removalsMoveStarts: Bool { false }
+
   func isCurrent(_ entry: DueWindow) -> Bool { true }
 
   func addDependents(to starts: inout [Int64], in partition: Int, _ limit: Int64, repeats: (Int64) -> Bool) throws {}

@@ -60,6 +60,8 @@ extension SequenceBook {
     return place < windowCount(of: partition) ? window(place, of: partition).start : nil
   }
 
+  var removalsMoveStarts: Bool { true }
+
   func isCurrent(_ entry: DueWindow) -> Bool {
     let places = place(of: entry.start, in: entry.partition)..<place(of: entry.start + 1, in: entry.partition)
     return places.contains { program.closingTick(of: window($0, of: entry.partition)) == entry.time }

@@ -39,6 +39,8 @@ protocol WindowGeometry: AnyObject {
   func hasSettledWindow(at start: Int64, in partition: Int) -> Bool
   /// The start of the first open window that a removal of rows can close; nil without one.
   func firstUnsettledStart(in partition: Int, _ limit: Int64) -> Int64?
+  /// Whether a removal of rows can give the remaining ones windows with other starts.
+  var removalsMoveStarts: Bool { get }
   /// Whether a window still closes at the tick for which it was scheduled.
   func isCurrent(_ entry: DueWindow) -> Bool
   /// Adds the windows whose closing depends on some changed ones. The starts ascend, before and after.
