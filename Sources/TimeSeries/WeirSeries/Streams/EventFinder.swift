@@ -96,7 +96,7 @@ struct EventFinder {
 
   // MARK: Openings
 
-  // Of the closed windows, exactly those that exist count as opened. So that is known when they are read back.
+  // A closed window counts as opened exactly if it exists, so a window that is read back needs no stored mark.
 
   private func updateOpened() {
     guard core.allowsHorizons, !rules.writesAsWindows, !core.agenda.changes.isEmpty else { return }
@@ -226,7 +226,7 @@ struct EventFinder {
   }
 
   /// Marks the intervals as changed that have just closed, and that `max_delay` or the history has computed before.
-  /// Those without rows would otherwise pass for having had their closings.
+  /// An interval without rows would otherwise seem to have had its closing event.
   private func noteClosedEarlyResults(after closedBefore: Int64) {
     guard core.states[partition].written.times.last ?? .min > closedBefore else { return }
     let closedStart: Int64 = core.timelines[partition].closedStart

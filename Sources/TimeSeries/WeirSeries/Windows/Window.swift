@@ -11,7 +11,7 @@ struct Window {
   var states: [AggregateAccumulator] = []
   /// How many rows of the partition stand before the first one, for `count_window`.
   var firstNumber = 0
-  /// Of an event window whose end is still to come: there is no such window yet.
+  /// An event window is open until a row meets its end condition. Until then it has no result.
   var isOpen = false
   /// Rows were added in another order than theirs.
   var isDisordered = false
