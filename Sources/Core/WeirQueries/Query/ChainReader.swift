@@ -46,8 +46,9 @@ struct ChainReader {
     case .binary(let operation, let left, let right):
       return try OperatorFunctions.kernel(operation).flatMap { try result($0, side(left), side(right)) }
     case .between(let value, let low, let high):
-      return try result(
-        .and, result(.greaterOrEqual, side(value), side(low)), result(.lessOrEqual, side(value), side(high)))
+      // A range as the operand is evaluated once, by a node that makes no chain.
+      guard let operand = try side(value), operand.type != .bool else { return nil }
+      return try result(.and, result(.greaterOrEqual, operand, side(low)), result(.lessOrEqual, operand, side(high)))
     default: return try call(expression)
     }
   }

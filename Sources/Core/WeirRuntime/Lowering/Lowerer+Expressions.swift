@@ -9,9 +9,9 @@ extension Lowerer {
     }
     if let recorder { observe(expression, scope, nil, recorder) }
     if recorder == nil {
-reportHabits(in: expression, scope.columns)
-checkMistakes(in: expression, scope, scope.columns)
-}
+      reportHabits(in: expression, scope.columns)
+      checkMistakes(in: expression, scope, scope.columns)
+    }
     if isPortable, recorder == nil { refuseOwnForms(in: expression, scope) }
     switch expression.kind {
     case .constant(let constant): return lowerConstant(constant, at: span)
@@ -51,6 +51,9 @@ checkMistakes(in: expression, scope, scope.columns)
           ?? lowerBinary(operation, nodes.0, nodes.1, at: span)
       }
     case .comparisons(let first, let links): return lowerComparisons(first, links, scope, at: span)
+    case .between(let operand, let low, let high) where !isRepeatable(operand):
+      let links: [ComparisonLink] = [ComparisonLink(.lessOrEqual, operand), ComparisonLink(.lessOrEqual, high)]
+      return lowerComparisons(low, links, scope, at: span)
     case .pair(let first, let second):
       return PairNode(first.map { lower($0, scope) }, second.map { lower($0, scope) }, span: span)
     case .conditional(let condition, let then, let otherwise):
@@ -118,6 +121,21 @@ checkMistakes(in: expression, scope, scope.columns)
       return notYet("the operator `\(operation.rawValue)`", at: span)
     }
     return CallNode(function, [left, right], names: nil, span: span)
+  }
+
+  /// Whether `between` may evaluate its operand for each bound, as two comparisons that queries can fuse. A call of
+  /// `rand` would give two values, and nested ranges would take exponential time.
+  @inline(never)
+  private func isRepeatable(_ operand: Expression) -> Bool {
+    guard !NestingLimit.isNearStackEnd else { return false }
+    switch operand.kind {
+    case .constant, .constants, .name, .quotedColumn, .star, .embedded: return true
+    case .unary(_, let inner), .cast(let inner, _), .member(let inner, .name): return isRepeatable(inner)
+    case .binary(_, let left, let right): return isRepeatable(left) && isRepeatable(right)
+    default:
+      guard let call = PlainCall(operand), hasNoEffect(operand), call.name != "notBetween" else { return false }
+      return call.arguments.allSatisfy(isRepeatable)
+    }
   }
 
   private func lowerComparisons(
