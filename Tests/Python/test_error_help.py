@@ -95,3 +95,18 @@ def test_an_error_shows_a_way_forward(tmp_path: Path, script: str, advice: str) 
 def test_a_name_that_the_script_defines_is_not_foreign(tmp_path: Path) -> None:
     errors = run(tmp_path, "-c", "def zeros(n) { return n }; zeros(1) + ones(2) + )").stderr
     assert "also `ones`" in errors and "also `zeros`" not in errors
+
+
+@pytest.mark.parametrize(
+    ("query", "form"),
+    [
+        ("select {} from table(1 2 as v)", "case {} when 1 then 1 when 2 then 2 when 3 then 3 end"),
+        ("with c as (select * from m) select * from c where {}", "({} between 1 and 2)"),
+        ("with c as (select * from m) select * from c where {}", "(0 < {} < 2)"),
+    ],
+)
+def test_conditions_that_grow_exponentially_are_rejected(tmp_path: Path, query: str, form: str) -> None:
+    nest = "v"
+    for _ in range(21):
+        nest = form.format(nest)
+    assert "more than 1,000,000 times" in run(tmp_path, "-c", SERIES + query.format(nest)).stderr

@@ -63,6 +63,11 @@ extension Lowerer {
 
   private func lowerCase(_ cases: CaseExpression, _ scope: Scope, at span: SourceSpan) -> Node {
     guard let choice = languageFunction("iif") else { return notYet("`case`", at: span) }
+    if cases.subject != nil {
+      do { try checkSubjects(in: Expression(.caseWhen(cases)), copies: 1) } catch {
+        return failed(ScriptError(error, at: span))
+      }
+    }
     let branches = cases.branches.map { branch -> (condition: Node, value: Node) in
       let condition =
         cases.subject.map { Expression(.binary(.equal, $0, branch.condition), span: branch.condition.span) }
@@ -71,6 +76,23 @@ extension Lowerer {
     }
     let node = CaseNode(branches, otherwise: cases.otherwise.map { lower($0, scope) }, choice: choice, span: span)
     return GuardedCaseNode.isNeeded(for: cases, in: session) ? GuardedCaseNode(node) : node
+  }
+
+  /// Rejects a nest of `case x when` that would grow exponentially, because each branch gets a copy of `x`.
+  @inline(never)
+  private func checkSubjects(in expression: Expression, copies: Int) throws {
+    guard copies <= 1_000_000 else {
+      throw KernelError(
+        .depth, "nested `case` expressions repeat an operand more than 1,000,000 times",
+        hint: "compute the inner `case` in a variable or a subquery")
+    }
+    _ = try TreeRewriter { [self] part in
+      try NestingLimit.checkStack()
+      guard case .caseWhen(var cases) = part.kind, let subject = cases.subject.take() else { return nil }
+      try checkSubjects(in: subject, copies: copies * cases.branches.count)
+      if copies > 1 { try checkSubjects(in: Expression(.caseWhen(cases)), copies: copies) }
+      return part
+    }.rewrite(expression)
   }
 
   /// `x < any(…)`; nil when the right side is no list of that kind.

@@ -20,6 +20,7 @@ struct SeriesOperatorRewrite {
   ) throws -> SelectStatement {
     let isOfOneTable: Bool = if case .table? = written.source?.kind { true } else { false }
     let rewrite = SeriesOperatorRewrite(operators, binder, mayJoin: isCorrelated || !isOfOneTable)
+    _ = try TreeRewriter { try checked($0, copies: 1) }.rewrite(written)
     var clauses = SelectStatement()
     clauses.items = written.items
     clauses.grouping = written.grouping
@@ -84,6 +85,31 @@ struct SeriesOperatorRewrite {
       return try part.mappingOperands { try keepingDivision(if: !readsRows($0)).value($0) }
     default: return try part.mappingOperands(value)
     }
+  }
+
+  /// Returns the expression, unless its tests are nested so that the copies of an operand grow exponentially.
+  @inline(never)
+  private static func checked(_ written: Expression, copies: Int) throws -> Expression {
+    try NestingLimit.checkStack()
+    guard copies <= 1_000_000 else {
+      throw KernelError(
+        .depth, "nested conditions repeat an operand more than 1,000,000 times",
+        hint: "compute the inner condition in a subquery")
+    }
+    var rest: Expression = written
+    var factor: Int = 1
+    switch written.kind {
+    case .constant, .constants, .name, .select: return written
+    case .between, .comparisons: factor = 2
+    case .infix(_, let function, let right):
+      if right.isSubquery || ["between", "notBetween", "like", "notLike"].contains(function.plainName) { factor = 2 }
+    case .caseWhen(var cases):
+      if let subject = cases.subject.take() { _ = try checked(subject, copies: copies * cases.branches.count) }
+      rest = Expression(.caseWhen(cases))
+    default: break
+    }
+    _ = try rest.mappingOperands { try checked($0, copies: copies * factor) }
+    return written
   }
 
   /// Spells ranges, chains and `case x when` with single comparisons.
