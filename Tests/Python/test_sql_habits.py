@@ -36,6 +36,8 @@ STATEMENTS = [
     *((f"select * from t where {condition}", text) for condition, text in CONDITIONS),
     ("select count(*) from t group by city having @\"city\" = 'Oslo'", QUOTES),
     ("select count(*) from t group by city having @month(max(sold)) = 2", NUMBER),
+    ("select city from t where @count(*) > 1 group by city", "write `having`"),
+    ("select city from t where qty > 0 and 5 < @sum(qty * 2) group by city", "write `having`"),
     ("update t set qty = 0 where @month(sold) = 2", NUMBER),
     ("delete from t where @\"city\" = 'Oslo'", QUOTES),
     ("if (@month(t.sold[0]) == 2) print(1)", NUMBER),
@@ -66,6 +68,7 @@ def test_texts_that_a_loop_builds_give_one_notice(tmp_path: Path, function: str)
 
 def test_scripts_that_mean_what_they_say_get_no_notice(tmp_path: Path) -> None:
     script = """
+    v = 1 2; select * from t where qty > avg(qty), max(qty) = qty, count(v) > 0, max(qty, 2) > 1
     select * from t where sold > 0, sold != -1, sold != 19727, sold < 2147483647, time > 1700000000000
     select * from t where month(sold) = 2024.02M, monthOfYear(sold) = 2, year(sold) = 2024, month(sold) > 2024 * 12
     select * from t where city != "city", city in 'Oslo''Rome', "town" != 'Oslo', second(time) < 3600

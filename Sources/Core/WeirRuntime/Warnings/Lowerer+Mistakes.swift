@@ -32,10 +32,32 @@ extension Lowerer {
   package func checkMistakes(in query: SelectStatement, _ scope: Scope, _ columns: QueryColumns) throws {
     func check(_ clause: Expression) { clause.forEachPart { checkMistakes(in: $0, scope, columns) } }
     for item in query.items { check(item.expression) }
-    for condition in query.conditions { check(condition) }
+    for condition in query.conditions {
+      check(condition)
+      condition.forEachPart { checkAggregate(inFilter: $0, columns) }
+    }
     for grouping in query.grouping { for key in grouping.keys { check(key.expression) } }
     if let having = query.having { check(having) }
     if let error = errors.first { throw error }
+  }
+
+  /// Reports `where count(*) > 1`, which keeps all rows or none. A test such as `x > avg(x)` is meant as it is written.
+  private func checkAggregate(inFilter test: Expression, _ columns: QueryColumns) {
+    guard case .binary(let operation, let left, let right) = test.kind, operation.level == .comparison else { return }
+    func readsRows(_ side: Expression) -> Bool {
+      var words = NameCollector()
+      words.visit(side)
+      return side.isStar || (words.names + words.members.map(\.column)).contains { columns.index(of: $0) != nil }
+    }
+    for (total, bound) in [(left, right), (right, left)] where bound.isNumber || bound.plainName != nil {
+      guard let call = PlainCall(total), call.arguments.count == 1,
+        ["count", "sum", "avg", "min", "max"].contains(call.name.lowercased()), readsRows(call.arguments[0]),
+        !readsRows(bound)
+      else { continue }
+      warn(
+        .sqlHabit, at: total.span, "in `where`, `\(call.name)` is computed over all rows, and not for each group",
+        hint: "to filter groups, write `having` after `group by`")
+    }
   }
 
   /// Reports the `200 & qty` of `qty > 200 & qty < 400`.
