@@ -60,7 +60,8 @@ package struct FlinkCellReader {
         values.isNull(at: row)
         ? Self.isMissing(texts.text(at: row)) : numbers.map { isInRange($0, row, type) } ?? true
       guard isValid else {
-        throw error(at: row, "'\(texts.text(at: row))' is no \(type.name), the type of `\(plan.shape.names[column])`")
+        throw error(
+          at: row, "'\(texts.text(at: row))' is not a valid \(type.name), the type of `\(plan.shape.names[column])`")
       }
     }
     return values

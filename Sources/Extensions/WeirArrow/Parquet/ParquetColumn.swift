@@ -149,7 +149,7 @@ struct ParquetColumn: Sendable {
       let areIntegers = source.type.category == .integral && type.category == .integral
       for row in 0..<source.count where !source.isNull(at: row) {
         if result.isNull(at: row) || areIntegers && result.cell(at: row).rawInteger != source.cell(at: row).rawInteger {
-          throw KernelError.range("the value \(source.text(at: row)) in row \(row) is no \(type.name)")
+          throw KernelError.range("the value \(source.text(at: row)) in row \(row) is not a valid \(type.name)")
         }
       }
       try Loss.check(.vector(source), as: type, scale: scale, in: "column `\(name)`")

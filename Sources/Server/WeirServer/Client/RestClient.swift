@@ -92,7 +92,7 @@ package final class RestClient {
     case (.string(let digits), .geometry):
       return SQLValues.quoted(try ShapeBinary.text(of: BinaryText.bytes(of: "\\x" + digits.uppercased()) ?? []))
     case (.string(let text), _): return SQLValues.quoted(text)
-    case (.array, _), (.object, _): throw KernelError.value("a list or an object is no \(type.name)")
+    case (.array, _), (.object, _): throw KernelError.value("a list or an object is not a valid \(type.name)")
     }
   }
 }
