@@ -84,7 +84,7 @@ final class ErrorHelp {
         texts[index + 1] == "(" || ["True", "False", "None"].contains(name), skipped.insert(name).inserted,
         !Self.clauseWords.contains(name.lowercased()), session.function(named: name) == nil,
         !session.globals.isDefined(name),
-        !errors.contains(where: { $0.span.start == token.start })
+        !errors.contains(where: { $0.span.start == token.start || $0.hint != nil && $0.text.contains("`\(name)`") })
       else { continue }
       let method: String? = index > 0 && texts[index - 1] == "." ? session.catalog.foreignHint("." + name) : nil
       if let hint = method ?? session.catalog.foreignHint(name), !errors.contains(where: { $0.hint == hint }) {

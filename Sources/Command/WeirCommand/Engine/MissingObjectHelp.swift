@@ -31,10 +31,32 @@ struct MissingObjectHelp {
       if error.cause == .missing(.database) {
         return list(try session.timeSeries?.outlines().map(\.name) ?? [], "time-series databases")
       }
+      if error.kind == .name, error.cause == nil, error.hint == nil, let hint = try hintForStatement() { return hint }
       guard error.cause == .missing(.table), error.hint == nil else { return try hintForCall(error) }
       let name: String? = zip(words, words.dropFirst()).first { $1 == "." }?.0 ?? session.timeSeriesDatabase
       return try session.timeSeries?.outlines().first { $0.name == name }.map { list($0.tables.map(\.name), "tables") }
     } catch { return "similar names cannot be listed: " + ScriptError(error, at: .none).text }
+  }
+
+  /// Looks for the object of a failed `use` or `drop table`.
+  private func hintForStatement() throws -> String? {
+    let start: [String] = words.prefix(2).map { $0.lowercased() }
+    let isUse: Bool = words.count == 2 && start[0] == "use"
+    guard isUse || words.count == 3 && start == ["drop", "table"], let name = words.last else { return nil }
+    let series = try session.timeSeries?.outlines() ?? []
+    if isUse {
+      guard series.isEmpty else { return choice(name, series.map(\.name), "time-series databases") }
+      return
+        "there are no time-series databases; `create database \(name)` creates one, and `--home DIR` opens stored ones"
+    }
+    if let database = series.first(where: { $0.tables.contains { $0.name == name } }) {
+      return "the time-series database `\(database.name)` has such a table: `drop table \(database.name).\(name)`"
+    }
+    if let database = try session.databases.all().first(where: { $0.tableNames.contains(name) }) {
+      return "to drop the stored table, write `dropTable(database(\"\(database.directory)\"), \"\(name)\")`"
+    }
+    let names: [String] = SessionInspection(session: session).tables().map(\.name)
+    return names.isEmpty ? "`drop table if exists \(name)` accepts a missing table" : choice(name, names, "tables")
   }
 
   /// Looks for the object that the failed call names in its first strings.

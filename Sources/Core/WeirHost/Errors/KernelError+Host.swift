@@ -1,7 +1,9 @@
 extension KernelError {
   /// Converts an error of the operating system to an error of the script.
   package init(_ error: HostError) {
-    self = error.isInterruption ? Interruption.error : KernelError(.io, error.description, cause: error.cause)
+    let hint: String? = error == .missing(error.operation, "") ? "the file name is an empty string" : nil
+    self =
+      error.isInterruption ? Interruption.error : KernelError(.io, error.description, hint: hint, cause: error.cause)
   }
 
   /// Keeps a `KernelError`, and converts any other error to one of kind `.io`.

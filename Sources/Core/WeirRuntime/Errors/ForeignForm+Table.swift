@@ -83,6 +83,7 @@ extension ForeignForm {
 
     KINDS syntax type
     group by time ( DURATION )
+    group by ... interval ( DURATION/NUMBER )
       on time-series tables, write `interval(5m)`; on others, write `group by bar(ts, 5m)`
 
     KINDS syntax arguments
@@ -158,6 +159,8 @@ extension ForeignForm {
       write `!` to negate a condition
 
     KINDS unknown
+    group by ... HERE interval/session/state_window/count_window (
+      on time-series tables, a window is a clause without `group by`, as in `from t partition by key interval(1h)`
     select HERE top ( NUMBER )
       write `select top 5 * from t`
     HERE np/pd . nan/na/nat

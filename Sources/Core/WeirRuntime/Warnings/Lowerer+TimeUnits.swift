@@ -17,7 +17,10 @@ extension Lowerer {
       guard isHours(right, scope), !isNumeric(left, scope, columns) else { return }
       if case .binary(.subtract, _, _) = left.kind { warnOfHours(right) }
       if PlainCall(left)?.name == "deltas" { warnOfHours(right) }
-    case .call(let callee, let arguments): checkHours(in: arguments, from: 0, of: callee.plainName, scope)
+    case .call(let callee, let arguments):
+      // With one argument, or outside of an ordinary query, `interval` is meant as TDengine's clause, which takes `1h`.
+      if callee.plainName == "interval", arguments.count == 1 || columns == nil && recorder == nil { return }
+      checkHours(in: arguments, from: 0, of: callee.plainName, scope)
     case .methodCall(_, let method, let arguments): checkHours(in: arguments, from: 1, of: method.text, scope)
     default: return
     }

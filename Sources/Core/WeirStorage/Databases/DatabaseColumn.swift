@@ -236,7 +236,9 @@ package struct TableDefinition: Sendable {
   func completed(_ columns: [Vector]) throws -> [Vector] {
     guard columns.count < self.columns.count else { return columns }
     if let olderCount {
-      guard acceptsOlderRows, columns.count >= olderCount else { throw TableDefinition.fewerColumns }
+      guard acceptsOlderRows, columns.count >= olderCount else {
+        throw TableDefinition.fewerColumns.hinting(Table.listing(columns: self.columns.map(\.name)))
+      }
     } else {
       let given = self.columns[..<columns.count].map(\.name)
       guard !columns.isEmpty, partitionColumns.allSatisfy(given.contains) else { return columns }

@@ -71,7 +71,7 @@ struct PartitionWrite {
     let segments = segments(of: labels)
     let given = given ?? columns.count
     if given < columns.count, definition.olderCount == nil, segments.contains(where: { width(of: $0) > given }) {
-      throw TableDefinition.fewerColumns
+      throw TableDefinition.fewerColumns.hinting(Table.listing(columns: definition.columns.map(\.name)))
     }
     var delta = RowDelta(columns: columns)
     // A merge of all segments drops the duplicates itself.

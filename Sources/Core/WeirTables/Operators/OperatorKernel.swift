@@ -68,10 +68,19 @@ package enum OperatorKernel {
     cell.heapKind == .function ? (cell.object as? any HeapObject)?.textToJoin : nil
   }
 
+  @inline(never)
+  private static func notData(_ operation: BinaryOperation, _ cell: borrowing Cell) -> KernelError {
+    let error = KernelError.operation(
+      "`\(operation.spelling)` is not defined for values of type \(cell.elementType.name)")
+    guard let name = joinable(cell), !name.isEmpty, !name.contains(where: { " {(".contains($0) }) else { return error }
+    return error.hinting(
+      "`\(name)` is a function, and not a column or a string: write `\"\(name)\"` for a string, or `\(name)(…)` to call it")
+  }
+
   private static func requireData(_ operation: BinaryOperation, _ cell: borrowing Cell) throws {
     switch cell.heapKind {
     case .function, .code, .instance, .resource:
-      throw KernelError.operation("`\(operation.spelling)` is not defined for values of type \(cell.elementType.name)")
+      throw notData(operation, cell)
     default:
       guard cell.heapKind != nil || ElementType(rawValue: cell.kindByte) != nil else {
         throw KernelError.arguments("`\(operation.spelling)` needs two operands")

@@ -61,6 +61,7 @@ extension TableSnapshot {
     guard intake.accepts(rows.count, of: columns.count) else {
       guard let shortest = intake.shortest, rows.count < shortest else { return nil }
       throw KernelError.shape("The data to append contains fewer columns than the schema.")
+        .hinting(Table.listing(columns: names))
     }
     let rowCount = rows.first?.count ?? 0
     var all = rows
