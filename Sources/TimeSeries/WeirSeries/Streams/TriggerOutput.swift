@@ -157,6 +157,8 @@ final class TriggerOutput: WindowOutput {
       } else {
         draft.lines[index].wasWritten =
           run.kept.contains(row.start) || core.states[partition].written.contains(row.start)
+        // The interval stays in `draft.starts`, by which `EventFinder` finds it when it closes.
+        if !rules.writesAsWindows, awaitsClosing(core, draft.lines[index], run) { draft.lines[index].isWritten = false }
       }
     }
     if run.low == .min, let start = draft.starts.first, start < core.states[partition][.firstEventStart] ?? .max {
@@ -165,6 +167,20 @@ final class TriggerOutput: WindowOutput {
     guard run.low == .min, core.states[partition].horizon != nil else { return gaps.replaceWritten(core, run, &draft) }
     // A silent delete has taken the anchor, and the gap goes on from an evicted window.
     core.states[partition].written.formUnion(draft.starts)
+  }
+
+  /// Whether an interval in a gap is open and has no event yet. Such a gap lies before a window with an early result.
+  private func awaitsClosing(_ core: WindowStreamCore, _ line: OutputDraft.Line, _ run: GapRun) -> Bool {
+    let row: WindowedQuery.Row = line.row
+    guard core.query.program.closingTick(of: SeriesWindow(start: row.start, end: row.end)) >= run.limit else {
+      return false
+    }
+    // An interval with rows has its own timer.
+    if let place = core.place(of: row.start, in: row.partition), !core.book.window(place, of: row.partition).isMissing {
+      return true
+    }
+    // An interval that was written has an event only if it has just lost its rows.
+    return run.due.isEmpty && !line.wasWritten
   }
 
   // MARK: Results
