@@ -31,7 +31,9 @@ struct MissingObjectHelp {
       if error.cause == .missing(.database) {
         return list(try session.timeSeries?.outlines().map(\.name) ?? [], "time-series databases")
       }
-      if error.kind == .name, error.cause == nil, error.hint == nil, let hint = try hintForStatement() { return hint }
+      if error.kind == .name, error.cause == nil, error.hint == nil, let hint = try hintForStatement(error) {
+        return hint
+      }
       guard error.cause == .missing(.table), error.hint == nil else { return try hintForCall(error) }
       let name: String? = zip(words, words.dropFirst()).first { $1 == "." }?.0 ?? session.timeSeriesDatabase
       return try session.timeSeries?.outlines().first { $0.name == name }.map { list($0.tables.map(\.name), "tables") }
@@ -39,13 +41,14 @@ struct MissingObjectHelp {
   }
 
   /// Looks for the object of a failed `use` or `drop table`.
-  private func hintForStatement() throws -> String? {
+  private func hintForStatement(_ error: ScriptError) throws -> String? {
     let start: [String] = words.prefix(2).map { $0.lowercased() }
     let isUse: Bool = words.count == 2 && start[0] == "use"
     guard isUse || words.count == 3 && start == ["drop", "table"], let name = words.last else { return nil }
     let series = try session.timeSeries?.outlines() ?? []
     if isUse {
-      guard series.isEmpty else { return choice(name, series.map(\.name), "time-series databases") }
+      let names: [String] = Array(Set(series.map(\.name) + createdDatabases(before: error.span)))
+      guard names.isEmpty else { return choice(name, names, "time-series databases") }
       return
         "there are no time-series databases; `create database \(name)` creates one, and `--home DIR` opens stored ones"
     }
@@ -57,6 +60,16 @@ struct MissingObjectHelp {
     }
     let names: [String] = SessionInspection(session: session).tables().map(\.name)
     return names.isEmpty ? "`drop table if exists \(name)` accepts a missing table" : choice(name, names, "tables")
+  }
+
+  /// The databases that the script would have created. A script with a wrong `use` does not start.
+  private func createdDatabases(before span: SourceSpan) -> [String] {
+    guard let source = session.sources[span] else { return [] }
+    let words: [String] = tokenize(source, session.timeSeriesNames).prefix { $0.start < span.start }
+      .map { source.text(SourceSpan(start: $0.start, end: $0.end)).lowercased() }
+      .filter { !["if", "not", "exists"].contains($0) }
+    return words.indices.dropFirst(2).filter { words[$0 - 2] == "create" && words[$0 - 1] == "database" }
+      .map { words[$0] }.filter { !$0.contains("://") }
   }
 
   /// Looks for the object that the failed call names in its first strings.
