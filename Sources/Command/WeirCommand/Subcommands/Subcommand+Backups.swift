@@ -33,11 +33,11 @@ extension Subcommand {
     ) { tool, arguments throws(UsageError) in tool.verify(try arguments.folder(of: "verify")) },
     Subcommand(
       word: "recover", usage: "weir recover DIR NEW [--skip-bad-records]",
-      summary: "writes the readable data of a damaged data directory into a new one.",
+      summary: "writes the readable data of a corrupt data directory into a new one.",
       details: """
         Writes the readable data of the data directory DIR into NEW, which must be new or empty, and lists each table
         that has lost rows. DIR stays unchanged, and must not be in use. A log is read up to its first bad record.
-        Exit status: 0 if NEW is intact, also with losses; 1 if damage remains in it; 3 if it cannot be written.
+        Exit status: 0 if NEW is intact, also with losses; 1 if corruption remains; 3 if it cannot be written.
         """,
       options: [
         SubcommandOption("--skip-bad-records", "keep the records after a bad one; deleted rows may come back")
