@@ -486,6 +486,8 @@ class StreamCheck:
             and all(key[1] < first_shown for key in model.shown.keys() - found.keys())
         ):
             model.shown = found
+            # A query on a virtual table also reads the writes that its trigger does not see.
+            model.stored = [row for row in stored if row.key not in self.unseen[stream.name]]
             return set()
         else:
             model.first_kept, model.now = first_kept, step.now

@@ -47,8 +47,6 @@ class NewerModel(StreamModel):
         """The last time of each table that had rows before a stream without `fill_history`."""
         self.reopened: set[tuple] = set()
         """The results of windows that a delete or a late row has opened again before they expired."""
-        self.stored: list[Row] = []
-        """The rows of the source before the statement."""
         self.is_interval = stream.kind in ("interval", "sliding")
         self.allowed: dict[tuple, tuple] = {}
         """The results of the events of the statement."""

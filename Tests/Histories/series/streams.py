@@ -33,6 +33,8 @@ class StreamModel:
         self.first_kept, self.now = NEVER, NEVER
         self.tables: list[Row] = []
         """A row of each table of the source, for its tags."""
+        self.stored: list[Row] = []
+        """The rows of the source before the statement."""
         self.doubts = Doubts(stream, self.rows_of)
         self.shown: dict[tuple, tuple] = {}
         """The target before the statement."""
