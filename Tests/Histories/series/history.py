@@ -337,6 +337,8 @@ class StreamCheck:
         self.models: dict[str, StreamModel] = {}
         self.unseen: dict[str, set] = {}
         """The keys of the rows that had expired before each stream was created."""
+        self.earlier: dict[str, set] = {}
+        """The keys of the rows from before each stream that it has never received."""
         self.target_rows: dict[str, dict[tuple, Row]] = {}
         self.target_tables: dict[str, dict[str, Row]] = {}
         self.readings: dict[str, list[tuple]] = {}
@@ -374,7 +376,8 @@ class StreamCheck:
         written = {row.key for row in step.change.inserted + step.change.deleted}
         for key in step.touched if not change.dropped else ():
             old, new = seen(self.aligned.get(key), self.rows), seen(step.aligned.get(key), step.rows)
-            if key[0] < step.first_kept and step.change.deleted and not stream.has_windows:
+            is_retained = stream.has_windows and key not in self.earlier[stream.name]
+            if key[0] < step.first_kept and step.change.deleted and not is_retained:
                 # The expired rows of the other sources are hidden.
                 new = None
             if seen(old or new, written) and belongs(old or new, stream.source):
@@ -479,6 +482,7 @@ class StreamCheck:
             self.cuts.discard(stream.name)
             self.unseen[stream.name] = {row.key for row in stored if row.time < first_kept}
             kept = [row for row in stored if row.time >= first_kept]
+            self.earlier[stream.name] = {row.key for row in stored if row.time < first_kept or not stream.has_history}
             allowed = model.start([row for row in kept if is_seen(stream, step, row, step.rows)], kept)
         elif (
             change == Change()
@@ -497,6 +501,7 @@ class StreamCheck:
                 model.doubts.add_row(row)
             model.doubts.begin_statement()
             unseen -= {row.key for row in change.inserted}
+            self.earlier[stream.name] -= {row.key for row in change.inserted}
             final = model.final = set(model.final_keys())
             limits = {partition: model.threshold(partition) for partition in {key[0] for key in final}}
             allowed = model.take(change, [row for row in stored if row.key not in unseen])
