@@ -235,16 +235,6 @@ class NewerModel(StreamModel):
             self._open(partition, before, is_sure=not deleted and all(row.time > latest for row in inserted))
         if self.is_interval:
             self._compute_emptied(partition, before, bool(deleted), limit)
-            self._compute_open_gaps(partition)
-
-    def _compute_open_gaps(self, partition: tuple) -> None:
-        """The open intervals before one that has an early result may get their first results too."""
-        if self.stream.has_ignore_empty or not (self.stream.has_delay or self.stream.has_history):
-            return
-        starts = {start for own, start in self.shown if own == partition}
-        for window in self.groups[partition].windows.values():
-            if not window.is_closed and window.start < max(starts, default=NEVER) and window.start not in starts:
-                self._compute(partition, window, is_sure=False)
 
     def _doubt_rereading(self, partition: tuple, inserted: list[Row], deleted: list[Row], limit: int) -> None:
         """Nested windows may read the table again, which also has rows that they have not counted."""
@@ -368,14 +358,14 @@ class NewerModel(StreamModel):
 
     def _compute_emptied(self, partition: tuple, before: dict, has_deleted: bool, limit: int) -> None:
         stream, windows = self.stream, self.groups[partition].windows
-        for key, window in (
-            before.items() if (stream.has_delay or stream.has_history) and stream.has_delete_recalc else ()
-        ):
-            # `max_delay` or the history has computed this open window, and `delete_recalc` computes it again.
+        if (stream.has_delay or stream.has_history) and (stream.has_delete_recalc or not has_deleted):
+            # An open interval up to the last early result may be computed when it loses its last row.
             # An update also empties it if `pre_filter` leaves out the new row.
-            is_emptied = bool(window.rows) and not (key in windows and windows[key].rows)
-            if (has_deleted or is_emptied) and not window.is_closed and (partition, window.start) in self.shown:
-                self._compute(partition, window, is_sure=False)
+            last = max((start for own, start in self.shown if own == partition), default=NEVER)
+            for key, window in before.items():
+                is_emptied = bool(window.rows) and not (key in windows and windows[key].rows)
+                if is_emptied and not window.is_closed and window.start <= last:
+                    self._compute(partition, window, is_sure=False)
         # A window that has lost its last row may be computed once more.
         for key in before.keys() - windows.keys():
             if (stream.has_ignore_empty or before[key].is_closed) and not self._is_final(key[0], limit):
