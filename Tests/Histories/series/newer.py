@@ -204,7 +204,7 @@ class NewerModel(StreamModel):
 
     def _take(self, partition: tuple, inserted: list[Row], deleted: list[Row]) -> None:
         stream, group, limit = self.stream, self.groups[partition], self.threshold(partition)
-        before, latest = group.windows, group.latest
+        before, latest, began = group.windows, group.latest, group.first_time
         oldest = max(stream.history_start, latest - stream.expired_time * self.unit if stream.expired_time else NEVER)
         self.spread_doubts(inserted + deleted if stream.kind != "nested" else [], limit)
         for row in deleted:
@@ -229,7 +229,7 @@ class NewerModel(StreamModel):
         if stream.kind == "nested":
             self._doubt_rereading(partition, inserted, deleted, limit)
         group.windows = self._windows(partition)
-        self._close(partition, before, inserted, deleted, limit)
+        self._close(partition, before, inserted, deleted, range(began, limit + 1))
         group.waiting.clear()
         if stream.has_open_events:
             self._open(partition, before, is_sure=not deleted and all(row.time > latest for row in inserted))
@@ -302,9 +302,12 @@ class NewerModel(StreamModel):
         """It is open whether intervals before the first remaining row are events."""
         return any(row.time <= window.times[1] for row in self.groups[partition].counted.values())
 
-    def _close(self, partition: tuple, before: dict, inserted: list[Row], deleted: list[Row], limit: int) -> None:
-        """Computes the windows that have closed, and the closed ones that have changed."""
-        stream, group = self.stream, self.groups[partition]
+    def _close(self, partition: tuple, before: dict, inserted: list[Row], deleted: list[Row], passed: range) -> None:
+        """Computes the windows that have closed, and the closed ones that have changed.
+
+        `passed` has the times from the partition's first row to its event time, both before the statement.
+        """
+        stream, group, limit = self.stream, self.groups[partition], passed.stop - 1
         times = [row.time for row in inserted + deleted]
         first_time = min((row.time for row in group.counted.values()), default=END_OF_TIME)
         # A row before all others makes events of the empty intervals between them, even if they were events before.
@@ -332,7 +335,7 @@ class NewerModel(StreamModel):
                 # The result may be the final one of a dropped table.
                 if is_early or not is_shown:
                     self._compute(partition, window, is_sure=False)
-            elif key not in before and is_shown and not window.rows and window.times[1] <= limit:
+            elif key not in before and is_shown and not window.rows and window.times[1] in passed:
                 # The result of a removed row has stayed in a gap that was too long to fill.
                 self._compute(partition, window, is_sure=False)
             elif before.get(key) != window:
@@ -346,7 +349,10 @@ class NewerModel(StreamModel):
                 )
                 self._compute(partition, window, not is_late and (bool(window.rows) or window.start >= first_time))
             elif window.start in group.unsettled or (
-                not window.rows and follows and inserted and (is_early or not is_shown or window.start < former_start)
+                not window.rows
+                and follows
+                and inserted
+                and (is_early or not is_shown or first_time < window.start < former_start)
             ):
                 self._compute(partition, window, is_sure=False)
             elif recomputes and (
