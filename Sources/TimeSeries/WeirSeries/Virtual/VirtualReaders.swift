@@ -179,8 +179,11 @@ final class VirtualReaders {
   ) throws -> StreamInput? {
     let snapshot = try SeriesSnapshot(stream.source.source, tables: tables)
     var inputs: [StreamInput] = []
+    var counted: Set<RowLedger.Key>?
     for table in tables {
-      do { inputs += try input(of: table, in: snapshot, for: stream, changed, now: now).map { [$0] } ?? [] } catch {
+      do {
+        inputs += try input(of: table, in: snapshot, for: stream, changed, &counted, now: now).map { [$0] } ?? []
+      } catch {
         let kind = ScriptError(error, at: .none).kind
         if kind == .memory || kind == .interrupted { throw error }
         stream.fail(error)
@@ -214,9 +217,10 @@ final class VirtualReaders {
   }
 
   /// The change of one virtual table; nil where it shows the same rows as before.
+  /// - Parameter counted: caches `SeriesStream.countedMarkedKeys` for one statement.
   private func input(
     of table: Int, in snapshot: SeriesSnapshot, for stream: SeriesStream, _ changed: [StoredTable: TableChange],
-    now: Int64
+    _ counted: inout Set<RowLedger.Key>?, now: Int64
   ) throws -> StreamInput? {
     let used = stream.source.used.union([0])
     guard let inputs = try snapshot.virtual?.inputs(of: table, snapshot.columns, used: used) else { return nil }
@@ -249,7 +253,21 @@ final class VirtualReaders {
       }
       return SeriesSource.Rows(columns: columns, tables: [Word](repeating: Word(table), count: aligned.count))
     }
-    return try difference(from: try aligned(earlier), to: try aligned(present), used: used, expiry: expiry)
+    var new: SeriesSource.Rows = try aligned(present)
+    let earlierTick: Int64 = stream.core.rereadSource?.ledger.earlierTick(of: Word(table)) ?? .min
+    if hasWindows, first < expiry, first <= earlierTick {
+      // No window retains an expired row from before the stream, so a delete in one source leaves nothing of it.
+      var written: Set<Int64> = []
+      for (rows, change) in zip(present, changes) {
+        for tick in rows.ticks where change?.times.contains(tick * unit) == true { written.insert(tick) }
+      }
+      new = try new.selecting { tick, table in
+        guard tick < expiry, tick <= earlierTick, !written.contains(tick) else { return true }
+        if counted == nil { counted = stream.countedMarkedKeys(before: expiry) }
+        return counted?.contains(RowLedger.Key(time: tick, table: table)) == true
+      }
+    }
+    return try difference(from: try aligned(earlier), to: new, used: used, expiry: expiry)
   }
 
   /// The rows that a stored table had before a change, at the times of its `present` rows and of the change.
@@ -295,6 +313,24 @@ extension SeriesStream {
   /// Whether its core has evicted rows, or may have when a pause is undone or a backlog is taken in.
   fileprivate var mayReadRowsBack: Bool {
     core.hasEvictedRows || core.rereadSource != nil && (isPaused || !backlog.isEmpty)
+  }
+
+  /// A set with the marked keys before a tick whose rows the windows count, or will get from the backlog.
+  fileprivate func countedMarkedKeys(before end: Int64) -> Set<RowLedger.Key> {
+    var keys: Set<RowLedger.Key> = []
+    for step in backlog { if case .input(let input) = step.work { keys.formUnion(input.inserted.ledgerKeys(nil)) } }
+    guard let windows = core.windows else {
+      core.rereadSource?.ledger.forEachMark { key in
+        if key.second == RowLedger.Key.counted { keys.insert(RowLedger.Key(time: key.time, table: key.table)) }
+      }
+      return keys
+    }
+    func note(_ entry: UnsafePointer<Word>) { keys.insert(RowLedger.Key(time: entry[0], table: entry[1])) }
+    for partition in windows.book.keys.indices {
+      windows.book.forEachEntry(in: partition, before: end, note)
+      windows.states[partition].keptEntries.forEachEntry(width: windows.book.entryWidth, note)
+    }
+    return keys
   }
 }
 
