@@ -45,7 +45,8 @@ final class BatchOperation {
     case let node as TupleNode: return (.other, filled(node.elements), { TupleNode($0, span: span) })
     case let node as BinaryNode where node.operation == .modulo:
       return (.remainder, [node.left.node, node.right.node], { NestedModuloNode(.modulo, $0[0], $0[1], span: span) })
-    case is BinaryNode, is KernelOperatorNode, is LogicalNode, is NegateNode, is NotNode, is ComparisonChainNode:
+    case is BinaryNode, is KernelOperatorNode, is LogicalNode, is NegateNode, is NotNode, is ComparisonChainNode,
+      is BetweenNode:
       return try node.asOperation(frame).map { (.elementwise, $0.operands, $0.make) }
     default:
       guard node.isCall || node is ConditionalNode, let operation = try node.asOperation(frame) else { return nil }

@@ -52,8 +52,7 @@ extension Lowerer {
       }
     case .comparisons(let first, let links): return lowerComparisons(first, links, scope, at: span)
     case .between(let operand, let low, let high) where !isRepeatable(operand):
-      let links: [ComparisonLink] = [ComparisonLink(.lessOrEqual, operand), ComparisonLink(.lessOrEqual, high)]
-      return lowerComparisons(low, links, scope, at: span)
+      return lowerBetween(operand, low, high, scope, at: span)
     case .pair(let first, let second):
       return PairNode(first.map { lower($0, scope) }, second.map { lower($0, scope) }, span: span)
     case .conditional(let condition, let then, let otherwise):
@@ -123,10 +122,22 @@ extension Lowerer {
     return CallNode(function, [left, right], names: nil, span: span)
   }
 
-  /// Whether `between` may evaluate its operand for each bound, as two comparisons that queries can fuse. A call of
-  /// `rand` would give two values, and nested ranges would take exponential time.
   @inline(never)
-  private func isRepeatable(_ operand: Expression) -> Bool {
+  private func lowerBetween(
+    _ operand: Expression, _ low: Expression, _ high: Expression, _ scope: Scope, at span: SourceSpan
+  ) -> Node {
+    let value: Node = lower(operand, scope)
+    let first = ComparisonWithValue(session.configured(.greaterOrEqual), lower(low, scope))
+    let second = ComparisonWithValue(session.configured(.lessOrEqual), lower(high, scope))
+    checkOperands(of: .greaterOrEqual, value, first.right)
+    checkOperands(of: .lessOrEqual, value, second.right)
+    return BetweenNode(value, low: first, high: second, span: span)
+  }
+
+  /// Whether `between` and `case` may evaluate an operand for each comparison, which lets queries fuse them. A call of
+  /// `rand` would give several values, and nested ranges would take exponential time.
+  @inline(never)
+  package func isRepeatable(_ operand: Expression) -> Bool {
     guard !NestingLimit.isNearStackEnd else { return false }
     switch operand.kind {
     case .constant, .constants, .name, .quotedColumn, .star, .embedded: return true

@@ -17,11 +17,10 @@ extension StepCompiler {
     case let node as ConstantNode where !node.value.isMissing: return constant(node.value.raw)
     case let node as BinaryNode: return try apply(node.operation, try value(node.left.node), try value(node.right.node))
     case let node as KernelOperatorNode: return try apply(node.operation, try value(node.left), try value(node.right))
-    case let node as ComparisonChainNode where node.links.count == 2:
-      let low: TypedRegister = try value(node.first)
-      let middle: TypedRegister = try value(node.links[0].operand)
-      let isAbove: TypedRegister = try apply(node.links[0].operation, low, middle)
-      return try apply(.and, isAbove, try apply(node.links[1].operation, middle, try value(node.links[1].operand)))
+    case let node as BetweenNode:
+      let operand: TypedRegister = try value(node.operand)
+      let isAbove: TypedRegister = try apply(node.low.operation, operand, try value(node.low.right))
+      return try apply(.and, isAbove, try apply(node.high.operation, operand, try value(node.high.right)))
     case let node as NegateNode: return try negate(try value(node.operand.node))
     case is LogicalNode, is NotNode: return try choose(if: node) { $0.constant(.bool($1)) }
     case let node as ConditionalNode:
