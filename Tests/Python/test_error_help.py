@@ -110,7 +110,7 @@ def test_a_name_that_the_script_defines_is_not_foreign(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("query", "form"),
     [
-        ("select {} from table(1 2 as v)", "case {} when 1 then 1 when 2 then 2 when 3 then 3 end"),
+        ("select {} from table(1 2 as v)", "case {} when INT then 1 when 2 then 2 when 3 then 3 end"),
         ("with c as (select * from m) select * from c where {}", "({} between 1 and 2)"),
         ("with c as (select * from m) select * from c where {}", "(0 < {} < 2)"),
     ],

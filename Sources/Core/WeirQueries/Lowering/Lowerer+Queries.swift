@@ -63,19 +63,34 @@ extension Lowerer {
 
   private func lowerCase(_ cases: CaseExpression, _ scope: Scope, at span: SourceSpan) -> Node {
     guard let choice = languageFunction("iif") else { return notYet("`case`", at: span) }
-    if cases.subject != nil {
+    var shared: CaseNode.Subject?
+    if let subject = cases.subject, !isRepeatable(subject), cases.branches.allSatisfy({ isPlainValue($0.condition) }) {
+      shared = (operand(lower(subject, scope)), session.configured(.equal))
+    } else if cases.subject != nil {
       do { try checkSubjects(in: Expression(.caseWhen(cases)), copies: 1) } catch {
         return failed(ScriptError(error, at: span))
       }
     }
     let branches = cases.branches.map { branch -> (condition: Node, value: Node) in
+      if shared != nil { return (operand(lower(branch.condition, scope)), lower(branch.value, scope)) }
       let condition =
         cases.subject.map { Expression(.binary(.equal, $0, branch.condition), span: branch.condition.span) }
         ?? branch.condition
       return (lower(condition, scope), lower(branch.value, scope))
     }
-    let node = CaseNode(branches, otherwise: cases.otherwise.map { lower($0, scope) }, choice: choice, span: span)
+    let otherwise: Node? = cases.otherwise.map { lower($0, scope) }
+    let node = CaseNode(branches, of: shared, otherwise: otherwise, choice: choice, span: span)
     return GuardedCaseNode.isNeeded(for: cases, in: session) ? GuardedCaseNode(node) : node
+  }
+
+  /// Whether `=` takes an expression by its value, unlike `any(…)`, `all(…)` and the name of a type.
+  private func isPlainValue(_ expression: Expression) -> Bool {
+    switch expression.kind {
+    case .quantified: false
+    case .call(let callee, _): callee.plainName.flatMap { Lowerer.quantifier($0) } == nil
+    case .name(let name): ElementType(named: name.text) == nil
+    default: true
+    }
   }
 
   /// Rejects a nest of `case x when` that would grow exponentially, because each branch gets a copy of `x`.

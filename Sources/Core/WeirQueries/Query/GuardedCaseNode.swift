@@ -26,8 +26,10 @@ final class GuardedCaseNode: Node {
     var open: [Bool]? = wanted
     var branches: [(condition: Node, value: Node)] = []
     var otherwise: Node? = plain.otherwise
+    let subject: Node? = plain.subject.map { WantedRowsNode($0.node, wanted) }
+    let compared = try subject?.eval(frame) ?? .void
     for branch in plain.branches {
-      let condition = try WantedRowsNode(branch.condition, open).eval(frame)
+      let condition = try plain.test(WantedRowsNode(branch.condition, open), compared, frame)
       if condition.isScalar {
         guard try Node.isTrue(condition, at: branch.condition.span) else { continue }
         otherwise = branch.value

@@ -140,22 +140,38 @@ final class SubqueryTestNode: Node {
 /// `case when a then b … else c end`: the value of the first branch whose condition holds, element by element. A null
 /// does not hold.
 final class CaseNode: Node {
+  typealias Subject = (node: Node, equality: BinaryOperation)
+
+  /// The `x` of `case x when`, if it is evaluated once. The conditions are then the values that it is compared with.
+  let subject: Subject?
   let branches: [(condition: Node, value: Node)]
   let otherwise: Node?
   /// Picks element by element: the function `iif`.
   let choice: Function
 
-  init(_ branches: [(condition: Node, value: Node)], otherwise: Node?, choice: Function, span: SourceSpan) {
+  init(
+    _ branches: [(condition: Node, value: Node)], of subject: Subject? = nil, otherwise: Node?, choice: Function,
+    span: SourceSpan
+  ) {
+    self.subject = subject
     self.branches = branches
     self.otherwise = otherwise
     self.choice = choice
     super.init(span: span)
   }
 
+  /// Evaluates the condition of a branch, given the value of the subject.
+  func test(_ condition: Node, _ compared: borrowing Cell, _ frame: Frame) throws -> Cell {
+    guard let subject else { return try condition.eval(frame) }
+    return try ComparisonWithValue(subject.equality, condition)
+      .test(compared, of: subject.node, at: condition.span, frame)
+  }
+
   override func eval(_ frame: Frame) throws -> Cell {
+    let compared = try subject?.node.eval(frame) ?? .void
     var result = try otherwise?.eval(frame) ?? .void
     for branch in branches.reversed() {
-      let condition = try branch.condition.eval(frame)
+      let condition = try test(branch.condition, compared, frame)
       let value = try branch.value.eval(frame)
       if condition.isScalar {
         if try Node.isTrue(condition, at: branch.condition.span) { result = consume value }
@@ -172,12 +188,15 @@ final class CaseNode: Node {
   }
 
   override func asOperation(_ frame: Frame) -> NodeOperation? {
-    let first = otherwise == nil ? 0 : 1
-    let operands = (otherwise.map { [$0] } ?? []) + branches.reversed().flatMap { [$0.condition, $0.value] }
-    let values = operands.indices.filter { $0 % 2 != first }
+    let leading: [Node] = [subject?.node, otherwise].compactMap { $0 }
+    let first: Int = leading.count
+    let operands = leading + branches.reversed().flatMap { [$0.condition, $0.value] }
+    let values = Array(stride(from: otherwise == nil ? first + 1 : first - 1, to: operands.count, by: 2))
     return .choice(among: values, of: operands) { [self] nodes in
       let own = stride(from: first, to: nodes.count, by: 2).reversed().map { (nodes[$0], nodes[$0 + 1]) }
-      return CaseNode(own, otherwise: first == 0 ? nil : nodes[0], choice: choice, span: span)
+      return CaseNode(
+        own, of: subject.map { (nodes[0], $0.equality) }, otherwise: otherwise == nil ? nil : nodes[first - 1],
+        choice: choice, span: span)
     }
   }
 }
