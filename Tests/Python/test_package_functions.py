@@ -75,6 +75,7 @@ def test_intended_results_do_not_warn(s):
         "select case v when 0 then -1 else abs(f(f(v))) + 1 end from t",
         "select case when v = 0 then 0 when f(v) < 1 then f(v - 1) end from t",
         "select case when v > 0 then case when v > 1 then f(v - 1) else f(v) end end from t",
+        "select case when v > 0 then case f(v) when 1 then 7 else f(v - 1) end end from t",
         "select case when v > 9 then label(v) else 'none' end from t",
         "select case when v > 0 then label(v) else 'none' end from t",
         "select sum(case when v > 0 then f(v) end) from t",
