@@ -170,6 +170,8 @@ class NewerModel(StreamModel):
                     # If it is open whether a row counts, it is also open whether it moves.
                     self.doubts.add_row(row)
             moved = {row.key for window in group.windows.values() if not window.is_closed for row in window.rows}
+            # A virtual table may have lost a counted row together with its source.
+            moved &= {row.key for row in self.stored}
             rows = [row for key, row in retagged.items() if key in moved] + self._filtered(partition, table)
             self._forget(partition, {table: ""})
             if rows:
