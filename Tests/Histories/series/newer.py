@@ -480,8 +480,14 @@ class NewerModel(StreamModel):
         self.first_kept = first_kept
 
     def _recalculate(self, first: int, last: int) -> None:
+        next_outers: dict[tuple, int] = {}
         for partition, window in self._all_windows():
-            overlaps = self.first_kept <= window.start <= last and window.end >= first
+            is_reached = window.start <= last
+            if self.stream.kind == "nested":
+                # Nested windows are recomputed up to the end of the next outer window.
+                outer = window.outer_start
+                is_reached |= outer <= last or outer == next_outers.setdefault(partition, outer)
+            overlaps = is_reached and window.start >= self.first_kept and window.end >= first
             if overlaps and window.is_closed and self._is_long_enough(window):
                 has_begun = self._has_begun(partition, window)
                 self._compute(partition, window, window.times[0] <= last and window.times[1] >= first and has_begun)
