@@ -108,13 +108,20 @@ class Definition:
         return self.has_ignore_late or self.kind == "sliding" or ("count" in (self.kind, self.inner) and self.step > 1)
 
     @property
-    def seen_sources(self) -> list[int]:
-        """The indices of the sources of a virtual table whose rows the stream sees.
+    def seen_columns(self) -> list[str]:
+        """The columns of a virtual table whose changes the stream sees.
 
-        A trigger that ignores late rows and names columns sees only the sources of those. A period has no late rows.
+        A trigger that ignores late rows and names columns sees only those. A period has no late rows.
         """
-        named = [0] * (self.kind in ("state", "nested")) + [1] * bool(self.least_value or self.kind == "event")
-        return named if named and self.is_newer and self.has_ignore_late and self.kind != "period" else [0, 1]
+        named = ["s"] * (self.kind in ("state", "nested")) + ["v"] * bool(self.least_value or self.kind == "event")
+        if named and self.is_newer and self.has_ignore_late and self.kind != "period":
+            return named
+        return ["s"] * self.reads_state + ["v"] + ["w"] * (self.kind != "interp")
+
+    @property
+    def seen_sources(self) -> set[int]:
+        """The indices of the sources of `seen_columns`."""
+        return {int(column == "v") for column in self.seen_columns}
 
     @cached_property
     def shift(self) -> int:

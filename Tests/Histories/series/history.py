@@ -367,7 +367,7 @@ class StreamCheck:
         """A write of a source is a change only if the stream reads another value, or the row has expired."""
 
         def values(row: Row | None) -> tuple | None:
-            return row and (row.s if stream.reads_state else None, row.v, None if stream.kind == "interp" else row.w)
+            return row and tuple(getattr(row, column) for column in stream.seen_columns)
 
         def seen(row: Row | None, rows: dict) -> Row | None:
             return row if row and is_seen(stream, step, row, rows) else None
