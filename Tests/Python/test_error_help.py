@@ -111,8 +111,8 @@ def test_a_name_that_the_script_defines_is_not_foreign(tmp_path: Path) -> None:
     ("query", "form"),
     [
         ("select {} from table(1 2 as v)", "case {} when INT then 1 when 2 then 2 when 3 then 3 end"),
-        ("with c as (select * from m) select * from c where {}", "({} between 1 and 2)"),
-        ("with c as (select * from m) select * from c where {}", "(0 < {} < 2)"),
+        ("with c as (select * from m) select * from c where {}", "({} notBetween 1:2)"),
+        ("with c as (select * from m) select * from c where {}", "(0 < {} < any(1 2))"),
     ],
 )
 def test_conditions_that_grow_exponentially_are_rejected(tmp_path: Path, query: str, form: str) -> None:

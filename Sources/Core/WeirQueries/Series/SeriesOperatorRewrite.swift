@@ -20,7 +20,7 @@ struct SeriesOperatorRewrite {
   ) throws -> SelectStatement {
     let isOfOneTable: Bool = if case .table? = written.source?.kind { true } else { false }
     let rewrite = SeriesOperatorRewrite(operators, binder, mayJoin: isCorrelated || !isOfOneTable)
-    _ = try TreeRewriter { try checked($0, copies: 1) }.rewrite(written)
+    _ = try TreeRewriter { try rewrite.checked($0, copies: 1) }.rewrite(written)
     var clauses = SelectStatement()
     clauses.items = written.items
     clauses.grouping = written.grouping
@@ -45,6 +45,7 @@ struct SeriesOperatorRewrite {
   /// Rewrites a condition for which null is as good as false. It keeps the forms that the planner looks for.
   @inline(never)
   private func filter(_ written: Expression) throws -> Expression {
+    if let call = try evaluatingOnce(written) { return call }
     let part = Self.expanded(written)
     switch part.kind {
     case .binary(let operation, let left, let right) where [.and, .or, .orSign].contains(operation):
@@ -68,6 +69,7 @@ struct SeriesOperatorRewrite {
   @inline(never)
   private func value(_ written: Expression) throws -> Expression {
     try NestingLimit.checkStack()
+    if let call = try evaluatingOnce(written) { return call }
     let part = Self.expanded(written)
     switch part.kind {
     // A subquery has tables of its own.
@@ -89,7 +91,7 @@ struct SeriesOperatorRewrite {
 
   /// Returns the expression, unless its tests are nested so that the copies of an operand grow exponentially.
   @inline(never)
-  private static func checked(_ written: Expression, copies: Int) throws -> Expression {
+  private func checked(_ written: Expression, copies: Int) throws -> Expression {
     try NestingLimit.checkStack()
     guard copies <= 1_000_000 else {
       throw KernelError(
@@ -100,6 +102,7 @@ struct SeriesOperatorRewrite {
     var factor: Int = 1
     switch written.kind {
     case .constant, .constants, .name, .select: return written
+    case _ where sharedComparisons(written) != nil: break
     case .between, .comparisons: factor = 2
     case .infix(_, let function, let right):
       if right.isSubquery || ["between", "notBetween", "like", "notLike"].contains(function.plainName) { factor = 2 }
@@ -133,6 +136,52 @@ struct SeriesOperatorRewrite {
       return Expression(.caseWhen(cases), span: written.span)
     default: return written
     }
+  }
+
+  /// The parts of a range, a chain or `case x when` whose operand must not be copied; nil for other expressions.
+  @inline(never)
+  private func sharedComparisons(_ written: Expression) -> (SeriesComparisons, operands: [Expression])? {
+    var comparisons = SeriesComparisons(.range, [.greaterOrEqual, .lessOrEqual])
+    let operands: [Expression]
+    var shared: Range<Int> = 0..<1
+    switch written.kind {
+    case .between(let operand, let low, let high): operands = [operand, low, high]
+    case .infix(let operand, let function, let range) where function.plainName == "between":
+      guard case .pair(let low?, let high?) = range.kind else { return nil }
+      operands = [operand, low, high]
+    case .comparisons(let first, let links) where !links.isEmpty:
+      comparisons = SeriesComparisons(.chain, links.map(\.comparison))
+      operands = [first] + links.map(\.operand)
+      shared = 1..<links.count
+    case .caseWhen(let cases):
+      guard let subject = cases.subject else { return nil }
+      comparisons = SeriesComparisons(.branches, cases.branches.map { _ in .equal })
+      operands = [subject] + cases.branches.map(\.condition)
+      // A function after `when` may rely on the branches before it. See `GuardedCaseNode`.
+      for branch in cases.branches
+      where branch.condition.words.names.contains(where: binder.lowerer.session.isPerRowFunction) { return nil }
+    default: return nil
+    }
+    guard !operands[shared].allSatisfy(binder.lowerer.isRepeatable),
+      !operands.dropFirst().contains(where: \.isQuantified)
+    else { return nil }
+    return (comparisons, operands)
+  }
+
+  /// Rewrites an expression that has `sharedComparisons`; nil for other expressions.
+  @inline(never)
+  private func evaluatingOnce(_ written: Expression) throws -> Expression? {
+    guard var (comparisons, operands) = sharedComparisons(written) else { return nil }
+    operands = try operands.map(compared)
+    comparisons.isLiteralNull = try operands.map(isLiteralNull)
+    let call: Expression = operators.call(comparisons, operands, for: written)
+    guard case .caseWhen(var cases) = written.kind else { return call }
+    cases.subject = call
+    cases.branches = try cases.branches.enumerated().map {
+      .init(condition: .integer(Int32($0), at: $1.condition.span), value: try value($1.value))
+    }
+    cases.otherwise = try cases.otherwise.map(value)
+    return Expression(.caseWhen(cases), span: written.span)
   }
 
   // MARK: Operators

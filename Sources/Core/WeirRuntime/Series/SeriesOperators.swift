@@ -19,6 +19,7 @@ package final class SeriesOperators {
   private let series: any TimeSeriesStatements
   /// Equal expressions have to call the same function.
   private var functions: [SeriesOperation: BuiltinFunction] = [:]
+  private var comparisonFunctions: [String: BuiltinFunction] = [:]
 
   package init(of origin: SelectStatement, _ series: any TimeSeriesStatements) {
     self.origin = origin
@@ -29,11 +30,23 @@ package final class SeriesOperators {
   package func call(
     _ operation: SeriesOperation, _ left: Expression, _ right: Expression, for written: Expression
   ) -> Expression {
-    let callee = EmbeddedValue(.function(function(operation)))
-    callee.seriesCall = SeriesCall(operation, written: written)
+    call(function(operation), [left, right], as: SeriesCall(operation, written: written))
+  }
+
+  package func call(_ comparisons: SeriesComparisons, _ operands: [Expression], for written: Expression) -> Expression {
+    let key: String = comparisons.key
+    let function = comparisonFunctions[key] ?? BuiltinFunction(comparisons.declaration(from: origin, series))
+    comparisonFunctions[key] = function
+    return call(function, operands, as: SeriesCall(nil, written: written))
+  }
+
+  @inline(never)
+  private func call(_ function: BuiltinFunction, _ operands: [Expression], as mark: SeriesCall) -> Expression {
+    let callee = EmbeddedValue(.function(function))
+    callee.seriesCall = mark
+    let span: SourceSpan = mark.written.span
     return Expression(
-      .call(Expression(.embedded(callee), span: written.span), [Argument(value: left), Argument(value: right)]),
-      span: written.span)
+      .call(Expression(.embedded(callee), span: span), operands.map { Argument(value: $0) }), span: span)
   }
 
   private func function(_ operation: SeriesOperation) -> BuiltinFunction {
@@ -55,11 +68,12 @@ package final class SeriesOperators {
 
 /// Marks a call of one of the `SeriesOperators`.
 package final class SeriesCall {
-  package let operation: SeriesOperation
+  /// Nil for `SeriesComparisons`.
+  package let operation: SeriesOperation?
   /// The expression of the query, which gives a result column its name.
   let written: Expression
 
-  fileprivate init(_ operation: SeriesOperation, written: Expression) {
+  fileprivate init(_ operation: SeriesOperation?, written: Expression) {
     self.operation = operation
     self.written = written
   }
