@@ -230,7 +230,7 @@ extension QueryBinder {
       if case .quantified = right.kind { return false }
       return operation.isElementwise && (operation != .and || left.outsideRange(to: right) == nil)
     default:
-      if case .binary? = expression.seriesCall?.operation { return true }
+      if expression.seriesCall?.isElementwise == true { return true }
       guard let call = PlainCall(expression), let function = elementwiseFunction(call.name) else { return false }
       return function.declaration.scalarUse == .asRows
         || call.arguments.dropFirst().allSatisfy { $0.isLiteral || $0.isEmbeddedScalar }

@@ -69,13 +69,21 @@ package final class SeriesOperators {
 /// Marks a call of one of the `SeriesOperators`.
 package final class SeriesCall {
   /// Nil for `SeriesComparisons`.
-  package let operation: SeriesOperation?
+  fileprivate let operation: SeriesOperation?
   /// The expression of the query, which gives a result column its name.
   let written: Expression
 
   fileprivate init(_ operation: SeriesOperation?, written: Expression) {
     self.operation = operation
     self.written = written
+  }
+
+  /// Whether the call consists of binary operators, so a query may apply it to the results of all groups at once.
+  package var isElementwise: Bool {
+    switch operation {
+    case .binary?, nil: true
+    case .membership?, .nullWhereNull?, .nulls?: false
+    }
   }
 }
 
