@@ -201,9 +201,9 @@ let hotModules: Set = [
 // without optimisation. Code of theirs that runs for each row or byte belongs into an optimised module, such as
 // WeirCommandIO. WeirTidyTests reads each character of the repository, and stays optimised.
 let coldModules = Set(package.targets.filter(\.isTest).map(\.name)).subtracting(["WeirTidyTests"])
-  .union(["WeirCommand", "WeirEditor", "WeirFlink"])
+  .union(["WeirCommand", "WeirFlink"])
 // These modules are cold too, but have twice the machine code without optimisation.
-let compactModules: Set<String> = ["WeirAdmin", "WeirDistributed", "WeirPortability"]
+let compactModules: Set<String> = ["WeirAdmin", "WeirDistributed", "WeirEditor", "WeirPortability"]
 for (modules, flag) in [
   (hotModules, "-enforce-exclusivity=unchecked"), (coldModules, "-Onone"), (compactModules, "-Osize"),
 ] {
