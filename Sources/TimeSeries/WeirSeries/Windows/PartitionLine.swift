@@ -395,9 +395,14 @@ struct PartitionLine {
     let base = max(0, kept - program.rule.overlap)
     windows = Array(all[base..<kept])
     var previous = windows.last?.last
+    // Whether the next row may only give the last kept window its end again, which is no change.
+    var restoresEnd = false
     if case .state(let rule) = program.rule {
       position = rows.position(after: previous)
-      if rule.side == .previous, let previous { windows[windows.count - 1].end = previous.time }
+      if rule.side == .previous, let previous {
+        windows[windows.count - 1].end = previous.time
+        restoresEnd = kept < all.count
+      }
     }
     var (number, weight) = (program.rule.isCount ? rows.rank(position) : 0, 0)
     if foldedCount > 0 { number += folds.starting(in: .min..<(beginsEarlier ? all[kept].first : first).time).rowCount }
@@ -433,14 +438,20 @@ struct PartitionLine {
           isSettled =
             nextOld > 0 && previous == all[nextOld - 1].last && previous == windows.last?.last
             && windows.last?.state == all[nextOld - 1].state
-          if isSettled { windows[windows.count - 1].end = all[nextOld - 1].end }
+          if isSettled {
+            windows[windows.count - 1].end = all[nextOld - 1].end
+          } else {
+            isSettled = adjoin(all[nextOld], from: row, after: previous, rule, program)
+          }
         } else {
           isSettled = holds(all[nextOld], from: row, number, shift: weight, program)
         }
         if isSettled { return false }
       }
-      if slidesByRow {
+      if slidesByRow || restoresEnd {
         advance(row, number, after: previous, program, &ignored)
+        if restoresEnd { effect.add(windows[windows.count - 1].start) }
+        restoresEnd = false
       } else {
         advance(row, number, after: previous, program, &effect)
       }
@@ -460,6 +471,22 @@ struct PartitionLine {
     all.replaceSubrange(base..<end, with: windows)
     windows = all
     return isSettled ? nextChange : changes.count
+  }
+
+  /// Lets the last state window end before an old one, if that would be found again from its first row on.
+  /// - Returns: false, with nothing done, if the old window may change.
+  private mutating func adjoin(
+    _ old: Window, from row: UnsafePointer<Word>, after previous: RowStamp?, _ rule: StateRule,
+    _ program: PartitionProgram
+  ) -> Bool {
+    guard rule.side == .previous else {
+      // With several keys, rows with a null key may still turn out to continue the last window.
+      return rule.keyCount == 1 && previous == windows.last?.last && windows.last?.state != old.state
+        && old.start == min(row[0], previous.map { $0.time + 1 } ?? .max)
+    }
+    guard begins(row, 0, program) else { return false }
+    if let last = windows.indices.last { windows[last].end = max(windows[last].last.time, row[0] - 1) }
+    return true
   }
 
   /// Whether an old window, and all behind it, are what would be found again from its first row on.
