@@ -248,6 +248,32 @@ struct EventFinder {
     if start <= closedStart { core.agenda.changes.insert(start, in: partition) }
   }
 
+  /// Marks the closed windows over deleted rows as changed. The query also reads rows that the book has not counted.
+  func noteDeletedRows(at ticks: [Int64], expiry: Int64) throws {
+    var ticks: [Int64] = ticks
+    try ticks.sortDistinct()
+    guard let limit = core.threshold, let first = ticks.first, let last = ticks.last else { return }
+    func note(_ start: Int64, through end: Int64) {
+      guard start >= expiry, start <= last, ticks[ticks.partitionPoint(where: { $0 < start })] <= end else { return }
+      core.agenda.changes.insert(start, in: partition)
+    }
+    // The first row may lie in the gap after an earlier window.
+    var place: Int = max(0, core.book.firstPlace(overlapping: core.book.widened(first...last), in: partition) - 1)
+    while place > 0, window(place).isMissing { place -= 1 }
+    while place < windowCount, case let own = window(place), own.start <= last {
+      try Interruption.check()
+      let hasResult: Bool = core.query.program.shows(own) && core.book.isClosed(own, at: place, in: partition, limit)
+      repeat { place += 1 } while place < windowCount && window(place).isMissing
+      guard hasResult else { continue }
+      note(own.start, through: core.book.opening(of: own).lastTick)
+      guard let gaps = core.gaps else { continue }
+      for start in gaps.starts(between: own.start, place < windowCount ? min(limit, window(place).start) : limit) {
+        let empty = SeriesWindow(start: start, end: gaps.rule.end(of: start))
+        if core.query.program.closingTick(of: empty) < limit { note(start, through: empty.end - 1) }
+      }
+    }
+  }
+
   /// The closings that the open windows would have now. The windows stay open.
   func earlyClosings() -> [StreamOccasion] {
     guard rules.computesClosings, let limit = core.threshold else { return [] }

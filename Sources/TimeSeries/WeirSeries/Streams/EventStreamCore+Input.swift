@@ -195,6 +195,10 @@ extension EventStreamCore {
     }
     windows.finalWindows = admitted.final
     try windows.apply(input, now: now)
+    if let deleted = input.deleted {
+      let rows: SeriesSource.Rows = try windows.filtered(deleted, plan.clock.precision.ticks(ofNanoseconds: now))
+      try EventFinder(windows, rules).noteDeletedRows(at: Array(rows.ticks), expiry: input.expiry)
+    }
     return admitted.input.hasRows
   }
 }
