@@ -72,7 +72,9 @@ extension SeriesStream {
     withheld = WithheldOutput()
     untreated.add(ended.rows)
     guard suspension == nil else { return }
+    var finalEnds: [[Scalar]: Int64] = [:]
     if start == nil, let state = ended.state {
+      if !ended.tableSteps.isEmpty { forEachShortenablePartition { finalEnds[$2] = $0.states[$1][.finalStart] } }
       do { try restore(state: state, format: SeriesJournal.format, into: core.emptied(now: now)) } catch {
         return handle(IncompleteState(cause: error), now: now)
       }
@@ -90,6 +92,36 @@ extension SeriesStream {
       guard last > known else { continue }
       core.rereadSource?.ledger.markUntreated(known + 1...last, of: table.ordinal)
     }
-    perform((ended.inputBytes > 0 ? [StreamStep(.missingRows, now: now)] : []) + ended.tableSteps)
+    steps = (ended.inputBytes > 0 ? [StreamStep(.missingRows, now: now)] : []) + ended.tableSteps
+    guard !finalEnds.isEmpty else { return perform(steps) }
+    // A recalculation may write windows that have become final only after it.
+    let count: Int = (steps.lastIndex { if case .recalculate = $0.work { true } else { false } } ?? -1) + 1
+    perform(Array(steps[..<count]))
+    do { try restore(finalEnds: finalEnds, now: now) } catch { handle(IncompleteState(cause: error), now: now) }
+    perform(Array(steps[count...]))
+  }
+
+  /// Gives a restored core the ends of final windows that were noted during the pause. The rows that tell these ends
+  /// may have gone with their tables.
+  private func restore(finalEnds: [[Scalar]: Int64], now: Int64) throws {
+    guard suspension == nil else { return }
+    try core.windows?.computeEarly(now: now)
+    forEachShortenablePartition { windows, partition, key in
+      // A window that only the rows of the pause have closed is open again.
+      guard let end = finalEnds[key], end - 1 <= windows.threshold ?? .min,
+        end <= windows.firstOpenStart(in: partition) ?? .max,
+        end <= windows.output.waitingStart(windows, in: partition) ?? .max
+      else { return }
+      windows.raiseFinalStarts(to: [partition: end])
+    }
+  }
+
+  /// Visits the partitions of a stream whose final windows a drop could shorten.
+  private func forEachShortenablePartition(_ body: (WindowStreamCore, _ partition: Int, _ key: [Scalar]) -> Void) {
+    guard let windows = core.windows, windows.remembersFinalEnds else { return }
+    let events: EventStreamCore? = core as? EventStreamCore
+    windows.forEachTimeline {
+      for number in windows.partitions { body(windows, number, events?.groups[number].key ?? windows.key(number)) }
+    }
   }
 }
