@@ -41,7 +41,7 @@ final class IntervalGaps {
     _ core: WindowStreamCore, _ draft: inout OutputDraft, _ starts: [Int64], _ limit: Int64, _ due: Set<WindowID>
   ) throws {
     let (partition, book) = (draft.partition, core.book)
-    let count = book.windowCount(of: partition)
+    let count: Int = core.output.endOfNeighbours(core, in: partition, limit, due)
     func start(_ place: Int) -> Int64 { book.window(place, of: partition).start }
     func isShown(_ place: Int) -> Bool {
       switch core.visibility(place, partition, limit, due) {
@@ -54,7 +54,7 @@ final class IntervalGaps {
     var done = Int64.min
     for changed in starts where changed > done {
       try Interruption.check()
-      var before = book.place(of: changed, in: partition) - 1
+      var before = min(count, book.place(of: changed, in: partition)) - 1
       while before >= 0, !isShown(before) { before -= 1 }
       var after = before + 1
       draft.neighbours.removeAll(keepingCapacity: true)

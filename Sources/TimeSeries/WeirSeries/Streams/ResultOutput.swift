@@ -96,6 +96,11 @@ final class ResultOutput: WindowOutput {
 
   var gapMax: Int64 { StreamGap.pointsMax }
 
+  func endOfNeighbours(_ core: WindowStreamCore, in partition: Int, _ limit: Int64, _ due: Set<WindowID>) -> Int {
+    // The search also schedules the open windows.
+    core.book.windowCount(of: partition)
+  }
+
   func firstOpenGap(_ core: WindowStreamCore, in partition: Int, _ limit: Int64) -> Int64 {
     core.book.lastClosedStart(in: partition, limit).map { $0 + 1 } ?? .max
   }

@@ -128,6 +128,13 @@ final class TriggerOutput: WindowOutput {
 
   var gapMax: Int64 { StreamGap.eventsMax }
 
+  func endOfNeighbours(_ core: WindowStreamCore, in partition: Int, _ limit: Int64, _ due: Set<WindowID>) -> Int {
+    // An open interval is a neighbour only if it has an early result, or gets one now.
+    var last: Int64 = max(limit, core.states[partition].written.times.last ?? .min)
+    for window in due { last = max(last, window.start) }
+    return core.book.place(of: last.clampedSum(1), in: partition)
+  }
+
   func firstOpenGap(_ core: WindowStreamCore, in partition: Int, _ limit: Int64) -> Int64 {
     // A gap has its events when it closes.
     guard rules.writesAsWindows else { return .max }

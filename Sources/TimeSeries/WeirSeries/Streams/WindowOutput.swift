@@ -64,6 +64,8 @@ protocol WindowOutput: AnyObject {
 
   /// The number of windows in the longest gap that is filled.
   var gapMax: Int64 { get }
+  /// The index of the window at which the search for the neighbours of a gap may end.
+  func endOfNeighbours(_ core: WindowStreamCore, in partition: Int, _ limit: Int64, _ due: Set<WindowID>) -> Int
   /// Gaps from this tick on are still to be filled from an open window, so they are not final.
   func firstOpenGap(_ core: WindowStreamCore, in partition: Int, _ limit: Int64) -> Int64
   /// The partitions whose expired gaps an input must not change.
