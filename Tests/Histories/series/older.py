@@ -146,9 +146,9 @@ class OlderModel(StreamModel):
     def _doubt_earlier_rows(self, change: Change, moved: list[Row], stored: list[Row]) -> None:
         """A window that is computed again may also count the rows from before the stream.
 
-        A count window ignores late rows, so it is never computed from the table.
+        Count and event windows are computed only from the rows that the stream has received.
         """
-        if not self.earlier or self.stream.kind == "count":
+        if not self.earlier or self.stream.kind in ("count", "event"):
             return
         touched = [row for row in change.inserted if row.time < self.threshold() or row.key in self.earlier]
         touched += change.deleted + moved
