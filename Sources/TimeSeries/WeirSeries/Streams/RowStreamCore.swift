@@ -5,6 +5,9 @@ import WeirTables
 final class RowStreamCore: StreamCore {
   let source: StreamSource
   private let filter: VectorExpression?
+  /// Conditions whose value for a row never changes. A row that fails them has no output, but another row may have its
+  /// place. Nil where `contest` knows that, or no place is shared.
+  private let removalFilter: VectorExpression?
   private let keys: [VectorExpression]
   /// The first one is the time of the output row.
   private let items: [VectorExpression]
@@ -26,8 +29,9 @@ final class RowStreamCore: StreamCore {
 
   init(
     _ source: StreamSource, filter: VectorExpression?, keys: [VectorExpression], items: [VectorExpression],
-    _ clock: SeriesClock, readsClock: Bool, isContested: Bool, readsPlacesBack: Bool
+    _ clock: SeriesClock, readsClock: Bool, isContested: Bool, readsPlacesBack: Bool, removalFilter: VectorExpression?
   ) {
+    self.removalFilter = removalFilter
     (self.source, self.filter, self.keys, self.items) = (source, filter, keys, items)
     (self.clock, self.readsClock) = (clock, readsClock)
     contest = isContested ? OutputContest() : nil
@@ -40,7 +44,7 @@ final class RowStreamCore: StreamCore {
     source.ledger.removeAll()
     return RowStreamCore(
       source, filter: filter, keys: keys, items: items, clock, readsClock: readsClock, isContested: contest != nil,
-      readsPlacesBack: readsPlacesBack)
+      readsPlacesBack: readsPlacesBack, removalFilter: removalFilter)
   }
 
   var rereadSource: StreamSource? { readsPlacesBack ? source : nil }
@@ -103,7 +107,7 @@ final class RowStreamCore: StreamCore {
       let ticks = times.min().map { $0...(times.max() ?? $0) }
       for batch in try ticks.map({ try source.rowsBeforePendingSteps($0, of: nil) }) ?? [] {
         let rows = try batch.selecting { times.contains($0) && !ledger.isMarked(RowLedger.Key(time: $0, table: $1)) }
-        let known = try outputRows(of: try filtered(try source.withFormerTags(rows), now), now)
+        let known = try outputRows(of: try filtered(try source.withFormerTags(rows), by: filter, now), now)
         for row in known.indices { _ = contest?.add(known.sources[row], at: known.place(row)) }
       }
     }
@@ -118,7 +122,7 @@ final class RowStreamCore: StreamCore {
     // The output of an expired row is final.
     for case let rows? in [input.deleted, input.replaced] { try remove(try rows.since(input.expiry), &uncovered, tick) }
     guard input.stored.count > 0 else { return try write(uncovered, tick) }
-    let rows = try filtered(input.stored, tick)
+    let rows = try filtered(input.stored, by: filter, tick)
     var new = try outputRows(of: rows, tick)
     // Whether an expired rival is still stored would depend on a flush.
     for row in readsPlacesBack && input.stored.earliestTick < input.expiry ? new.indices : []
@@ -153,8 +157,10 @@ final class RowStreamCore: StreamCore {
     }
   }
 
-  private func filtered(_ rows: SeriesSource.Rows, _ now: Int64) throws -> SeriesSource.Rows {
-    guard let filter else { return rows }
+  private func filtered(
+    _ rows: SeriesSource.Rows, by filter: VectorExpression?, _ now: Int64
+  ) throws -> SeriesSource.Rows {
+    guard let filter, rows.count > 0 else { return rows }
     let mask = try filter.values(RowBatch(rows.columns, count: rows.count, now: now))
     let holds = mask.pointer(Int64.self)
     var kept = rows
@@ -222,8 +228,9 @@ final class RowStreamCore: StreamCore {
   /// hide them again.
   private typealias UncoveredRows = [OutputContest.Place: OutputContest.SourceRow]
 
-  /// The conditions are not looked at: they may have held when the row came, and hold no more.
+  /// Conditions other than `removalFilter` may have held when the row came, and hold no more.
   private func remove(_ rows: SeriesSource.Rows, _ uncovered: inout UncoveredRows, _ now: Int64) throws {
+    let rows: SeriesSource.Rows = try filtered(rows, by: removalFilter, now)
     guard rows.count > 0 else { return }
     var old = try outputRows(of: rows, now)
     if contest == nil, !source.ledger.formerTags.isEmpty {

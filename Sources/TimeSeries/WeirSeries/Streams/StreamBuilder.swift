@@ -188,12 +188,15 @@ struct StreamBuilder {
     guard columns.first?.type.form == .time else {
       throw StreamChecks.unsupported("without a window the first item is a timestamp")
     }
+    let isStable: Bool = !StreamChecks.readsClock(query) && query.rowExpressions.allSatisfy(\.isOwnAndStable)
+    let filtersOwnValues: Bool =
+      source.store?.isVirtual == false && binding.rowFilterColumns.allSatisfy { $0 < source.valueCount }
     let core = RowStreamCore(
       try StreamSource(source, used: binding.used), filter: binding.filter, keys: binding.keys.map(\.expression),
       items: items, context.clock, readsClock: StreamChecks.readsClock(query),
       isContested: isContested(source, binding),
-      readsPlacesBack: keepsTime(source) && !StreamChecks.readsClock(query)
-        && query.rowExpressions.allSatisfy(\.isOwnAndStable))
+      readsPlacesBack: keepsTime(source) && isStable,
+      removalFilter: isStable && filtersOwnValues && hasSecondKey(source) ? binding.rowFilter : nil)
     return Computation(core: core, columns: columns, used: binding.used, keys: binding.keys)
   }
 
@@ -204,14 +207,19 @@ struct StreamBuilder {
     return first.isStar || word == time || word == "_rowts" || word == "_c0"
   }
 
-  /// Whether several rows of the source may want one place in the output, or a row's place may change with a tag.
-  private func isContested(_ source: SeriesSource, _ binding: QueryBinding) -> Bool {
-    // With a second column in the key, places follow from the values of the row.
+  /// Whether the source or the target has a composite key.
+  private func hasSecondKey(_ source: SeriesSource) -> Bool {
     let isKeyed = create.columns.count > 1 && create.columns[1].isKey
     let target = create.target.flatMap { name in
       try? site.database(of: name, in: run.session).superTable(name.last.seriesText)
     }
-    guard !source.hasSecondKey, !isKeyed, target?.hasSecondKey != true else { return false }
+    return source.hasSecondKey || isKeyed || target?.hasSecondKey == true
+  }
+
+  /// Whether several rows of the source may want one place in the output, or a row's place may change with a tag.
+  private func isContested(_ source: SeriesSource, _ binding: QueryBinding) -> Bool {
+    // With a second column in the key, places follow from the values of the row.
+    guard !hasSecondKey(source) else { return false }
     let hasTag = binding.keyColumns.contains { index in
       index >= source.valueCount && source.columns[index].name != SeriesSource.tableName
     }
