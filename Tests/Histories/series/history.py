@@ -386,8 +386,9 @@ class StreamCheck:
                     change.uncertain.append(old or new)
                 elif values(old) != values(new) or key[0] < step.first_kept:
                     (change.inserted if new else change.deleted).append(new or old)
-        for key in self.aligned.keys() | step.aligned.keys() if change.relinked else ():
+        for key in self.aligned.keys() | step.aligned.keys() if change.relinked and stream.kind != "period" else ():
             # The stream does not process the rows again, but it may read them when it recomputes a window.
+            # A period recomputes nothing.
             old, new = self.aligned.get(key), step.aligned.get(key)
             if values(old) != values(new) and belongs(old or new, stream.source):
                 change.uncertain.append(old or new)
