@@ -146,9 +146,9 @@ class OlderModel(StreamModel):
     def _doubt_earlier_rows(self, change: Change, moved: list[Row], stored: list[Row]) -> None:
         """A window that is computed again may also count the rows from before the stream.
 
-        Count and event windows are computed only from the rows that the stream has received.
+        Count, event and state windows are computed only from the rows that the stream has received.
         """
-        if not self.earlier or self.stream.kind in ("count", "event"):
+        if not self.earlier or self.stream.kind in ("count", "event", "state"):
             return
         touched = [row for row in change.inserted if row.time < self.threshold() or row.key in self.earlier]
         touched += change.deleted + moved
