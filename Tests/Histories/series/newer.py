@@ -265,7 +265,12 @@ class NewerModel(StreamModel):
                     if stream.ignores_late
                     else may_be_final and not self._is_in_live_intervals(partition, row)
                 )
-            if is_uncertain:
+            is_whole = not stream.least_value and min(start, row.time, group.first_time) >= self.first_kept
+            if is_uncertain and is_whole and not deleted and not stream.ignores_late:
+                # No row of the partition has expired, so only the intervals that start before `keep` can be final.
+                previous = max((one.time for one in counted.values() if one.time < row.time), default=row.time)
+                self.doubts.add_range(partition, previous - stream.length * self.unit, self.first_kept - 1)
+            elif is_uncertain:
                 self.doubts.add_row(row)
         for row in self.stored:
             if self.stream.partition(row) == partition and counted.get(row.key) != row:
