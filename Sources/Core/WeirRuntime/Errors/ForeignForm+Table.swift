@@ -83,7 +83,8 @@ extension ForeignForm {
 
     KINDS syntax type
     group by time ( DURATION )
-    group by ... interval ( DURATION/NUMBER )
+    group by interval ( DURATION/NUMBER )
+    group by ... , interval ( DURATION/NUMBER )
       on time-series tables, write `interval(5m)`; on others, write `group by bar(ts, 5m)`
 
     KINDS syntax arguments
