@@ -34,13 +34,22 @@ extension SeriesStream {
     guard suspension == nil else { return }
     try core.rereadSource?.ledger.restore(&decoder)
     try core.restoreHistory(&decoder)
-    if JournalLayout(format: format).lacksMarksOfOpenWindows { core.windows?.noteUnrecordedRows() }
+    if JournalLayout(format: format).lacksMarksOfOpenWindows { noteUnrecordedRows() }
+  }
+
+  /// Notes the rows for which an earlier release has not recorded how they were counted.
+  private func noteUnrecordedRows() {
+    core.windows?.noteUnrecordedRows()
+    guard let rows = core as? RowStreamCore, deviations.contains(.oldTags) || untreated.count > 0,
+      !rows.source.ledger.hasUntreatedRows
+    else { return }
+    for table in source.tables { rows.noteMissedUpdates(Int64.min...(table.lastTick ?? .min), of: table.ordinal) }
   }
 
   /// Derives that state for a core of an earlier format.
   func assumeHistory() {
     core.assumeHistory()
-    core.windows?.noteUnrecordedRows()
+    noteUnrecordedRows()
     markVirtualRows()
     guard deviations.contains(.droppedTables), let members = source.family?.members else { return }
     let dropped = members.indices.filter { members[$0] == nil }.map {
@@ -165,10 +174,10 @@ extension WindowStreamCore {
 }
 
 extension RowStreamCore {
-  /// Since format 7, the record of a stream without contested places may end with the former tags of its tables.
+  /// Since format 7, the record of a stream without contested places may end with its ledger.
   func saveHistory(_ encoder: inout ByteEncoder) {
     encoder.add(evictedBefore)
-    guard contest == nil, !source.ledger.formerTags.isEmpty else { return }
+    guard contest == nil, !source.ledger.formerTags.isEmpty || source.ledger.lastMarkedTick > .min else { return }
     source.ledger.save(&encoder)
     formerPartitions.save(&encoder)
   }

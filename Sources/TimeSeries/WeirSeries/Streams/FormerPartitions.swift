@@ -29,6 +29,11 @@ struct FormerPartitions {
     for (index, row) in Self.affected(rows, of: source) { keys[row] = key(index) }
   }
 
+  /// The indices of the rows that `add` has noted.
+  func indices(among rows: SeriesSource.Rows, of source: StreamSource) -> Set<Int> {
+    Set(Self.affected(rows, of: source).filter { keys[$0.row] != nil }.map(\.index))
+  }
+
   /// Forgets rows that go.
   /// - Returns: by their indices, the keys that do not follow from the former tags.
   mutating func remove(_ rows: SeriesSource.Rows, of source: StreamSource) -> [(index: Int, key: [Scalar])] {

@@ -51,5 +51,8 @@ struct LateRows {
     count > entries.count || entries.contains { times.contains($0.time) }
   }
 
+  /// No row was earlier.
+  var earliestTick: Int64 { count > entries.count ? .min : entries.lazy.map(\.time).min() ?? .max }
+
   var newest: ArraySlice<Entry> { entries.suffix(entriesMax) }
 }

@@ -5,8 +5,8 @@ import WeirTables
 final class RowStreamCore: StreamCore {
   let source: StreamSource
   private let filter: VectorExpression?
-  /// Conditions whose value for a row never changes. A row that fails them has no output, but another row may have its
-  /// place. Nil where `contest` knows that, or no place is shared.
+  /// The conditions that depend only on a row and its tags. A row that fails them has no output, but another row may
+  /// have its place. Nil where `contest` knows that, or no place is shared.
   private let removalFilter: VectorExpression?
   private let keys: [VectorExpression]
   /// The first one is the time of the output row.
@@ -99,6 +99,11 @@ final class RowStreamCore: StreamCore {
 
   func assumeHistory() { if readsPlacesBack { source.markStoredRows() } }
 
+  /// Notes that the rows of a table in a range of times may have had other values or tags when they were written.
+  func noteMissedUpdates(_ ticks: ClosedRange<Int64>, of table: Int) {
+    if removalFilter != nil { source.ledger.markUntreated(ticks, of: table) }
+  }
+
   /// Brings the evicted places of an input into `contest`.
   private func readPlacesBack(for input: StreamInput, _ now: Int64) throws {
     let ledger = source.ledger
@@ -107,7 +112,7 @@ final class RowStreamCore: StreamCore {
       let ticks = times.min().map { $0...(times.max() ?? $0) }
       for batch in try ticks.map({ try source.rowsBeforePendingSteps($0, of: nil) }) ?? [] {
         let rows = try batch.selecting { times.contains($0) && !ledger.isMarked(RowLedger.Key(time: $0, table: $1)) }
-        let known = try outputRows(of: try filtered(try source.withFormerTags(rows), by: filter, now), now)
+        let known = try outputRows(of: try filtered(try source.withFormerTags(rows), now), now)
         for row in known.indices { _ = contest?.add(known.sources[row], at: known.place(row)) }
       }
     }
@@ -122,7 +127,7 @@ final class RowStreamCore: StreamCore {
     // The output of an expired row is final.
     for case let rows? in [input.deleted, input.replaced] { try remove(try rows.since(input.expiry), &uncovered, tick) }
     guard input.stored.count > 0 else { return try write(uncovered, tick) }
-    let rows = try filtered(input.stored, by: filter, tick)
+    let rows = try filtered(input.stored, tick)
     var new = try outputRows(of: rows, tick)
     // Whether an expired rival is still stored would depend on a flush.
     for row in readsPlacesBack && input.stored.earliestTick < input.expiry ? new.indices : []
@@ -157,9 +162,7 @@ final class RowStreamCore: StreamCore {
     }
   }
 
-  private func filtered(
-    _ rows: SeriesSource.Rows, by filter: VectorExpression?, _ now: Int64
-  ) throws -> SeriesSource.Rows {
+  private func filtered(_ rows: SeriesSource.Rows, _ now: Int64) throws -> SeriesSource.Rows {
     guard let filter, rows.count > 0 else { return rows }
     let mask = try filter.values(RowBatch(rows.columns, count: rows.count, now: now))
     let holds = mask.pointer(Int64.self)
@@ -228,9 +231,21 @@ final class RowStreamCore: StreamCore {
   /// hide them again.
   private typealias UncoveredRows = [OutputContest.Place: OutputContest.SourceRow]
 
-  /// Conditions other than `removalFilter` may have held when the row came, and hold no more.
+  /// Leaves out the rows that are known to have failed the conditions when they came.
+  private func possiblyWritten(_ rows: SeriesSource.Rows, _ now: Int64) throws -> SeriesSource.Rows {
+    guard let removalFilter, rows.count > 0 else { return rows }
+    let mask: Vector = try removalFilter.values(try source.withFormerTags(rows).batch(now: now))
+    defer { withExtendedLifetime(mask) {} }
+    let holds = mask.pointer(Int64.self)
+    let recorded: Set<Int> = formerPartitions.indices(among: rows, of: source)
+    let keys: [RowLedger.Key] = rows.ledgerKeys(nil)
+    var kept: SeriesSource.Rows = rows
+    try kept.keep(keys.indices.filter { holds[$0] == 1 || recorded.contains($0) || source.ledger.isMarked(keys[$0]) })
+    return kept
+  }
+
   private func remove(_ rows: SeriesSource.Rows, _ uncovered: inout UncoveredRows, _ now: Int64) throws {
-    let rows: SeriesSource.Rows = try filtered(rows, by: removalFilter, now)
+    let rows: SeriesSource.Rows = try possiblyWritten(rows, now)
     guard rows.count > 0 else { return }
     var old = try outputRows(of: rows, now)
     if contest == nil, !source.ledger.formerTags.isEmpty {

@@ -86,8 +86,10 @@ extension SeriesStream {
     for case .relink(let table, _) in ended.tableSteps.map(\.work) {
       formerTicks[table.ordinal] = max(table.lastTick, formerTicks[table.ordinal] ?? .min)
     }
+    let first: Int64 = ended.rows.earliestTick
     for table in source.tables {
       let known = table.ordinal < ended.lastTicks.count ? ended.lastTicks[table.ordinal] : .min
+      if first <= known { (core as? RowStreamCore)?.noteMissedUpdates(first...known, of: table.ordinal) }
       let last = max(table.lastTick ?? .min, formerTicks[table.ordinal] ?? .min)
       guard last > known else { continue }
       core.rereadSource?.ledger.markUntreated(known + 1...last, of: table.ordinal)

@@ -189,15 +189,21 @@ struct StreamBuilder {
       throw StreamChecks.unsupported("without a window the first item is a timestamp")
     }
     let isStable: Bool = !StreamChecks.readsClock(query) && query.rowExpressions.allSatisfy(\.isOwnAndStable)
-    let filtersOwnValues: Bool =
-      source.store?.isVirtual == false && binding.rowFilterColumns.allSatisfy { $0 < source.valueCount }
     let core = RowStreamCore(
       try StreamSource(source, used: binding.used), filter: binding.filter, keys: binding.keys.map(\.expression),
       items: items, context.clock, readsClock: StreamChecks.readsClock(query),
       isContested: isContested(source, binding),
       readsPlacesBack: keepsTime(source) && isStable,
-      removalFilter: isStable && filtersOwnValues && hasSecondKey(source) ? binding.rowFilter : nil)
+      removalFilter: source.store?.isVirtual == false && hasSecondKey(source) ? try stableFilter(binding.binder) : nil)
     return Computation(core: core, columns: columns, used: binding.used, keys: binding.keys)
+  }
+
+  /// The conditions that depend only on a row and its tags; nil if there are none.
+  private func stableFilter(_ binder: ExpressionBinder) throws -> VectorExpression? {
+    let stable: [Expression] = query.conditions.flatMap(\.conjuncts).filter {
+      $0.isOwnAndStable && !StreamChecks.readsClock([$0])
+    }
+    return stable.isEmpty ? nil : binder.joined(try stable.map { binder.condition(try binder.bind($0)) }, by: .and)
   }
 
   /// Whether the first item is the timestamp of the row.
