@@ -68,8 +68,10 @@ final class NestedWindows {
       ignore(try input.selecting { try $0.selecting { time, _ in time < firstCounted } })
       inserted.removeAll { $0 < firstCounted }
     }
-    var deleted = (input.deleted?.ledgerKeys(nil) ?? []).filter { $0.time >= firstLive && !ledger.hasOwnMark($0) }
-      .map(\.time)
+    // The query also reads ignored rows, until they expire.
+    let firstRead: Int64 = options.countsDeleted ? max(input.expiry, firstTick) : .max
+    var deleted = (input.deleted?.ledgerKeys(nil) ?? [])
+      .filter { $0.time >= (ledger.hasOwnMark($0) ? firstRead : firstLive) }.map(\.time)
     if !options.countsDeleted {
       if deleted.contains(where: { $0 >= resumeTick && $0 <= limit }) { forgetLayers() }
       deleted = []
