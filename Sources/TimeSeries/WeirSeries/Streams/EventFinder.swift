@@ -248,30 +248,48 @@ struct EventFinder {
     if start <= closedStart { core.agenda.changes.insert(start, in: partition) }
   }
 
-  /// Marks the closed windows over deleted rows as changed. The query also reads rows that the book has not counted.
-  func noteDeletedRows(at ticks: [Int64], expiry: Int64) throws {
+  /// Marks the computed windows over deleted rows as changed. The query also reads rows that the book has not counted.
+  func noteDeletedRows(at ticks: [Int64], expiry: Int64, now: Int64) throws {
     var ticks: [Int64] = ticks
     try ticks.sortDistinct()
     guard let limit = core.threshold, let first = ticks.first, let last = ticks.last else { return }
-    func note(_ start: Int64, through end: Int64) {
-      guard start >= expiry, start <= last, ticks[ticks.partitionPoint(where: { $0 < start })] <= end else { return }
-      core.agenda.changes.insert(start, in: partition)
-    }
-    // The first row may lie in the gap after an earlier window.
-    var place: Int = max(0, core.book.firstPlace(overlapping: core.book.widened(first...last), in: partition) - 1)
-    while place > 0, window(place).isMissing { place -= 1 }
-    while place < windowCount, case let own = window(place), own.start <= last {
+    let hasDelay: Bool = if case .maxDelay = core.options.trigger { true } else { false }
+    for place in core.book.firstPlace(overlapping: core.book.widened(first...last), in: partition)..<windowCount {
       try Interruption.check()
-      let hasResult: Bool = core.query.program.shows(own) && core.book.isClosed(own, at: place, in: partition, limit)
-      repeat { place += 1 } while place < windowCount && window(place).isMissing
-      guard hasResult else { continue }
-      note(own.start, through: core.book.opening(of: own).lastTick)
-      guard let gaps = core.gaps else { continue }
-      for start in gaps.starts(between: own.start, place < windowCount ? min(limit, window(place).start) : limit) {
-        let empty = SeriesWindow(start: start, end: gaps.rule.end(of: start))
-        if core.query.program.closingTick(of: empty) < limit { note(start, through: empty.end - 1) }
+      let own: SeriesWindow = window(place)
+      guard own.start <= last else { break }
+      let hasResult: Bool =
+        core.book.isClosed(own, at: place, in: partition, limit)
+        ? core.query.program.shows(own) : hasDelay && core.states[partition].written.contains(own.start)
+      guard hasResult, own.start >= expiry,
+        ticks[ticks.partitionPoint(where: { $0 < own.start })] <= core.book.opening(of: own).lastTick
+      else { continue }
+      core.agenda.changes.insert(own.start, in: partition)
+    }
+    if let rule = core.gaps?.rule { try noteIntervals(over: ticks, rule, expiry: expiry, limit) }
+    core.noteDelays(now)
+  }
+
+  /// Marks the closed intervals over some ascending ticks as changed, from the partition's first event on.
+  private func noteIntervals(over ticks: [Int64], _ rule: IntervalRule, expiry: Int64, _ limit: Int64) throws {
+    let firstWritten: Int64 = core.states[partition].written.times.first ?? .max
+    let firstEvent: Int64 = min(firstWritten, core.states[partition][.firstEventStart] ?? .max)
+    let lowest: Int64 = max(firstEvent, expiry, core.firstWritableStart(in: partition))
+    var known: Int64 = lowest.clampedDifference(1)
+    var leading: [Int64] = []
+    for tick in ticks where tick > known {
+      try Interruption.check()
+      for start in rule.starts(over: tick, after: known).reversed() {
+        known = start
+        guard core.query.program.closingTick(of: SeriesWindow(start: start, end: rule.end(of: start))) < limit else {
+          break
+        }
+        core.agenda.changes.insert(start, in: partition)
+        if start < firstWritten { leading.append(start) }
       }
     }
+    // An interval before the first window has its event when it leaves `written`.
+    if core.states[partition].horizon == nil { core.states[partition].written.formUnion(leading) }
   }
 
   /// The closings that the open windows would have now. The windows stay open.

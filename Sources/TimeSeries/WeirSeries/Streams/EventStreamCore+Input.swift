@@ -197,7 +197,7 @@ extension EventStreamCore {
     try windows.apply(input, now: now)
     if let deleted = input.deleted {
       let rows: SeriesSource.Rows = try windows.filtered(deleted, plan.clock.precision.ticks(ofNanoseconds: now))
-      try EventFinder(windows, rules).noteDeletedRows(at: Array(rows.ticks), expiry: input.expiry)
+      try EventFinder(windows, rules).noteDeletedRows(at: Array(rows.ticks), expiry: input.expiry, now: now)
     }
     return admitted.input.hasRows
   }
