@@ -258,6 +258,7 @@ private final class LayerWindows {
     if isLeaf {
       return try visitLeaf(at: tick) { _ in
         core.latest = tick
+        if events.lastWindow != nil { core.book.endWindows(before: tick + 1, in: 0) }
         let closed = try events.takeOccasions()
         return plan.options.flushesInner ? closed + events.earlyClosings() : closed
       }

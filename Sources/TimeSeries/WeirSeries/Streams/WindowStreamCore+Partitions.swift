@@ -163,8 +163,8 @@ extension WindowStreamCore {
     while place < count {
       let window = book.window(place, of: partition)
       guard query.program.closingTick(of: window) < limit else { return }
+      if book.isClosed(window, at: place, in: partition, limit) { starts.append(window.start) }
       place += 1
-      if query.program.isClosed(window, isLast: place == count, limit) { starts.append(window.start) }
     }
   }
 

@@ -208,6 +208,16 @@ struct PartitionLine {
     windows[index].first.time < breakTick && time >= breakTick
   }
 
+  /// Whether new rows can continue a window. Beside the last one, that is a state before one whose null keys may turn
+  /// out to have its values.
+  func mayContinue(_ index: Int, _ program: PartitionProgram) -> Bool {
+    guard index == windows.count - 2, case .state(let rule) = program.rule, rule.side == .next else {
+      return index == windows.count - 1
+    }
+    let (own, next): (Word, Word) = (windows[index].state, windows[index + 1].state)
+    return own != next && !breaks(index, before: .max) && rule.state(of: next, with: own, program) == own
+  }
+
   private mutating func advanceState(
     _ row: UnsafePointer<Word>, after previous: RowStamp?, _ rule: StateRule, _ program: PartitionProgram,
     _ effect: inout Effect

@@ -48,7 +48,7 @@ extension SequenceBook {
   // MARK: Closing
 
   func isClosed(_ window: SeriesWindow, at place: Int, in partition: Int, _ limit: Int64) -> Bool {
-    program.isClosed(window, isLast: place == windowCount(of: partition) - 1, limit)
+    program.isClosed(window, isLast: lines[partition].mayContinue(place, program), limit)
   }
 
   func isOpen(_ place: Int, _ partition: Int, _ limit: Int64) -> Bool { !isClosed(place, partition, limit) }

@@ -236,7 +236,7 @@ final class SequenceBook: WindowBook {
     // A row joins the window that it lies in, or the one behind it.
     return ![next - 1, next].contains { place in
       windows.indices.contains(place) && joins(time, windows[place])
-        && !program.isClosed(windows[place].span, isLast: place == windows.count - 1, limit)
+        && !isClosed(windows[place].span, at: place, in: partition, limit)
     }
   }
 

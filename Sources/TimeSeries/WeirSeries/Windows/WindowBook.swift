@@ -120,7 +120,7 @@ extension PartitionProgram {
   }
 
   /// Whether a window gets no more rows in time.
-  /// - Parameter isLast: whether it is the last window of its partition.
+  /// - Parameter isLast: whether it is the last window of its partition, or may become that again.
   func isClosed(_ window: SeriesWindow, isLast: Bool, _ limit: Int64) -> Bool {
     guard closingTick(of: window) < limit, !window.isMissing else { return false }
     switch rule {

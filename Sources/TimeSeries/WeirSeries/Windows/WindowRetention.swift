@@ -89,7 +89,7 @@ protocol WindowRetention: AnyObject {
 
 extension WindowBook {
   func isClosed(_ place: Int, _ partition: Int, _ limit: Int64) -> Bool {
-    program.isClosed(window(place, of: partition), isLast: place == windowCount(of: partition) - 1, limit)
+    isClosed(window(place, of: partition), at: place, in: partition, limit)
   }
 
   /// Whether the windows count the rows at a tick although these have left memory.
