@@ -107,6 +107,34 @@ def test_an_open_window_stays_small_and_takes_changes_of_expired_rows(kind, sour
             assert run(weir, f"select n, total, high from results.{target} order by ts limit 1")[0].data == [expected]
 
 
+def test_rows_behind_the_watermark_of_a_restart_are_released_later():
+    older = "trigger window_close watermark 1h into results.older as select _wstart ts, sum(v) n from c state_window(s)"
+    with Process() as weir:
+        run(weir, SCHEMA + "create table c using m tags (0)", f"create stream older {older}")
+        sizes = []
+        for number in range(8):
+            run(weir, append("c", day(number), 1000), "flush database d")
+            weir.restart()
+            (journal,) = weir.directory.glob("home/series/journal*.log")
+            sizes.append(len(journal.read_bytes().rstrip(b"\0")))
+        assert sizes[-1] < 2 * sizes[0]
+        run(weir, f"insert into c values ({day(20)}, 2, 0, '')")
+        assert run(weir, "select n from results.older")[0].data == [(80 * sum(range(100)),)]
+
+
+def test_a_filtered_row_removes_no_output_after_a_restart():
+    with Process() as weir:
+        run(
+            weir,
+            SCHEMA + "create stable keyed (ts timestamp, k int primary key, v int) tags (g int)",
+            "create stream s trigger at_once into o as select ts, k, v from keyed where g = 1",
+            "insert into a using keyed tags (1) values (now, 1, 5) b using keyed tags (2) values (now, 1, 6)",
+            "flush database d",
+        )
+        weir.restart()
+        assert run(weir, "delete from b;", "select v from o")[1].data == [(5,)]
+
+
 def stream(chance: random.Random, name: str) -> str:
     kind, window = chance.choice(list((WINDOWS | SHORTER).items()))
     keys = chance.choice(["tbname", "g", "g"]) if kind in ("session", "interval", "sliding") else "tbname"

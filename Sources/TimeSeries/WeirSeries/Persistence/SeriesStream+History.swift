@@ -12,7 +12,7 @@ extension SeriesStream {
     saveCoreHistory(&encoder)
   }
 
-  func restoreHistory(_ decoder: inout ByteDecoder, format: Int) throws {
+  func restoreHistory(_ decoder: inout ByteDecoder) throws {
     source.expiredBefore = try decoder.number()
     target.isOwned = try decoder.truth()
     let loss = try decoder.text()
@@ -21,7 +21,7 @@ extension SeriesStream {
     pause = try decoder.states(StreamPause.self).first
     pause?.rows.entriesMax = untreated.entriesMax
     if !isPaused, !withheld.isEmpty { isDirty = true }
-    try restoreCoreHistory(&decoder, format: format)
+    try restoreCoreHistory(&decoder)
   }
 
   func saveCoreHistory(_ encoder: inout ByteEncoder) {
@@ -29,17 +29,18 @@ extension SeriesStream {
     core.saveHistory(&encoder)
   }
 
-  func restoreCoreHistory(_ decoder: inout ByteDecoder, format: Int) throws {
+  func restoreCoreHistory(_ decoder: inout ByteDecoder) throws {
     // The core of a stream whose state did not fit into memory is empty.
     guard suspension == nil else { return }
     try core.rereadSource?.ledger.restore(&decoder)
     try core.restoreHistory(&decoder)
-    if JournalLayout(format: format).lacksMarksOfOpenWindows { noteUnrecordedRows() }
+    // Formats 6 and 7 share the mark of the journal, so only the definition tells them apart.
+    if JournalLayout(format: Int(definition.rules)).lacksMarksOfOpenWindows { noteUnrecordedRows() }
   }
 
-  /// Notes the rows for which an earlier release has not recorded how they were counted.
+  /// Notes once the rows for which an earlier release has not recorded how they were counted.
   private func noteUnrecordedRows() {
-    core.windows?.noteUnrecordedRows()
+    if let windows = core.windows, !windows.states.contains(.unrecordedTick) { windows.noteUnrecordedRows() }
     guard let rows = core as? RowStreamCore, deviations.contains(.oldTags) || untreated.count > 0,
       !rows.source.ledger.hasUntreatedRows
     else { return }

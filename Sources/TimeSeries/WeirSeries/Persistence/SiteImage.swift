@@ -263,7 +263,7 @@ struct SiteImage {
       }
     case .streamHistory:
       guard let stream = site.network.stream(numbered: try decoder.count()) else { return }
-      try stream.restoreHistory(&decoder, format: site.replayedFormat)
+      try stream.restoreHistory(&decoder)
       site.network.note(stream)
     case .streamLimits:
       let stream = site.network.stream(numbered: try decoder.count())

@@ -166,7 +166,7 @@ extension SeriesStream {
       evictedBefore = try decoder.word()
       if !decoder.isAtEnd { try restoreLimits(&decoder) }
       guard !JournalLayout(format: format).lacksStreamHistory else { return assumeHistory() }
-      try restoreCoreHistory(&decoder, format: format)
+      try restoreCoreHistory(&decoder)
     }
   }
 }
