@@ -98,11 +98,19 @@ struct EventFinder {
 
   // A closed window counts as opened exactly if it exists, so a window that is read back needs no stored mark.
 
+  /// The index of the window that opens at a start. Of several, that is the first one that is long enough.
+  private func openingPlace(at start: Int64) -> Int? {
+    guard let first = core.place(of: start, in: partition) else { return nil }
+    guard core.query.program.outputsEqualStarts else { return first }
+    return (first..<core.book.place(of: start + 1, in: partition)).first { core.query.program.qualifies(window($0)) }
+      ?? first
+  }
+
   private func updateOpened() {
     guard core.allowsHorizons, !rules.writesAsWindows, !core.agenda.changes.isEmpty else { return }
     guard core.gaps != nil else {
       for start in changedStarts {
-        let window = core.place(of: start, in: partition).map(window)
+        let window = openingPlace(at: start).map(window)
         if window.map(core.query.program.qualifies) != true { _ = core.states[partition].opened.remove(start) }
       }
       return
@@ -128,7 +136,7 @@ struct EventFinder {
     let firstStart = max(core.states[partition].horizon?.firstStart ?? .min, firstWritable)
     let kept = core.states[partition].startsOfKeptResults
     for start in changedStarts where start >= firstStart && !core.states[partition].opened.contains(start) {
-      guard let place = core.place(of: start, in: partition) else { continue }
+      guard let place = openingPlace(at: start) else { continue }
       let window = window(place)
       guard rules.opensAtOnce ? !window.isLeftOut : core.query.program.qualifies(window) else { continue }
       guard !rules.opensAtOnce else {
