@@ -169,7 +169,7 @@ extension EventStreamCore {
       var ignored = try input.selecting { rows in try rows.selecting { time, _ in time < oldest } }
       ignored.deleted = nil
       try windows?.markIgnored(ignored, now: now)
-      group.nested?.ignore(ignored)
+      try group.nested?.ignore(ignored, now: now)
     }
     var rest = try input.since(oldest)
     rest.deleted = input.deleted

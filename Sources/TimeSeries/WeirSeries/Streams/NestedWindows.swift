@@ -49,9 +49,9 @@ final class NestedWindows {
   /// Makes the layers get the rows of the last outermost window again, because the table has others now.
   func forgetLayers() { (carriedWakeTime, root) = (wakeTime, nil) }
 
-  /// Keeps new rows from ever entering the layers. A changed row cannot keep its old values, and counts with the new.
-  func ignore(_ input: StreamInput) {
-    let replaced = Set(input.replaced?.ledgerKeys(nil) ?? [])
+  /// Keeps rows from ever entering the layers. One that is there cannot keep its old values, and counts with the new.
+  func ignore(_ input: StreamInput, now: Int64) throws {
+    let replaced = Set(try input.replaced.map { try plan.counted($0, now: now).ledgerKeys(nil) } ?? [])
     plan.source.ledger.mark(input.inserted.ledgerKeys(nil).filter { !replaced.contains($0) })
     // Before the first window, any row may begin one with its new values.
     let first = resumeTick == .max ? firstTick : resumeTick
@@ -65,7 +65,7 @@ final class NestedWindows {
     let firstCounted = options.windows.ignoresExpired ? limit + 1 : firstLive
     var inserted = input.inserted.ticks
     if input.inserted.earliestTick < firstCounted {
-      ignore(try input.selecting { try $0.selecting { time, _ in time < firstCounted } })
+      try ignore(try input.selecting { try $0.selecting { time, _ in time < firstCounted } }, now: now)
       inserted.removeAll { $0 < firstCounted }
     }
     // The query also reads ignored rows, until they expire.
