@@ -496,3 +496,6 @@ class NewerModel(StreamModel):
             if overlaps and window.is_closed and self._is_long_enough(window):
                 has_begun = self._has_begun(partition, window)
                 self._compute(partition, window, window.times[0] <= last and window.times[1] >= first and has_begun)
+            elif window.start in self.groups[partition].waiting and window.is_closed and self._is_long_enough(window):
+                # Any step of the partition may write a window that waits for its event.
+                self._compute(partition, window, is_sure=False)
