@@ -244,7 +244,9 @@ extension StreamSource {
     guard let (encoder, countedKeys) = countedRows else {
       // Nested windows keep no rows, and a flush retains all rows of the outermost one.
       return try rows.selecting { time, table in
-        time >= expiry || time > ledger.earlierTick(of: table)
+        guard time < expiry else { return true }
+        guard !ledger.hasOwnMark(RowLedger.Key(time: time, table: table)) else { return false }
+        return time > ledger.earlierTick(of: table)
           || ledger.hasOwnMark(RowLedger.Key(time: time, table: table, second: RowLedger.Key.counted))
       }
     }
