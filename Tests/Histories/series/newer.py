@@ -22,6 +22,7 @@ class Group:
     """A row of each table, for its tags."""
     latest: int = NEVER
     first_time: int = END_OF_TIME
+    first_filtered_time: int = END_OF_TIME
     windows: dict[tuple, Window] = field(default_factory=dict)
     """The windows by their start, and their number among those with that start. Final runs are left out."""
     final_end: int = NEVER
@@ -228,6 +229,8 @@ class NewerModel(StreamModel):
                 group.counted[row.key] = row
                 group.fresh.add(row.key)
                 group.first_time = min(group.first_time, row.time)
+            else:
+                group.first_filtered_time = min(group.first_filtered_time, row.time)
         if stream.kind == "nested":
             self._doubt_rereading(partition, inserted, deleted, limit)
         group.windows = self._windows(partition)
@@ -250,10 +253,12 @@ class NewerModel(StreamModel):
         sure_starts = starts - self.doubts.uncertain.get(partition, set())
         for row in [row for row in inserted + deleted if row.time <= limit]:
             start = max((start for start in sure_starts if start < row.time), default=min([row.time, *starts]))
+            # The first outer window after expired rows may not be recomputed, even if `pre_filter` has left them out.
+            is_first = group.first_filtered_time < self.first_kept and start <= group.first_time
             # Reading begins at the row before the outer window.
             start = max((one.time for one in self.stored if one.table == row.table and one.time < start), default=start)
             # The manual says neither when an outer window becomes final, nor whether a row on the watermark is late.
-            may_be_final = start - stream.length * self.unit < self.first_kept
+            may_be_final = is_first or start - stream.length * self.unit < self.first_kept
             if deleted:
                 is_uncertain = may_be_final or (not stream.has_delete_recalc and row.time <= max(starts, default=NEVER))
             else:
