@@ -152,6 +152,8 @@ final class NestedWindows {
       if tick > known {
         found += occasions
       } else if tick >= changed?.lowerBound ?? .max, laterWindows < 2 || movesAll {
+        // The second outermost window is complete, also in the step that ends the first.
+        if windowCount == 1, layers.inner?.firstTick == tick { firstKnownStart = min(firstKnownStart, tick) }
         let firstStart = beginsWithin && windowCount < 2 ? firstKnownStart : ledger.expiry
         // The windows that open where the repetition ends would not close again, and so lose their results.
         let isLast = !movesAll && laterWindows == 1 && layers.inner?.firstTick == tick
