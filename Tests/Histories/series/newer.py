@@ -22,7 +22,8 @@ class Group:
     """A row of each table, for its tags."""
     latest: int = NEVER
     first_time: int = END_OF_TIME
-    first_filtered_time: int = END_OF_TIME
+    filtered: dict[tuple, int] = field(default_factory=dict)
+    """The times of the rows that `pre_filter` has left out, by their keys."""
     windows: dict[tuple, Window] = field(default_factory=dict)
     """The windows by their start, and their number among those with that start. Final runs are left out."""
     final_end: int = NEVER
@@ -230,7 +231,7 @@ class NewerModel(StreamModel):
                 group.fresh.add(row.key)
                 group.first_time = min(group.first_time, row.time)
             else:
-                group.first_filtered_time = min(group.first_filtered_time, row.time)
+                group.filtered[row.key] = row.time
         if stream.kind == "nested":
             self._doubt_rereading(partition, inserted, deleted, limit)
         group.windows = self._windows(partition)
@@ -254,7 +255,7 @@ class NewerModel(StreamModel):
         for row in [row for row in inserted + deleted if row.time <= limit]:
             start = max((start for start in sure_starts if start < row.time), default=min([row.time, *starts]))
             # The first outer window after expired rows may not be recomputed, even if `pre_filter` has left them out.
-            is_first = group.first_filtered_time < self.first_kept and start <= group.first_time
+            is_first = start <= group.first_time and any(time < self.first_kept for time in group.filtered.values())
             # Reading begins at the row before the outer window.
             start = max((one.time for one in self.stored if one.table == row.table and one.time < start), default=start)
             # The manual says neither when an outer window becomes final, nor whether a row on the watermark is late.
@@ -276,6 +277,10 @@ class NewerModel(StreamModel):
                 previous = max((one.time for one in counted.values() if one.time < row.time), default=row.time)
                 self.doubts.add_range(partition, previous - stream.length * self.unit, self.first_kept - 1)
             elif is_uncertain:
+                self.doubts.add_row(row)
+        for row in inserted if not starts else ():
+            # Before the first window, an ignored update may begin one, without events for the time that has passed.
+            if row.key in group.filtered and row.key not in counted and stream.passes(row):
                 self.doubts.add_row(row)
         for row in self.stored:
             if self.stream.partition(row) == partition and counted.get(row.key) != row:

@@ -51,7 +51,8 @@ final class NestedWindows {
 
   /// Keeps rows from ever entering the layers. One that is there cannot keep its old values, and counts with the new.
   func ignore(_ input: StreamInput, now: Int64) throws {
-    let replaced = Set(try input.replaced.map { try plan.counted($0, now: now).ledgerKeys(nil) } ?? [])
+    let known: SeriesSource.Rows? = try input.replaced.map { resumeTick == .max ? $0 : try plan.counted($0, now: now) }
+    let replaced = Set(known?.ledgerKeys(nil) ?? [])
     plan.source.ledger.mark(input.inserted.ledgerKeys(nil).filter { !replaced.contains($0) })
     // Before the first window, any row may begin one with its new values.
     let first = resumeTick == .max ? firstTick : resumeTick
