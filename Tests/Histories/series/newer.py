@@ -254,12 +254,10 @@ class NewerModel(StreamModel):
         sure_starts = starts - self.doubts.uncertain.get(partition, set())
         for row in [row for row in inserted + deleted if row.time <= limit]:
             start = max((start for start in sure_starts if start < row.time), default=min([row.time, *starts]))
-            # The first outer window after expired rows may not be recomputed, even if `pre_filter` has left them out.
-            is_first = start <= group.first_time and any(time < self.first_kept for time in group.filtered.values())
             # Reading begins at the row before the outer window.
             start = max((one.time for one in self.stored if one.table == row.table and one.time < start), default=start)
             # The manual says neither when an outer window becomes final, nor whether a row on the watermark is late.
-            may_be_final = is_first or start - stream.length * self.unit < self.first_kept
+            may_be_final = start - stream.length * self.unit < self.first_kept
             if deleted:
                 is_uncertain = may_be_final or (not stream.has_delete_recalc and row.time <= max(starts, default=NEVER))
             else:
