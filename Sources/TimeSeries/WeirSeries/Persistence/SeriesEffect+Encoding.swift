@@ -254,7 +254,7 @@ extension StreamCommand: SavedState {
 extension StreamStep: SavedState {
   private enum Kind: UInt8 {
     case input = 1, history, wake, output, recalculate, otherTags, missingRows
-    case move, retag, drop, pause, relink
+    case move, retag, drop, pause, relink, release
   }
 
   func save(_ encoder: inout ByteEncoder) {
@@ -283,6 +283,9 @@ extension StreamStep: SavedState {
     case .drop(let tables):
       begin(.drop)
       encoder.add(tables)
+    case .release(let tables):
+      begin(.release)
+      encoder.add(tables)
     case .relink(let table, let rows):
       begin(.relink)
       table.save(&encoder)
@@ -301,6 +304,7 @@ extension StreamStep: SavedState {
       self.init(.input(input), now: now)
     case .retag: self.init(.retag(try TableState(saved: &decoder), try decoder.scalars()), now: now)
     case .drop: self.init(.drop(try decoder.states()), now: now)
+    case .release: self.init(.release(try decoder.states()), now: now)
     case .relink: self.init(.relink(try TableState(saved: &decoder), try SeriesSource.Rows(saved: &decoder)), now: now)
     case .pause: self.init(.pause, now: now)
     case .history: self.init(.history(try SeriesSource.Rows(saved: &decoder)), now: now)

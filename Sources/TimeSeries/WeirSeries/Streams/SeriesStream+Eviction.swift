@@ -17,25 +17,6 @@ extension SeriesStream {
     if !bindings.callsScripts { core.windows?.foldWindows() }
   }
 
-  /// Drops that follow each other within so many nanoseconds remain one step.
-  private static let dropsGapMax: Int64 = 1_000_000_000
-
-  /// Prepares the stream for a table that leaves its partition.
-  ///
-  /// A flush keeps only the last final window as the neighbour of later ones. If that window goes with the table, an
-  /// earlier one must not take its place merely because no flush has removed it yet.
-  func releaseFinalRows(around table: SeriesTable, now: Int64) {
-    guard source.family != nil, let windows = core.windows, windows.readsFinalNeighbours || windows.remembersFinalEnds,
-      expiry(now: now) > .min
-    else { return }
-    if backlog.count != 1 || !backlog[0].isDrop || now - backlog[0].now > Self.dropsGapMax { catchUp() }
-    guard suspension == nil, backlog.allSatisfy(\.isDrop) else { return }
-    core.rereadSource?.ledger.expiry = expiry(now: now)
-    do { try core.releaseFinalRows(around: source.state(of: table), besides: &releasedPartitions, now: now) } catch {
-      handle(IncompleteState(cause: error), now: now)
-    }
-  }
-
   /// Prepares the stream for a flush that removes the rows before a tick.
   /// - Parameter retained: gets the earlier rows that the stream still needs.
   func expireRows(before tick: Int64, retaining retained: inout RetainedTimes, now: Int64) {

@@ -16,6 +16,8 @@ struct StreamStep {
     /// A table as it was, and its new tags.
     case retag(TableState, [Scalar])
     case drop([TableState])
+    /// Since format 7. See `SeriesStream+LeavingTables`.
+    case release([LeavingTable])
     /// See `SeriesStream.relink`.
     case relink(TableState, SeriesSource.Rows)
     /// Saves the core for `resume stream ignore untreated`.
@@ -32,7 +34,7 @@ struct StreamStep {
   var mayBeLong: Bool {
     switch work {
     case .input, .wake, .retag: true
-    case .history, .output, .recalculate, .otherTags, .missingRows, .drop, .relink, .pause: false
+    case .history, .output, .recalculate, .otherTags, .missingRows, .drop, .release, .relink, .pause: false
     }
   }
 
@@ -111,9 +113,8 @@ extension SeriesStream {
       case .drop(let tables):
         if core is EventStreamCore { target.forgetChildren() }
         try core.forget(tables, now: step.now)
-      case .relink(let table, let rows):
-        try core.relink(table, from: rows, now: step.now)
-        core.rereadSource?.ledger.markEarlier(through: table.lastTick, of: table.ordinal)
+      case .release(let tables): try releaseFinalRows(around: tables, now: step.now)
+      case .relink(let table, let rows): try keepEvicted(rows, of: table, now: step.now)
       case .pause: pause?.state = savedState()
       }
     }

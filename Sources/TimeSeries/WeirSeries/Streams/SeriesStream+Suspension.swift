@@ -137,7 +137,7 @@ extension StreamStep {
     case .input(let input): input.earliestTick
     case .history(let rows): rows.earliestTick
     case .recalculate(let ticks): ticks.lowerBound
-    case .wake, .output, .otherTags, .missingRows, .retag, .drop, .relink, .pause: .max
+    case .wake, .output, .otherTags, .missingRows, .retag, .drop, .release, .relink, .pause: .max
     }
   }
 }
