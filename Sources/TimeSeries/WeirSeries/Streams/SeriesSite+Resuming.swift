@@ -27,9 +27,10 @@ extension SeriesSite {
         try admitReaders(to: database) { stream.source.store.rowCount }
         let first = max(0, stream.expiry(now: now))
         let hasExpired = !ignoresUntreated && first > 0 && stream.unwrittenFrom < first
+        let readsExpired = stream.rebuildsFromExpiredRows(before: first)
         stream.unwrittenFrom = ignoresUntreated ? .max : max(first, stream.unwrittenFrom)
         try commit(stream.outdatedOutput())
-        try feedTable(to: stream, from: first)
+        try feedTable(to: stream, from: readsExpired ? 0 : first)
         if hasExpired {
           stream.target.report("rows expired while the stream was held: windows older than `keep` were not written")
           network.note(stream)
@@ -45,7 +46,7 @@ extension SeriesSite {
   private func feedTable(to stream: SeriesStream, from first: Int64) throws {
     let (now, boundary, last) = (now, stream.unwrittenFrom, stream.source.lastTime ?? -1)
     let (watch, firstBytes) = (StreamWatch(obeysStatement: true), stream.target.store.headBytes)
-    stream.beginRebuilding(now: now)
+    stream.beginRebuilding(from: first, now: now)
     defer {
       stream.endRebuilding()
       network.note(stream)
@@ -73,6 +74,12 @@ extension SeriesSite {
 }
 
 extension SeriesStream {
+  /// Whether flushes retain the expired rows for the rebuild, because they tell where the later windows begin. That
+  /// ends when a missed row expires, so a suspended stream cannot make its table grow without a bound.
+  func rebuildsFromExpiredRows(before expiry: Int64) -> Bool {
+    core.windows?.book.findsBoundsInRows == true && unwrittenFrom >= expiry
+  }
+
   /// The effect that deletes the windows from `unwrittenFrom` on, some of which may have lost their rows.
   fileprivate func outdatedOutput() -> [SeriesEffect] {
     // The table cannot give the windows of dropped tables again.

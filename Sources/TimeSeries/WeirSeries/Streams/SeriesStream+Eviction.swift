@@ -20,8 +20,9 @@ extension SeriesStream {
   /// Prepares the stream for a flush that removes the rows before a tick.
   /// - Parameter retained: gets the earlier rows that the stream still needs.
   func expireRows(before tick: Int64, retaining retained: inout RetainedTimes, now: Int64) {
-    guard suspension == nil, !isHeld || core.windows?.hasFolds == true else { return }
     let precision = source.source.precision
+    if suspension != nil, rebuildsFromExpiredRows(before: tick) { retained.add(.min...tick, of: nil, precision) }
+    guard suspension == nil, !isHeld || core.windows?.hasFolds == true else { return }
     // The steps that wait for the end of a pause or a hold may need any row.
     guard !isHeld, !isPaused || worksWhilePaused else { return retained.add(.min...tick, of: nil, precision) }
     var tick: Int64 = tick

@@ -370,11 +370,13 @@ final class SeriesStream {
 
   // MARK: Rebuilding
 
-  func beginRebuilding(now: Int64) {
+  /// - Parameter first: the tick from which the stream will get the stored rows.
+  func beginRebuilding(from first: Int64, now: Int64) {
     core = core.emptied(now: now)
     target.forgetChildren()
     let expiry = expiry(now: now)
-    if expiry > .min, let source = core.rereadSource {
+    core.rereadSource?.ledger.expiry = expiry
+    if first > 0, let source = core.rereadSource {
       source.markStoredRows(before: expiry)
       source.ledger.firstStart = expiry
     }

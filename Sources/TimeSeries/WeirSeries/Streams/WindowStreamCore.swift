@@ -312,14 +312,15 @@ final class WindowStreamCore: StreamCore {
     try output.recalculate(self, starts: widened.lowerBound...times.upperBound, now: now)
   }
 
-  /// Marks as changed the last window of each partition, and the others that reach a tick.
+  /// Marks as changed the last window of each partition, and the others that reach a tick, unless they are final.
   func markWindows(reaching tick: Int64) {
     collectChanges()
     for partition in book.keys.indices {
       let count = book.windowCount(of: partition)
+      let firstStart = finalBounds(in: partition, expiry: ledger.expiry).start
       for place in (0..<count).reversed() {
         let window = book.window(place, of: partition)
-        guard place == count - 1 || window.end >= tick else { break }
+        guard place == count - 1 || window.end >= tick, window.start >= firstStart else { break }
         agenda.changes.insert(window.start, in: partition)
       }
     }

@@ -26,6 +26,7 @@ extension IntervalBook {
     return FinalBounds(start: start, tick: start)
   }
 
+  var findsBoundsInRows: Bool { false }
   var dropsShortenFinalWindows: Bool { false }
 
   func finalEnd(

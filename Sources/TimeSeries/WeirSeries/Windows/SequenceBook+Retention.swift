@@ -40,6 +40,8 @@ extension SequenceBook {
     return FinalBounds(start: start, tick: max(start, end), end: end, isRevocable: endsState)
   }
 
+  var findsBoundsInRows: Bool { true }
+
   var dropsShortenFinalWindows: Bool {
     // A partition of count windows ends with its table, or else its stream ignores all late rows.
     !program.rule.isCount

@@ -58,6 +58,8 @@ protocol WindowRetention: AnyObject {
 
   /// - Parameter partition: -1 for one without rows.
   func finalBounds(in partition: Int, _ state: PartitionState, expiry: Int64, _ limit: Int64) -> FinalBounds
+  /// Whether the bounds of a window follow from earlier rows. The last window with an expired start keeps its rows.
+  var findsBoundsInRows: Bool { get }
   /// Whether the end of the final windows has to be noted before a table is dropped.
   var dropsShortenFinalWindows: Bool { get }
   /// The tick after the last final window, evicted or not; nil if there is none to note.
