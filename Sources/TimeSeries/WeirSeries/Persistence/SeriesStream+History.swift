@@ -263,7 +263,8 @@ extension StreamOutput: SavedState {
       encoder.add(scalars: part.key)
       encoder.add(UInt64(part.rows.lowerBound))
       encoder.add(UInt64(part.rows.count))
-      for flag in [part.replacesTimes, part.createsChild] { encoder.add(isTrue: flag) }
+      encoder.add(part.placement.rawValue)
+      encoder.add(isTrue: part.createsChild)
       encoder.add(UInt64(part.removed.count))
       for row in part.removed {
         encoder.add(row.time)
@@ -280,8 +281,10 @@ extension StreamOutput: SavedState {
       guard columns.allSatisfy({ count <= $0.count && first <= $0.count - count }) else {
         throw place.damaged("the output of a stream lacks rows")
       }
-      var part = StreamTarget.Part(partition: nil, key: key, rows: first..<first + count)
-      part.replacesTimes = try decoder.truth()
+      guard let placement = StreamTarget.Placement(rawValue: try decoder.number()) else {
+        throw place.damaged("the output of a stream has an unknown placement")
+      }
+      var part = StreamTarget.Part(partition: nil, key: key, rows: first..<first + count, placement: placement)
       part.createsChild = try decoder.truth()
       for _ in 0..<(try decoder.count()) {
         let (time, values) = (try decoder.number(Int64.self), try decoder.scalars())

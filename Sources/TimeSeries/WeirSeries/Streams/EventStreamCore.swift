@@ -467,7 +467,8 @@ final class EventStreamCore: StreamCore {
 
   private func addPart(_ rows: Range<Int>, of event: StreamOccurrence) {
     guard !rows.isEmpty, !plan.options.notifiesOnly else { return }
-    waiting.parts.append(StreamTarget.Part(partition: event.number, key: event.key, rows: rows, replacesTimes: false))
+    waiting.parts.append(
+      StreamTarget.Part(partition: event.number, key: event.key, rows: rows, placement: .replacingKey))
   }
 
   private func notify(_ occasion: StreamOccasion, _ key: [Scalar], _ result: SeriesResult?, _ now: Int64) throws {

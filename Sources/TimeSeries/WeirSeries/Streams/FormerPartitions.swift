@@ -29,15 +29,14 @@ struct FormerPartitions {
     for (index, row) in Self.affected(rows, of: source) { keys[row] = key(index) }
   }
 
-  /// The indices of the rows that `add` has noted.
-  func indices(among rows: SeriesSource.Rows, of source: StreamSource) -> Set<Int> {
-    Set(Self.affected(rows, of: source).filter { keys[$0.row] != nil }.map(\.index))
+  /// The keys that `add` has noted, by the indices of their rows.
+  func noted(among rows: SeriesSource.Rows, of source: StreamSource) -> [Int: [Scalar]] {
+    Self.affected(rows, of: source).reduce(into: [:]) { $0[$1.index] = keys[$1.row] }
   }
 
   /// Forgets rows that go.
-  /// - Returns: by their indices, the keys that do not follow from the former tags.
-  mutating func remove(_ rows: SeriesSource.Rows, of source: StreamSource) -> [(index: Int, key: [Scalar])] {
-    Self.affected(rows, of: source).compactMap { index, row in keys.removeValue(forKey: row).map { (index, $0) } }
+  mutating func remove(_ rows: SeriesSource.Rows, of source: StreamSource) {
+    for (_, row) in Self.affected(rows, of: source) { keys[row] = nil }
   }
 
   mutating func removeAll(where isRemoved: (_ time: Int64, _ table: Word) -> Bool) {

@@ -4,13 +4,13 @@ import WeirTables
 /// A stream without windows: one output row for each row of the source.
 final class RowStreamCore: StreamCore {
   let source: StreamSource
-  private let filter: VectorExpression?
+  let filter: VectorExpression?
   /// The conditions that depend only on a row and its tags. A row that fails them has no output, but another row may
   /// have its place. Nil where `contest` knows that, or no place is shared.
-  private let removalFilter: VectorExpression?
-  private let keys: [VectorExpression]
+  let removalFilter: VectorExpression?
+  let keys: [VectorExpression]
   /// The first one is the time of the output row.
-  private let items: [VectorExpression]
+  let items: [VectorExpression]
   private let clock: SeriesClock
   /// Whether the query asks for the time of the statement.
   private let readsClock: Bool
@@ -18,6 +18,8 @@ final class RowStreamCore: StreamCore {
   var contest: OutputContest?
   /// Used where `contest` is nil.
   var formerPartitions = FormerPartitions()
+  /// Nil unless rows that share a key of the target are looked up in the table.
+  var sharedKeys: SharedKeys?
   /// Whether the rows that want a place are those that the table has at its time. Then places can leave memory.
   private let readsPlacesBack: Bool
   /// Earlier places are in `contest` only if one of their rows is marked in the `RowLedger`, or since a late row.
@@ -42,9 +44,11 @@ final class RowStreamCore: StreamCore {
 
   func emptied(now: Int64) -> any StreamCore {
     source.ledger.removeAll()
-    return RowStreamCore(
+    let core = RowStreamCore(
       source, filter: filter, keys: keys, items: items, clock, readsClock: readsClock, isContested: contest != nil,
       readsPlacesBack: readsPlacesBack, removalFilter: removalFilter)
+    core.sharedKeys = sharedKeys
+    return core
   }
 
   var rereadSource: StreamSource? { readsPlacesBack ? source : nil }
@@ -122,21 +126,17 @@ final class RowStreamCore: StreamCore {
 
   func take(_ input: StreamInput, now: Int64) throws {
     let tick = clock.precision.ticks(ofNanoseconds: now)
+    guard contest != nil else { return try takeUncontested(input, tick) }
     if readsPlacesBack { try readPlacesBack(for: input, tick) }
     var uncovered: UncoveredRows = [:]
     // The output of an expired row is final.
     for case let rows? in [input.deleted, input.replaced] { try remove(try rows.since(input.expiry), &uncovered, tick) }
     guard input.stored.count > 0 else { return try write(uncovered, tick) }
-    let rows = try filtered(input.stored, tick)
-    var new = try outputRows(of: rows, tick)
+    var new = try outputRows(of: try filtered(input.stored, tick), tick)
     // Whether an expired rival is still stored would depend on a flush.
     for row in readsPlacesBack && input.stored.earliestTick < input.expiry ? new.indices : []
     where new.sources[row].time < input.expiry { contest?.clear(new.place(row)) }
-    if contest != nil {
-      new.indices = new.indices.filter { contest?.add(new.sources[$0], at: new.place($0)) ?? true }
-    } else {
-      formerPartitions.add(rows, of: source) { partitionKeys[new.partitions[$0]] }
-    }
+    new.indices = new.indices.filter { contest?.add(new.sources[$0], at: new.place($0)) ?? true }
     for row in uncovered.isEmpty ? [] : new.indices { uncovered[new.place(row)] = nil }
     try write(uncovered, tick)
     try write(new)
@@ -150,7 +150,7 @@ final class RowStreamCore: StreamCore {
   // MARK: Output rows
 
   /// Output rows, with the partition of each, and where places are contested its source.
-  private struct OutputRows {
+  struct OutputRows {
     let columns: [Vector]
     var partitions: [Int]
     let sources: [OutputContest.SourceRow]
@@ -162,7 +162,7 @@ final class RowStreamCore: StreamCore {
     }
   }
 
-  private func filtered(_ rows: SeriesSource.Rows, _ now: Int64) throws -> SeriesSource.Rows {
+  func filtered(_ rows: SeriesSource.Rows, _ now: Int64) throws -> SeriesSource.Rows {
     guard let filter, rows.count > 0 else { return rows }
     let mask = try filter.values(RowBatch(rows.columns, count: rows.count, now: now))
     let holds = mask.pointer(Int64.self)
@@ -171,7 +171,7 @@ final class RowStreamCore: StreamCore {
     return kept
   }
 
-  private func outputRows(of rows: SeriesSource.Rows, _ now: Int64) throws -> OutputRows {
+  func outputRows(of rows: SeriesSource.Rows, _ now: Int64) throws -> OutputRows {
     let batch = RowBatch(rows.columns, count: rows.count, now: now)
     let columns = try items.map { try $0.values(batch) }
     let keyColumns = try keys.map { try $0.values(batch) }
@@ -198,7 +198,7 @@ final class RowStreamCore: StreamCore {
     return partitionKeys.count - 1
   }
 
-  private func write(_ new: OutputRows) throws {
+  func write(_ new: OutputRows) throws {
     var order = new.indices
     var parts: [StreamTarget.Part] = []
     if !keys.isEmpty {
@@ -218,11 +218,8 @@ final class RowStreamCore: StreamCore {
       StreamOutput(parts: parts, columns: isWhole ? new.columns : try new.columns.map { try $0.gather(order) }))
   }
 
-  private func part(
-    _ partition: Int, rows: Range<Int> = 0..<0, removed: [StreamTarget.RemovedRow] = []
-  ) -> StreamTarget.Part {
-    StreamTarget.Part(
-      partition: partition, key: partitionKeys[partition], rows: rows, replacesTimes: false, removed: removed)
+  private func part(_ partition: Int, rows: Range<Int>) -> StreamTarget.Part {
+    StreamTarget.Part(partition: partition, key: partitionKeys[partition], rows: rows, placement: .replacingKey)
   }
 
   // MARK: Rows that go
@@ -231,43 +228,33 @@ final class RowStreamCore: StreamCore {
   /// hide them again.
   private typealias UncoveredRows = [OutputContest.Place: OutputContest.SourceRow]
 
-  /// Leaves out the rows that are known to have failed the conditions when they came.
-  private func possiblyWritten(_ rows: SeriesSource.Rows, _ now: Int64) throws -> SeriesSource.Rows {
-    guard let removalFilter, rows.count > 0 else { return rows }
-    let mask: Vector = try removalFilter.values(try source.withFormerTags(rows).batch(now: now))
-    defer { withExtendedLifetime(mask) {} }
-    let holds = mask.pointer(Int64.self)
-    let recorded: Set<Int> = formerPartitions.indices(among: rows, of: source)
-    let keys: [RowLedger.Key] = rows.ledgerKeys(nil)
-    var kept: SeriesSource.Rows = rows
-    try kept.keep(keys.indices.filter { holds[$0] == 1 || recorded.contains($0) || source.ledger.isMarked(keys[$0]) })
-    return kept
-  }
-
   private func remove(_ rows: SeriesSource.Rows, _ uncovered: inout UncoveredRows, _ now: Int64) throws {
-    let rows: SeriesSource.Rows = try possiblyWritten(rows, now)
     guard rows.count > 0 else { return }
-    var old = try outputRows(of: rows, now)
-    if contest == nil, !source.ledger.formerTags.isEmpty {
-      old.partitions = try outputRows(of: try source.withFormerTags(rows), now).partitions
-      for (row, key) in formerPartitions.remove(rows, of: source) { old.partitions[row] = number(of: key) }
-    }
+    let old = try outputRows(of: rows, now)
     var removed: [Int: [StreamTarget.RemovedRow]] = [:]
     for row in old.indices {
-      guard contest != nil else {
-        removed[old.partitions[row], default: []].append(
-          StreamTarget.RemovedRow(time: old.place(row).time, values: old.columns.map { Scalar($0, at: row) }))
-        continue
-      }
       guard let change = contest?.remove(old.sources[row], at: old.place(row)) else { continue }
       removed[change.place.partition, default: []].append(StreamTarget.RemovedRow(time: change.place.time))
       uncovered[change.place] = change.next
     }
-    if !removed.isEmpty {
-      let parts = removed.keys.sorted().map { part($0, removed: removed[$0] ?? []) }
-      waiting.append(
-        StreamOutput(parts: parts, columns: try items.map { try $0.type.form.stored.empty() }))
+    try write(removed: removed, successors: nil)
+  }
+
+  /// Removes rows from the output, by partition.
+  /// - Parameter successors: rows that take the places of those that the target has had.
+  func write(removed: [Int: [StreamTarget.RemovedRow]], successors: OutputRows?) throws {
+    guard !removed.isEmpty else { return }
+    let members = successors.map { rows in Dictionary(grouping: rows.indices) { rows.partitions[$0] } } ?? [:]
+    var order: [Int] = []
+    let parts = removed.sorted { $0.key < $1.key }.map { partition, rows in
+      let first = order.count
+      order += members[partition] ?? []
+      return StreamTarget.Part(
+        partition: partition, key: partitionKeys[partition], rows: first..<order.count,
+        placement: first < order.count ? .replacingRemoved : .replacingKey, removed: rows)
     }
+    let columns = try successors?.columns.map { try $0.gather(order) } ?? items.map { try $0.type.form.stored.empty() }
+    waiting.append(StreamOutput(parts: parts, columns: columns))
   }
 
   /// Writes uncovered rows with their present values, to the partitions in which they were counted.

@@ -60,7 +60,7 @@ struct StreamBuilder {
     let target = try TargetBuilder(
       namedInOrder(), name.last.seriesText, database, output: computation.columns, keys: computation.keys, context
     ).build()
-    target.findSecondKey(computation.keyPlaces)
+    connect(computation, of: source, to: target)
     let streamSource = try StreamSource(source, used: computation.used)
     try site.requireFree(target, for: streamSource)
     let definition = try site.definition(run.session.text(of: create.span), create.reading, run.variables, run.session)
@@ -82,10 +82,16 @@ struct StreamBuilder {
     let target = try TargetBuilder(
       create, saved.targetName, destination.database, output: computation.columns, keys: computation.keys, context
     ).target(destination, saved.targetSources, saved.targetTags)
-    target.findSecondKey(computation.keyPlaces)
+    connect(computation, of: source, to: target)
     return SeriesStream(
       create.name.seriesText, saved.definition, options, try StreamSource(source, used: computation.used),
       computation.core, target, created: saved.created)
+  }
+
+  /// Tells the target and the core which rows have the same key.
+  private func connect(_ computation: Computation, of source: SeriesSource, to target: StreamTarget) {
+    target.findSecondKey(computation.keyPlaces)
+    if let core = computation.core as? RowStreamCore, keepsTime(source) { core.findSharedKeys(of: target) }
   }
 
   private func source() throws -> SeriesSource {

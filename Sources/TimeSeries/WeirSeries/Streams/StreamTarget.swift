@@ -98,11 +98,19 @@ final class StreamTarget {
     let key: [Scalar]
     /// Rows of the output columns.
     var rows: Range<Int>
-    /// Whether a row takes the place of all others at its time.
-    var replacesTimes = true
+    var placement = Placement.replacingTime
     var removed: [RemovedRow] = []
     /// Whether the partition gets its child also without rows.
     var createsChild = false
+  }
+
+  /// How a row enters its table. The raw values are stored.
+  enum Placement: UInt8 {
+    case replacingKey
+    /// It takes the place of all others at its time.
+    case replacingTime
+    /// Since format 7: it is written only if its part has removed a row with its key.
+    case replacingRemoved
   }
 
   /// A row that is no more.
@@ -135,9 +143,14 @@ final class StreamTarget {
       if case .failure(let error) = found { firstError = firstError ?? error }
       guard case .success(let child?) = found else { continue }
       let gone = removedRows(of: part, columns, in: child)
+      if part.placement == .replacingRemoved {
+        let keys = Set(gone.map { store.key(of: $0) })
+        rows += part.rows.filter { keys.contains(RowStore.key(of: $0, in: stored, hasSecondKey: store.hasSecondKey)) }
+      } else {
+        rows += part.rows
+      }
       if !gone.isEmpty { changes.append(child.remove(gone)) }
-      rows += part.rows
-      tables += repeatElement(Int32(child.ordinal), count: part.rows.count)
+      tables += repeatElement(Int32(child.ordinal), count: rows.count - tables.count)
     }
     if !rows.isEmpty {
       let new = NewRows(columns: rows.elementsEqual(0..<count) ? stored : try stored.map { try $0.gather(rows) })
@@ -277,7 +290,7 @@ final class StreamTarget {
     if child.hasSecondKey, let second = secondValue(of: part.key) {
       return child.rows(at: removed.map { (tick($0.time), second) })
     }
-    if child.hasSecondKey, part.replacesTimes {
+    if child.hasSecondKey, part.placement == .replacingTime {
       // With another second value a row would stay beside its successor.
       removed += part.rows.map { RemovedRow(time: Scalar(columns[sources[0] ?? 0], at: $0).tick) }
     }
@@ -354,13 +367,13 @@ final class StreamTarget {
       guard known.family === family else { return lose(name) }
       table = known
     } else {
-      guard !part.rows.isEmpty || part.createsChild else { return nil }
+      guard !part.rows.isEmpty && part.placement != .replacingRemoved || part.createsChild else { return nil }
       guard !isTaken else { return lose(name) }
       let values = try family.tags.enumerated().map { fitted(try tag($0, of: part.key, as: $1), for: $1) }
       table = family.addChild(name, tags: values, created: now)
       family.database.add(table)
     }
-    if !part.rows.isEmpty { owners?.claim(name, for: number) }
+    if !part.rows.isEmpty, part.placement != .replacingRemoved { owners?.claim(name, for: number) }
     // A partition that has written nothing has no claim on the table yet.
     guard owners?.isOwner(number, of: name) != false, let partition = part.partition else { return table }
     while children.count <= partition { children.append(nil) }

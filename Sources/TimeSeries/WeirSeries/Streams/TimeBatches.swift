@@ -6,12 +6,16 @@ struct TimeBatches {
   private let source: StreamSource
   private var first: Int64
   private let last: Int64
+  /// Ascending ordinals of children; nil for all that the stream reads.
+  private let tables: [Int]?
   private let rowsMax: Int
   /// The ticks of the next range, less one.
   private var span: Int64
 
   /// - Precondition: `first` is not negative.
-  init(_ source: StreamSource, from first: Int64, through last: Int64, rowsMax: Int = 1 << 16) {
+  init(_ source: StreamSource, from first: Int64, through last: Int64, of tables: [Int]? = nil, rowsMax: Int = 1 << 16)
+  {
+    self.tables = tables
     self.source = source
     self.first = first
     self.last = last
@@ -20,7 +24,7 @@ struct TimeBatches {
   }
 
   mutating func next() throws -> (first: Int64, rows: SeriesSource.Rows)? {
-    try nextTicks().map { ($0.lowerBound, try source.storedRows($0)) }
+    try nextTicks().map { ($0.lowerBound, try source.storedRows($0, of: tables)) }
   }
 
   /// The next range that has rows.
@@ -29,7 +33,7 @@ struct TimeBatches {
       try Interruption.check()
       span = min(span, last - first)
       let ticks = first...first + span
-      let count = try source.source.parts(source.used, ticks: ticks, tables: try source.readable(nil)).rowCount
+      let count = try source.source.parts(source.used, ticks: ticks, tables: try source.readable(tables)).rowCount
       if count > rowsMax, span > 0 {
         span /= 2
         continue
