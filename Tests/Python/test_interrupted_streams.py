@@ -1,0 +1,82 @@
+"""Rows expire while a stream is suspended or queues its input. It writes what an undisturbed stream writes."""
+
+import json
+import os
+import random
+import subprocess
+
+import pytest
+
+from conftest import BINARY
+
+START = 1_704_067_200_000
+SEED = int(os.environ.get("WEIR_TEST_SEED", "1"))
+TABLES = """create database archive; create database d keep 100s; use d;
+create stable m (ts timestamp, v bigint, s int, ballast varchar(1)) tags (g int);
+def same(x) { y = x; for (i in 0:1) y += 0; return y }
+"""
+OLDER = """create stream {name} trigger window_close ignore expired 0 into archive.{name} as
+  select _wstart ts, sum(same(v)) v from m where ballast is null partition by g {window};"""
+NEWER = """create stream {name} {window} from m partition by g
+  stream_options(pre_filter(ballast is null and same(v) >= 0)) into archive.{name} as select _twstart ts, sum(v) v from %%trows;"""
+STREAMS = {
+    "older session": (OLDER, "session(ts, 10s)"),
+    "older state": (OLDER, "state_window(s)"),
+    "older event": (OLDER, "event_window start with s = 0 end with s = 1"),
+    "newer session": (NEWER, "session(ts, 10s)"),
+    "newer state": (NEWER, "state_window(s)"),
+    "newer event": (NEWER, "event_window(start with s = 0 end with s = 1)"),
+}
+GROUPS = range(20)
+
+
+def insert(draw, tables, seconds):
+    rows = (
+        f"{draw.choice(tables)}{group} using m tags ({group}) values "
+        f"({START + 1000 * second}, {draw.randrange(10**6)}, {int(draw.random() < 0.3)}, null)"
+        for second in seconds
+        for group in GROUPS
+        if draw.random() < 0.5
+    )
+    return f"insert into {' '.join(rows)};"
+
+
+def compare(folder, stream, flushes, interruption):
+    """Interrupts one of two streams after their first rows have expired, restarts, and adds late and new rows."""
+    draw, (text, window) = random.Random(SEED), STREAMS[stream]
+    if "session" not in stream:
+        text = text.replace("by g", "by tbname")
+    flush = "flush database d;" * flushes
+    before = TABLES + "".join(text.format(name=name, window=window) for name in ("steady", "stopped"))
+    before += f"{insert(draw, 'ab', range(-96, 1, 4))} {flush} sleep(20000); {flush} pause stream stopped;"
+    before += f"{interruption} {flush}"
+    after = "use d; print(toStdJson(exec message from information_schema.ins_streams)); resume stream stopped;"
+    after += "".join(insert(draw, "a", [second]) for second in (-77, -73, -69, -65, -57, 3, 30, 31, 50))
+    after += "".join(f"print(toStdJson(exec v from archive.{name} order by ts, v));" for name in ("steady", "stopped"))
+    (folder / "weir.cfg").write_text("maxMemSize=0.2\n")
+    for time, script in [(START, before), (START + 20000 + 10000 * ("sleep" in interruption), after)]:
+        command = [BINARY, "--home", "home", "--config", "weir.cfg", "--simulate-at", str(time), "-c", script]
+        done = subprocess.run(command, cwd=folder, capture_output=True, text=True)
+        assert done.returncode == 0, done.stderr
+    messages, steady, stopped = map(json.loads, done.stdout.splitlines())
+    assert len(steady) > len(GROUPS)
+    assert stopped == steady, sorted({*stopped} ^ {*steady})
+    return messages
+
+
+@pytest.mark.parametrize("flushes", [False, True])
+@pytest.mark.parametrize("stream", ["older session", "newer session"])
+def test_a_queued_drop_shortens_no_final_window(tmp_path, stream, flushes):
+    drops = "".join(f"drop table if exists b{group};" for group in GROUPS)
+    assert not any(compare(tmp_path, stream, flushes, drops))
+
+
+@pytest.mark.parametrize("flushes", [False, True])
+@pytest.mark.parametrize("stream", STREAMS)
+def test_a_rebuild_keeps_the_bounds_of_windows(tmp_path, stream, flushes):
+    overflow = f"""create table z using m tags (-1);
+        many = table(take(timestamp({START}), 120000) as ts, take("x", 120000) as ballast);
+        insert into z (ts, ballast) select ts, ballast from many; sleep(10000);"""
+    steady, stopped = compare(tmp_path, stream, flushes, overflow)
+    assert not steady
+    assert "the backlog of its pause has exceeded" in stopped
