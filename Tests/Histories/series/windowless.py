@@ -13,6 +13,12 @@ class RowModel(StreamModel):
     def __init__(self, stream):
         super().__init__(stream)
         self.counted: dict[tuple, Row] = {}
+        self.earlier: dict[tuple, tuple] = {}
+        """The partitions of the rows that were there before the stream."""
+
+    def start(self, history: list[Row], stored: list[Row]) -> dict[tuple, tuple]:
+        self.earlier = {row.key: self.stream.partition(row) for row in stored}
+        return super().start(history, stored)
 
     def rows_of(self, partition: tuple) -> list[Row]:
         return in_order(row for row in self.counted.values() if self.stream.partition(row) == partition)
@@ -29,9 +35,15 @@ class RowModel(StreamModel):
                 one for one in self.counted.values() if one.time == row.time and stream.partition(one) == partition
             ]
             results = tuple(self.row_result(row.time, one) for one in in_order(rivals))
-            if stream.has_composite_key or row.time < self.first_kept:
-                # It is open which of these rows wins, and whether another one takes the place of a removed one.
-                allowed[partition, row.time] = results + (None,) * (row not in added)
+            if stream.has_composite_key and row not in added:
+                # The result is recomputed from the stored rows, which may be older than the stream.
+                others = [one for one in stored if one.time == row.time and self.earlier.get(one.key) == partition]
+                uncounted = [one for one in others if one.key not in self.counted and stream.passes(one)]
+                earlier = tuple(self.row_result(row.time, one) for one in uncounted)
+                allowed[partition, row.time] = (results or (None,)) + earlier
+            elif stream.has_composite_key or row.time < self.first_kept:
+                # It is open which of these rows wins.
+                allowed[partition, row.time] = results
             else:
                 allowed[partition, row.time] = results[-1:] or (None,)
         return allowed
