@@ -76,19 +76,25 @@ class ForcedModel(ClockModel):
 
     def __init__(self, stream):
         super().__init__(stream)
-        self.begun: set[tuple] = set()
-        """The partitions that have had a result. `fill` applies to their empty intervals."""
+        self.written: list[Row] = []
+        """The remaining rows of the results. `fill` applies to the empty intervals of their partitions."""
 
     def take(self, change: Change, stored: list[Row]) -> dict[tuple, tuple]:
         stream, allowed = self.stream, {}
         for end in self.pass_time(stream.offset * self.unit):
             start = end - stream.length * self.unit
-            for partition in self.begun | {*map(stream.partition, self.waiting)}:
+            begun = {*map(stream.partition, self.written)}
+            for partition in begun | {*map(stream.partition, self.waiting)}:
                 if rows := [row for row in self.rows_of(partition) if start <= row.time < end]:
                     allowed[partition, start] = (self.result(end, rows),)
-                    self.begun.add(partition)
-                elif stream.fill and partition in self.begun:
+                    self.written += rows
+                elif stream.fill and partition in begun:
                     allowed[partition, start] = ((end, None, None, ""),)
         self.remove(change.deleted + change.inserted, change.dropped)
+        gone = {row.key for row in change.deleted}
+        for partition in {*map(stream.partition, self.written)} if change.dropped else ():
+            rows = [row for row in self.written if stream.partition(row) == partition]
+            gone |= self.released(rows, change.dropped, stream.starts_over(self.now)[0])
+        self.written = [row for row in self.written if row.key not in gone and row.table not in change.dropped]
         self.waiting += filter(stream.passes, change.inserted)
         return allowed
