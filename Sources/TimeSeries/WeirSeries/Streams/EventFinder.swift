@@ -45,7 +45,8 @@ struct EventFinder {
   var lastWindow: SeriesWindow? { windowCount > 0 ? window(windowCount - 1) : nil }
 
   /// Adds the events that the input since the last call has caused: first the openings, then the closings.
-  func findEvents(_ draft: inout EventDraft) throws {
+  /// - Parameter isRecalculation: whether the open windows stay as they are.
+  func findEvents(_ draft: inout EventDraft, isRecalculation: Bool = false) throws {
     core.collectChanges()
     defer { core.finalWindows = nil }
     let first = draft.events.count
@@ -55,6 +56,8 @@ struct EventFinder {
         !core.states[partition].opened.contains($0) || !core.book.hasSettledWindow(at: $0, in: partition)
       }
       for start in successors(of: moved) {
+        let window = WindowID(partition: partition, start: start)
+        if isRecalculation, let limit = core.threshold, core.isOpen(window, limit) { continue }
         core.agenda.changes.insert(start, in: partition)
         _ = core.states[partition].opened.remove(start)
       }
@@ -76,9 +79,9 @@ struct EventFinder {
   }
 
   /// `findEvents` for a single partition.
-  func takeOccasions() throws -> [StreamOccasion] {
+  func takeOccasions(isRecalculation: Bool = false) throws -> [StreamOccasion] {
     var draft = EventDraft()
-    try findEvents(&draft)
+    try findEvents(&draft, isRecalculation: isRecalculation)
     core.countRows(of: &draft.events)
     return draft.events.map(\.occasion)
   }

@@ -264,7 +264,7 @@ final class EventStreamCore: StreamCore {
     for (number, group) in groups.enumerated() {
       let occasions = try withWindows(of: number) { windows in
         try windows.recalculate(times, now: now)
-        return try EventFinder(windows, rules).takeOccasions()
+        return try EventFinder(windows, rules).takeOccasions(isRecalculation: true)
       }
       try handle(try occasions ?? group.nested?.recalculate(times, now: now) ?? [], number, now)
     }
