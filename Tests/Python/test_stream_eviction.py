@@ -62,3 +62,12 @@ def test_a_damaged_source_is_not_taken_for_a_missing_one(tmp_path):
     segment.unlink()
     assert run(tmp_path, "insert into a.other values (2000, 10); exec first(v) from a.o") == ["1"]
     assert run(tmp_path, "exec status from information_schema.ins_streams") == ['["held"]']
+
+
+def test_a_key_of_two_sources_survives_a_restart(tmp_path):
+    script = f"""{TABLES} create stream s trigger at_once into d.o as
+          select _wstart ts, sum(v) v from a.pumps partition by tbname state_window(v);
+        insert into pump values (1000, null); drop table pump; create table pump (ts timestamp, v int);
+        insert into pump values (2000, 3) (3000, 4); insert into pump values (1000, 2); flush database a;"""
+    run(tmp_path, script)
+    assert run(tmp_path, "delete from d.pump where ts = 3000; exec v from d.o where ts > 1000") == ["[3]"]

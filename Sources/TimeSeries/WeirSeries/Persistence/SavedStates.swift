@@ -195,7 +195,7 @@ extension TimeOrderedRows {
   mutating func restore(_ decoder: inout ByteDecoder, _ layout: SavedRowLayout) throws {
     try layout.restore(&decoder, width: width).withUnsafeBufferPointer { words in
       guard let start = words.baseAddress else { return }
-      for place in stride(from: 0, to: words.count - words.count % width, by: width) { insert(start + place) }
+      for place in stride(from: 0, to: words.count - words.count % width, by: width) { insertDistinct(start + place) }
     }
   }
 }

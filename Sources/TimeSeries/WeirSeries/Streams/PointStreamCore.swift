@@ -50,7 +50,7 @@ final class PointStreamCore: StreamCore {
       droppedEnds[partition] = max(old.last?.time ?? .min, droppedEnds[partition] ?? .min)
       lines[partition] = items.makeRows()
       old.forEach(from: old.start) { row in
-        if !isDropped(row[1]) { lines[partition].insert(row) }
+        if !isDropped(row[1]) { lines[partition].insertDistinct(row) }
         return true
       }
       // The points outside of the remaining rows stay in the target.
@@ -87,7 +87,8 @@ final class PointStreamCore: StreamCore {
   private func remove(_ row: UnsafePointer<Word>, _ partition: Int) {
     let stamp = RowStamp(row)
     let others = hasMovedRows ? lines.indices.filter { $0 != partition } : []
-    for place in [partition] + others where lines[place].remove(from: stamp, through: stamp) > 0 {
+    let last = RowStamp(time: stamp.time, table: stamp.table, second: stamp.second, copy: .max)
+    for place in [partition] + others where lines[place].remove(from: stamp, through: last) > 0 {
       return touch(place, row[0])
     }
   }

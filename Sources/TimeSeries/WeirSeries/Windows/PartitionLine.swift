@@ -111,13 +111,12 @@ struct PartitionLine {
       var previous: RowStamp? = rows.last
       let appended: Int = rows.append(row, count: remaining)
       assert(appended > 0 || row[0] >= folds.end, "a row has come before the end of a fold")
-      if appended == 0 { rows.insert(row) }
       for offset in 0..<max(1, appended) {
-        let stamp = RowStamp(row)
+        let stamp = appended > 0 ? RowStamp(row) : rows.insertDistinct(row)
         if !program.hasState(row) { hasNullRows = true }
         if appended > 0, changes.isEmpty {
           advance(row, rows.count + foldedCount - appended + offset, after: previous, program, &effect)
-        } else if !changes.isEmpty || !addBetween(row, stamp, program, &effect) {
+        } else if !changes.isEmpty || stamp != RowStamp(row) || !addBetween(row, stamp, program, &effect) {
           changes.append((stamp, 1))
         }
         previous = stamp

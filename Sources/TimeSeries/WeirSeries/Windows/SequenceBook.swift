@@ -169,7 +169,7 @@ final class SequenceBook: WindowBook {
     if case .count(_, let step) = program.rule { surplus = rows.count % step }
     let later = lines[partition]
     later.rows.forEach(from: later.rows.start) { row in
-      rows.insert(row)
+      rows.insertDistinct(row)
       return true
     }
     lines[partition] = PartitionLine(rows, program, breakTick: later.breakTick, folds: later.folds) { _ in
@@ -183,7 +183,7 @@ final class SequenceBook: WindowBook {
     var rows = TimeOrderedRows(inputCount: program.inputs.count, program.pool)
     try RowEncoder.Rows(words: entries, width: entryWidth, keys: [], keyCount: 0).forEach { row, _ in
       try Interruption.check(atRow: rows.count)
-      rows.insert(row)
+      rows.insertDistinct(row)
     }
     return rows
   }

@@ -123,9 +123,29 @@ struct TimeOrderedRows {
   /// - Parameter row: `width` words.
   mutating func insert(_ row: UnsafePointer<Word>) {
     guard append(row, count: 1) == 0 else { return }
-    let stamp = RowStamp(row)
+    insert(row, at: position(of: RowStamp(row)))
+  }
+
+  /// Inserts a row, as a further copy if its stamp is taken. A stream gets such a row when its table has lost the
+  /// earlier one without a delete, as a virtual table does with its source.
+  /// - Returns: the stamp that the row has got.
+  @discardableResult
+  mutating func insertDistinct(_ row: UnsafePointer<Word>) -> RowStamp {
+    var own = RowStamp(row)
+    guard append(row, count: 1) == 0 else { return own }
+    let position = position(of: own)
+    guard stamp(position.chunk, position.row) == own else {
+      insert(row, at: position)
+      return own
+    }
+    while contains(own) { own.copy += 1 }
+    let inputs = UnsafeBufferPointer(start: row + RowStamp.wordCount, count: width - RowStamp.wordCount)
+    insert([own.time, own.table, own.second, own.copy] + inputs)
+    return own
+  }
+
+  private mutating func insert(_ row: UnsafePointer<Word>, at position: Position) {
     count += 1
-    let position = position(of: stamp)
     chunks[position.chunk].insert(
       contentsOf: UnsafeBufferPointer(start: row, count: width), at: position.row * width)
     guard rowCount(position.chunk) > 2 * Self.chunkRowsMax else { return }
