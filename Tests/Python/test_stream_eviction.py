@@ -71,3 +71,15 @@ def test_a_key_of_two_sources_survives_a_restart(tmp_path):
         insert into pump values (2000, 3) (3000, 4); insert into pump values (1000, 2); flush database a;"""
     run(tmp_path, script)
     assert run(tmp_path, "delete from d.pump where ts = 3000; exec v from d.o where ts > 1000") == ["[3]"]
+
+
+@pytest.mark.parametrize("early", ["", "flush database d;"])
+@pytest.mark.parametrize("late", ["", "flush database d;"])
+def test_results_of_a_dropped_table_stay_before_a_long_gap(tmp_path, early, late):
+    script = f"""create database d; use d; create stable m (ts timestamp, v int) tags (g int);
+        create table a using m tags (1); create table b using m tags (1);
+        create stream s interval(1s) sliding(1s) from m into o as select _twstart ts, count(*) n from %%trows;
+        insert into a values (1000, 1) ({START}, 1) b values (3000, 1); {early}
+        insert into a values ({START + 4000}, 1); {late} drop table b; insert into a values (5000, 1);
+        exec n from o where ts < 9000 order by ts"""
+    assert run(tmp_path, script) == ["[1,0,1,0,1]"]

@@ -36,6 +36,32 @@ final class IntervalGaps {
     return sequence(first: rule.next(after: first), next: rule.next(after:)).prefix { $0 < end }
   }
 
+  /// The intervals between two starts that have been written, given the `borders` of the evicted ones.
+  func starts(between first: Int64, _ end: Int64, borders: [Int64]) -> [Int64] {
+    var (found, last): ([Int64], Int64) = ([], first)
+    for border in borders[borders.partitionPoint(where: { $0 <= first })...].prefix(while: { $0 < end }) {
+      found += starts(between: last, border) + [border]
+      last = border
+    }
+    return found + starts(between: last, end)
+  }
+
+  /// The starts before a tick that adjoin a gap which is too long to be filled. Their rows may go without an event, so
+  /// the table does not tell how far the written intervals reach.
+  func borders(of state: PartitionState, before end: Int64) -> [Int64] {
+    let anchor: Int64? = state.horizon?.firstStart.clampedDifference(1)
+    let first: Int64 = min(state.written.times.first ?? end, anchor ?? end)
+    guard first < end, rule.stepCount(from: first, to: end) > lengthMax else { return [] }
+    var starts: SortedTimes = state.written
+    if let anchor { starts.insert(anchor) }
+    let written: [Int64] = starts.times
+    func endsGap(_ index: Int) -> Bool {
+      index > 0
+        && rule.stepCount(from: written[index - 1], to: index < written.count ? written[index] : end) > lengthMax
+    }
+    return written.indices.filter { written[$0] < end && (endsGap($0) || endsGap($0 + 1)) }.map { written[$0] }
+  }
+
   /// Makes the rows between the windows that are written anew, wherever one of them changed.
   func fill(
     _ core: WindowStreamCore, _ draft: inout OutputDraft, _ starts: [Int64], _ limit: Int64, _ due: Set<WindowID>

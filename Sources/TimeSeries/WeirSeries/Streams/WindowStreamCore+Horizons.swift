@@ -36,6 +36,9 @@ extension WindowStreamCore {
 
   // MARK: Dropping windows
 
+  /// Nil unless `written` keeps the borders of long gaps. A query must not run again for an interval without a change.
+  private var borderedGaps: IntervalGaps? { output.queriesTable ? gaps : nil }
+
   /// Drops the rows before the last closed window of each partition.
   /// - Precondition: the output has been written.
   func raiseHorizons() {
@@ -48,9 +51,10 @@ extension WindowStreamCore {
       else { continue }
       new.lowestTick = states[partition].horizon?.lowestTick ?? book.firstTick(in: partition) ?? .min
       keepMarkedEntries(in: partition, before: new.firstTick)
+      let borders = borderedGaps?.borders(of: states[partition], before: new.firstStart) ?? []
       states[partition].horizon = new
       firstTicks[partition] = new.firstTick
-      _ = states[partition].written.replace(after: .min, before: new.firstStart, with: [])
+      _ = states[partition].written.replace(after: .min, before: new.firstStart, with: borders)
     }
     guard !firstTicks.isEmpty else { return }
     keepRows(from: firstTicks)
@@ -245,6 +249,9 @@ extension WindowStreamCore {
   /// Notes that the windows which were read back are in the target, with the gaps between them.
   private func markWritten(before end: Int64, in partition: Int) throws {
     var (starts, end): ([Int64], Int64) = ([], end)
+    // The former anchor has been written, even if it has lost its rows.
+    let borders: [Int64] =
+      borderedGaps == nil || end == .min ? [] : states[partition].written.times.prefix { $0 < end - 1 } + [end - 1]
     for place in 0..<book.windowCount(of: partition) {
       try Interruption.check(atRow: place)
       let window = book.window(place, of: partition)
@@ -252,18 +259,21 @@ extension WindowStreamCore {
       guard query.program.shows(window), starts.last != window.start else { continue }
       // The anchor may have lost its rows, so the last gap reaches up to the next window that was written.
       if window.start >= end, states[partition].written.contains(window.start) { end = window.start }
-      if let gaps, let last = starts.last { starts += gaps.starts(between: last, window.start).prefix { $0 < end } }
+      if let gaps, let last = starts.last {
+        starts += gaps.starts(between: last, window.start, borders: borders).prefix { $0 < end }
+      }
       guard window.start < end else { break }
       starts.append(window.start)
     }
     if let gaps {
       if let last = starts.last {
-        starts += gaps.starts(between: last, end)
+        starts += gaps.starts(between: last, end, borders: borders)
       } else if end > .min, states[partition].horizon == nil {
         end = max(end, book.windowCount(of: partition) > 0 ? book.window(0, of: partition).start : .max)
       }
     }
-    _ = states[partition].written.replace(after: .min, before: end, with: starts)
+    let evicted: [Int64] = states[partition].horizon == nil ? [] : borders.prefix { $0 < starts.first ?? end }
+    _ = states[partition].written.replace(after: .min, before: end, with: evicted + starts)
     output.didReadBack(self, starts, in: partition)
   }
 }
