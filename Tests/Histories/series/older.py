@@ -38,6 +38,8 @@ class OlderModel(StreamModel):
         """The result of each window, and whether the window is closed."""
         self.stale: set[tuple] = set()
         """Windows that still show rows of dropped tables."""
+        self.orphaned: set[tuple] = set()
+        """The results among these, before the statement."""
         self.owed: dict[tuple, tuple] = {}
         """The allowed results of the stale windows that have become final."""
         self.filled: set[tuple] = set()
@@ -75,6 +77,7 @@ class OlderModel(StreamModel):
 
     def take(self, change: Change, stored: list[Row]) -> dict[tuple, tuple]:
         owed = self._retire()
+        self.orphaned = self.stale & self.shown.keys()
         stream, limit, before = self.stream, self.threshold(), self.windows
         retagged = [row for row in stored if change.retagged and row.table == change.retagged[0]]
         moved = retagged if change.retagged and stream.reads_tag(change.retagged[1]) else []
@@ -172,6 +175,9 @@ class OlderModel(StreamModel):
     def _spare_if_final(self, key: tuple, allowed: dict, limit: int, change: Change) -> None:
         stream = self.stream
         if key[1] + stream.length * self.unit > limit:
+            if key in self.filled and key in self.orphaned:
+                # A gap does not replace the expired result of a dropped table.
+                allowed[key] = (UNCHANGED,)
             return
         if stream.fill and key not in self.shown and not change.deleted:
             # A gap before the next window is filled although it has expired.
