@@ -104,12 +104,6 @@ final class EventPlan {
     self.includesWindowEnd = includesWindowEnd
   }
 
-  /// The tables of each partition, among the first `members` children and as long as no tag is set.
-  final class PartitionTables {
-    var version = (tags: -1, members: 0)
-    var byKey: [[Scalar]: [Int]] = [:]
-  }
-
   /// Whether each partition has one table.
   var isPartedByTable: Bool { source.table != nil || tableKeyIndex != nil }
 
@@ -163,24 +157,7 @@ final class EventPlan {
   func tables(of key: [Scalar]) throws -> [Int] {
     if let table = source.table { return [table.ordinal] }
     if isPartedByTable { return child(key).map { [$0.ordinal] } ?? [] }
-    guard let family = source.family else { return [] }
-    if partitionTables.version.tags != family.tagVersion || partitionTables.version.members > family.members.count {
-      partitionTables.byKey = [:]
-      partitionTables.version = (family.tagVersion, 0)
-    }
-    if partitionTables.version.members < family.members.count {
-      let ordinals = (partitionTables.version.members..<family.members.count).filter { family.members[$0] != nil }
-      let children = try SeriesSnapshot(source.source, tables: []).childRows(ordinals, now: 0)
-      let columns = try keys.map { try $0.expression.values(children) }
-      for (row, ordinal) in ordinals.enumerated() {
-        partitionTables.byKey[self.key(columns, at: row), default: []].append(ordinal)
-      }
-      partitionTables.version.members = family.members.count
-    }
-    let known = partitionTables.byKey[key] ?? []
-    let tables = known.filter { family.members[$0] != nil }
-    if tables.count < known.count { partitionTables.byKey[key] = tables.isEmpty ? nil : tables }
-    return tables
+    return try partitionTables.tables(of: key, by: keys.map(\.expression), in: source.source)
   }
 
   /// Appends `tables(of:)` to those of other partitions. Events mostly come in the order of their tables, so the

@@ -3,6 +3,7 @@ import WeirTables
 
 /// The output of the 3.3 syntax: all partitions share a watermark, and the aggregates of the book are the results.
 final class ResultOutput: WindowOutput {
+  private let partitionTables = PartitionTables()
   private(set) var closing = MinHeap<DueWindow>()
   private(set) var hasMoreResults = false
   /// Open windows whose `max_delay` has passed, until all steps of the output are taken.
@@ -31,7 +32,13 @@ final class ResultOutput: WindowOutput {
   func storedRows(
     _ core: WindowStreamCore, _ ticks: ClosedRange<Int64>, of partitions: [Int]
   ) throws -> [SeriesSource.Rows] {
-    let tables = try core.tablesOfPartitions().map { tables in partitions.flatMap { tables[$0] ?? [] }.sorted() }
+    let keys: [VectorExpression] = core.query.keys.map(\.expression)
+    guard core.source.family != nil, !keys.isEmpty, core.partitionsFollowFromTags else {
+      return try core.source.rowsBeforePendingSteps(ticks, of: nil)
+    }
+    let tables: [Int] = try Set(
+      partitions.flatMap { try partitionTables.tables(of: core.key($0), by: keys, in: core.source.source) }
+    ).sorted()
     return try core.source.rowsBeforePendingSteps(ticks, of: tables)
   }
 

@@ -148,9 +148,12 @@ extension WindowStreamCore {
   /// An estimate of the memory that a row takes while it is added to a book.
   private static let readRowBytes = 128
 
+  /// Whether all rows of a child are in the partition that its present tags give.
+  var partitionsFollowFromTags: Bool { ledger.formerTags.isEmpty && source.source.areTags(query.keyColumns) }
+
   /// The ordinals of the children by partition; nil where the rows of a child may be in several partitions.
   func tablesOfPartitions() throws -> [Int: [Int]]? {
-    guard ledger.formerTags.isEmpty, source.source.areTags(query.keyColumns) else { return nil }
+    guard partitionsFollowFromTags else { return nil }
     var encoder = query.encoder
     encoder.keysFollowFromChild = true
     let finder = PartitionFinder(encoder, source.source)
