@@ -32,10 +32,11 @@ extension RowStreamCore {
     var vacant: [TargetKey: Word] = [:]
     for case let gone? in [input.deleted, input.replaced] {
       // The output of an expired row is final.
-      let rows: SeriesSource.Rows = try written(try gone.since(input.expiry), by: removalFilter, orMarked: true, now)
+      let live: SeriesSource.Rows = try gone.since(input.expiry)
+      defer { formerPartitions.remove(live, of: source) }
+      let rows: SeriesSource.Rows = try written(live, by: removalFilter, orMarked: true, now)
       guard rows.count > 0 else { continue }
       let old: OutputRows = try formerOutput(of: rows, now)
-      formerPartitions.remove(rows, of: source)
       for row in old.indices {
         removed[old.partitions[row], default: []].append(
           StreamTarget.RemovedRow(time: old.place(row).time, values: old.columns.map { Scalar($0, at: row) }))
@@ -47,6 +48,7 @@ extension RowStreamCore {
       guard input.stored.count > 0 else { return nil }
       let rows: SeriesSource.Rows = try filtered(input.stored, now)
       let new: OutputRows = try outputRows(of: rows, now)
+      if removalFilter != nil { formerPartitions.receive(input.stored, of: source) }
       formerPartitions.add(rows, of: source) { partitionKeys[new.partitions[$0]] }
       for row in vacant.isEmpty ? [] : new.indices { vacant[targetKey(row, of: new)] = nil }
       return new
@@ -71,11 +73,10 @@ extension RowStreamCore {
     let mask: Vector = try condition.values(try source.withFormerTags(rows).batch(now: now))
     defer { withExtendedLifetime(mask) {} }
     let holds = mask.pointer(Int64.self)
-    let noted: [Int: [Scalar]] = formerPartitions.noted(among: rows, of: source)
+    let noted: [Int: Bool] = formerPartitions.verdicts(among: rows, of: source)
     let keys: [RowLedger.Key] = rows.ledgerKeys(nil)
     var kept: SeriesSource.Rows = rows
-    try kept.keep(
-      keys.indices.filter { holds[$0] == 1 || noted[$0] != nil || orMarked && source.ledger.isMarked(keys[$0]) })
+    try kept.keep(keys.indices.filter { noted[$0] ?? (holds[$0] == 1 || orMarked && source.ledger.isMarked(keys[$0])) })
     return kept
   }
 
