@@ -9,6 +9,8 @@ extension RowStreamCore {
     let secondItem: Int?
     /// Whether these rows may belong to different tables.
     let spansTables: Bool
+    /// Nil unless the partitions follow from tags.
+    let partitionTables: PartitionTables?
   }
 
   private struct TargetKey: Hashable {
@@ -17,13 +19,14 @@ extension RowStreamCore {
   }
 
   /// Sets `sharedKeys` for a stream whose first item is the timestamp of the row.
-  func findSharedKeys(of target: StreamTarget) {
+  func findSharedKeys(of target: StreamTarget, keysAreTags: Bool) {
     guard contest == nil else { return }
     let secondItem: Int? = target.store.hasSecondKey ? target.sources[1] : nil
     let columns: [Int] = (keys + (secondItem.map { [items[$0]] } ?? [])).compactMap(\.column)
     let spansTables: Bool = source.family != nil && !columns.contains(source.source.columns.count - 1)
     guard spansTables || source.source.hasSecondKey && !columns.contains(1) else { return }
-    sharedKeys = SharedKeys(secondItem: secondItem, spansTables: spansTables)
+    sharedKeys = SharedKeys(
+      secondItem: secondItem, spansTables: spansTables, partitionTables: keysAreTags ? PartitionTables() : nil)
   }
 
   /// - Parameter now: in ticks.
@@ -95,14 +98,12 @@ extension RowStreamCore {
   /// - Parameter vacant: the keys, with the tables of the rows that have left them.
   private func successors(at vacant: [TargetKey: Word], _ now: Int64) throws -> OutputRows? {
     let times: Set<Int64> = Set(vacant.keys.map(\.place.time))
-    guard let sharedKeys, let first = times.min(), let last = times.max() else { return nil }
-    let tables: [Int]? = sharedKeys.spansTables ? nil : Set(vacant.values).map { Int($0) }.sorted()
-    var batches = TimeBatches(source, from: first, through: last, of: try source.readable(tables))
+    guard let sharedKeys, !vacant.isEmpty else { return nil }
+    let tables: [Int] = try candidateTables(for: vacant, sharedKeys)
     var found: [SeriesSource.Rows] = []
-    while let batch = try batches.next() {
-      let stored: SeriesSource.Rows = try batch.rows.selecting { time, _ in times.contains(time) }
+    try forEachBatch(at: times, of: tables) { stored in
       var rows: SeriesSource.Rows = try written(stored, by: filter, orMarked: false, now)
-      guard rows.count > 0 else { continue }
+      guard rows.count > 0 else { return }
       let output: OutputRows = try formerOutput(of: rows, now)
       var lastRows: [TargetKey: Int] = [:]
       for row in output.indices {
@@ -112,5 +113,39 @@ extension RowStreamCore {
       if rows.count > 0 { found.append(rows) }
     }
     return try SeriesSource.Rows.joined(found).map { try formerOutput(of: $0, now) }
+  }
+
+  /// The ascending ordinals of the tables that may have rows with some keys.
+  private func candidateTables(for vacant: [TargetKey: Word], _ shared: SharedKeys) throws -> [Int] {
+    var tables: [Int]
+    if !shared.spansTables {
+      tables = Set(vacant.values).map { Int($0) }.sorted()
+    } else if let index = shared.partitionTables, !keys.isEmpty {
+      let present: [Int] = try Set(vacant.keys.map(\.place.partition)).flatMap {
+        try index.tables(of: partitionKeys[$0], by: keys, in: source.source)
+      }
+      tables = Set(present + source.ledger.formerTags.keys.map { Int($0) }).sorted()
+    } else {
+      tables = source.source.ordinals
+    }
+    // The rows of a table with a queued change of tags would go to a partition that no later step knows.
+    var retagged: Set<Int> = []
+    for step in source.pendingSteps { if case .retag(let table, _) = step.work { retagged.insert(table.ordinal) } }
+    let family: SuperTable? = source.superTable
+    tables.removeAll { retagged.contains($0) || family != nil && family?.members[$0] == nil }
+    return try source.readable(tables) ?? tables
+  }
+
+  /// Up to so many timestamps are read one by one.
+  private static let singleTimesMax: Int = 16
+
+  /// Visits the stored rows with some timestamps. Those of one timestamp come together, ordered by table and key.
+  private func forEachBatch(at times: Set<Int64>, of tables: [Int], _ body: (SeriesSource.Rows) throws -> Void) throws {
+    guard !tables.isEmpty, let first = times.min(), let last = times.max() else { return }
+    guard times.count > Self.singleTimesMax else {
+      return try times.sorted().forEach { try body(try source.storedRows($0...$0, of: tables)) }
+    }
+    var batches = TimeBatches(source, from: first, through: last, of: tables)
+    while let batch = try batches.next() { try body(try batch.rows.selecting { time, _ in times.contains(time) }) }
   }
 }

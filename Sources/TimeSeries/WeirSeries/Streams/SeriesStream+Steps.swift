@@ -82,12 +82,13 @@ extension SeriesStream {
     let core = core
     needsCheckpoint = true
     if !releasedPartitions.isEmpty { releasedPartitions = [] }
-    core.rereadSource?.pendingSteps = steps
+    let reader = core.rereadSource ?? (core as? RowStreamCore)?.source
+    reader?.pendingSteps = steps
     let expiry = expiry(now: step.now)
     core.rereadSource?.ledger.expiry = expiry
     if isReplayed { core.postponeQueries(true) }
     defer {
-      core.rereadSource?.pendingSteps = []
+      reader?.pendingSteps = []
       if isReplayed { core.postponeQueries(false) }
     }
     try StreamWatch(obeysStatement: !isReplaying).run(for: target) {

@@ -22,6 +22,8 @@ struct StreamBuilder {
     let keys: [WindowScope.Key]
     /// For each output column the partition expression that it is; nil for other columns.
     var keyPlaces: [Int?] = []
+    /// For a stream without windows: whether the partition of a row follows from its table.
+    var keysAreTags = false
   }
 
   func build() throws -> SeriesStream { placed(try make()) }
@@ -91,7 +93,9 @@ struct StreamBuilder {
   /// Tells the target and the core which rows have the same key.
   private func connect(_ computation: Computation, of source: SeriesSource, to target: StreamTarget) {
     target.findSecondKey(computation.keyPlaces)
-    if let core = computation.core as? RowStreamCore, keepsTime(source) { core.findSharedKeys(of: target) }
+    if let core = computation.core as? RowStreamCore, keepsTime(source) {
+      core.findSharedKeys(of: target, keysAreTags: computation.keysAreTags)
+    }
   }
 
   private func source() throws -> SeriesSource {
@@ -201,7 +205,9 @@ struct StreamBuilder {
       isContested: isContested(source, binding),
       readsPlacesBack: keepsTime(source) && isStable,
       removalFilter: source.store?.isVirtual == false && hasSecondKey(source) ? try stableFilter(binding.binder) : nil)
-    return Computation(core: core, columns: columns, used: binding.used, keys: binding.keys)
+    return Computation(
+      core: core, columns: columns, used: binding.used, keys: binding.keys,
+      keysAreTags: source.areTags(binding.keyColumns))
   }
 
   /// The conditions that depend only on a row and its tags; nil if there are none.
