@@ -18,7 +18,8 @@ def same(x) { y = x; for (i in 0:1) y += 0; return y }
 OLDER = """create stream {name} trigger window_close ignore expired 0 into archive.{name} as
   select _wstart ts, sum(same(v)) v from m where ballast is null partition by g {window};"""
 NEWER = """create stream {name} {window} from m partition by g
-  stream_options(pre_filter(ballast is null and same(v) >= 0)) into archive.{name} as select _twstart ts, sum(v) v from %%trows;"""
+  stream_options(pre_filter(ballast is null and same(v) >= 0))
+  into archive.{name} as select _twstart ts, sum(v) v from %%trows;"""
 STREAMS = {
     "older session": (OLDER, "session(ts, 10s)"),
     "older state": (OLDER, "state_window(s)"),
@@ -28,6 +29,17 @@ STREAMS = {
     "newer event": (NEWER, "event_window(start with s = 0 end with s = 1)"),
 }
 GROUPS = range(20)
+OVERFLOW = f"""create table z using m tags (-1);
+many = table(take(timestamp({START}), 120000) as ts, take("x", 120000) as ballast);
+insert into z (ts, ballast) select ts, ballast from many;"""
+
+
+def run(folder, time, script):
+    (folder / "weir.cfg").write_text("maxMemSize=0.2\n")
+    command = [BINARY, "--home", "home", "--config", "weir.cfg", "--simulate-at", str(time), "-c", script]
+    done = subprocess.run(command, cwd=folder, capture_output=True, text=True)
+    assert done.returncode == 0, done.stderr
+    return [*map(json.loads, done.stdout.splitlines())]
 
 
 def insert(draw, tables, seconds):
@@ -53,12 +65,8 @@ def compare(folder, stream, flushes, interruption):
     after = "use d; print(toStdJson(exec message from information_schema.ins_streams)); resume stream stopped;"
     after += "".join(insert(draw, "a", [second]) for second in (-77, -73, -69, -65, -57, 3, 30, 31, 50))
     after += "".join(f"print(toStdJson(exec v from archive.{name} order by ts, v));" for name in ("steady", "stopped"))
-    (folder / "weir.cfg").write_text("maxMemSize=0.2\n")
-    for time, script in [(START, before), (START + 20000 + 10000 * ("sleep" in interruption), after)]:
-        command = [BINARY, "--home", "home", "--config", "weir.cfg", "--simulate-at", str(time), "-c", script]
-        done = subprocess.run(command, cwd=folder, capture_output=True, text=True)
-        assert done.returncode == 0, done.stderr
-    messages, steady, stopped = map(json.loads, done.stdout.splitlines())
+    (time,) = run(folder, START, before + "print(long(gmtime(now())))")
+    messages, steady, stopped = run(folder, time, after)
     assert len(steady) > len(GROUPS)
     assert stopped == steady, sorted({*stopped} ^ {*steady})
     return messages
@@ -74,9 +82,15 @@ def test_a_queued_drop_shortens_no_final_window(tmp_path, stream, flushes):
 @pytest.mark.parametrize("flushes", [False, True])
 @pytest.mark.parametrize("stream", STREAMS)
 def test_a_rebuild_keeps_the_bounds_of_windows(tmp_path, stream, flushes):
-    overflow = f"""create table z using m tags (-1);
-        many = table(take(timestamp({START}), 120000) as ts, take("x", 120000) as ballast);
-        insert into z (ts, ballast) select ts, ballast from many; sleep(10000);"""
-    steady, stopped = compare(tmp_path, stream, flushes, overflow)
+    steady, stopped = compare(tmp_path, stream, flushes, OVERFLOW + "sleep(10000);")
     assert not steady
     assert "the backlog of its pause has exceeded" in stopped
+
+
+@pytest.mark.parametrize("text", [OLDER, NEWER], ids=["older", "newer"])
+def test_a_rebuild_replaces_no_final_result(tmp_path, text):
+    script = f"""{TABLES} {text.format(name="sums", window="session(ts, 30s)")} create table a using m tags (1);
+        insert into a (ts, v) values (now - 90s, 1) (now - 65s, 2) (now - 40s, 4) (now, 8);
+        sleep(50000); pause stream sums; {OVERFLOW} insert into a (ts, v) values (now - 95s, 100) (now, 16);
+        print(exec status from information_schema.ins_streams); resume stream sums; exec v from archive.sums"""
+    assert run(tmp_path, START, script) == [["held"], [7, 8]]

@@ -69,6 +69,10 @@ extension SeriesSite {
         try network.publish(stream, now: now, watch, firstBytes: firstBytes)
       }
       try network.publish(stream, now: now, watch, firstBytes: firstBytes)
+      // A window that is still open is not final, however old its start is.
+      guard stream.target.finalBefore.take() != nil, boundary != .max, stream.suspension == nil else { return }
+      stream.rewriteWindows(reaching: .max)
+      try network.publish(stream, now: now, watch, firstBytes: firstBytes)
     } catch { stream.handle(IncompleteState(cause: error), now: now) }
   }
 }

@@ -376,6 +376,7 @@ final class SeriesStream {
     target.forgetChildren()
     let expiry = expiry(now: now)
     core.rereadSource?.ledger.expiry = expiry
+    if first < expiry { target.finalBefore = expiry }
     if first > 0, let source = core.rereadSource {
       source.markStoredRows(before: expiry)
       source.ledger.firstStart = expiry
@@ -389,6 +390,7 @@ final class SeriesStream {
 
   func endRebuilding() {
     isRebuilding = false
+    target.finalBefore = nil
     if isWritten { unwrittenFrom = .max }
   }
 

@@ -51,6 +51,8 @@ final class StreamTarget {
   var loss: String?
   /// Whether the user and the journal have still to learn of `loss`.
   var isLossNew = false
+  /// During a rebuild: the rows before this tick of the source may be final results, and are not replaced.
+  var finalBefore: Int64?
   /// Whether the stream has made the table. Its strings then grow as the stream needs.
   var isOwned = false
   /// The owners of the names that `subtable` gives; nil where partitions with one name share its table.
@@ -142,12 +144,15 @@ final class StreamTarget {
       let found = Result { try child(of: part, now) }
       if case .failure(let error) = found { firstError = firstError ?? error }
       guard case .success(let child?) = found else { continue }
-      let gone = removedRows(of: part, columns, in: child)
+      let spared = finalBefore.map { finalRows(of: part, stored, before: $0, in: child) } ?? []
+      let gone = removedRows(of: part, columns, in: child, sparing: spared)
       if part.placement == .replacingRemoved {
         let keys = Set(gone.map { store.key(of: $0) })
         rows += part.rows.filter { keys.contains(RowStore.key(of: $0, in: stored, hasSecondKey: store.hasSecondKey)) }
-      } else {
+      } else if spared.isEmpty {
         rows += part.rows
+      } else {
+        rows += part.rows.filter { !spared.contains($0) }
       }
       if !gone.isEmpty { changes.append(child.remove(gone)) }
       tables += repeatElement(Int32(child.ordinal), count: rows.count - tables.count)
@@ -284,15 +289,31 @@ final class StreamTarget {
     return clock.precision.ticks(ofNanoseconds: nanoseconds)
   }
 
+  /// The rows of a part that would replace a result from before a tick of the source.
+  private func finalRows(of part: Part, _ stored: [Vector], before end: Int64, in child: SeriesTable) -> Set<Int> {
+    let unit = clock.precision.stored(Int64(1))
+    let replacesTime = part.placement == .replacingTime && secondKey == nil
+    return Set(
+      part.rows.filter { row in
+        let key = RowStore.key(of: row, in: stored, hasSecondKey: store.hasSecondKey)
+        guard key.time >= 0, key.time / unit < tick(end) else { return false }
+        return !child.rows(at: [(key.time / unit, replacesTime ? nil : key.second)]).isEmpty
+      })
+  }
+
   /// The rows of a child that go, by their numbers in the store.
-  private func removedRows(of part: Part, _ columns: [Vector], in child: SeriesTable) -> [Int] {
+  private func removedRows(
+    of part: Part, _ columns: [Vector], in child: SeriesTable, sparing spared: Set<Int>
+  ) -> [Int] {
     var removed = part.removed
     if child.hasSecondKey, let second = secondValue(of: part.key) {
       return child.rows(at: removed.map { (tick($0.time), second) })
     }
     if child.hasSecondKey, part.placement == .replacingTime {
       // With another second value a row would stay beside its successor.
-      removed += part.rows.map { RemovedRow(time: Scalar(columns[sources[0] ?? 0], at: $0).tick) }
+      for row in part.rows where !spared.contains(row) {
+        removed.append(RemovedRow(time: Scalar(columns[sources[0] ?? 0], at: row).tick))
+      }
     }
     guard !removed.isEmpty else { return [] }
     return child.rows(
