@@ -210,6 +210,10 @@ struct EventFinder {
     for window in due where rules.writesAsWindows || window.start > core.timelines[partition].closedStart {
       draft.starts.append(window.start)
     }
+    // An open window may have the start of a closed one, which must not repeat its event.
+    let last = WindowID(partition: partition, start: core.timelines[partition].closedStart)
+    let sharesStart = due.contains(last) && !draft.starts.contains(last.start) && core.isOpen(last, limit)
+    if sharesStart { draft.starts.append(last.start) }
     guard !draft.starts.isEmpty else { return }
     try draft.starts.sortDistinct()
     draft.output.begin(partition)
@@ -220,6 +224,9 @@ struct EventFinder {
     var lastEmpty = Int64.min
     for line in draft.output.lines where line.isWritten {
       let row = line.row
+      if sharesStart, row.start == last.start, let place = row.place, core.book.isClosed(place, partition, limit) {
+        continue
+      }
       if row.place == nil {
         // A gap is filled once for each of its neighbours that has changed.
         guard row.start > lastEmpty else { continue }

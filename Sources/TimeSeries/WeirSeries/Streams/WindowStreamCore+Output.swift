@@ -17,8 +17,11 @@ extension WindowStreamCore {
     for window in agenda.changes.sorted() where isOpen(window, limit) { agenda.clockRule.note(window, now: now) }
   }
 
+  /// Of several windows with one start that each have output, the last one counts.
   func isOpen(_ window: WindowID, _ limit: Int64) -> Bool {
-    place(of: window.start, in: window.partition).map { book.isOpen($0, window.partition, limit) } ?? false
+    guard var place = place(of: window.start, in: window.partition) else { return false }
+    if query.program.outputsEqualStarts { place = book.place(of: window.start + 1, in: window.partition) - 1 }
+    return book.isOpen(place, window.partition, limit)
   }
 
   /// Moves what the book has noted to `changes`.
