@@ -221,9 +221,11 @@ extension StreamSource {
   }
 
   /// Stored rows with the tags under which they were counted.
-  func withFormerTags(_ rows: SeriesSource.Rows) throws -> SeriesSource.Rows {
+  /// - Parameter late: the indices of rows that came after the change of tags, with an earlier timestamp.
+  func withFormerTags(_ rows: SeriesSource.Rows, except late: [Int] = []) throws -> SeriesSource.Rows {
     guard rows.count > 0, rows.earliestTick <= ledger.lastRetaggedTick else { return rows }
-    let former = zip(rows.ticks, rows.tables).map { ledger.tags(at: $0, of: $1) }
+    var former = zip(rows.ticks, rows.tables).map { ledger.tags(at: $0, of: $1) }
+    for row in late { former[row] = nil }
     guard former.contains(where: { $0 != nil }) else { return rows }
     var rows = rows
     for (tag, index) in tagColumns.enumerated() where rows.columns[index].count == rows.count {

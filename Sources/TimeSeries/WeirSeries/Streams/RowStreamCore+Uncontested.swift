@@ -83,14 +83,11 @@ extension RowStreamCore {
     return kept
   }
 
-  /// The output of some rows, in the partitions that they had when they came.
+  /// The output of some rows, with the tags that they had when they came.
   private func formerOutput(of rows: SeriesSource.Rows, _ now: Int64) throws -> OutputRows {
-    var output: OutputRows = try outputRows(of: rows, now)
-    guard !source.ledger.formerTags.isEmpty else { return output }
-    output.partitions = try outputRows(of: try source.withFormerTags(rows), now).partitions
-    for (row, key) in formerPartitions.noted(among: rows, of: source).sorted(by: { $0.key < $1.key }) {
-      output.partitions[row] = number(of: key)
-    }
+    let late = formerPartitions.noted(among: rows, of: source).sorted { $0.key < $1.key }
+    var output: OutputRows = try outputRows(of: try source.withFormerTags(rows, except: late.map(\.key)), now)
+    for (row, key) in late { output.partitions[row] = number(of: key) }
     return output
   }
 

@@ -257,7 +257,7 @@ final class RowStreamCore: StreamCore {
     waiting.append(StreamOutput(parts: parts, columns: columns))
   }
 
-  /// Writes uncovered rows with their present values, to the partitions in which they were counted.
+  /// Writes uncovered rows to the partitions in which they were counted.
   private func write(_ uncovered: UncoveredRows, _ now: Int64) throws {
     guard !uncovered.isEmpty else { return }
     var batches: [SeriesSource.Rows] = []
@@ -268,7 +268,8 @@ final class RowStreamCore: StreamCore {
       partitions += repeatElement(place.partition, count: stored.count)
     }
     guard let rows = try SeriesSource.Rows.joined(batches) else { return }
-    var output: OutputRows = try outputRows(of: rows, now)
+    let late: [Int] = rows.ledgerKeys(nil).enumerated().filter { source.ledger.hasOwnMark($1) }.map(\.offset)
+    var output: OutputRows = try outputRows(of: try source.withFormerTags(rows, except: late), now)
     output.partitions = partitions
     try write(output)
   }
