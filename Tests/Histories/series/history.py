@@ -454,10 +454,12 @@ class StreamCheck:
         change = Change(has_waited=step.change.has_waited, recalculated=step.change.recalculated)
         if rows == self.readings.get(stream.target):
             return change
+        # A row is updated even if only a column differs that the models do not read.
+        updated = {(row[first], row[0]) for row in {*rows} - {*self.readings.get(stream.target, ())}}
         self.readings[stream.target] = rows
         after = {(row[first], row[0]): Row(row[first], *row[first + 2 : first + 5], row[0], row[0]) for row in rows}
         self.target_rows[stream.target] = after
-        change.inserted = sorted((row for key, row in after.items() if before.get(key) != row), key=lambda row: row.key)
+        change.inserted = sorted((row for key, row in after.items() if key in updated), key=lambda row: row.key)
         gone = [row for key, row in before.items() if key not in after]
         if step.change.dropped:
             change.dropped = {row.table: row.tbname for row in gone}
