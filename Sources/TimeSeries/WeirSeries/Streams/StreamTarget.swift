@@ -423,6 +423,8 @@ final class StreamTarget {
 
   private func fitted(_ value: Scalar, for column: SeriesColumn) -> Scalar {
     if case .text(let text) = value, !column.type.holds(text) {
+      // The text of bytes or of a shape is longer than the value.
+      if column.type.hasNormalForm, let whole = try? column.type.normalized(value) { return whole }
       reportCut(in: column)
       return .text(column.type.cut(text))
     }
