@@ -83,3 +83,12 @@ def test_results_of_a_dropped_table_stay_before_a_long_gap(tmp_path, early, late
         insert into a values ({START + 4000}, 1); {late} drop table b; insert into a values (5000, 1);
         exec n from o where ts < 9000 order by ts"""
     assert run(tmp_path, script) == ["[1,0,1,0,1]"]
+
+
+@pytest.mark.parametrize("flush", ["", "flush database d;"])
+def test_an_event_that_loses_its_end_gets_an_early_result(tmp_path, flush):
+    script = f"""{TABLES} create stream s event_window(start with v > 5 end with v < 4) from pump
+          stream_options(max_delay(50a)) into o as select _twstart ts, sum(v) v from %%trows;
+        insert into pump values (1000, 8) (2000, 1); {flush} delete from pump where ts = 2000; sleep(200);
+        exec v from o"""
+    assert run(tmp_path, script) == ["[8]"]

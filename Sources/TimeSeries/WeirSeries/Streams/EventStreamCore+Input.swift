@@ -192,6 +192,7 @@ extension EventStreamCore {
       try windows.apply(try StreamInput(deleting: deleted), now: now)
       try EventFinder(windows, rules).discardEvents()
       if let openStart { windows.markClosedWindows(from: openStart, in: number) }
+      try windows.delayReopenedWindow(in: number, now: now)
     }
     windows.finalWindows = admitted.final
     try windows.apply(input, now: now)

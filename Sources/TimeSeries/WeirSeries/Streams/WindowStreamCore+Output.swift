@@ -17,6 +17,15 @@ extension WindowStreamCore {
     for window in agenda.changes.sorted() where isOpen(window, limit) { agenda.clockRule.note(window, now: now) }
   }
 
+  /// Starts the timer of an evicted window that the silent delete of the present step has opened again.
+  func delayReopenedWindow(in partition: Int, now: Int64) throws {
+    guard case .maxDelay = options.trigger, book.removalsMoveStarts, safeTick == .max else { return }
+    let former: Int64 = firstOpenStart(in: partition) ?? .max
+    _ = try source.afterPresentStep { try lowerHorizons(before: [:], now: clock.precision.ticks(ofNanoseconds: now)) }
+    guard let start = firstOpenStart(in: partition), start < former else { return }
+    agenda.clockRule.note(WindowID(partition: partition, start: start), now: now)
+  }
+
   /// Of several windows with one start that each have output, the last one counts.
   func isOpen(_ window: WindowID, _ limit: Int64) -> Bool {
     guard var place = place(of: window.start, in: window.partition) else { return false }
