@@ -94,3 +94,12 @@ def test_a_rebuild_replaces_no_final_result(tmp_path, text):
         sleep(50000); pause stream sums; {OVERFLOW} insert into a (ts, v) values (now - 95s, 100) (now, 16);
         print(exec status from information_schema.ins_streams); resume stream sums; exec v from archive.sums"""
     assert run(tmp_path, START, script) == [["held"], [7, 8]]
+
+
+def test_a_rebuild_completes_an_early_result(tmp_path):
+    stream = OLDER.format(name="sums", window="session(ts, 50s)").replace("window_close", "at_once")
+    script = f"""{TABLES} {stream} create table a using m tags (1);
+        insert into a (ts, v) values (now - 90s, 1) (now - 45s, 2) (now - 1s, 4); print(exec v from archive.sums);
+        sleep(40000); pause stream sums; {OVERFLOW} insert into a (ts, v) values (now, 8) (now + 60s, 16);
+        print(exec status from information_schema.ins_streams); resume stream sums; exec v from archive.sums"""
+    assert run(tmp_path, START, script) == [[7], ["held"], [15, 16]]

@@ -376,7 +376,8 @@ final class SeriesStream {
     target.forgetChildren()
     let expiry = expiry(now: now)
     core.rereadSource?.ledger.expiry = expiry
-    if first < expiry { target.finalBefore = expiry }
+    // An early result has to be completed, unless it may be a final one with rows that the table has lost.
+    if first < expiry, !writesOpenWindows || deviations.contains(.droppedTables) { target.finalBefore = expiry }
     if first > 0, let source = core.rereadSource {
       source.markStoredRows(before: expiry)
       source.ledger.firstStart = expiry
@@ -386,6 +387,11 @@ final class SeriesStream {
     deviations.insert(.rebuilt)
     isDirty = false
     isRebuilding = true
+  }
+
+  private var writesOpenWindows: Bool {
+    core.windows?.options.trigger != .windowClose
+      || (core as? EventStreamCore)?.plan.options.events.contains(.open) == true
   }
 
   func endRebuilding() {
