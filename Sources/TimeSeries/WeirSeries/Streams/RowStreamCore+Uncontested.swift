@@ -51,7 +51,10 @@ extension RowStreamCore {
       guard input.stored.count > 0 else { return nil }
       let rows: SeriesSource.Rows = try filtered(input.stored, now)
       let new: OutputRows = try outputRows(of: rows, now)
-      if removalFilter != nil { formerPartitions.receive(input.stored, of: source) }
+      if removalFilter != nil, !source.ledger.formerTags.isEmpty {
+        // A row that also fails with the former tags needs no note.
+        formerPartitions.receive(try written(input.stored, by: removalFilter, orMarked: false, now), of: source)
+      }
       formerPartitions.add(rows, of: source) { partitionKeys[new.partitions[$0]] }
       for row in vacant.isEmpty ? [] : new.indices { vacant[targetKey(row, of: new)] = nil }
       return new
