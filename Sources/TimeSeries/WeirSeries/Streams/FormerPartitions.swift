@@ -11,7 +11,7 @@ struct FormerPartitions {
     let second: Scalar
   }
 
-  /// The key of the partition of each of those other rows.
+  /// The key of the partition of each of those other rows, which its tags may follow.
   private var keys: [Row: [Scalar]] = [:]
   /// Those that have failed the conditions of the query, and so have no partition.
   private var rejected: Set<Row> = []

@@ -220,12 +220,18 @@ extension StreamSource {
     }
   }
 
+  /// The tags of a row; null for those that were not read.
+  func tags(at row: Int, of rows: SeriesSource.Rows) -> [Scalar] {
+    tagColumns.map { rows.columns[$0].count == rows.count ? Scalar(rows.columns[$0], at: row) : .null }
+  }
+
   /// Stored rows with the tags under which they were counted.
-  /// - Parameter late: the indices of rows that came after the change of tags, with an earlier timestamp.
-  func withFormerTags(_ rows: SeriesSource.Rows, except late: [Int] = []) throws -> SeriesSource.Rows {
+  /// - Parameter late: by index, the tags of the rows that came after a change of tags with an earlier timestamp. An
+  ///   empty list means the present ones.
+  func withFormerTags(_ rows: SeriesSource.Rows, late: [Int: [Scalar]] = [:]) throws -> SeriesSource.Rows {
     guard rows.count > 0, rows.earliestTick <= ledger.lastRetaggedTick else { return rows }
     var former = zip(rows.ticks, rows.tables).map { ledger.tags(at: $0, of: $1) }
-    for row in late { former[row] = nil }
+    for (row, tags) in late { former[row] = tags.count == tagColumns.count ? tags : nil }
     guard former.contains(where: { $0 != nil }) else { return rows }
     var rows = rows
     for (tag, index) in tagColumns.enumerated() where rows.columns[index].count == rows.count {

@@ -55,7 +55,7 @@ extension RowStreamCore {
         // A row that also fails with the former tags needs no note.
         formerPartitions.receive(try written(input.stored, by: removalFilter, orMarked: false, now), of: source)
       }
-      formerPartitions.add(rows, of: source) { partitionKeys[new.partitions[$0]] }
+      formerPartitions.add(rows, of: source) { partitionKeys[new.partitions[$0]] + source.tags(at: $0, of: rows) }
       for row in vacant.isEmpty ? [] : new.indices { vacant[targetKey(row, of: new)] = nil }
       return new
     }
@@ -88,9 +88,12 @@ extension RowStreamCore {
 
   /// The output of some rows, with the tags that they had when they came.
   private func formerOutput(of rows: SeriesSource.Rows, _ now: Int64) throws -> OutputRows {
-    let late = formerPartitions.noted(among: rows, of: source).sorted { $0.key < $1.key }
-    var output: OutputRows = try outputRows(of: try source.withFormerTags(rows, except: late.map(\.key)), now)
-    for (row, key) in late { output.partitions[row] = number(of: key) }
+    let late: [Int: [Scalar]] = formerPartitions.noted(among: rows, of: source)
+    let tags: [Int: [Scalar]] = late.mapValues { Array($0.dropFirst(keys.count)) }
+    var output: OutputRows = try outputRows(of: try source.withFormerTags(rows, late: tags), now)
+    for (row, key) in late.sorted(by: { $0.key < $1.key }) {
+      output.partitions[row] = number(of: Array(key.prefix(keys.count)))
+    }
     return output
   }
 

@@ -268,8 +268,14 @@ final class RowStreamCore: StreamCore {
       partitions += repeatElement(place.partition, count: stored.count)
     }
     guard let rows = try SeriesSource.Rows.joined(batches) else { return }
-    let late: [Int] = rows.ledgerKeys(nil).enumerated().filter { source.ledger.hasOwnMark($1) }.map(\.offset)
-    var output: OutputRows = try outputRows(of: try source.withFormerTags(rows, except: late), now)
+    var late: [Int: [Scalar]] = [:]
+    for (row, key) in rows.ledgerKeys(nil).enumerated() where source.ledger.hasOwnMark(key) {
+      // Only its partition tells of the tags that such a row has had.
+      late[row] = zip(source.tagColumns, source.tags(at: row, of: rows)).map { column, present in
+        keys.firstIndex { $0.column == column }.map { partitionKeys[partitions[row]][$0] } ?? present
+      }
+    }
+    var output: OutputRows = try outputRows(of: try source.withFormerTags(rows, late: late), now)
     output.partitions = partitions
     try write(output)
   }
