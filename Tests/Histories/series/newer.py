@@ -241,6 +241,18 @@ class NewerModel(StreamModel):
             self._open(partition, before, is_sure=not deleted and all(row.time > latest for row in inserted))
         if self.is_interval:
             self._compute_emptied(partition, before, bool(deleted), limit)
+            if stream.has_delete_recalc and not stream.has_ignore_empty:
+                self._compute_in_leading_gap(partition, deleted, limit)
+
+    def _compute_in_leading_gap(self, partition: tuple, deleted: list[Row], limit: int) -> None:
+        """A delete recomputes the windows of its rows. That is open for those in a gap that was too long to fill."""
+        stream, group = self.stream, self.groups[partition]
+        first = min((row.time for row in group.counted.values()), default=END_OF_TIME)
+        length, shift = stream.length * self.unit, stream.shift
+        for start in {start for row in deleted for start in stream.starts_over(row.time)}:
+            times = (start + shift, start + shift + length - 1)
+            if (start, 0) not in group.windows and group.first_time < start and times[1] < min(first, limit):
+                self._compute(partition, Window(start, start + length, (), times, True), is_sure=False)
 
     def _doubt_rereading(self, partition: tuple, inserted: list[Row], deleted: list[Row], limit: int) -> None:
         """Nested windows may read the table again, which also has rows that they have not counted."""
