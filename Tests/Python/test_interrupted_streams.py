@@ -87,19 +87,23 @@ def test_a_rebuild_keeps_the_bounds_of_windows(tmp_path, stream, flushes):
     assert "the backlog of its pause has exceeded" in stopped
 
 
-@pytest.mark.parametrize("text", [OLDER, NEWER], ids=["older", "newer"])
+@pytest.mark.parametrize("text", [OLDER, OLDER.replace("window_close", "at_once"), NEWER], ids=range(3))
 def test_a_rebuild_replaces_no_final_result(tmp_path, text):
     script = f"""{TABLES} {text.format(name="sums", window="session(ts, 30s)")} create table a using m tags (1);
         insert into a (ts, v) values (now - 90s, 1) (now - 65s, 2) (now - 40s, 4) (now, 8);
-        sleep(50000); pause stream sums; {OVERFLOW} insert into a (ts, v) values (now - 95s, 100) (now, 16);
-        print(exec status from information_schema.ins_streams); resume stream sums; exec v from archive.sums"""
+        flush database d; sleep(50000); pause stream sums; {OVERFLOW}
+        insert into a (ts, v) values (now - 95s, 100) (now, 16);
+        print(exec status from information_schema.ins_streams); resume stream sums;
+        exec v from archive.sums order by ts limit 2"""
     assert run(tmp_path, START, script) == [["held"], [7, 8]]
 
 
-def test_a_rebuild_completes_an_early_result(tmp_path):
+@pytest.mark.parametrize("flush", ["", "flush database d;"])
+def test_a_rebuild_completes_an_early_result(tmp_path, flush):
     stream = OLDER.format(name="sums", window="session(ts, 50s)").replace("window_close", "at_once")
     script = f"""{TABLES} {stream} create table a using m tags (1);
         insert into a (ts, v) values (now - 90s, 1) (now - 45s, 2) (now - 1s, 4); print(exec v from archive.sums);
         sleep(40000); pause stream sums; {OVERFLOW} insert into a (ts, v) values (now, 8) (now + 60s, 16);
-        print(exec status from information_schema.ins_streams); resume stream sums; exec v from archive.sums"""
-    assert run(tmp_path, START, script) == [[7], ["held"], [15, 16]]
+        print(exec status from information_schema.ins_streams); {flush}"""
+    assert run(tmp_path, START, script) == [[7], ["held"]]
+    assert run(tmp_path, START + 40000, "resume stream sums; exec v from archive.sums") == [[15, 16]]

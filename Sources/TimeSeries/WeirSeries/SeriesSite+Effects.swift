@@ -331,6 +331,9 @@ extension SeriesSite {
     guard let stream = network.stream(numbered: number) else { return }
     switch command {
     case .drop: return network.remove(stream)
+    case .openTicks(let ticks):
+      stream.target.openTicks = ticks
+      return
     case .claim(let owners):
       stream.target.owners?.restore(owners)
       return

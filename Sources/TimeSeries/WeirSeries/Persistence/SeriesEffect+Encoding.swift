@@ -184,7 +184,7 @@ extension KeyRange: SavedState {
 extension StreamCommand: SavedState {
   private enum Kind: UInt8 {
     case drop = 1, pause, resume, recalculate, published, format5Checkpoint, suspend, claim
-    case checkpoint, target, withhold, release
+    case checkpoint, target, withhold, release, openTicks
   }
 
   func save(_ encoder: inout ByteEncoder) {
@@ -213,6 +213,9 @@ extension StreamCommand: SavedState {
       encoder.add(Kind.suspend.rawValue)
       encoder.add(reason)
       encoder.add(unwrittenFrom)
+    case .openTicks(let ticks):
+      encoder.add(Kind.openTicks.rawValue)
+      encoder.add(words: ticks.sorted { $0.key < $1.key }.flatMap { [$0.key, $0.value] })
     case .claim(let owners):
       encoder.add(Kind.claim.rawValue)
       encoder.add(UInt64(owners.count))
@@ -239,6 +242,7 @@ extension StreamCommand: SavedState {
     case .withhold: self = .withhold(try decoder.states())
     case .release: self = .release
     case .suspend: self = .suspend(try decoder.text(), unwrittenFrom: try decoder.number())
+    case .openTicks: self = .openTicks(try decoder.records(width: 2).reduce(into: [:]) { $0[$1[0]] = $1[1] })
     case .claim:
       var owners: [String: Int64] = [:]
       for _ in 0..<(try decoder.count()) {

@@ -129,11 +129,15 @@ struct SiteImage {
     return encoder.bytes
   }
 
-  /// The owners of a stream's subtables, as an effect like the options of tables; nil without any.
+  /// The owners of a stream's subtables and its `openTicks`, as effects like the options of tables; nil without any.
   private func claimsRecord(of stream: SeriesStream) -> [UInt8]? {
-    guard let owners = stream.target.owners?.numbers, !owners.isEmpty else { return nil }
+    var effects: [SeriesEffect] = stream.openTicksEffects
+    if let owners = stream.target.owners?.numbers, !owners.isEmpty {
+      effects.append(.stream(stream.number, .claim(owners)))
+    }
+    guard !effects.isEmpty else { return nil }
     var encoder = SiteImage.encoder(.options)
-    encoder.add([SeriesEffect.stream(stream.number, .claim(owners))])
+    encoder.add(effects)
     return encoder.bytes
   }
 

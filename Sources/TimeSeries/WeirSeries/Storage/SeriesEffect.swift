@@ -102,6 +102,8 @@ enum StreamCommand {
   case checkpoint([UInt8], format: Int)
   /// The stream has dropped its state, for this reason. Its output is missing from a tick on.
   case suspend(String, unwrittenFrom: Int64)
+  /// Since format 7: sets `StreamTarget.openTicks`.
+  case openTicks([Int64: Int64])
   /// Partitions have taken children of the target: see `SubtableOwners.numbers`.
   case claim([String: Int64])
   /// Sets `StreamTarget.isOwned` and `StreamTarget.loss`.

@@ -7,7 +7,8 @@ extension SeriesSite {
   func recordSuspension(of stream: SeriesStream) {
     guard let reason = stream.suspension else { return }
     tell("the stream `\(stream.name)` is held: \(reason)")
-    recordApplied([.stream(stream.number, .suspend(reason, unwrittenFrom: stream.unwrittenFrom))])
+    recordApplied(
+      [.stream(stream.number, .suspend(reason, unwrittenFrom: stream.unwrittenFrom))] + stream.openTicksEffects)
   }
 
   /// Journals and reports that a stream has not written something whole.
@@ -69,10 +70,6 @@ extension SeriesSite {
         try network.publish(stream, now: now, watch, firstBytes: firstBytes)
       }
       try network.publish(stream, now: now, watch, firstBytes: firstBytes)
-      // A window that is still open is not final, however old its start is.
-      guard stream.target.finalBefore.take() != nil, boundary != .max, stream.suspension == nil else { return }
-      stream.rewriteWindows(reaching: .max)
-      try network.publish(stream, now: now, watch, firstBytes: firstBytes)
     } catch { stream.handle(IncompleteState(cause: error), now: now) }
   }
 }
@@ -82,6 +79,23 @@ extension SeriesStream {
   /// ends when a missed row expires, so a suspended stream cannot make its table grow without a bound.
   func rebuildsFromExpiredRows(before expiry: Int64) -> Bool {
     core.windows?.book.findsBoundsInRows == true && unwrittenFrom >= expiry
+  }
+
+  /// Sets `StreamTarget.openTicks` from a core that is about to be dropped, perhaps in the middle of a step.
+  func noteOpenTicks() {
+    target.openTicks = [:]
+    guard let windows = core.windows else { return }
+    let events: EventStreamCore? = core as? EventStreamCore
+    let count: Int = events.map { min($0.groups.count, windows.timelines.count) } ?? .max
+    let ticks: [Int64?] = windows.book.firstOpenTicks { $0 < count ? windows.threshold(in: $0) : nil }
+    for case (let number, let tick?) in ticks.enumerated() {
+      target.openTicks[StreamTarget.groupNumber(events?.groups[number].key ?? windows.key(number))] = tick
+    }
+  }
+
+  /// The effect that stores these ticks, if a rebuild needs them.
+  var openTicksEffects: [SeriesEffect] {
+    suspension == nil || target.openTicks.isEmpty ? [] : [.stream(number, .openTicks(target.openTicks))]
   }
 
   /// The effect that deletes the windows from `unwrittenFrom` on, some of which may have lost their rows.

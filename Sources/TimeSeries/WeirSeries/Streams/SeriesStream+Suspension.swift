@@ -61,6 +61,7 @@ extension SeriesStream {
     for step in backlog { unwrittenFrom = min(unwrittenFrom, step.earliestTick) }
     // A rebuild removes no rows, and has to go on where it was stopped.
     if !isRebuilding { unwrittenFrom = firstIntervalStart(over: unwrittenFrom) }
+    if !isRebuilding, suspension == nil { noteOpenTicks() }
     suspension = reason
     isSuspensionNew = true
     core = core.emptied(now: now)

@@ -376,8 +376,7 @@ final class SeriesStream {
     target.forgetChildren()
     let expiry = expiry(now: now)
     core.rereadSource?.ledger.expiry = expiry
-    // An early result has to be completed, unless it may be a final one with rows that the table has lost.
-    if first < expiry, !writesOpenWindows || deviations.contains(.droppedTables) { target.finalBefore = expiry }
+    if first < expiry { target.finalBefore = expiry }
     if first > 0, let source = core.rereadSource {
       source.markStoredRows(before: expiry)
       source.ledger.firstStart = expiry
@@ -389,14 +388,10 @@ final class SeriesStream {
     isRebuilding = true
   }
 
-  private var writesOpenWindows: Bool {
-    core.windows?.options.trigger != .windowClose
-      || (core as? EventStreamCore)?.plan.options.events.contains(.open) == true
-  }
-
   func endRebuilding() {
     isRebuilding = false
     target.finalBefore = nil
+    if suspension == nil { target.openTicks = [:] }
     if isWritten { unwrittenFrom = .max }
   }
 

@@ -53,6 +53,8 @@ final class StreamTarget {
   var isLossNew = false
   /// During a rebuild: the rows before this tick of the source may be final results, and are not replaced.
   var finalBefore: Int64?
+  /// By `groupNumber`: the windows from this tick on were open at the suspension, so their results are not final.
+  var openTicks: [Int64: Int64] = [:]
   /// Whether the stream has made the table. Its strings then grow as the stream needs.
   var isOwned = false
   /// The owners of the names that `subtable` gives; nil where partitions with one name share its table.
@@ -292,6 +294,7 @@ final class StreamTarget {
   /// The rows of a part that would replace a result from before a tick of the source.
   private func finalRows(of part: Part, _ stored: [Vector], before end: Int64, in child: SeriesTable) -> Set<Int> {
     let unit = clock.precision.stored(Int64(1))
+    let end = min(end, openTicks[Self.groupNumber(part.key)] ?? end)
     let replacesTime = part.placement == .replacingTime && secondKey == nil
     return Set(
       part.rows.filter { row in

@@ -27,6 +27,7 @@ extension IntervalBook {
   }
 
   var findsBoundsInRows: Bool { false }
+  func firstOpenTicks(limit: (_ partition: Int) -> Int64?) -> [Int64?] { [] }
   var dropsShortenFinalWindows: Bool { false }
 
   func finalEnd(

@@ -42,6 +42,10 @@ extension SequenceBook {
 
   var findsBoundsInRows: Bool { true }
 
+  func firstOpenTicks(limit: (_ partition: Int) -> Int64?) -> [Int64?] {
+    lines.indices.map { partition in limit(partition).map { firstOpenTick(in: partition, $0) } }
+  }
+
   var dropsShortenFinalWindows: Bool {
     // A partition of count windows ends with its table, or else its stream ignores all late rows.
     !program.rule.isCount

@@ -60,6 +60,8 @@ protocol WindowRetention: AnyObject {
   func finalBounds(in partition: Int, _ state: PartitionState, expiry: Int64, _ limit: Int64) -> FinalBounds
   /// Whether the bounds of a window follow from earlier rows. The last window with an expired start keeps its rows.
   var findsBoundsInRows: Bool { get }
+  /// For such windows: `firstOpenTick` of each partition that has a limit.
+  func firstOpenTicks(limit: (_ partition: Int) -> Int64?) -> [Int64?]
   /// Whether the end of the final windows has to be noted before a table is dropped.
   var dropsShortenFinalWindows: Bool { get }
   /// The tick after the last final window, evicted or not; nil if there is none to note.
