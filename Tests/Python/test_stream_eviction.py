@@ -92,3 +92,13 @@ def test_an_event_that_loses_its_end_gets_an_early_result(tmp_path, flush):
         insert into pump values (1000, 8) (2000, 1); {flush} delete from pump where ts = 2000; sleep(200);
         exec v from o"""
     assert run(tmp_path, script) == ["[8]"]
+
+
+@pytest.mark.parametrize("flush", ["n = exec count(*) from o;", "flush database d;"])
+def test_a_chain_moves_the_end_of_an_event(tmp_path, flush):
+    script = f"""{TABLES} create stream up trigger at_once ignore expired 0 into runs as
+          select _wstart ts, sum(v) v from pump state_window(v);
+        create stream s event_window(start with v = 1 end with v > 1) from runs partition by tbname
+          stream_options(ignore_disorder) into o as select _twstart ts, sum(v) v from %%trows;
+        insert into pump values (5000, 1) (9000, 2); {flush} insert into pump values (8000, 2); exec v from o"""
+    assert run(tmp_path, script) == ["[5]"]

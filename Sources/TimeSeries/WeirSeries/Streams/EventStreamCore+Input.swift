@@ -180,7 +180,9 @@ extension EventStreamCore {
 
   /// - Returns: whether the input has a row outside of final windows.
   private func apply(_ input: StreamInput, to windows: WindowStreamCore, in number: Int, _ now: Int64) throws -> Bool {
-    let admitted = try windows.admit(input, deletesSilently: !plan.options.countsDeleted, now: now)
+    // New rows may join a window that the delete of the same input opens again.
+    let isSilent = !plan.options.countsDeleted && (input.inserted.count == 0 || !windows.book.removalsMoveStarts)
+    let admitted = try windows.admit(input, deletesSilently: isSilent, now: now)
     var input = admitted.input
     windows.raiseFinalStarts(to: admitted.final?.lastingStarts ?? [:])
     if !plan.options.countsDeleted, let deleted = input.deleted.take() {
