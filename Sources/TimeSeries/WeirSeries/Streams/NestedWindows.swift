@@ -143,6 +143,7 @@ final class NestedWindows {
     var (laterWindows, windowCount) = (0, 0)
     // The events of an incomplete outermost window are known from this start on.
     var firstKnownStart = Int64.max
+    var lastRepeatedStart = Int64.min
     let movesAll = layers.core.query.program.rule.isCount
     for (tick, places) in Dictionary(grouping: ticks.indices, by: { ticks[$0] }).sorted(by: { $0.key < $1.key }) {
       try Interruption.check()
@@ -158,7 +159,12 @@ final class NestedWindows {
         let firstStart = beginsWithin && windowCount < 2 ? firstKnownStart : ledger.expiry
         // The windows that open where the repetition ends would not close again, and so lose their results.
         let isLast = !movesAll && laterWindows == 1 && layers.inner?.firstTick == tick
-        found += occasions.filter { $0.start >= firstStart && !(isLast && $0.event == .open) }
+        let repeated = occasions.filter { $0.start >= firstStart && !(isLast && $0.event == .open) }
+        lastRepeatedStart = repeated.reduce(lastRepeatedStart) { max($0, $1.start) }
+        found += repeated
+      } else {
+        // An inner interval may span several outer windows, and the last of them gives its result.
+        found += occasions.filter { $0.start >= ledger.expiry && $0.start <= lastRepeatedStart }
       }
       guard layers.inner?.firstTick == tick else { continue }
       if beginsWithin, windowCount == 0, !dependsOnOuterStart { firstKnownStart = tick }
