@@ -200,7 +200,7 @@ class SourceCheck:
                         expected.append(shown)
                     elif row.key in step.too_old and row not in self.flushed:
                         optional.append(shown)
-            expected += [row for row in optional if row in found]
+            expected += (Counter(optional) & (Counter(found) - Counter(expected))).elements()
             if Counter(found) != Counter(expected):
                 is_expired = any(row[0] < step.first_kept for row in set(found) - set(expected))
                 kind = "expired rows are visible" if is_expired else "a source differs from the model"
