@@ -107,3 +107,17 @@ def test_a_rebuild_completes_an_early_result(tmp_path, flush):
         print(exec status from information_schema.ins_streams); {flush}"""
     assert run(tmp_path, START, script) == [[7], ["held"]]
     assert run(tmp_path, START + 40000, "resume stream sums; exec v from archive.sums") == [[15, 16]]
+
+
+def test_a_rebuild_completes_the_window_that_the_failed_step_has_closed(tmp_path):
+    script = f"""{TABLES} create table a using m tags (1);
+        def greedy(x) {{
+          if (any(x == 15) && long(gmtime(now())) < {START + 45000}) y = rand(1.0, 100000000)
+          return x
+        }}
+        create stream sums trigger at_once ignore expired 0 into archive.sums as
+          select _wstart ts, greedy(sum(v)) v from m partition by g session(ts, 50s);
+        insert into a (ts, v) values (now - 90s, 1) (now - 45s, 2) (now - 1s, 4); print(exec v from archive.sums);
+        sleep(40000); insert into a (ts, v) values (now, 8) (now + 60s, 16); print(exec v from archive.sums);
+        sleep(10000); resume stream sums; exec v from archive.sums"""
+    assert run(tmp_path, START, script) == [[7], [7], [15, 16]]
