@@ -159,9 +159,11 @@ final class NestedWindows {
         let firstStart = beginsWithin && windowCount < 2 ? firstKnownStart : ledger.expiry
         // The windows that open where the repetition ends would not close again, and so lose their results.
         let isLast = !movesAll && laterWindows == 1 && layers.inner?.firstTick == tick
-        let repeated = occasions.filter { $0.start >= firstStart && !(isLast && $0.event == .open) }
-        lastRepeatedStart = repeated.reduce(lastRepeatedStart) { max($0, $1.start) }
-        found += repeated
+        for occasion in occasions where occasion.start >= firstStart {
+          if isLast, occasion.event == .open, occasion.start > lastRepeatedStart { continue }
+          lastRepeatedStart = max(lastRepeatedStart, occasion.start)
+          found.append(occasion)
+        }
       } else {
         // An inner interval may span several outer windows, and the last of them gives its result.
         found += occasions.filter { $0.start >= ledger.expiry && $0.start <= lastRepeatedStart }
