@@ -13,7 +13,7 @@ struct FormerPartitions {
 
   /// The key of the partition of each of those other rows, which its tags may follow.
   private var keys: [Row: [Scalar]] = [:]
-  /// Those that have failed the conditions of the query, and so have no partition.
+  /// The late rows that have failed the conditions of the query, and so have no partition.
   private var rejected: Set<Row> = []
 
   /// The rows that lie among those from before a change of tags, with their indices.

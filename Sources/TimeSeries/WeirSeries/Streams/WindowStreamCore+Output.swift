@@ -26,7 +26,7 @@ extension WindowStreamCore {
     agenda.clockRule.note(WindowID(partition: partition, start: start), now: now)
   }
 
-  /// Of several windows with one start that each have output, the last one counts.
+  /// Whether a window is open. If several windows with one start each have output, the last one counts.
   func isOpen(_ window: WindowID, _ limit: Int64) -> Bool {
     guard var place = place(of: window.start, in: window.partition) else { return false }
     if query.program.outputsEqualStarts { place = book.place(of: window.start + 1, in: window.partition) - 1 }
