@@ -1,5 +1,6 @@
 """What sessions do to each other where a test needs signals, or a second process."""
 
+import ctypes
 import fcntl
 import http.client
 import os
@@ -55,7 +56,8 @@ def test_a_crash_names_the_statement_without_its_text(tmp_path, number):
     )
     process = start(tmp_path, "feed.dos")
     await_file(tmp_path / "begun")
-    process.send_signal(number)
+    # A fault reaches its own thread, but any thread may take a signal that is sent to the process.
+    assert ctypes.CDLL(None).tgkill(process.pid, process.pid, number) == 0
     errors = process.communicate(timeout=60)[1]
     version = subprocess.run([BINARY, "--version"], capture_output=True, text=True).stdout.split()[1]
     assert process.returncode == -number
