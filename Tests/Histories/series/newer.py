@@ -339,7 +339,8 @@ class NewerModel(StreamModel):
         first_time = min((row.time for row in group.counted.values()), default=END_OF_TIME)
         # A row before all others makes events of the empty intervals between them, even if they were events before.
         former_start = min((window.start for window in before.values() if window.rows), default=END_OF_TIME)
-        recomputes = stream.has_delete_recalc if deleted else not stream.ignores_late
+        # One statement can both delete and update rows of a virtual table or of a target.
+        causes = [row.time for row in deleted * stream.has_delete_recalc + inserted * (not stream.ignores_late)]
         is_early = stream.has_history or stream.has_delay or stream.has_open_events
         # A change moves the numbers of all later rows, or the previous window of a later one.
         moves_later = (stream.kind == "count" and stream.step > 1 and bool(deleted)) or stream.has_previous
@@ -382,11 +383,9 @@ class NewerModel(StreamModel):
                 and (is_early or not is_shown or first_time < window.start < former_start)
             ):
                 self._compute(partition, window, is_sure=False)
-            elif recomputes and (
-                (moves_later and follows) or any(window.times[0] <= t <= window.times[1] for t in times)
-            ):
+            elif any((moves_later and t < window.start) or window.times[0] <= t <= window.times[1] for t in causes):
                 self._compute(partition, window, is_sure=False)
-            elif recomputes and stream.kind == "nested" and min(times) <= limit:
+            elif causes and stream.kind == "nested" and min(times) <= limit:
                 self._compute(partition, window, is_sure=False)
 
     def _compute_emptied(self, partition: tuple, before: dict, has_deleted: bool, limit: int) -> None:
