@@ -132,7 +132,10 @@ final class StreamNetwork {
         if stream.source.family != nil { readers.lagging = LaggingTables(readers.whole, after: readers.lagging) }
       }
     }
-    if stream.dependsOnStatements || readersOfTarget(stream)?.needsStatements == true {
+    if let known = readersOfTarget(stream), !known.needsStatements, known.all.contains(where: needsStatements) {
+      noteNeed(of: ObjectIdentifier(stream.target.store))
+    }
+    if needsStatements(stream) || readersOfTarget(stream)?.needsStatements == true {
       noteNeed(of: ObjectIdentifier(store))
     }
     virtualReaders.add(stream)
@@ -218,6 +221,12 @@ final class StreamNetwork {
     readers[store] = known.isEmpty ? nil : known
   }
 
+  /// Whether a stream has to get each statement by itself. A result from before its reader counts once it has changed,
+  /// so two statements that remove and restore it must not cancel out.
+  private func needsStatements(_ stream: SeriesStream) -> Bool {
+    stream.dependsOnStatements || stream.deviations.contains(.earlierRows) && isTarget(stream.source.store)
+  }
+
   /// Notes that each statement is needed. A stream also needs each one where a stream that reads its target does.
   private func noteNeed(of store: ObjectIdentifier) {
     var open = [store]
@@ -231,7 +240,7 @@ final class StreamNetwork {
   /// Finds anew which streams need each statement, as after a pause.
   func findNeeds() {
     for store in readers.keys { readers[store]?.needsStatements = false }
-    for (store, known) in readers where !known.feeds.isEmpty || known.all.contains(where: \.dependsOnStatements) {
+    for (store, known) in readers where !known.feeds.isEmpty || known.all.contains(where: needsStatements) {
       noteNeed(of: store)
     }
     for load in loads where load.needsStatements { noteNeed(of: ObjectIdentifier(load.source.store)) }
