@@ -57,7 +57,7 @@ final class ResultOutput: WindowOutput {
       readsTags && core.ledger.hasRoom(forLateRows: keys.count) ? keys : keys.filter { $0.time < core.ledger.expiry })
   }
 
-  func didReadBack(_ core: WindowStreamCore, _ starts: [Int64], in partition: Int) {}
+  func didReadBack(_ core: WindowStreamCore, _ starts: [Int64], before end: Int64, in partition: Int) {}
 
   // MARK: Dropped tables
 

@@ -81,10 +81,11 @@ final class TriggerOutput: WindowOutput {
 
   func noteAddedRows(_ core: WindowStreamCore, _ rows: SeriesSource.Rows) {}
 
-  func didReadBack(_ core: WindowStreamCore, _ starts: [Int64], in partition: Int) {
+  func didReadBack(_ core: WindowStreamCore, _ starts: [Int64], before end: Int64, in partition: Int) {
     guard rules.followsOpenings else { return }
     let first: Int64 = core.states[partition].horizon.map(core.book.firstCertainStart) ?? .min
     core.states[partition].opened.formUnion(starts.filter { $0 >= first })
+    core.noteReopenedWindow(in: partition, before: end)
   }
 
   // MARK: Dropped tables

@@ -34,7 +34,8 @@ protocol WindowOutput: AnyObject {
   /// Sees the new rows of an input, before any condition.
   func noteAddedRows(_ core: WindowStreamCore, _ rows: SeriesSource.Rows)
   /// Sees the starts of the closed windows that have returned to the book.
-  func didReadBack(_ core: WindowStreamCore, _ starts: [Int64], in partition: Int)
+  /// - Parameter end: the first start that the book had before.
+  func didReadBack(_ core: WindowStreamCore, _ starts: [Int64], before end: Int64, in partition: Int)
 
   // MARK: Dropped tables
 

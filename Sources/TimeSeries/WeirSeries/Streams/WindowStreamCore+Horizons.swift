@@ -274,6 +274,6 @@ extension WindowStreamCore {
     }
     let evicted: [Int64] = states[partition].horizon == nil ? [] : borders.prefix { $0 < starts.first ?? end }
     _ = states[partition].written.replace(after: .min, before: end, with: evicted + starts)
-    output.didReadBack(self, starts, in: partition)
+    output.didReadBack(self, starts, before: end, in: partition)
   }
 }

@@ -177,6 +177,16 @@ extension WindowStreamCore {
     states[selected][.silentEnd] = firstOpenTick
   }
 
+  /// Counts a window as opened that has lost its end without an event. If it was evicted, nothing tells whether it has
+  /// had its opening.
+  /// - Parameter end: the tick before which all windows were closed.
+  func noteReopenedWindow(in partition: Int, before end: Int64) {
+    guard let start = firstOpenStart(in: partition), start < end, let place = place(of: start, in: partition),
+      !query.program.rule.movesLaterBorders, query.program.qualifies(book.window(place, of: partition))
+    else { return }
+    states[partition].opened.insert(start)
+  }
+
   /// Sets `_twrownum` of the closings of any partitions.
   /// - Precondition: their partitions have had no input since they were found.
   func countRows(of events: inout [TriggerEvent]) {
