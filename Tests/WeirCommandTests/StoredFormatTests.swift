@@ -93,7 +93,7 @@ import WeirHost
     }
   }
 
-  @Test(arguments: ["ledger", "borders", "folds", "folded-slices", "retagged", "paused-removals"])
+  @Test(arguments: ["ledger", "borders", "folds", "folded-slices", "retagged", "paused-removals", "suspended"])
   func theHistoryOfAStreamOpens(name: String) throws {
     let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/\(name)'")
     #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
