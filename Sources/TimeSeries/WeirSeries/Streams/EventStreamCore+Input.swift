@@ -190,11 +190,11 @@ extension EventStreamCore {
       // The windows that a dropped table has closed still wait for their events.
       let waitingStart = windows.book.removalsMoveStarts ? windows.output.waitingStart(windows, in: number) : nil
       let openStart = waitingStart ?? windows.firstOpenStart(in: number)
-      let openTick: Int64 = windows.firstOpenTick
+      let lastOpened: Int64? = windows.states[number].opened.last(before: windows.firstOpenTick)
       windows.noteSilentRemoval()
       try windows.apply(try StreamInput(deleting: deleted), now: now)
       try EventFinder(windows, rules).discardEvents()
-      if rules.followsOpenings { windows.noteReopenedWindow(in: number, before: openTick) }
+      windows.noteReopenedWindow(in: number, upTo: lastOpened)
       if let openStart { windows.markClosedWindows(from: openStart, in: number) }
       try windows.delayReopenedWindow(in: number, now: now)
     }

@@ -89,7 +89,10 @@ final class EventStreamCore: StreamCore {
     guard let windows else { return }
     windows.evictClosedWindows()
     for (number, horizon) in windows.horizons {
-      _ = windows.states[number].opened.replace(after: .min, before: horizon.firstTick, with: [])
+      // A delete may open the last evicted window again.
+      let last: Int64? = windows.states[number].opened.last(before: horizon.firstTick)
+      let end: Int64 = windows.book.removalsMoveStarts ? last ?? .min : horizon.firstTick
+      _ = windows.states[number].opened.replace(after: .min, before: end, with: [])
     }
   }
 

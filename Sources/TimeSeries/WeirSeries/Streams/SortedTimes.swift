@@ -14,6 +14,8 @@ struct SortedTimes {
     return place < times.count && times[place] == time
   }
 
+  func last(before time: Int64) -> Int64? { times[..<place(of: time)].last }
+
   private func place(of time: Int64) -> Int {
     if let last = times.last, last < time { return times.count }
     return times.partitionPoint(where: { $0 < time })

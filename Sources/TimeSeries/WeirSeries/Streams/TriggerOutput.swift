@@ -84,8 +84,10 @@ final class TriggerOutput: WindowOutput {
   func didReadBack(_ core: WindowStreamCore, _ starts: [Int64], before end: Int64, in partition: Int) {
     guard rules.followsOpenings else { return }
     let first: Int64 = core.states[partition].horizon.map(core.book.firstCertainStart) ?? .min
+    let last: Int64? = core.book.removalsMoveStarts ? core.states[partition].opened.last(before: end) : nil
+    if let last, last >= first { _ = core.states[partition].opened.remove(last) }
     core.states[partition].opened.formUnion(starts.filter { $0 >= first })
-    core.noteReopenedWindow(in: partition, before: end)
+    core.noteReopenedWindow(in: partition, upTo: last)
   }
 
   // MARK: Dropped tables

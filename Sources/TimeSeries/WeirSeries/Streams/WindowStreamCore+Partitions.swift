@@ -177,12 +177,11 @@ extension WindowStreamCore {
     states[selected][.silentEnd] = firstOpenTick
   }
 
-  /// Counts a window as opened that has lost its end without an event. If it was evicted, nothing tells whether it has
-  /// had its opening.
-  /// - Parameter end: the tick before which all windows were closed.
-  func noteReopenedWindow(in partition: Int, before end: Int64) {
-    guard let start = firstOpenStart(in: partition), start < end, let place = place(of: start, in: partition),
-      !query.program.rule.movesLaterBorders, query.program.qualifies(book.window(place, of: partition))
+  /// Counts a window as opened that has lost its end without an event, unless it follows all that have opened.
+  /// - Parameter last: the start of the last closed window that had opened. It outlasts the eviction of that window.
+  func noteReopenedWindow(in partition: Int, upTo last: Int64?) {
+    guard let last, let start = firstOpenStart(in: partition), start <= last, !query.program.rule.movesLaterBorders,
+      let place = place(of: start, in: partition), query.program.qualifies(book.window(place, of: partition))
     else { return }
     states[partition].opened.insert(start)
   }
