@@ -221,10 +221,11 @@ final class StreamNetwork {
     readers[store] = known.isEmpty ? nil : known
   }
 
-  /// Whether a stream has to get each statement by itself. A result from before its reader counts once it has changed,
-  /// so two statements that remove and restore it must not cancel out.
+  /// Whether a stream has to get each statement by itself. A result that its reader has missed counts once it has
+  /// changed, so two statements that remove and restore it must not cancel out.
   private func needsStatements(_ stream: SeriesStream) -> Bool {
-    stream.dependsOnStatements || stream.deviations.contains(.earlierRows) && isTarget(stream.source.store)
+    let hasMissedRows: Bool = stream.deviations.contains(.earlierRows) || stream.untreated.count > 0
+    return stream.dependsOnStatements || hasMissedRows && isTarget(stream.source.store)
   }
 
   /// Notes that each statement is needed. A stream also needs each one where a stream that reads its target does.
