@@ -340,7 +340,8 @@ class NewerModel(StreamModel):
         # A row before all others makes events of the empty intervals between them, even if they were events before.
         former_start = min((window.start for window in before.values() if window.rows), default=END_OF_TIME)
         # One statement can both delete and update rows of a virtual table or of a target.
-        causes = [row.time for row in deleted * stream.has_delete_recalc + inserted * (not stream.ignores_late)]
+        deleted = deleted if stream.has_delete_recalc else []
+        causes = [row.time for row in deleted + inserted * (not stream.ignores_late)]
         is_early = stream.has_history or stream.has_delay or stream.has_open_events
         # A change moves the numbers of all later rows, or the previous window of a later one.
         moves_later = (stream.kind == "count" and stream.step > 1 and bool(deleted)) or stream.has_previous
@@ -385,7 +386,7 @@ class NewerModel(StreamModel):
                 self._compute(partition, window, is_sure=False)
             elif any((moves_later and t < window.start) or window.times[0] <= t <= window.times[1] for t in causes):
                 self._compute(partition, window, is_sure=False)
-            elif causes and stream.kind == "nested" and min(times) <= limit:
+            elif causes and stream.kind == "nested" and min(causes) <= limit:
                 self._compute(partition, window, is_sure=False)
 
     def _compute_emptied(self, partition: tuple, before: dict, has_deleted: bool, limit: int) -> None:
