@@ -308,12 +308,13 @@ class NewerModel(StreamModel):
 
     def _open(self, partition: tuple, before: dict, is_sure: bool) -> None:
         """Computes the openings. The manual does not say whether a window opens again when its start moves."""
+        follows_change = False
         for key, window in self.groups[partition].windows.items():
             is_new = key not in before or not self._is_long_enough(before[key])
             if (
                 self._is_long_enough(window)
                 and not window.is_closed
-                and (is_new or not is_sure or self.groups[partition].has_lost_rows)
+                and (is_new or not is_sure or follows_change or self.groups[partition].has_lost_rows)
             ):
                 first = min((row.time for row in self._read(partition, window)), default=window.start)
                 end = window.end if "interval" in (self.stream.kind, self.stream.inner) else window.start
@@ -324,6 +325,8 @@ class NewerModel(StreamModel):
                 self._compute(
                     partition, opening, is_sure and is_new and is_first and self._has_begun(partition, window)
                 )
+            # A count window may still grow after the next one has opened.
+            follows_change = self.stream.has_previous and self.stream.kind == "count" and before.get(key) != window
 
     def _has_begun(self, partition: tuple, window: Window) -> bool:
         """It is open whether intervals before the first remaining row are events."""
