@@ -40,7 +40,7 @@ class Doubts:
             for time in times:
                 earlier = [row for row in reversed(rows) if row.time < time]
                 self.add_range(partition, *self._reach(time, earlier, rows[len(earlier) :]))
-            if self.stream.fill and times and not rows:
+            if (self.stream.fill or self.stream.inner == "interval") and times and not rows:
                 # The gaps between uncertain rows have no certain neighbour to reach for.
                 self.add_range(partition, min(times), max(times))
 
