@@ -426,6 +426,7 @@ class StreamCheck:
                 (partition == key[0] or "s" in stream.keys) and key[1] <= time <= cells[first + 1]
                 for partition, time in causes
             )
+            is_reached |= stream.kind == "state" and self._is_beside_change(stream, cause, key, computed)
             # Gaps, openings and windows that share a result can write it twice in one statement.
             may_be_double = (
                 stream.fill or stream.has_open_events or stream.variant or stream.has_composite_key or stream.has_delay
@@ -433,6 +434,20 @@ class StreamCheck:
             if (is_reached or stream.fill) and (may_be_double or stream.kind == "nested" or row not in effect.inserted):
                 repeated.append(row)
         return repeated
+
+    def _is_beside_change(self, stream: Definition, cause: Change, key: tuple, computed: set) -> bool:
+        """Whether a state window is written again for rows of its neighbours (`StreamRules.md`)."""
+        model, (partition, start) = self.models[stream.name], key
+        rows = [row for row in cause.inserted if stream.partition(row) == partition]
+        states = {row.s for row in model.rows_of(partition) if row.time == start}
+        older = [row for row in model.rows_of(partition) if row.time < start and row.s is not None and row not in rows]
+        earlier = {row.s for row in rows if (older[-1].time if older else NEVER) <= row.time < start}
+        if earlier & states and earlier - states:
+            return True
+        if stream.is_newer or not (stream.has_delay or stream.trigger == "continuous_window_close"):
+            return False
+        following = [window for window in model.runs.get(partition, ()) if window.start > start]
+        return any((partition, one.start) in computed or {*one.rows} & {*rows} for one in following[:1])
 
     def _overwritten(self, stream: Definition, cause: Change, rows: list[tuple]) -> list[Row]:
         if stream.kind != "rows" or stream.has_composite_key:
