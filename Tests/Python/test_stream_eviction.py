@@ -64,6 +64,17 @@ def test_a_damaged_source_is_not_taken_for_a_missing_one(tmp_path):
     assert run(tmp_path, "exec status from information_schema.ins_streams") == ['["held"]']
 
 
+@pytest.mark.parametrize("flush", ["", "flush database d;"])
+def test_an_earlier_row_stays_in_a_nested_window_when_it_expires(tmp_path, flush):
+    script = f"""create database d keep 18000; create database a; use d; create table t (ts timestamp, s int, v int);
+        insert into t values ({START + 30000}, 2, 7);
+        create stream s window (state_window(s) extend(1) as lot, interval(2s) sliding(2s)) from t
+          stream_options(watermark(2s) | ignore_nodata_trigger) into a.o as select _twstart ts, sum(v) v from %%trows;
+        insert into t values ({START + 20000}, 0, 2) ({START + 43000}, 2, 1); alter database d keep 30; {flush}"""
+    run(tmp_path, script)
+    assert run(tmp_path, f"insert into d.t values ({START + 50000}, 2, 8); exec v from a.o") == ["[2,7]"]
+
+
 def test_a_key_of_two_sources_survives_a_restart(tmp_path):
     script = f"""{TABLES} create stream s trigger at_once into d.o as
           select _wstart ts, sum(v) v from a.pumps partition by tbname state_window(v);

@@ -31,11 +31,7 @@ extension EventStreamCore {
 
   func take(_ input: StreamInput, now: Int64) throws {
     let (input, ledger) = (try input.since(plan.firstTick), plan.source.ledger)
-    if !plan.layers.isEmpty, input.expiry > .min, input.inserted.earliestTick <= ledger.lastMarkedTick {
-      // These rows stay in `%%trows` when they expire, unlike those from before the stream.
-      let keys = input.inserted.ledgerKeys(nil).filter { $0.time <= ledger.earlierTick(of: $0.table) }
-      ledger.mark(keys.map { RowLedger.Key(time: $0.time, table: $0.table, second: RowLedger.Key.counted) })
-    }
+    if !plan.layers.isEmpty, input.expiry > .min { ledger.markCounted(input.inserted) }
     var rows = try partitioned(input.inserted, now)
     var singles = try singleInputs(of: input, rows, now)
     var isBatched = windows != nil && plan.isTriggerRowWise

@@ -174,6 +174,8 @@ final class NestedWindows {
       resumeTick = tick
       if tick > changed?.upperBound ?? .max { laterWindows += 1 }
     }
+    // Rows from before the stream may have entered the open window, and must return when it is read again.
+    ledger.markCounted(rows, from: resumeTick)
     return found
   }
 

@@ -14,7 +14,7 @@ final class RowLedger {
     /// See `RowStamp.second`.
     var second: Word = 0
 
-    /// For nested windows, whose other marks mean ignored rows: `second` of a row that was written after the stream.
+    /// For nested windows, whose other marks mean ignored rows: `second` of a row that `markCounted` has seen.
     static let counted = Word.min
   }
 
@@ -94,6 +94,13 @@ final class RowLedger {
       marks.insert(key)
       lastMarkedTick = max(lastMarkedTick, key.time)
     }
+  }
+
+  /// For nested windows: lets the rows from a tick on stay in `%%trows` when they expire, unlike other earlier rows.
+  func markCounted(_ rows: SeriesSource.Rows, from first: Int64 = .min) {
+    guard expiry > .min, max(first, rows.earliestTick) <= lastMarkedTick else { return }
+    let keys: [Key] = rows.ledgerKeys(nil).filter { $0.time >= first && $0.time <= earlierTick(of: $0.table) }
+    mark(keys.map { Key(time: $0.time, table: $0.table, second: Key.counted) })
   }
 
   /// Marks the keys of a table up to a tick.
