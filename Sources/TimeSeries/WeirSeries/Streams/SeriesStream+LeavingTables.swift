@@ -54,9 +54,10 @@ extension SeriesStream {
     var tables: [LeavingTable] = []
     if followsDrop(now: now), case .release(let earlier)? = backlog.dropLast().last?.work { tables = earlier }
     let time: Int64 = source.source.precision.stored(expiry(now: now))
-    guard !tables.isEmpty || source.store.isVirtual || source.store.hasRows(before: time),
-      let leaving = try leavingTable(table, evictedBefore: windows.ticksBeforeHorizons.upperBound)
-    else { return }
+    guard !tables.isEmpty || source.store.isVirtual || source.store.hasRows(before: time) else { return }
+    let end: Int64 = (tables.isEmpty ? nil : evictedEndAtRelease) ?? windows.ticksBeforeHorizons.upperBound
+    evictedEndAtRelease = end
+    guard let leaving = try leavingTable(table, evictedBefore: end) else { return }
     let step: StreamStep = StreamStep(.release([leaving]), now: now)
     pause?.tableSteps.append(step)
     guard !tables.isEmpty else { return backlog.append(step) }

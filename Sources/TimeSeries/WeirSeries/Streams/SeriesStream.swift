@@ -43,6 +43,8 @@ final class SeriesStream {
   var unmeasuredRowCount = 0
   /// The partitions for which `releaseFinalRows` has run since the core's last step. It is not saved.
   var releasedPartitions: Set<Int> = []
+  /// The end of the evicted rows for the last release in the backlog. It is not saved.
+  var evictedEndAtRelease: Int64?
   /// Steps that the core has not taken yet: see `SeriesStream+Steps`.
   var backlog: [StreamStep] = []
   /// Whether the core has changed since it was last saved.
