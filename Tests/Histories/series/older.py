@@ -68,9 +68,9 @@ class OlderModel(StreamModel):
         if not self.stream.has_history:
             self.earlier = {row.key for row in stored}
         allowed = super().start(history, stored)
-        if self.stream.trigger == "continuous_window_close":
+        if self.stream.trigger == "continuous_window_close" and self.stream.has_history:
             # The history also has results for its open windows.
-            self.history_end = self.latest
+            self.history_end = max((row.time for row in history if self.stream.passes(row)), default=NEVER)
             self.windows = self._windows()
             allowed = {key: (self._shown(key),) for key in self.windows}
         return allowed
