@@ -20,7 +20,7 @@ struct PartitionState {
     case shortenedStart
     /// For a trigger with empty intervals: the start of the first interval that has had an event.
     case firstEventStart
-    /// For such a trigger: the first start that was open when rows last went without an event.
+    /// For such a trigger: the first start that had had no event when rows last went without one.
     case silentEnd
     /// The time of the last row, if all rows had expired when they came.
     case loadedTick

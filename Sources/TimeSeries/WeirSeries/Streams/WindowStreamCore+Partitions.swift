@@ -173,8 +173,11 @@ extension WindowStreamCore {
 
   /// Notes that rows of the selected partition go without an event, whether they are in memory or not.
   func noteSilentRemoval() {
-    guard let selected, states[selected][.firstEventStart] != nil else { return }
-    states[selected][.silentEnd] = firstOpenTick
+    guard let selected, let first = states[selected][.firstEventStart], let rule = gaps?.rule else { return }
+    let next: Int64 = states[selected].written.times.last.map(rule.next(after:)) ?? first
+    let (known, open): (Int64, Int64) = (max(next, states[selected][.silentEnd] ?? .min), firstOpenTick)
+    // A gap that is too long to be filled has had no events.
+    states[selected][.silentEnd] = known < open && rule.stepCount(from: known, to: open) > output.gapMax ? known : open
   }
 
   /// Counts a window as opened that has lost its end without an event, unless it follows all that have opened.
