@@ -186,11 +186,12 @@ extension EventStreamCore {
       // The windows that a dropped table has closed still wait for their events.
       let waitingStart = windows.book.removalsMoveStarts ? windows.output.waitingStart(windows, in: number) : nil
       let openStart = waitingStart ?? windows.firstOpenStart(in: number)
-      let lastOpened: Int64? = windows.states[number].opened.last(before: windows.firstOpenTick)
+      let openTick: Int64 = windows.firstOpenTick
+      let lastOpened: Int64? = windows.states[number].opened.last(before: openTick)
       windows.noteSilentRemoval()
       try windows.apply(try StreamInput(deleting: deleted), now: now)
       try EventFinder(windows, rules).discardEvents()
-      windows.noteReopenedWindow(in: number, upTo: lastOpened)
+      if rules.followsOpenings { windows.noteReopenedWindow(in: number, before: openTick, lastOpened: lastOpened) }
       if let openStart { windows.markClosedWindows(from: openStart, in: number) }
       try windows.delayReopenedWindow(in: number, now: now)
     }

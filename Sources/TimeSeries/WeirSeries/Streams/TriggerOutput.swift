@@ -87,7 +87,7 @@ final class TriggerOutput: WindowOutput {
     let last: Int64? = core.book.removalsMoveStarts ? core.states[partition].opened.last(before: end) : nil
     if let last, last >= first { _ = core.states[partition].opened.remove(last) }
     core.states[partition].opened.formUnion(starts.filter { $0 >= first })
-    core.noteReopenedWindow(in: partition, upTo: last)
+    core.noteReopenedWindow(in: partition, before: end, lastOpened: last)
   }
 
   // MARK: Dropped tables

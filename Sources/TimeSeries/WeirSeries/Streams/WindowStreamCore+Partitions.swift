@@ -180,11 +180,14 @@ extension WindowStreamCore {
     states[selected][.silentEnd] = known < open && rule.stepCount(from: known, to: open) > output.gapMax ? known : open
   }
 
-  /// Counts a window as opened that has lost its end without an event, unless it follows all that have opened.
-  /// - Parameter last: the start of the last closed window that had opened. It outlasts the eviction of that window.
-  func noteReopenedWindow(in partition: Int, upTo last: Int64?) {
-    guard let last, let start = firstOpenStart(in: partition), start <= last, !query.program.rule.movesLaterBorders,
-      let place = place(of: start, in: partition), query.program.qualifies(book.window(place, of: partition))
+  /// Counts a window as opened that has lost its end without an event, unless `true_for` has held it back so far.
+  /// - Parameters:
+  ///   - end: the tick before which all windows were closed.
+  ///   - lastOpened: the start of the last one that had opened. It outlasts the eviction of that window.
+  func noteReopenedWindow(in partition: Int, before end: Int64, lastOpened: Int64?) {
+    guard let start = firstOpenStart(in: partition), start < end, !query.program.rule.movesLaterBorders,
+      query.program.minimum == nil || start <= lastOpened ?? .min, let place = place(of: start, in: partition),
+      query.program.qualifies(book.window(place, of: partition))
     else { return }
     states[partition].opened.insert(start)
   }
