@@ -75,6 +75,16 @@ def test_an_earlier_row_stays_in_a_nested_window_when_it_expires(tmp_path, flush
     assert run(tmp_path, f"insert into d.t values ({START + 50000}, 2, 8); exec v from a.o") == ["[2,7]"]
 
 
+@pytest.mark.parametrize("flush", ["", "flush database d;"])
+def test_results_of_deleted_rows_stay_before_a_long_gap(tmp_path, flush):
+    script = f"""create database d; use d; create table t (ts timestamp, v int);
+        create stream s interval(1s) sliding(1s) from t into o as select _twstart ts, count(*) n from %%trows;
+        insert into t values (1000, 1) (2000, 1) (4000, 1) ({START}, 1) ({START + 2000}, 1); {flush}
+        delete from t where ts between 2000 and 4000; insert into t values (4001, 1);
+        exec n from o where ts < 9000 order by ts"""
+    assert run(tmp_path, script) == ["[1,1,0,1]"]
+
+
 def test_a_key_of_two_sources_survives_a_restart(tmp_path):
     script = f"""{TABLES} create stream s trigger at_once into d.o as
           select _wstart ts, sum(v) v from a.pumps partition by tbname state_window(v);

@@ -94,6 +94,11 @@ struct EventFinder {
     let changed = notesOpenings ? changedStarts : []
     var draft = EventDraft()
     try takeClosings(&draft, fillsGap: false)
+    if core.gaps != nil, windowCount > 0 {
+      // Closed intervals keep their results, also in a gap that has become too long to be filled.
+      let (first, last): (Int64, Int64) = (window(0).start, core.timelines[partition].closedStart)
+      core.states[partition].written.formUnion(draft.output.removed.filter { $0 > first && $0 <= last })
+    }
     noteClosed(changed)
   }
 
