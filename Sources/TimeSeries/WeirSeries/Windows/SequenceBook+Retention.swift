@@ -102,6 +102,10 @@ extension SequenceBook {
       place -= 1
     }
     if program.rule.startsAfterPrevious, place > 0 { (place, firstStart) = (place - 1, .min) }
+    if program.rule.startsAfterPrevious, lines[partition].windows.isEmpty, let first = line.rows.first {
+      // The first window will begin with the rows that have no state.
+      floor = min(floor, first.time)
+    }
     while place > 0, !line.beginsTimestamp(window: place) { place -= 1 }
     if case .event = program.rule {
       // A row that is not late may begin an event around the later ones.
