@@ -85,7 +85,10 @@ final class NestedWindows {
   }
 
   func recalculate(_ times: ClosedRange<Int64>, now: Int64) throws -> [StreamOccasion] {
-    try advance(to: limit, repeating: times, now: now)
+    // The first row of the range has also closed windows that end before it.
+    try advance(to: limit, repeating: times, now: now).filter { occasion in
+      max(occasion.end, occasion.event == .open ? occasion.bounds?.upperBound ?? .max : .min) >= times.lowerBound
+    }
   }
 
   /// The events whose `max_delay` has passed.
