@@ -30,9 +30,9 @@ struct StoredIntervals {
   }
 
   /// The first interval that loses its output with a dropped table. One that is computed from the table loses it only
-  /// by a change of its own rows.
+  /// by a change of its own rows. One that is read back behind a horizon leaves no trace when its rows have gone.
   var firstUnprotectedStart: Int64 {
-    guard core.recomputesWindows, let limit = core.threshold else { return .min }
+    guard core.recomputesWindows, !core.allowsHorizons, let limit = core.threshold else { return .min }
     return core.options.trigger == .atOnce ? .max : rule.firstStart(reaching: limit)
   }
 
