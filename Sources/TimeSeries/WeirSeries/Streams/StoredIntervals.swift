@@ -117,7 +117,7 @@ struct StoredIntervals {
       if window.start <= core.historyEnd ?? .min { core.states[window.partition].written.insert(window.start) }
     }
     guard !core.isReplaying, !changed.isEmpty else { return [] }
-    let tables = try intervals.finder.tablesOfPartitions()
+    let tables = keepsFormerTags ? nil : try intervals.finder.tablesOfPartitions()
     var (outputs, rest): ([StreamOutput], ArraySlice<Int64>) = ([], changed.keys.sorted()[...])
     while let first = rest.first {
       try Interruption.check()
@@ -153,6 +153,7 @@ struct StoredIntervals {
         let keys = rows.ledgerKeys(core.query.encoder)
         try rows.keep(keys.indices.filter { !core.ledger.isUntreated(keys[$0]) || core.ledger.hasOwnMark(keys[$0]) })
       }
+      if keepsFormerTags { try takeRetagged(from: &rows, into: book, Set(windows.map(\.partition)), now: ticks) }
       _ = try book.add(try core.filtered(rows, ticks), Intake(now: ticks))
     }
     var (shown, parts): ([WindowedQuery.Row], [StreamTarget.Part]) = ([], [])
@@ -171,6 +172,32 @@ struct StoredIntervals {
         StreamTarget.Part(partition: partition, key: core.key(partition), rows: first..<shown.count, removed: removed))
     }
     return [StreamOutput(parts: parts, columns: try core.query.columns(of: shown, book, now: ticks))]
+  }
+
+  /// Whether a virtual table has got other tags. Its rows stay in the partitions that have counted them.
+  private var keepsFormerTags: Bool { !core.ledger.formerTags.isEmpty && core.allowsHorizons }
+
+  /// Takes the rows that may have come under other tags, and adds those to a book that some partitions have counted.
+  private func takeRetagged(
+    from rows: inout SeriesSource.Rows, into book: IntervalBook, _ partitions: Set<Int>, now: Int64
+  ) throws {
+    let ledger: RowLedger = core.ledger
+    func isRetagged(_ time: Int64, _ table: Word) -> Bool {
+      ledger.tags(at: time, of: table) != nil
+        && (time > ledger.earlierTick(of: table) || ledger.hasOwnMark(RowLedger.Key(time: time, table: table)))
+    }
+    var retagged: SeriesSource.Rows = try core.source.withFormerTags(try rows.selecting(isRetagged))
+    guard let last = retagged.ticks.max() else { return }
+    rows = try rows.selecting { !isRetagged($0, $1) }
+    try core.unfold(Array(partitions), now: now)
+    let times: ClosedRange<Int64> = retagged.earliestTick...last
+    var owners: [RowLedger.Key: Int32] = [:]
+    for partition in partitions {
+      for key in intervals.rowKeys(in: partition, times) { owners[key] = Int32(partition) }
+    }
+    let found: [Int32?] = retagged.ledgerKeys(nil).map { owners[$0] }
+    try retagged.keep(found.indices.filter { found[$0] != nil })
+    if retagged.count > 0 { try book.add(retagged, to: found.compactMap { $0 }, now: now) }
   }
 
   // MARK: Rows from before the stream
