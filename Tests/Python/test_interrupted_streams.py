@@ -121,3 +121,22 @@ def test_a_rebuild_completes_the_window_that_the_failed_step_has_closed(tmp_path
         sleep(40000); insert into a (ts, v) values (now, 8) (now + 60s, 16); print(exec v from archive.sums);
         sleep(10000); resume stream sums; exec v from archive.sums"""
     assert run(tmp_path, START, script) == [[7], [7], [15, 16]]
+
+
+@pytest.mark.parametrize("text", [OLDER, OLDER.replace("window_close", "at_once"), NEWER], ids=range(3))
+@pytest.mark.parametrize("table", ["a", "b"])
+def test_a_failed_step_leaves_the_final_window_before_its_rows(tmp_path, text, table):
+    stream = text.format(name="sums", window="session(ts, 50s)").replace("sum(same(v))", "sum(v)")
+    script = f"""{TABLES} create table a using m tags (1); create table b using m tags (2);
+        def greedy(x) {{
+          if (any(x >= 900) && long(gmtime(now())) < {START + 62000}) y = rand(1.0, 100000000)
+          return x
+        }}
+        {stream.replace("sum(v)", "greedy(sum(v))")}
+        insert into a (ts, v) values (now - 90s, 1) (now - 45s, 2) (now - 10s, 4) (now - 5s, 8);
+        sleep(60000); insert into a (ts, v) values (now, 100); print(exec first(v) from archive.sums);
+        insert into a (ts, v) values (now - 80s, 50); print(exec first(v) from archive.sums);
+        insert into {table} (ts, v) values (now - 1s, 900) (now + 60s, 1); print(exec first(v) from archive.sums);
+        print(exec status in ('held', 'Held') from information_schema.ins_streams);
+        sleep(3000); resume stream sums; exec first(v) from archive.sums"""
+    assert run(tmp_path, START, script) == [15, 15, 15, [True], 15]

@@ -288,6 +288,7 @@ private final class LayerWindows {
   /// Gets events from the last layer, and limits their rows to those that it has got.
   func visitLeaf(at tick: Int64, _ body: (LayerWindows) throws -> [StreamOccasion]) throws -> [StreamOccasion] {
     guard isLeaf else { return enclosed(try inner?.visitLeaf(at: tick, body) ?? []) }
+    defer { core.drafted.removeAll(keepingCapacity: true) }
     return try body(self).map { occasion in
       var occasion = occasion
       occasion.bounds = (occasion.bounds ?? firstTick...tick).clamped(to: firstTick...tick)

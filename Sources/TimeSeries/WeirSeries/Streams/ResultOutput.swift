@@ -95,6 +95,22 @@ final class ResultOutput: WindowOutput {
     closing.insert(DueWindow(time: tick, partition: partition, start: window.start))
   }
 
+  func newlyClosedWindows(_ core: WindowStreamCore) -> [WindowID] {
+    var found: [WindowID] = []
+    var heap: MinHeap<DueWindow> = closing
+    while let entry = heap.pop(before: core.threshold ?? .min) {
+      if core.book.isCurrent(entry) { found.append(WindowID(partition: entry.partition, start: entry.start)) }
+    }
+    // A state is closed by the next one. Its result is outdated only if it has a timer.
+    for window in core.agenda.clockRule.waiting.union(core.agenda.clockRule.due) {
+      let next: Int = core.book.place(of: window.start + 1, in: window.partition)
+      guard next < core.book.windowCount(of: window.partition) else { continue }
+      let start: Int64 = core.book.window(next, of: window.partition).start
+      if core.agenda.changes.contains(start, in: window.partition) { found.append(window) }
+    }
+    return found
+  }
+
   func showsUnfinished(_ core: WindowStreamCore, _ place: Int, in partition: Int, _ limit: Int64) -> Bool { false }
 
   func keepsEarlyResult(_ core: WindowStreamCore, _ start: Int64, in partition: Int) -> Bool { false }

@@ -87,14 +87,13 @@ extension SeriesStream {
     guard let windows = core.windows else { return }
     let events: EventStreamCore? = core as? EventStreamCore
     let count: Int = events.map { min($0.groups.count, windows.timelines.count) } ?? .max
-    let ticks: [Int64?] = windows.book.firstOpenTicks { $0 < count ? windows.threshold(in: $0) : nil }
-    for case (let number, var tick?) in ticks.enumerated() {
-      // Input that the core has taken may have closed the window before it, whose result is not written yet.
-      if backlog.isEmpty, unwrittenFrom != .max, case let next = windows.book.place(of: unwrittenFrom, in: number),
-        next > 0
-      {
-        tick = min(tick, windows.book.window(next - 1, of: number).start)
+    var ticks: [Int64?] = windows.book.firstOpenTicks { $0 < count ? windows.threshold(in: $0) : nil }
+    if !ticks.isEmpty, backlog.isEmpty, unwrittenFrom != .max {
+      for window in windows.unwrittenWindows() where window.partition < ticks.count {
+        ticks[window.partition] = ticks[window.partition].map { min($0, window.start) }
       }
+    }
+    for case (let number, let tick?) in ticks.enumerated() {
       target.openTicks[StreamTarget.groupNumber(events?.groups[number].key ?? windows.key(number))] = tick
     }
   }

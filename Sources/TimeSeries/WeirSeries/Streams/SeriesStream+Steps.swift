@@ -102,7 +102,9 @@ extension SeriesStream {
         // A core that was restored from a checkpoint has a source of its own.
         core.rereadSource?.expiredBefore = source.expiredBefore
         if core.wakeTime <= step.now { try core.wake(now: step.now) }
-      case .output: try core.discardOutput(now: step.now)
+      case .output:
+        try core.discardOutput(now: step.now)
+        core.windows?.drafted = []
       case .recalculate(let ticks): try core.recalculate(ticks, now: step.now)
       case .otherTags: core.noteOtherTags()
       case .missingRows:

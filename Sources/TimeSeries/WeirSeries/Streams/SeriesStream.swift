@@ -36,7 +36,9 @@ final class SeriesStream {
   /// Whether the journal has still to get the suspension.
   var isSuspensionNew = false
   /// The earliest tick of the input whose output is not written yet; `Int64.max` for none.
-  var unwrittenFrom = Int64.max
+  var unwrittenFrom = Int64.max {
+    didSet { if unwrittenFrom == .max { core.windows?.drafted.removeAll(keepingCapacity: true) } }
+  }
   /// Whether `resume stream` is giving it the rows of its table.
   private(set) var isRebuilding = false
   /// The rows that came since the size of the state was checked.

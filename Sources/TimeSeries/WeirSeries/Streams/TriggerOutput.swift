@@ -115,6 +115,16 @@ final class TriggerOutput: WindowOutput {
 
   func schedule(_ core: WindowStreamCore, _ window: SeriesWindow, in partition: Int, _ limit: Int64) {}
 
+  func newlyClosedWindows(_ core: WindowStreamCore) -> [WindowID] {
+    var found: [WindowID] = []
+    for partition in core.timelines.indices {
+      var starts: [Int64] = core.states[partition].agenda?.changes.sorted().map(\.start) ?? []
+      if let limit = core.threshold(in: partition) { core.appendClosedStarts(in: partition, limit, to: &starts) }
+      for start in starts { found.append(WindowID(partition: partition, start: start)) }
+    }
+    return found
+  }
+
   func showsUnfinished(_ core: WindowStreamCore, _ place: Int, in partition: Int, _ limit: Int64) -> Bool {
     let window = core.book.window(place, of: partition)
     return !rules.writesAsWindows && !window.isLeftOut && !core.book.hasSettledWindow(at: window.start, in: partition)

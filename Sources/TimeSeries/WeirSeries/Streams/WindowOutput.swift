@@ -56,6 +56,8 @@ protocol WindowOutput: AnyObject {
   func renumber(_ number: (Int) -> Int?)
   /// Arranges that a window is looked at again when the watermark passes it.
   func schedule(_ core: WindowStreamCore, _ window: SeriesWindow, in partition: Int, _ limit: Int64)
+  /// The windows that have closed, and that no draft has got yet.
+  func newlyClosedWindows(_ core: WindowStreamCore) -> [WindowID]
   /// Whether `max_delay` writes an event without an end, or a window that is too short for `true_for`.
   func showsUnfinished(_ core: WindowStreamCore, _ place: Int, in partition: Int, _ limit: Int64) -> Bool
   /// Whether an open window has a result that stays until it closes.

@@ -59,6 +59,12 @@ extension WindowStreamCore {
     return try earlyOutputs + output.results(self, now: now)
   }
 
+  /// The windows whose output a failed step has not delivered, or at least the first one of each partition.
+  func unwrittenWindows() -> [WindowID] {
+    collectChanges()
+    return drafted + agenda.changes.sorted() + output.newlyClosedWindows(self)
+  }
+
   // MARK: Windows
 
   /// The index of the window with a start; nil when there is none.
@@ -102,6 +108,7 @@ extension WindowStreamCore {
     let firstStart = max(states[partition].horizon?.firstStart ?? .min, firstWritableStart(in: partition))
     if firstStart > .min { starts.removeAll { $0 < firstStart } }
     if let gaps { return try gaps.fill(self, &draft, starts, limit, due) }
+    if let first = starts.first { drafted.append(WindowID(partition: partition, start: first)) }
     for start in starts {
       try Interruption.check()
       let place = place(of: start, in: partition)

@@ -83,6 +83,8 @@ extension WindowStreamCore {
     states.remove(partition)
     timelines.swapAt(partition, timelines.count - 1)
     timelines.removeLast()
+    drafted.removeAll { $0.partition == partition }
+    drafted = drafted.map { $0.partition == timelines.count ? WindowID(partition: partition, start: $0.start) : $0 }
     cachedWakeTime = nil
   }
 

@@ -31,6 +31,8 @@ final class WindowStreamCore: StreamCore {
   var firstDeletedTick = Int64.max
   /// Output that was computed around such a step.
   var earlyOutputs: [StreamOutput] = []
+  /// The first window of each draft whose output the target may not have yet.
+  var drafted: [WindowID] = []
   var isReplaying = false
   /// Whether output that is discarded leaves out the windows without rows.
   private(set) var skipsGaps = false
