@@ -28,7 +28,7 @@ def runs(stream: Definition, rows: list[Row], limit: int) -> list[Window]:
         # Without a watermark, the next state closes the window of a trigger even at the same timestamp.
         return _states(rows, limit + (stream.is_newer and not stream.watermark), stream.variant)
     if stream.kind == "nested":
-        return _nested(stream, [row for row in rows if row.time <= limit])
+        return _nested(stream, [row for row in rows if row.time <= limit], limit)
     if stream.kind == "session":
         return sessions(stream.length * stream.scale.unit)(rows, limit)
     rule = events(starts_event, ends_event) if stream.kind == "event" else counts(stream.length, stream.step)
@@ -54,7 +54,7 @@ def _states(rows: list[Row], limit: int, extension: str) -> list[Window]:
     return windows
 
 
-def _nested(stream: Definition, rows: list[Row]) -> list[Window]:
+def _nested(stream: Definition, rows: list[Row], limit: int) -> list[Window]:
     windows, outers = [], _states(rows, 0, "extend(1)")
     for outer in outers:
         has_ended = outer is not outers[-1]
@@ -63,7 +63,7 @@ def _nested(stream: Definition, rows: list[Row]) -> list[Window]:
         else:
             inners = intervals(stream, outer.rows, outer.start, outer.end, floors={})
         for inner in inners:
-            times = max(inner.times[0], outer.start), min(inner.times[1], outer.end)
+            times = max(inner.times[0], outer.start), min(inner.times[1], outer.end if has_ended else limit)
             is_closed = inner.is_closed or (has_ended and stream.variant == "flush_on_outer_close")
             # A window that its outer window cuts short opens, but never closes.
             windows.append(
