@@ -82,6 +82,11 @@ class OlderModel(StreamModel):
         retagged = [row for row in stored if change.retagged and row.table == change.retagged[0]]
         moved = retagged if change.retagged and stream.reads_tag(change.retagged[1]) else []
         self._doubt_earlier_rows(change, moved, stored)
+        uncertain = {row.key for row in change.uncertain}
+        for each in self.counted if uncertain else ():
+            if each.row.key in uncertain:
+                # The row may have been counted under former tags.
+                self.doubts.add_row(each.row)
         for row in change.repeated if stream.has_ignore_update else ():
             if not self._is_late(row, limit) or self.doubts.covers(stream.partition(row), row.time):
                 self.doubts.add_row(row)
