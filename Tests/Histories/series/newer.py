@@ -266,8 +266,10 @@ class NewerModel(StreamModel):
         sure_starts = starts - self.doubts.uncertain.get(partition, set())
         for row in [row for row in inserted + deleted if row.time <= limit]:
             start = max((start for start in sure_starts if start < row.time), default=min([row.time, *starts]))
-            # Reading begins at the row before the outer window.
-            start = max((one.time for one in self.stored if one.table == row.table and one.time < start), default=start)
+            # Only an earlier row with a state tells that the outer window has lost no rows.
+            earlier = [one for one in self.stored if one.table == row.table and one.time < start]
+            first_time = min((one.time for one in earlier), default=start)
+            start = max((one.time for one in earlier if one.s is not None), default=first_time)
             # The manual says neither when an outer window becomes final, nor whether a row on the watermark is late.
             may_be_final = start - stream.length * self.unit < self.first_kept
             if deleted:
@@ -370,6 +372,8 @@ class NewerModel(StreamModel):
             elif key not in before and is_shown and not window.rows and window.times[1] in passed:
                 # The result of a removed row has stayed in a gap that was too long to fill.
                 self._compute(partition, window, is_sure=False)
+            elif key in before and self._has_uncertain_outer(partition, before[key], window):
+                self._compute(partition, window, is_sure=False)
             elif before.get(key) != window:
                 # It is open whether intervals before the first remaining row are events, and whether a row that
                 # joins an open window computes a closed one whose border it moves.
@@ -391,6 +395,13 @@ class NewerModel(StreamModel):
                 self._compute(partition, window, is_sure=False)
             elif causes and stream.kind == "nested" and min(causes) <= limit:
                 self._compute(partition, window, is_sure=False)
+
+    def _has_uncertain_outer(self, partition: tuple, old: Window, new: Window) -> bool:
+        """Whether only the start of the outer window has moved, across an uncertain row that may divide it."""
+        if old.outer_start == new.outer_start or replace(old, outer_start=new.outer_start) != new:
+            return False
+        first = min(old.outer_start, new.outer_start)
+        return any(first <= time <= new.start for time in self.doubts.uncertain.get(partition, ()))
 
     def _compute_emptied(self, partition: tuple, before: dict, has_deleted: bool, limit: int) -> None:
         stream, windows = self.stream, self.groups[partition].windows
@@ -509,8 +520,12 @@ class NewerModel(StreamModel):
 
     def _recalculate(self, first: int, last: int) -> None:
         next_outers: dict[tuple, int] = {}
+        successors: dict[tuple, int] = {}
         for partition, window in self._all_windows():
             is_reached = window.start <= last
+            if self.stream.has_previous and not is_reached and window.rows and self._is_long_enough(window):
+                # The window after a recomputed one is recomputed too.
+                is_reached = window.start == successors.setdefault(partition, window.start)
             if self.stream.kind == "nested":
                 # Nested windows are recomputed up to the end of the next outer window.
                 outer = window.outer_start
