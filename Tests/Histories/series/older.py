@@ -109,6 +109,10 @@ class OlderModel(StreamModel):
         for key in changed:
             if key in self.stale and stream.trigger == "at_once" and before.get(key, [0])[0] == self._shown(key):
                 continue
+            was_hidden = key not in before or not (before[key][1] or self._shows_open(key[1]))
+            if key in self.orphaned and was_hidden and self._shown(key) is None:
+                # The result of a dropped table stays until another window with its start is written.
+                continue
             allowed[key] = (self._shown(key),)
             if stream.has_delay and not self.windows.get(key, (None, False))[1]:
                 allowed[key] += (UNCHANGED,)
