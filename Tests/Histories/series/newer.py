@@ -372,6 +372,8 @@ class NewerModel(StreamModel):
             elif key not in before and is_shown and not window.rows and window.times[1] in passed:
                 # The result of a removed row has stayed in a gap that was too long to fill.
                 self._compute(partition, window, is_sure=False)
+            elif self._has_other_siblings(key, before, group.windows):
+                self._compute(partition, window, is_sure=False)
             elif key in before and self._has_uncertain_outer(partition, before[key], window):
                 self._compute(partition, window, is_sure=False)
             elif before.get(key) != window:
@@ -395,6 +397,13 @@ class NewerModel(StreamModel):
                 self._compute(partition, window, is_sure=False)
             elif causes and stream.kind == "nested" and min(causes) <= limit:
                 self._compute(partition, window, is_sure=False)
+
+    def _has_other_siblings(self, key: tuple, before: dict, after: dict) -> bool:
+        """Whether a window is unchanged, but shares its result with closed ones that have changed."""
+        if (key[0], 1) not in before and (key[0], 1) not in after:
+            return False
+        old, new = ([one for one in each.values() if one.start == key[0] and one.is_closed] for each in (before, after))
+        return after[key] in old and (old != new or before.get(key) != after[key])
 
     def _has_uncertain_outer(self, partition: tuple, old: Window, new: Window) -> bool:
         """Whether only the start of the outer window has moved, across an uncertain row that may divide it."""
