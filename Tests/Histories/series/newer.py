@@ -546,3 +546,6 @@ class NewerModel(StreamModel):
             elif window.start in self.groups[partition].waiting and window.is_closed and self._is_long_enough(window):
                 # Any step of the partition may write a window that waits for its event.
                 self._compute(partition, window, is_sure=False)
+        for partition, group in self.groups.items() if self.stream.has_open_events else ():
+            if group.has_lost_rows or self.stream.kind == "nested":
+                self._open(partition, group.windows, is_sure=False)
