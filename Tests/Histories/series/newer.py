@@ -237,6 +237,9 @@ class NewerModel(StreamModel):
         group.windows = self._windows(partition)
         self._close(partition, before, inserted, deleted, range(began, limit + 1))
         group.waiting.clear()
+        if stream.kind == "state":
+            # The rows of a closed window start no timer, even if a delete opens it again.
+            group.fresh -= {row.key for window in group.windows.values() if window.is_closed for row in window.rows}
         if stream.has_open_events:
             self._open(partition, before, is_sure=not deleted and all(row.time > latest for row in inserted))
         if self.is_interval:
