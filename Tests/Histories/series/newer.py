@@ -216,6 +216,9 @@ class NewerModel(StreamModel):
                 group.counted.pop(row.key, None)
         if deleted and not stream.has_delete_recalc:
             before = self._without_event(partition)
+        if deleted and inserted and stream.ignores_late and stream.kind != "nested":
+            # New rows can join only the windows that the deletes of their statement leave.
+            group.windows = self._windows(partition)
         open_starts = [window.start for window in before.values() if not window.is_closed and window.is_long_enough]
         for row in inserted:
             group.tables[row.table] = row
