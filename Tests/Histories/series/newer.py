@@ -20,6 +20,7 @@ class Group:
     """With `ignore_disorder`, the event time at which each row came. It counts in no interval that had ended before."""
     tables: dict[object, Row] = field(default_factory=dict)
     """A row of each table, for its tags."""
+    former_keys: set[tuple] = field(default_factory=set)
     latest: int = NEVER
     first_time: int = END_OF_TIME
     filtered: dict[tuple, int] = field(default_factory=dict)
@@ -164,6 +165,7 @@ class NewerModel(StreamModel):
             if "tbname" in stream.keys:
                 self.doubts.uncertain[new] |= self.doubts.uncertain.pop(partition, set())
                 self.groups[new] = self.groups.pop(partition)
+                group.former_keys.add(partition)
                 group.counted, group.tables = retagged, {table: group.tables[table]._replace(**{tag: value})}
                 group.windows = self._windows(new)
                 continue
@@ -316,7 +318,7 @@ class NewerModel(StreamModel):
 
     def _open(self, partition: tuple, before: dict, is_sure: bool) -> None:
         """Computes the openings. The manual does not say whether a window opens again when its start moves."""
-        follows_change = False
+        follows_change, shown_starts = False, self._shown_starts(partition)
         for key, window in self.groups[partition].windows.items():
             is_new = key not in before or not self._is_long_enough(before[key])
             if (
@@ -328,13 +330,17 @@ class NewerModel(StreamModel):
                 end = window.end if "interval" in (self.stream.kind, self.stream.inner) else window.start
                 if self.stream.query in ("table", "%%tbname"):
                     first = end - self.is_interval
-                is_first = (partition, window.start) not in self.shown.keys() | self.allowed.keys()
+                is_first = window.start not in shown_starts and (partition, window.start) not in self.allowed
                 opening = replace(window, end=end, times=(window.times[0], first))
                 self._compute(
                     partition, opening, is_sure and is_new and is_first and self._has_begun(partition, window)
                 )
             # A count window may still grow after the next one has opened.
             follows_change = self.stream.has_previous and self.stream.kind == "count" and before.get(key) != window
+
+    def _shown_starts(self, partition: tuple) -> set[int]:
+        """The times of a partition's results, also under the former tags of its table."""
+        return {start for own, start in self.shown if own == partition or own in self.groups[partition].former_keys}
 
     def _has_begun(self, partition: tuple, window: Window) -> bool:
         """It is open whether intervals before the first remaining row are events."""
@@ -423,7 +429,7 @@ class NewerModel(StreamModel):
         if (stream.has_delay or stream.has_history) and (stream.has_delete_recalc or not has_deleted):
             # An open interval up to the last early result may be computed when it loses its last row.
             # An update also empties it if `pre_filter` leaves out the new row.
-            last = max((start for own, start in self.shown if own == partition), default=NEVER)
+            last = max(self._shown_starts(partition), default=NEVER)
             for key, window in before.items():
                 is_emptied = bool(window.rows) and not (key in windows and windows[key].rows)
                 if is_emptied and not window.is_closed and window.start <= last:
