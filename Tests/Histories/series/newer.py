@@ -344,7 +344,9 @@ class NewerModel(StreamModel):
 
     def _has_begun(self, partition: tuple, window: Window) -> bool:
         """It is open whether intervals before the first remaining row are events."""
-        return any(row.time <= window.times[1] for row in self.groups[partition].counted.values())
+        group = self.groups[partition]
+        floors = group.floors if self.is_interval else {}
+        return any(max(row.time, floors.get(key, NEVER)) <= window.times[1] for key, row in group.counted.items())
 
     def _close(self, partition: tuple, before: dict, inserted: list[Row], deleted: list[Row], passed: range) -> None:
         """Computes the windows that have closed, and the closed ones that have changed.
