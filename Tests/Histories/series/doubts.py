@@ -77,6 +77,10 @@ class Doubts:
             rows = earlier[: stream.length - 1] + (later if stream.step > 1 else later[: stream.length - 1])
         else:
             has_gaps = stream.fill or (stream.is_newer and not earlier)
+            if stream.fill and stream.kind == "interval":
+                # A row in the same windows does not shield the gap beyond them.
+                earlier = [row for row in earlier if stream.starts_over(row.time)[0] < stream.starts_over(time)[0]]
+                later = [row for row in later if stream.starts_over(row.time)[-1] > stream.starts_over(time)[-1]]
             rows = earlier[:1] + later[:1] if has_gaps else []
         times = [time, *(row.time for row in rows)]
         if stream.kind in ("interval", "sliding") and stream.variant != "each_row":
