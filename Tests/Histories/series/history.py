@@ -433,6 +433,10 @@ class StreamCheck:
             )
             if (is_reached or stream.fill) and (may_be_double or stream.kind == "nested" or row not in effect.inserted):
                 repeated.append(row)
+            if is_reached and stream.variant == "force_output":
+                # Each row of the window is written in turn, so a reader sees all their states.
+                own = [one for one in self.models[stream.name].stored if stream.partition(one) == key[0]]
+                repeated += [row._replace(s=one.s) for one in own if key[1] <= one.time <= cells[first + 1]]
         return repeated
 
     def _is_beside_change(self, stream: Definition, cause: Change, key: tuple, computed: set) -> bool:
