@@ -36,10 +36,8 @@ class OlderModel(StreamModel):
         """The rows that lie only in the final ones."""
         self.windows: dict[tuple, tuple[tuple, bool]] = {}
         """The result of each window, and whether the window is closed."""
-        self.stale: set[tuple] = set()
-        """Windows that still show rows of dropped tables."""
         self.orphaned: set[tuple] = set()
-        """The results among these, before the statement."""
+        """The results among `stale`, before the statement."""
         self.owed: dict[tuple, tuple] = {}
         """The allowed results of the stale windows that have become final."""
         self.filled: set[tuple] = set()

@@ -38,6 +38,8 @@ class StreamModel:
         self.doubts = Doubts(stream, self.rows_of)
         self.shown: dict[tuple, tuple] = {}
         """The target before the statement."""
+        self.stale: set[tuple] = set()
+        """In the 3.3 syntax, the windows that still show rows of dropped tables."""
         self.final: set[tuple] = set()
         """The `final_keys` before the statement."""
 
@@ -143,7 +145,8 @@ class StreamModel:
                 is_closed = False
             elif stream.kind in ("state", "event", "count", "interp") or (shows_open and stream.kind == "session"):
                 # The result of an open window does not tell its end, but the start of the next one does.
-                has_next = any(other[0] == key[0] and end < other[1] < limit for other in self.shown)
+                later = (other for other in self.shown if other[0] == key[0] and end < other[1] < limit)
+                has_next = any(key in self.stale or other not in self.stale for other in later)
                 is_closed = has_next if shows_open else end < limit
             elif stream.kind == "session":
                 is_closed = end + stream.length * self.unit * stream.is_newer < limit
