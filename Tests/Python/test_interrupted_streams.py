@@ -140,3 +140,15 @@ def test_a_failed_step_leaves_the_final_window_before_its_rows(tmp_path, text, t
         print(exec status in ('held', 'Held') from information_schema.ins_streams);
         sleep(3000); resume stream sums; exec first(v) from archive.sums"""
     assert run(tmp_path, START, script) == [15, 15, 15, [True], 15]
+
+
+@pytest.mark.parametrize("later, sums", [("", [127]), ("(now + 200s, 128)", [127, 128])], ids=["open", "closed"])
+@pytest.mark.parametrize("flush", ["", "flush database d; flush database archive;"])
+def test_a_rebuild_keeps_the_rows_of_a_session_that_joins_a_final_one(tmp_path, later, sums, flush):
+    stream = OLDER.format(name="sums", window="session(ts, 50s)").replace("window_close", "at_once")
+    script = f"""{TABLES} {stream} create table a using m tags (1);
+        insert into a (ts, v) values (now - 90s, 1) (now - 45s, 2) (now - 1s, 4) (now + 60s, 8) (now + 61s, 48) {later};
+        print(exec v from archive.sums limit 2); sleep(40000); {flush} pause stream sums; {OVERFLOW}
+        insert into a (ts, v) values (now, 64); print(exec status from information_schema.ins_streams);
+        resume stream sums; exec v from archive.sums"""
+    assert run(tmp_path, START, script) == [[7, 56], ["held"], sums]

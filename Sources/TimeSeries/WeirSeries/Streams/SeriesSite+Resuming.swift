@@ -30,8 +30,9 @@ extension SeriesSite {
         let hasExpired = !ignoresUntreated && first > 0 && stream.unwrittenFrom < first
         let readsExpired = stream.rebuildsFromExpiredRows(before: first)
         stream.unwrittenFrom = ignoresUntreated ? .max : max(first, stream.unwrittenFrom)
+        let deletedTicks: [Int: Int64] = readsExpired && first > 0 ? try stream.firstOutdatedTicks() : [:]
         try commit(stream.outdatedOutput())
-        try feedTable(to: stream, from: readsExpired ? 0 : first)
+        try feedTable(to: stream, from: readsExpired ? 0 : first, deletedTicks: deletedTicks)
         if hasExpired {
           stream.target.report("rows expired while the stream was held: windows older than `keep` were not written")
           network.note(stream)
@@ -44,7 +45,7 @@ extension SeriesSite {
     throw KernelError.value("the stream `\(stream.name)` is held again: \(reason)")
   }
 
-  private func feedTable(to stream: SeriesStream, from first: Int64) throws {
+  private func feedTable(to stream: SeriesStream, from first: Int64, deletedTicks: [Int: Int64]) throws {
     let (now, boundary, last) = (now, stream.unwrittenFrom, stream.source.lastTime ?? -1)
     let (watch, firstBytes) = (StreamWatch(obeysStatement: true), stream.target.store.headBytes)
     stream.beginRebuilding(from: first, now: now)
@@ -59,6 +60,10 @@ extension SeriesSite {
         lock.released { stream.evictClosedWindows() }
       }
     }
+    func publish() throws {
+      try stream.unprotectJoinedWindows(deletedTicks: deletedTicks)
+      try network.publish(stream, now: now, watch, firstBytes: firstBytes)
+    }
     do {
       try forEachBatch(first, min(boundary - 1, last)) { _, rows in
         try lock.released { try watch.run(for: stream.target) { try stream.takeWritten(rows, now: now) } }
@@ -67,9 +72,9 @@ extension SeriesSite {
       try forEachBatch(boundary, last) { first, rows in
         stream.unwrittenFrom = first
         try lock.released { try watch.run(for: stream.target) { try stream.takeUnwritten(rows, now: now) } }
-        try network.publish(stream, now: now, watch, firstBytes: firstBytes)
+        try publish()
       }
-      try network.publish(stream, now: now, watch, firstBytes: firstBytes)
+      try publish()
     } catch { stream.handle(IncompleteState(cause: error), now: now) }
   }
 }
@@ -93,31 +98,69 @@ extension SeriesStream {
         ticks[window.partition] = ticks[window.partition].map { min($0, window.start) }
       }
     }
-    for case (let number, let tick?) in ticks.enumerated() {
+    for case (let number, var tick?) in ticks.enumerated() {
+      if case let next = windows.book.place(of: tick, in: number), next > 0 {
+        tick = min(tick, windows.query.program.lastTick(of: windows.book.window(next - 1, of: number)) + 1)
+      }
       target.openTicks[StreamTarget.groupNumber(events?.groups[number].key ?? windows.key(number))] = tick
     }
   }
 
-  /// The effect that stores these ticks, if a rebuild needs them.
+  /// Lets a rebuild replace the final windows that have grown over later rows, which would otherwise be in no result.
+  /// - Parameter deletedTicks: see `firstOutdatedTicks`.
+  fileprivate func unprotectJoinedWindows(deletedTicks: [Int: Int64]) throws {
+    guard let expiry = target.finalBefore, let windows = core.windows, windows.book.findsBoundsInRows,
+      !windows.query.program.rule.isCount
+    else { return }
+    for partition in windows.book.keys.indices {
+      guard case let next = windows.book.place(of: expiry, in: partition), next > 0,
+        case let window = windows.book.window(next - 1, of: partition), window.end >= expiry
+      else { continue }
+      let key: [Scalar] = (core as? EventStreamCore)?.groups[partition].key ?? windows.key(partition)
+      let open: Int64 = target.openTicks[StreamTarget.groupNumber(key)] ?? .max
+      let deleted: Int64? = deletedTicks.isEmpty ? nil : try target.knownChild(key).flatMap { deletedTicks[$0.ordinal] }
+      // The next window may begin at the last timestamp of this one.
+      let last: Int64 = window.end - (windows.place(of: window.end, in: partition) == nil ? 0 : 1)
+      guard window.end > open || target.tick(last) >= deleted ?? .max else { continue }
+      target.openTicks[StreamTarget.groupNumber(key)] = min(open, window.start)
+    }
+  }
+
+  /// The effect that stores `StreamTarget.openTicks`, if a rebuild needs them.
   var openTicksEffects: [SeriesEffect] {
     suspension == nil || target.openTicks.isEmpty ? [] : [.stream(number, .openTicks(target.openTicks))]
   }
 
-  /// The effect that deletes the windows from `unwrittenFrom` on, some of which may have lost their rows.
-  fileprivate func outdatedOutput() -> [SeriesEffect] {
+  /// The tables of the target with windows from `unwrittenFrom` on, some of which may have lost their rows.
+  private var outdatedTables: [SeriesTable] {
     // The table cannot give the windows of dropped tables again.
     guard core.followsTable, unwrittenFrom != .max, !deviations.contains(.droppedTables), source.isAttached,
       target.destination.isAttached
     else { return [] }
-    let (path, tables): (SeriesPath, [SeriesTable]) =
+    let tables: [SeriesTable] =
       switch target.destination {
-      case .family(let family): (SeriesPath(family), family.children.filter(target.mayHaveNamed))
-      case .table(let table): (table.family.map(SeriesPath.init) ?? SeriesPath(table), [table])
+      case .family(let family): family.children.filter(target.mayHaveNamed)
+      case .table(let table): [table]
       }
-    let first = RowKey(time: target.database.precision.stored(target.tick(unwrittenFrom)))
-    let ranges = tables.filter { target.store.lines[$0.ordinal].lastTime >= first.time }.map {
-      KeyRange(table: $0.ordinal, first: first, last: RowKey(time: .max))
+    return tables.filter { $0.lastTick ?? .min >= target.tick(unwrittenFrom) }
+  }
+
+  /// By the ordinal of such a table: the time of its first outdated window, in ticks of the target.
+  fileprivate func firstOutdatedTicks() throws -> [Int: Int64] {
+    var found: [Int: Int64] = [:]
+    for table in outdatedTables {
+      guard let last = table.lastTick else { continue }
+      let ticks: ClosedRange<Int64> = target.tick(unwrittenFrom)...last
+      found[table.ordinal] = try SeriesSource(table, name: nil).read([0], ticks, tables: nil).earliestTick
     }
-    return ranges.isEmpty ? [] : [.delete(path, ranges)]
+    return found
+  }
+
+  /// The effect that deletes the outdated windows.
+  fileprivate func outdatedOutput() -> [SeriesEffect] {
+    guard case let tables = outdatedTables, let table = tables.first else { return [] }
+    let first = RowKey(time: target.database.precision.stored(target.tick(unwrittenFrom)))
+    let ranges: [KeyRange] = tables.map { KeyRange(table: $0.ordinal, first: first, last: RowKey(time: .max)) }
+    return [.delete(table.family.map(SeriesPath.init) ?? SeriesPath(table), ranges)]
   }
 }
