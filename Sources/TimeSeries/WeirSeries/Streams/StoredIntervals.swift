@@ -117,12 +117,13 @@ struct StoredIntervals {
       if window.start <= core.historyEnd ?? .min { core.states[window.partition].written.insert(window.start) }
     }
     guard !core.isReplaying, !changed.isEmpty else { return [] }
-    let tables = keepsFormerTags ? nil : try intervals.finder.tablesOfPartitions()
+    let tables = try intervals.finder.tablesOfPartitions()
+    let retagged: [Int] = keepsFormerTags ? core.source.source.ordinals.filter(hasFormerTags) : []
     var (outputs, rest): ([StreamOutput], ArraySlice<Int64>) = ([], changed.keys.sorted()[...])
     while let first = rest.first {
       try Interruption.check()
       var (windows, partitions, last): ([WindowID], Set<Int>, Int64) = ([], [], first)
-      var (startCount, tableCount) = (0, tables == nil ? core.source.source.ordinals.count : 0)
+      var (startCount, tableCount) = (0, tables == nil ? core.source.source.ordinals.count : retagged.count)
       while let start = rest.first, start <= rule.next(after: last),
         startCount * tableCount < Self.recomputedWindowsMax
       {
@@ -134,7 +135,7 @@ struct StoredIntervals {
       }
       let batches = try core.source.rowsBeforePendingSteps(
         first...rule.end(of: last) - 1,
-        of: tables.map { tables in partitions.flatMap { tables[$0] ?? [] }.sorted() })
+        of: tables.map { tables in Set(retagged + partitions.flatMap { tables[$0] ?? [] }).sorted() })
       outputs += try recomputed(windows, from: batches, now: now)
     }
     return outputs
@@ -177,27 +178,31 @@ struct StoredIntervals {
   /// Whether a virtual table has got other tags. Its rows stay in the partitions that have counted them.
   private var keepsFormerTags: Bool { !core.ledger.formerTags.isEmpty && core.allowsHorizons }
 
+  private func hasFormerTags(_ table: Int) -> Bool { core.ledger.formerTags[Word(table)] != nil }
+
   /// Takes the rows that may have come under other tags, and adds those to a book that some partitions have counted.
   private func takeRetagged(
     from rows: inout SeriesSource.Rows, into book: IntervalBook, _ partitions: Set<Int>, now: Int64
   ) throws {
     let ledger: RowLedger = core.ledger
-    func isRetagged(_ time: Int64, _ table: Word) -> Bool {
-      ledger.tags(at: time, of: table) != nil
-        && (time > ledger.earlierTick(of: table) || ledger.hasOwnMark(RowLedger.Key(time: time, table: table)))
-    }
-    var retagged: SeriesSource.Rows = try core.source.withFormerTags(try rows.selecting(isRetagged))
+    var retagged: SeriesSource.Rows = try rows.selecting { ledger.tags(at: $0, of: $1) != nil }
     guard let last = retagged.ticks.max() else { return }
-    rows = try rows.selecting { !isRetagged($0, $1) }
     try core.unfold(Array(partitions), now: now)
+    var owners: [RowLedger.Key: Int] = [:]
     let times: ClosedRange<Int64> = retagged.earliestTick...last
-    var owners: [RowLedger.Key: Int32] = [:]
-    for partition in partitions {
-      for key in intervals.rowKeys(in: partition, times) { owners[key] = Int32(partition) }
+    for partition in partitions { for key in intervals.rowKeys(in: partition, times) { owners[key] = partition } }
+    // Rows from before the stream count under the present tags. So do late ones beyond the limit of the marks.
+    func isEarlier(_ key: RowLedger.Key) -> Bool {
+      key.time <= ledger.earlierTick(of: key.table) && !ledger.hasOwnMark(key)
     }
-    let found: [Int32?] = retagged.ledgerKeys(nil).map { owners[$0] }
+    rows = try rows.selecting { ledger.tags(at: $0, of: $1) == nil || isEarlier(RowLedger.Key(time: $0, table: $1)) }
+    let present: [Int] = try intervals.finder.knownPartitions(of: retagged, now: now)
+    let found: [Int?] = retagged.ledgerKeys(nil).enumerated().map { row, key in
+      isEarlier(key) && owners[key] == present[row] ? nil : owners[key]
+    }
     try retagged.keep(found.indices.filter { found[$0] != nil })
-    if retagged.count > 0 { try book.add(retagged, to: found.compactMap { $0 }, now: now) }
+    guard retagged.count > 0 else { return }
+    try book.add(try core.source.withFormerTags(retagged), to: found.compactMap { $0.map { Int32($0) } }, now: now)
   }
 
   // MARK: Rows from before the stream
