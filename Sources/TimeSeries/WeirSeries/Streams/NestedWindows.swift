@@ -96,7 +96,7 @@ final class NestedWindows {
     var due = now
     if carriedWakeTime <= now, case .maxDelay(let delay) = plan.options.windows.trigger {
       carriedWakeTime = .max
-      if root == nil { _ = try advance(to: limit, repeating: nil, now: now) }
+      if root == nil, plan.source.isAttached { _ = try advance(to: limit, repeating: nil, now: now) }
       // Rebuilding the layers has started the timers again.
       due = now.clampedSum(delay)
     }
