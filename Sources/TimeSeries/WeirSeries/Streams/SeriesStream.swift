@@ -212,6 +212,13 @@ final class SeriesStream {
   @discardableResult
   func relink(_ table: TableState, rows: SeriesSource.Rows, now: Int64) -> StreamStep {
     deviations.insert(.otherSources)
+    var table: TableState = table
+    if (core as? EventStreamCore)?.plan.layers.isEmpty == false {
+      // Nested windows read the table again, and must only miss the expired rows that a new source brings.
+      let own: SeriesTable? = source.table ?? source.family?.members[table.ordinal]
+      let lacksSource: Bool = own.map { $0.originTables.count < $0.options.columnSources.count } ?? false
+      table.lastTick = lacksSource ? .min : min(table.lastTick, expiry(now: now).clampedDifference(1))
+    }
     let step = StreamStep(.relink(table, rows), now: now)
     perform(step)
     return step
