@@ -86,7 +86,7 @@ final class NestedWindows {
 
   func recalculate(_ times: ClosedRange<Int64>, now: Int64) throws -> [StreamOccasion] {
     // The first row of the range has also closed windows that end before it.
-    try advance(to: limit, repeating: times, now: now).filter { occasion in
+    try advance(to: limit, repeating: times, settledStart: resumeTick, now: now).filter { occasion in
       max(occasion.end, occasion.event == .open ? occasion.bounds?.upperBound ?? .max : .min) >= times.lowerBound
     }
   }
@@ -111,9 +111,11 @@ final class NestedWindows {
   }
 
   /// Gives the layers the rows up to a new limit.
-  /// - Parameter changed: the times of rows whose windows are events again.
+  /// - Parameters:
+  ///   - changed: the times of rows whose windows are events again.
+  ///   - settledStart: an outermost window is known to begin at this tick, whichever earlier rows have expired.
   private func advance(
-    to newLimit: Int64, repeating changed: ClosedRange<Int64>?, now: Int64
+    to newLimit: Int64, repeating changed: ClosedRange<Int64>?, settledStart: Int64? = nil, now: Int64
   ) throws -> [StreamOccasion] {
     let known = limit
     var first = max(firstTick, known + 1)
@@ -150,6 +152,7 @@ final class NestedWindows {
     let movesAll = layers.core.query.program.rule.isCount
     for (tick, places) in Dictionary(grouping: ticks.indices, by: { ticks[$0] }).sorted(by: { $0.key < $1.key }) {
       try Interruption.check()
+      if windowCount == 0, tick == settledStart { beginsWithin = false }
       var peers = rows
       try peers.keep(places)
       var occasions = try layers.take(peers, at: tick, now: now)
