@@ -541,6 +541,13 @@ class NewerModel(StreamModel):
             group.fresh.clear()
         self.first_kept = first_kept
 
+    def _follows_expired_rows(self, partition: tuple, window: Window) -> bool:
+        """Whether a nested window lies in the first closed outer window after expired rows."""
+        if self.stream.kind != "nested" or self.groups[partition].first_time >= self.first_kept:
+            return False
+        rows = [row for row in self.rows_of(partition) if row.s is not None and row.time >= self.first_kept]
+        return len({row.s for row in rows}) > 1 and rows[0].time >= window.outer_start
+
     def _recalculate(self, first: int, last: int) -> None:
         next_outers: dict[tuple, int] = {}
         successors: dict[tuple, int] = {}
@@ -555,7 +562,7 @@ class NewerModel(StreamModel):
                 is_reached |= outer <= last or outer == next_outers.setdefault(partition, outer)
             overlaps = is_reached and window.start >= self.first_kept and window.end >= first
             if overlaps and window.is_closed and self._is_long_enough(window):
-                has_begun = self._has_begun(partition, window)
+                has_begun = self._has_begun(partition, window) and not self._follows_expired_rows(partition, window)
                 self._compute(partition, window, window.times[0] <= last and window.times[1] >= first and has_begun)
             elif window.start in self.groups[partition].waiting and window.is_closed and self._is_long_enough(window):
                 # Any step of the partition may write a window that waits for its event.
