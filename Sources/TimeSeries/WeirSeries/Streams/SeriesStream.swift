@@ -210,14 +210,12 @@ final class SeriesStream {
   /// Up to its last tick, a virtual table no longer shows the rows that were counted.
   /// - Parameter rows: its former rows, if the core may need them.
   @discardableResult
-  func relink(_ table: TableState, rows: SeriesSource.Rows, now: Int64) -> StreamStep {
+  func relink(_ table: TableState, rows: SeriesSource.Rows, hasNewSource: Bool, now: Int64) -> StreamStep {
     deviations.insert(.otherSources)
     var table: TableState = table
     if (core as? EventStreamCore)?.plan.layers.isEmpty == false {
       // Nested windows read the table again, and must only miss the expired rows that a new source brings.
-      let own: SeriesTable? = source.table ?? source.family?.members[table.ordinal]
-      let lacksSource: Bool = own.map { $0.originTables.count < $0.options.columnSources.count } ?? false
-      table.lastTick = lacksSource ? .min : min(table.lastTick, expiry(now: now).clampedDifference(1))
+      table.lastTick = hasNewSource ? min(table.lastTick, expiry(now: now).clampedDifference(1)) : .min
     }
     let step = StreamStep(.relink(table, rows), now: now)
     perform(step)

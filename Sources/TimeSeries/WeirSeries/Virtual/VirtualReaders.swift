@@ -32,6 +32,7 @@ final class VirtualReaders {
     fileprivate let stream: SeriesStream
     fileprivate let table: SeriesTable
     fileprivate let lastTick: Int64
+    fileprivate let sourceCount: Int
     fileprivate let rows: SeriesSource.Rows
   }
 
@@ -80,7 +81,8 @@ final class VirtualReaders {
         do {
           let tables = lastTick > .min && stream.mayReadRowsBack ? try source.readable([table.ordinal]) : []
           let rows = try tables == [] ? source.read(RowNumbers()) : source.storedRows(.min ... .max, of: tables)
-          relinkings.append(Relinking(stream: stream, table: table, lastTick: lastTick, rows: rows))
+          let count: Int = table.originTables.count
+          relinkings.append(Relinking(stream: stream, table: table, lastTick: lastTick, sourceCount: count, rows: rows))
         } catch {
           stream.handle(IncompleteState(cause: error), now: now)
           site.network.note(stream)
@@ -96,7 +98,8 @@ final class VirtualReaders {
       var state = one.stream.source.state(of: one.table)
       state.lastTick = max(state.lastTick, one.lastTick)
       guard state.lastTick > .min else { continue }
-      let step = one.stream.relink(state, rows: one.rows, now: now)
+      let hasNewSource: Bool = one.table.originTables.count >= one.sourceCount
+      let step = one.stream.relink(state, rows: one.rows, hasNewSource: hasNewSource, now: now)
       one.stream.pause?.tableSteps.append(step)
       network.note(one.stream)
     }
@@ -194,7 +197,7 @@ final class VirtualReaders {
         guard try source.readable([table]) == [], let own = source.table ?? source.family?.members[table] else {
           continue
         }
-        stream.relink(source.state(of: own), rows: try source.read(RowNumbers()), now: now)
+        stream.relink(source.state(of: own), rows: try source.read(RowNumbers()), hasNewSource: false, now: now)
       }
     }
     guard let rows = try SeriesSource.Rows.joined(inputs.map(\.inserted)) else { return nil }
