@@ -152,3 +152,22 @@ def test_a_rebuild_keeps_the_rows_of_a_session_that_joins_a_final_one(tmp_path, 
         insert into a (ts, v) values (now, 64); print(exec status from information_schema.ins_streams);
         resume stream sums; exec v from archive.sums"""
     assert run(tmp_path, START, script) == [[7, 56], ["held"], sums]
+
+
+@pytest.mark.parametrize(
+    "trigger, later, sums", [("at_once", "(now + 200s, 16)", [47, 80]), ("window_close", "", [47])]
+)
+def test_a_joined_session_outlasts_a_failed_rebuild_and_a_restart(tmp_path, trigger, later, sums):
+    stream = OLDER.format(name="sums", window="session(ts, 50s)").replace("window_close", trigger)
+    script = f"""{TABLES} create table a using m tags (1);
+        def greedy(x) {{
+          if (long(gmtime(now())) between {START + 40000}:{START + 50000}) y = rand(1.0, 100000000)
+          return x
+        }}
+        {stream.replace("same", "greedy")}
+        insert into a (ts, v) values (now - 90s, 1) (now - 45s, 2) (now, 4) (now + 50001a, 8) {later};
+        print(exec first(v) from archive.sums); sleep(40000);
+        insert into a (ts, v) values (now + 161s, 64); print(exec first(v) from archive.sums);
+        insert into a (ts, v) values (now - 10s, 32); try {{ resume stream sums }} catch (e) {{ print(-1) }}"""
+    assert run(tmp_path, START, script) == [7, 7, -1]
+    assert run(tmp_path, START + 55000, "resume stream sums; exec v from archive.sums") == [sums]

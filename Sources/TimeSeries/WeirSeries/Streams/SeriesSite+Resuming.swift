@@ -30,9 +30,9 @@ extension SeriesSite {
         let hasExpired = !ignoresUntreated && first > 0 && stream.unwrittenFrom < first
         let readsExpired = stream.rebuildsFromExpiredRows(before: first)
         stream.unwrittenFrom = ignoresUntreated ? .max : max(first, stream.unwrittenFrom)
-        let deletedTicks: [Int: Int64] = readsExpired && first > 0 ? try stream.firstOutdatedTicks() : [:]
-        try commit(stream.outdatedOutput())
-        try feedTable(to: stream, from: readsExpired ? 0 : first, deletedTicks: deletedTicks)
+        if readsExpired, first > 0 { try stream.noteOutdatedTicks() }
+        try commit(stream.openTicksEffects + stream.outdatedOutput())
+        try feedTable(to: stream, from: readsExpired ? 0 : first)
         if hasExpired {
           stream.target.report("rows expired while the stream was held: windows older than `keep` were not written")
           network.note(stream)
@@ -45,7 +45,7 @@ extension SeriesSite {
     throw KernelError.value("the stream `\(stream.name)` is held again: \(reason)")
   }
 
-  private func feedTable(to stream: SeriesStream, from first: Int64, deletedTicks: [Int: Int64]) throws {
+  private func feedTable(to stream: SeriesStream, from first: Int64) throws {
     let (now, boundary, last) = (now, stream.unwrittenFrom, stream.source.lastTime ?? -1)
     let (watch, firstBytes) = (StreamWatch(obeysStatement: true), stream.target.store.headBytes)
     stream.beginRebuilding(from: first, now: now)
@@ -61,7 +61,7 @@ extension SeriesSite {
       }
     }
     func publish() throws {
-      try stream.unprotectJoinedWindows(deletedTicks: deletedTicks)
+      try stream.unprotectJoinedWindows()
       try network.publish(stream, now: now, watch, firstBytes: firstBytes)
     }
     do {
@@ -100,15 +100,18 @@ extension SeriesStream {
     }
     for case (let number, var tick?) in ticks.enumerated() {
       if case let next = windows.book.place(of: tick, in: number), next > 0 {
-        tick = min(tick, windows.query.program.lastTick(of: windows.book.window(next - 1, of: number)) + 1)
+        tick = windows.query.program.lastTick(of: windows.book.window(next - 1, of: number)) + 1
+        if next < windows.book.windowCount(of: number) { tick = min(tick, windows.book.window(next, of: number).start) }
+      } else {
+        // An evicted event may have ended at the watermark.
+        tick = max(tick, windows.states[number].horizon?.firstTick ?? .min)
       }
       target.openTicks[StreamTarget.groupNumber(events?.groups[number].key ?? windows.key(number))] = tick
     }
   }
 
   /// Lets a rebuild replace the final windows that have grown over later rows, which would otherwise be in no result.
-  /// - Parameter deletedTicks: see `firstOutdatedTicks`.
-  fileprivate func unprotectJoinedWindows(deletedTicks: [Int: Int64]) throws {
+  fileprivate func unprotectJoinedWindows() throws {
     guard let expiry = target.finalBefore, let windows = core.windows, windows.book.findsBoundsInRows,
       !windows.query.program.rule.isCount
     else { return }
@@ -118,10 +121,11 @@ extension SeriesStream {
       else { continue }
       let key: [Scalar] = (core as? EventStreamCore)?.groups[partition].key ?? windows.key(partition)
       let open: Int64 = target.openTicks[StreamTarget.groupNumber(key)] ?? .max
-      let deleted: Int64? = deletedTicks.isEmpty ? nil : try target.knownChild(key).flatMap { deletedTicks[$0.ordinal] }
+      let child: SeriesTable? = core.followsTable ? try target.knownChild(key) : nil
+      let deleted: Int64? = child.flatMap { target.openTicks[Int64($0.ordinal)] }
       // The next window may begin at the last timestamp of this one.
       let last: Int64 = window.end - (windows.place(of: window.end, in: partition) == nil ? 0 : 1)
-      guard window.end > open || target.tick(last) >= deleted ?? .max else { continue }
+      guard last >= open || target.tick(last) >= deleted ?? .max else { continue }
       target.openTicks[StreamTarget.groupNumber(key)] = min(open, window.start)
     }
   }
@@ -145,15 +149,14 @@ extension SeriesStream {
     return tables.filter { $0.lastTick ?? .min >= target.tick(unwrittenFrom) }
   }
 
-  /// By the ordinal of such a table: the time of its first outdated window, in ticks of the target.
-  fileprivate func firstOutdatedTicks() throws -> [Int: Int64] {
-    var found: [Int: Int64] = [:]
+  /// Adds the first outdated window of each table to `StreamTarget.openTicks`, which outlasts a failed rebuild.
+  fileprivate func noteOutdatedTicks() throws {
     for table in outdatedTables {
       guard let last = table.lastTick else { continue }
       let ticks: ClosedRange<Int64> = target.tick(unwrittenFrom)...last
-      found[table.ordinal] = try SeriesSource(table, name: nil).read([0], ticks, tables: nil).earliestTick
+      let first: Int64 = try SeriesSource(table, name: nil).read([0], ticks, tables: nil).earliestTick
+      target.openTicks[Int64(table.ordinal)] = min(first, target.openTicks[Int64(table.ordinal)] ?? .max)
     }
-    return found
   }
 
   /// The effect that deletes the outdated windows.

@@ -54,6 +54,7 @@ final class StreamTarget {
   /// During a rebuild: the rows before this tick of the source may be final results, and are not replaced.
   var finalBefore: Int64?
   /// By `groupNumber`: the windows from this tick on were open at the suspension, so their results are not final.
+  /// By the ordinal of a child, which is far below such hashes: the first tick there that a rebuild has deleted.
   var openTicks: [Int64: Int64] = [:]
   /// Whether the stream has made the table. Its strings then grow as the stream needs.
   var isOwned = false
