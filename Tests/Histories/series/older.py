@@ -119,7 +119,10 @@ class OlderModel(StreamModel):
             # A window that has lost a table is written only if an earlier change still waits for its delay.
             # The timers of a script run at the end of its wait, so the delay for their output only begins then.
             for key, (result, is_closed) in self.windows.items():
-                allowed[key] = (result,) + (UNCHANGED,) * (key in self.stale or (key in changed and not is_closed))
+                may_stay = key in self.stale or (key in changed and not is_closed)
+                # A late row does not fill an expired gap, and a timer need not make up for that.
+                may_stay |= key in self.filled and key not in changed and key[1] < self.first_kept
+                allowed[key] = (result,) + (UNCHANGED,) * may_stay
         for key in [key for key in allowed if key[1] < self.first_kept and stream.kind == "interval"]:
             results = allowed[key]
             self._spare_if_final(key, allowed, limits.get(key[0], limit), change)
