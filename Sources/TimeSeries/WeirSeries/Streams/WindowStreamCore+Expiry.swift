@@ -44,7 +44,8 @@ extension WindowStreamCore {
     let expiry = input.expiry
     guard expiry > .min, !agenda.clockRule.isForced, let limit = threshold else { return (input, nil) }
     let earliest = input.earliestTick
-    guard let effect = lateEffect(of: input, from: earliest) else { return (input, nil) }
+    let late: LateEffect? = lateEffect(of: input, from: earliest)
+    guard let effect = late ?? tieEffect(from: earliest, limit) else { return (input, nil) }
     let isPlain = effect == .values && gaps == nil
     guard !isPlain || earliest < expiry + reach else { return (input, nil) }
     collectChanges()
@@ -52,6 +53,8 @@ extension WindowStreamCore {
     func bounds(_ partition: Int) -> FinalBounds {
       if let found = known[partition] { return found }
       var found = finalBounds(in: partition, expiry: expiry)
+      // A timely row is never ignored.
+      if late == nil { found.tick = min(found.tick, earliest) }
       if partition < 0, mayLoad(input) { found = FinalBounds() }
       if input.isMove, firstDeletedTick < found.tick, partition < 0 || effect == .bounds {
         // Rows that have left an open window of their old partition must count in the new one, except in a window that
@@ -130,6 +133,12 @@ extension WindowStreamCore {
     let removesRows = input.deleted != nil || input.replaced != nil
     return book.lateEffect(from: earliest, removesRows: removesRows, limit, latest: latest ?? limit)
       ?? (removesRows && gaps != nil ? .values : nil)
+  }
+
+  /// The effect of a new row with the latest timestamp, which a composite key may place before the last row.
+  private func tieEffect(from earliest: Int64, _ limit: Int64) -> LateEffect? {
+    guard earliest == latest, query.encoder.secondColumn != nil else { return nil }
+    return book.lateEffect(from: earliest, removesRows: false, limit, latest: earliest + 1)
   }
 
   /// Keeps windows final from now on.

@@ -95,7 +95,7 @@ extension WindowStreamCore {
   func untimelyPartitions(of rows: TriggerRows) -> Set<Int> {
     let checksLateRows = options.ignoresExpired || ledger.expiry > .min
     // A row at the watermark may still join a final window, and so may a later row between two states.
-    let watermark = ledger.expiry > .min ? -book.firstTimelyTick(-options.watermark, latest: 0) : options.watermark
+    let watermark = ledger.expiry > .min ? -book.firstTimelyTick(-options.watermark, latest: 1) : options.watermark
     let (timelines, lastRetaggedTick) = (timelines, ledger.lastRetaggedTick)
     var found: Set<Int> = []
     for (tick, partition) in zip(rows.ticks, rows.partitions) {
