@@ -84,7 +84,8 @@ final class Inliner {
       return try call(partial.target, all)
     }
     if active.isEmpty { names.append(function.name) }
-    guard let script = function as? ScriptFunction, let body = script.code.body, !script.changesArguments else {
+    guard let script = function as? ScriptFunction, let body = script.code.bodyWithoutSQLRules, !script.changesArguments
+    else {
       throw InliningObstacle("it may change its arguments")
     }
     guard !active.contains(where: { $0.code === script.code }) else { throw InliningObstacle("it is recursive") }

@@ -60,8 +60,10 @@ final class DependencyCollector {
     guard !visited.contains(name), session.catalog.function(name) !== function else { return }
     visited.insert(name)
     if let home = try session.home(of: function) {
-      // A new view calls a view of an earlier release by name, so creating that one again corrects both.
-      if !header.owner.isEmpty, let other = home.text.unit?.header, other.view == name, other.legacy != .current {
+      // A new view calls a view of a release before 0.6.0 by name, so creating that one again corrects both.
+      if !header.owner.isEmpty, let other = home.text.unit?.header, other.view == name,
+        other.legacy.usesModulesOfCaller
+      {
         return
       }
       links[name] = try unit(of: home)

@@ -33,10 +33,18 @@ extension SessionContext {
   }
 }
 
+extension FunctionCode {
+  /// The body for the inliner and for typed loops, which take no SQL statements.
+  var bodyWithoutSQLRules: Action? {
+    guard let stored = body as? LegacyBodyAction, stored.rules.concernsOnlySQL else { return body }
+    return stored.body
+  }
+}
+
 /// The body of a function that an earlier release has stored. Built-in functions keep their former meanings in it.
 final class LegacyBodyAction: Action, GuardingAction {
   let body: Action
-  private let rules: LegacyRules
+  let rules: LegacyRules
 
   init(_ body: Action, rules: LegacyRules) {
     self.body = body

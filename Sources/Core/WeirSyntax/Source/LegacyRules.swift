@@ -11,7 +11,7 @@ package struct LegacyRules: Sendable, Equatable {
   package let format: UInt8
 
   /// The format with which code is stored now.
-  package static let currentFormat: UInt8 = 7
+  package static let currentFormat: UInt8 = 8
   /// The rules of new code.
   package static let current = LegacyRules(format: currentFormat)
   /// The rules of functions that were stored before functions had a format mark.
@@ -32,11 +32,14 @@ package struct LegacyRules: Sendable, Equatable {
   package var ofStatement: LegacyRules { isUpTo2 ? self : .current }
   /// The rules of the subqueries among the values of a stream or view. Up to format 6, they followed each new release.
   package var ofSubqueries: LegacyRules { isUpTo6 ? LegacyRules(format: 6) : self }
+  /// Whether all former meanings are those of SQL statements, so that other code computes as new code does.
+  package var concernsOnlySQL: Bool { !isUpTo6 }
 
   private var isUpTo2: Bool { format <= 2 }
   private var isUpTo4: Bool { format <= 4 }
   private var isUpTo5: Bool { format <= 5 }
   private var isUpTo6: Bool { format <= 6 }
+  private var isUpTo7: Bool { format <= 7 }
 }
 
 // MARK: Syntax
@@ -118,6 +121,11 @@ extension LegacyRules {
   package var bracketsScriptParameters: Bool { isUpTo6 }
   /// Equal parts of an engine or stream share a state only if they are spelt alike. Its saved state has that layout.
   package var sharesStatesBySpelling: Bool { isUpTo6 }
+
+  /// A position in `order by` also counts the keys that `group by` adds before the written items.
+  package var positionsCountAddedKeys: Bool { isUpTo7 }
+  /// The metacode of a job was stored as the text that `print` showed, which may mean something else.
+  package var storesDisplayedMetacode: Bool { isUpTo7 }
 }
 
 // MARK: Time-series statements and expressions
@@ -161,6 +169,9 @@ extension LegacyRules {
   package var readsBarsAsOr: Bool { isUpTo6 }
   /// A column beside an aggregate shows the first row of its group, also where the other rows differ.
   package var takesBareColumnsUnchecked: Bool { isUpTo6 }
+
+  /// An integer that is added to a DATE or DATETIME of the script counts ticks, and not days or seconds.
+  package var shiftsDatesByTicks: Bool { isUpTo7 }
 }
 
 // MARK: Time-series queries

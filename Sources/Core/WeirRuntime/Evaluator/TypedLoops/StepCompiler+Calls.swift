@@ -20,7 +20,8 @@ extension StepCompiler {
   mutating func inline(_ call: ScriptCallNode, closure: TypedRegister? = nil) throws(Unsupported) -> TypedRegister {
     let (function, arguments) = (call.function, call.argumentNodes)
     if let own = self.function, own.code === function.code { return try recurse(arguments, own) }
-    guard let body = function.code.body, !function.changesArguments, arguments.count <= function.parameters.list.count
+    guard let body = function.code.bodyWithoutSQLRules, !function.changesArguments,
+      arguments.count <= function.parameters.list.count
     else { throw Unsupported() }
     var inner: [Int: TypedRegister] = [:]
     for index in function.parameters.list.indices {
