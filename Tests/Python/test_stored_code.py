@@ -119,7 +119,7 @@ def test_the_right_to_a_view_does_not_cover_its_modules(run):
     assert shown[0] == "4" and "Not granted" in shown[1]
 
 
-# The answers of 0.4.0 are those of its test_meaning.py, and of the column "before" in the changelog of 0.5.0.
+# The answers of 0.4.0 are those of its test_meaning.py, and of the column "before" in the changelog at a5e80bc9.
 TABLES = "m = table(5 0 as v, 1 2 as w); k = keyedTable(`id, 1 2 as id, 10 20 as v)\n"
 FORMER = {
     "update m set v = v -- w\nreturn m.v": "[6,2]",
