@@ -410,16 +410,13 @@ extension RowProgramBuilder {
   func settled(_ expression: Expression) throws -> Expression {
     guard let value = try constant(expression) else { return try computed(expression) }
     // The entries of a dictionary may change between two batches.
-    if try readsDictionary(expression) { return expression }
+    if readsDictionary(expression) { return expression }
     return Expression(.embedded(EmbeddedValue(value)), span: expression.span)
   }
 
-  private func readsDictionary(_ expression: Expression) throws -> Bool {
-    var isFound = false
-    _ = try TreeRewriter(replace: { part in
-      if case .embedded(let value as EmbeddedValue) = part.kind, value.cell.dictionary != nil { isFound = true }
-      return nil
-    }).rewrite(expression)
-    return isFound
+  private func readsDictionary(_ expression: Expression) -> Bool {
+    expression.hasPart { part in
+      if case .embedded(let value as EmbeddedValue) = part.kind { value.cell.dictionary != nil } else { false }
+    }
   }
 }

@@ -153,8 +153,7 @@ final class StatelessCheck {
   // MARK: Expressions
 
   private func check(_ expressions: [Expression], _ body: Body) throws {
-    let walker = TreeRewriter(replace: { try self.checkWhole($0, body) ? $0 : nil })
-    for expression in expressions { _ = try walker.rewrite(expression) }
+    for expression in expressions { try expression.forEachPart { try !checkWhole($0, body) } }
   }
 
   /// - Returns: false when the parts of the expression are still to be checked.
@@ -182,7 +181,7 @@ final class StatelessCheck {
       var inner = body
       inner.hasOnlyRows =
         body.hasOnlyRows || !StatelessCheck.names { $0.visit(query.source) }.isDisjoint(with: body.rowNames)
-      _ = try TreeRewriter(replace: { try self.checkWhole($0, inner) ? $0 : nil }).rewrite(query)
+      try check(query.children, inner)
     default: return false
     }
     return true

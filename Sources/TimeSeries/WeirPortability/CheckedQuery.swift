@@ -162,13 +162,8 @@ extension Expression {
   var sqlOperands: [Expression] {
     switch kind {
     case .call(_, let arguments): arguments.operands
-    case .unary(_, let operand), .isNull(let operand, _), .cast(let operand, _): [operand]
-    case .binary(_, let left, let right): [left, right]
-    case .comparisons(let first, let links): [first] + links.map(\.operand)
-    case .between(let value, let low, let high): [value, low, high]
     case .infix(let left, _, let right): [left] + right.listed
-    case .caseWhen(let cases): cases.expressions
-    case .tuple(let members): members.compactMap(\.self)
+    case .unary, .isNull, .cast, .binary, .comparisons, .between, .caseWhen, .tuple: children
     default: []
     }
   }

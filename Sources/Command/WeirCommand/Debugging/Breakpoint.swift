@@ -154,12 +154,10 @@ private final class StatementLines {
   }
 
   private func addFunctions(in expression: Expression) {
-    let finder = TreeRewriter { part in
-      guard case .lambda(let definition) = part.kind else { return nil }
+    expression.forEachPart { part in
+      guard case .lambda(let definition) = part.kind else { return true }
       self.add(definition)
-      return part
+      return false
     }
-    // The rewriter throws only what its closure throws.
-    _ = try? finder.rewrite(expression)
   }
 }

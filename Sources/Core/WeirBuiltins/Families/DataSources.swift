@@ -81,7 +81,7 @@ extension StandardCatalog {
       let function = ComposedFunction(DataSource.loader, try call.function(1))
       let results = try MapReduce.map(
         function, [DataSourceArguments.tuple(sources)], call.session,
-        isParallel: try call.bool(4, default: true) && sources.allSatisfy { try $0.isPortable })
+        isParallel: try call.bool(4, default: true) && sources.allSatisfy(\.isPortable))
       let reduced = try MapReduce.reduce(results, try MapReduce.function(call, 2), call.session)
       guard let final = try MapReduce.function(call, 3) else { return reduced }
       return try FunctionCall.apply(final, call.session, reduced)
@@ -313,7 +313,7 @@ private struct IteratedMapReduce {
   private func results(after previous: borrowing Cell, _ carried: inout AnyVector) throws -> AnyVector {
     let data = try MapReduce.map(
       DataSource.loader, [DataSourceArguments.tuple(sources)], session,
-      isParallel: sources.allSatisfy { try $0.isPortable })
+      isParallel: sources.allSatisfy(\.isPortable))
     let bound = ArgumentSlab(count: 2)
     bound[1] = previous.copy()
     let function = try PartialFunction(map, UnsafePointer(bound.cells), count: 2)

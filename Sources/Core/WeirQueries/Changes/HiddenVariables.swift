@@ -30,15 +30,15 @@ package struct HiddenVariables {
     for setting in settings where column(setting.value) != nil && column(setting.value) == column(setting.column) {
       try refuse(setting.value, if: isVariable)
     }
-    let search = TreeRewriter { part in
+    func search(_ part: Expression) throws -> Bool {
       switch part.kind {
       // These have names of their own.
-      case .select, .exists, .quantified, .lambda, .metacode: return part
+      case .select, .exists, .quantified, .lambda, .metacode: return false
       default: try check(sides: Self.sides(of: part))
       }
-      return nil
+      return true
     }
-    for expression in conditions + settings.map(\.value) { _ = try search.rewrite(expression) }
+    for expression in conditions + settings.map(\.value) { try expression.forEachPart(search) }
   }
 
   /// A query only gets a warning, where `check` rejects a change.
@@ -57,23 +57,22 @@ package struct HiddenVariables {
       for name in own { try refuse(name, if: isSame ? isVariable : isUnusedParameter) }
     }
     // In `id = int(ID)` all sides read one column only.
-    let reads = try sides.map(allColumns).filter { !$0.isEmpty }
+    let reads = sides.map(allColumns).filter { !$0.isEmpty }
     guard reads.count > 1, Set(reads.joined().compactMap(column)).count == 1 else { return }
     for name in reads.joined() { try refuse(name, if: isUnusedParameter) }
   }
 
   /// The columns that an operand reads, also within calls.
-  private func allColumns(of operand: Expression) throws -> [Expression] {
+  private func allColumns(of operand: Expression) -> [Expression] {
     var found: [Expression] = []
-    let search = TreeRewriter { part in
+    operand.forEachPart { part in
       switch part.kind {
-      case .select, .exists, .quantified, .lambda, .metacode: return part
-      default: guard column(part) != nil else { return nil }
+      case .select, .exists, .quantified, .lambda, .metacode: return false
+      default: guard column(part) != nil else { return true }
       }
       found.append(part)
-      return part
+      return false
     }
-    _ = try search.rewrite(operand)
     return found
   }
 

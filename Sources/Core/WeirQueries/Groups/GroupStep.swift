@@ -78,7 +78,7 @@ extension ItemAnalysis {
     while let item = pendingItems.first {
       if item.role == nil, item.method == nil {
         var combination = try combination(of: item, query.binder)
-        if query.plan.grouping?.kind != .context, try hasLogicalOperator(item.rest, query.binder),
+        if query.plan.grouping?.kind != .context, hasLogicalOperator(item.rest, query.binder),
           combination?.operands.allSatisfy({ $0.isPlainOperand(query.binder) }) == false
         {
           // The left side of `and` may decide for its group, and keep the right side from failing.
@@ -93,13 +93,13 @@ extension ItemAnalysis {
 
   /// Whether `and` or `or` is among the elementwise operations at the top of an expression.
   @inline(never)
-  private func hasLogicalOperator(_ rest: Expression, _ binder: QueryBinder) throws -> Bool {
+  private func hasLogicalOperator(_ rest: Expression, _ binder: QueryBinder) -> Bool {
     var isFound = false
-    _ = try TreeRewriter { part in
-      guard binder.isElementwiseOperation(part) else { return part }
+    rest.forEachPart { part in
+      guard binder.isElementwiseOperation(part) else { return false }
       if case .binary(let operation, _, _) = part.kind, [.and, .or].contains(operation.level) { isFound = true }
-      return nil
-    }.rewrite(rest)
+      return true
+    }
     return isFound
   }
 

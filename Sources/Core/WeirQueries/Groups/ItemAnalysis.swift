@@ -104,10 +104,10 @@ package final class ItemAnalysis {
       position == .top || value.properties(binder).isRowwise
     else { return false }
     var aggregatesRows = false
-    _ = try TreeRewriter { part in
+    value.expression.forEachPart { part in
       if binder.isAggregate(part), ExpressionProperties(part, binder).readsColumns { aggregatesRows = true }
-      return part.hasOwnRows ? part : nil
-    }.rewrite(value.expression)
+      return !part.hasOwnRows
+    }
     return !aggregatesRows
   }
 

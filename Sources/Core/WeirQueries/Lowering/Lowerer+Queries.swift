@@ -101,13 +101,13 @@ extension Lowerer {
         .depth, "nested `case` expressions repeat an operand more than 1,000,000 times",
         hint: "compute the inner `case` in a variable or a subquery")
     }
-    _ = try TreeRewriter { [self] part in
+    try expression.forEachPart { part in
       try NestingLimit.checkStack()
-      guard case .caseWhen(var cases) = part.kind, let subject = cases.subject.take() else { return nil }
+      guard case .caseWhen(var cases) = part.kind, let subject = cases.subject.take() else { return true }
       try checkSubjects(in: subject, copies: copies * cases.branches.count)
       if copies > 1 { try checkSubjects(in: Expression(.caseWhen(cases)), copies: copies) }
-      return part
-    }.rewrite(expression)
+      return false
+    }
   }
 
   /// `x < any(…)`; nil when the right side is no list of that kind.
@@ -470,17 +470,16 @@ extension SelectStatement {
   /// How often a name occurs, not counting where it stands before a column; nil when that cannot be told.
   func mentions(of name: String) -> Int? {
     var count: Int? = 0
-    let counter = TreeRewriter { part in
+    forEachPart { part in
       switch part.kind {
       case .name(let word) where word.text == name: count = count.map { $0 + 1 }
-      case .member(let table, let member) where table.plainName == name && member.columnName != nil: return part
+      case .member(let table, let member) where table.plainName == name && member.columnName != nil: return false
       case .lambda: count = nil
       default: break
       }
-      return nil
+      return true
     }
-    // The rewriter replaces nothing, so it has no reason to throw.
-    return (try? counter.rewrite(self)) == nil ? nil : count
+    return count
   }
 
   /// The query for `exists`. `select 1 from t where …` gives one row whatever is selected, so this selects the rows

@@ -30,7 +30,7 @@ extension Lowerer {
     _ query: SelectStatement, _ series: any TimeSeriesStatements, _ scope: Scope, at span: SourceSpan
   ) -> Node {
     recorder?.seriesStatements[span] = query.statement
-    for condition in query.conditions { condition.forEachPart { checkSelfComparison($0, scope) } }
+    for condition in query.conditions { condition.forEachOperand { checkSelfComparison($0, scope) } }
     var tables: [(name: String, node: Node)] = []
     let outer = exchange(&expandsCommonTables, with: query.hints.contains(SelectStatement.commonTableHint))
     defer { expandsCommonTables = outer }

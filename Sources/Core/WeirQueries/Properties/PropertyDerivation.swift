@@ -333,16 +333,4 @@ extension Expression {
     default: nil
     }
   }
-
-  /// The expressions directly within it; for a query, those of its clauses.
-  fileprivate var children: [Expression] {
-    var parts: [Expression] = []
-    let collector = TreeRewriter { part in
-      parts.append(part)
-      return parts.count > 1 ? part : nil
-    }
-    // The rewriter throws only what its closure throws.
-    _ = try? collector.rewrite(self)
-    return Array(parts.dropFirst())
-  }
 }

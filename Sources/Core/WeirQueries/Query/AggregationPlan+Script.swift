@@ -10,7 +10,7 @@ extension AggregationPlan {
   ) {
     let columns = SourceRows(shape, name: tableName).queryColumns
     func value(_ expression: Expression) throws -> Cell {
-      guard try expression.isComputed(without: columns) else { return .missing }
+      guard expression.isComputed(without: columns) else { return .missing }
       return try session.evaluate(CodeObject(.expression(expression), variables: variables))
     }
     self.init(shape: shape) { expression, _ in
@@ -90,16 +90,16 @@ extension TableSnapshot {
 
 extension Expression {
   /// Whether it has only constants, variables and operators.
-  fileprivate func isComputed(without columns: QueryColumns) throws -> Bool {
+  fileprivate func isComputed(without columns: QueryColumns) -> Bool {
     var isPlain = true
-    _ = try TreeRewriter { part in
+    forEachPart { part in
       switch part.kind {
       case .constant, .constants, .embedded, .unary, .binary, .vector, .tuple, .pair: break
       case .name where columns.index(of: part) == nil: break
       default: isPlain = false
       }
-      return isPlain ? nil : part
-    }.rewrite(self)
+      return isPlain
+    }
     return isPlain
   }
 }

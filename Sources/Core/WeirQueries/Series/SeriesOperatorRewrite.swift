@@ -20,7 +20,7 @@ struct SeriesOperatorRewrite {
   ) throws -> SelectStatement {
     let isOfOneTable: Bool = if case .table? = written.source?.kind { true } else { false }
     let rewrite = SeriesOperatorRewrite(operators, binder, mayJoin: isCorrelated || !isOfOneTable)
-    _ = try TreeRewriter { try rewrite.checked($0, copies: 1) }.rewrite(written)
+    for clause in written.children { try rewrite.check(clause, copies: 1) }
     var clauses = SelectStatement()
     clauses.items = written.items
     clauses.grouping = written.grouping
@@ -82,16 +82,16 @@ struct SeriesOperatorRewrite {
     case .index(let target, let indices):
       let places: [Expression?] = try indices.map { try $0.map(keepingDivision(if: true).value) }
       return Expression(.index(try value(target), places), span: part.span)
-    case .pair: return try part.mappingOperands(keepingDivision(if: true).value)
+    case .pair: return try part.mapChildren(keepingDivision(if: true).value)
     case .over, .partial, .methodPartial:
-      return try part.mappingOperands { try keepingDivision(if: !readsRows($0)).value($0) }
-    default: return try part.mappingOperands(value)
+      return try part.mapChildren { try keepingDivision(if: !readsRows($0)).value($0) }
+    default: return try part.mapChildren(value)
     }
   }
 
-  /// Returns the expression, unless its tests are nested so that the copies of an operand grow exponentially.
+  /// Rejects an expression whose tests are nested so that the copies of an operand grow exponentially.
   @inline(never)
-  private func checked(_ written: Expression, copies: Int) throws -> Expression {
+  private func check(_ written: Expression, copies: Int) throws {
     try NestingLimit.checkStack()
     guard copies <= 1_000_000 else {
       throw KernelError(
@@ -101,18 +101,17 @@ struct SeriesOperatorRewrite {
     var rest: Expression = written
     var factor: Int = 1
     switch written.kind {
-    case .constant, .constants, .name, .select: return written
+    case .constant, .constants, .name, .select: return
     case _ where sharedComparisons(written) != nil: break
     case .between, .comparisons: factor = 2
     case .infix(_, let function, let right):
       if right.isSubquery || ["between", "notBetween", "like", "notLike"].contains(function.plainName) { factor = 2 }
     case .caseWhen(var cases):
-      if let subject = cases.subject.take() { _ = try checked(subject, copies: copies * cases.branches.count) }
+      if let subject = cases.subject.take() { try check(subject, copies: copies * cases.branches.count) }
       rest = Expression(.caseWhen(cases))
     default: break
     }
-    _ = try rest.mappingOperands { try checked($0, copies: copies * factor) }
-    return written
+    for operand in rest.children { try check(operand, copies: copies * factor) }
   }
 
   /// Spells ranges, chains and `case x when` with single comparisons.
@@ -239,7 +238,7 @@ struct SeriesOperatorRewrite {
     switch operand.kind {
     case .constant(.string(let literal)) where literal.style == .single:
       return Expression(.constant(.string(StringLiteral(literal.text, style: .double))), span: operand.span)
-    case .tuple, .vector: return try operand.mappingOperands(compared)
+    case .tuple, .vector: return try operand.mapChildren(compared)
     default: return try SeriesOperatorRewrite(operators, binder, mayJoin: mayJoin).value(operand)
     }
   }
@@ -338,10 +337,5 @@ extension Expression {
   fileprivate var isQuantified: Bool {
     if case .quantified = kind { return true }
     return PlainCall(self).map { $0.name == "any" || $0.name == "all" } ?? false
-  }
-
-  fileprivate func mappingOperands(_ transform: @escaping (Expression) throws -> Expression) throws -> Expression {
-    var isWhole = true
-    return try TreeRewriter { exchange(&isWhole, with: false) ? nil : try transform($0) }.rewrite(self)
   }
 }

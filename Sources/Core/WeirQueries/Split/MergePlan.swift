@@ -287,16 +287,7 @@ extension Expression {
   }
 
   /// Whether it has an operator that may leave an operand unevaluated.
-  fileprivate var skipsOperands: Bool {
-    var isFound = false
-    let finder = TreeRewriter { part in
-      if case .conditional = part.kind { isFound = true }
-      return nil
-    }
-    // The rewriter throws only what its closure throws.
-    _ = try? finder.rewrite(self)
-    return isFound
-  }
+  fileprivate var skipsOperands: Bool { hasPart { if case .conditional = $0.kind { true } else { false } } }
 }
 
 extension Aggregate {

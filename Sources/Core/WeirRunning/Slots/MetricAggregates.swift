@@ -31,17 +31,15 @@ struct MetricAggregates {
   }
 
   private func refuseNestedAggregates(in expression: Expression, isInside: Bool) throws {
-    _ = try TreeRewriter { part in
-      guard binder.isAggregate(part) else { return nil }
+    try expression.forEachPart { part in
+      guard binder.isAggregate(part) else { return true }
       guard !isInside else {
         throw ScriptError(
           .unsupported, "an aggregate function in metrics cannot be nested in another one", at: part.span)
       }
-      return try part.withoutFilter.call.replacingOperands {
-        try refuseNestedAggregates(in: $0, isInside: true)
-        return $0
-      }
-    }.rewrite(expression)
+      for operand in part.withoutFilter.call.children { try refuseNestedAggregates(in: operand, isInside: true) }
+      return false
+    }
   }
 
   /// Whether a metric reads a column outside of aggregates.

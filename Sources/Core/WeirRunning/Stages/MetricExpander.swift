@@ -126,11 +126,10 @@ struct MetricExpander {
   /// All built-ins that an expression calls.
   func builtins(in expression: Expression) -> [BuiltinFunction] {
     var found: [BuiltinFunction] = []
-    // The tree stays as it is, so that nothing can fail.
-    _ = try? TreeRewriter(replace: { part in
+    expression.forEachPart { part in
       if let function = builtin(part) { found.append(function) }
-      return nil
-    }).rewrite(expression)
+      return true
+    }
     return found
   }
 

@@ -168,12 +168,12 @@ extension Lowerer {
           late.columns.named(name) == nil ? recorder.define(Identifier(name, span: setting.column.span), .column) : nil
         }
       }
-      walk(scope, late, recorder) { _ = try $0.rewrite(statement) }
+      walk(statement, scope, late, recorder)
       guard let table = symbol(of: update.table, scope, nil, recorder), table.kind != .builtin else { return }
       if !added.isEmpty { table.setMembers(table.members + added, from: statement.span.end) }
     case .delete(let delete):
       let late = binding(of: [delete.table] + (delete.source?.tableExpressions ?? []), scope, recorder)
-      walk(scope, late, recorder) { _ = try $0.rewrite(statement) }
+      walk(statement, scope, late, recorder)
     default: return
     }
   }

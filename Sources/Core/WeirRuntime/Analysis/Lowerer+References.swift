@@ -71,7 +71,7 @@ extension Lowerer {
       let callee = Expression(.name(method), span: span)
       observe(callee: callee, [Argument(value: target)] + arguments, scope, late, recorder)
     case .select(let query), .exists(let query), .quantified(_, let query): observe(query, scope, late, recorder)
-    case .metacode(let content): walk(scope, LateBinding(), recorder) { _ = try $0.rewrite(content) }
+    case .metacode(let content): walk(content, scope, LateBinding(), recorder)
     default: break
     }
     checkDates(in: expression, scope, late, recorder)
@@ -128,36 +128,33 @@ extension Lowerer {
     // The tables of time-series queries are never calls.
     let hasCall = query.source?.tableExpressions.contains { WrittenCall($0) != nil } ?? false
     if late.isScriptQuery || hasCall { checkLimits(of: .query(query)) }
-    // The walk does not reach the clauses of time-series tables, and the tables have had theirs.
-    let more = query.partition.map(\.expression) + (query.window?.expressions ?? []) + (query.source?.conditions ?? [])
+    // The tables have had their walk.
     rest.source = nil
-    rest.conditions += more
-    walk(scope, late, recorder) { _ = try $0.rewrite(rest) }
+    rest.conditions += query.source?.conditions ?? []
+    walk(rest, scope, late, recorder)
   }
 
   /// Records the references in the tables of a statement, and gives their columns.
   func binding(of tables: [Expression], _ scope: Scope, _ recorder: SymbolRecorder) -> LateBinding {
-    walk(scope, LateBinding(), recorder) { walker in for table in tables { _ = try walker.rewrite(table) } }
+    for table in tables { walk(table, scope, LateBinding(), recorder) }
     let areVariables = tables.allSatisfy { $0.plainName.flatMap { recorder.variable($0, scope) } != nil }
     return LateBinding(
       columns: tables.flatMap { members(of: $0, scope, recorder) }, isScriptQuery: areVariables && !tables.isEmpty)
   }
 
-  /// Observes all expressions that `body` gives to a rewriter.
-  func walk(_ scope: Scope, _ late: LateBinding, _ recorder: SymbolRecorder, _ body: (TreeRewriter) throws -> Void) {
-    let walker = TreeRewriter(replace: { [self] expression in
+  /// Observes all expressions of a node.
+  func walk(_ node: some SyntaxNode, _ scope: Scope, _ late: LateBinding, _ recorder: SymbolRecorder) {
+    node.forEachPart { expression in
       observe(expression, scope, late, recorder)
       switch expression.kind {
       case .lambda(let definition):
-        guard !recorder.loweredFunctions.contains(definition.span) else { return expression }
+        guard !recorder.loweredFunctions.contains(definition.span) else { return false }
         _ = probing { lowerClosure(definition, scope, at: expression.span) }
-        return expression
-      case .select, .exists, .quantified, .metacode: return expression
-      default: return nil
+        return false
+      case .select, .exists, .quantified, .metacode: return false
+      default: return true
       }
-    })
-    // A rewriter that replaces nothing has no reason to throw.
-    try? body(walker)
+    }
   }
 
   /// Resolves the names that had to wait for the end of the text.

@@ -46,16 +46,15 @@ package struct ReadingStatements: Sendable {
     guard let index = function.parameters.list.firstIndex(where: \.isMutable) else { return false }
     let keyword: String = function.parameters.list[index].name
     var isFound: Bool = false
-    let finder = TreeRewriter(replace: { part in
+    expression.forEachPart { part in
       switch part.kind {
       case .call(_, let given), .partial(_, let given), .methodCall(_, _, let given), .methodPartial(_, _, let given):
         // The target of a method is one more argument.
         if given.count >= index || given.contains(where: { $0.keyword?.text == keyword }) { isFound = true }
       default: break
       }
-      return nil
-    })
-    _ = try finder.rewrite(expression)
+      return true
+    }
     return isFound
   }
 }

@@ -40,7 +40,7 @@ package final class DataSource: HeapObject, TextRepresentable, @unchecked Sendab
   }
 
   /// Whether other sessions can load it.
-  package var isPortable: Bool { get throws { try !code.holdsScriptFunctions } }
+  package var isPortable: Bool { !code.holdsScriptFunctions }
 
   package func load(in session: SessionContext) throws -> Cell {
     if let known = cache.rows() { return known }

@@ -36,24 +36,16 @@ extension Expression {
 
   /// Replaces the expressions directly within this one, except for the name of a called function.
   package func replacingOperands(by replace: (Expression) throws -> Expression) throws -> Expression {
-    switch kind {
-    case .call(let function, let arguments) where function.isCallee:
-      let replaced = try arguments.map {
-        Argument(keyword: $0.keyword, value: try $0.value.map(replace), aliases: $0.aliases)
+    let callee: Int? =
+      switch kind {
+      case .call(let function, _), .prefix(let function, _): function.isCallee ? 0 : nil
+      case .infix(_, let function, _): function.isCallee ? 1 : nil
+      default: nil
       }
-      return Expression(.call(function, replaced), span: span)
-    case .prefix(let function, let operand) where function.isCallee:
-      return Expression(.prefix(function: function, try replace(operand)), span: span)
-    case .infix(let left, let function, let right) where function.isCallee:
-      return Expression(.infix(try replace(left), function: function, try replace(right)), span: span)
-    default: break
-    }
-    var isWhole = true
-    return try withoutActuallyEscaping(replace) { replace in
-      try TreeRewriter { part in
-        defer { isWhole = false }
-        return isWhole ? nil : try replace(part)
-      }.rewrite(self)
+    var index: Int = -1
+    return try mapChildren { child in
+      index += 1
+      return index == callee ? child : try replace(child)
     }
   }
 

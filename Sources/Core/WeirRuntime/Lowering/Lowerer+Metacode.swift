@@ -18,12 +18,8 @@ extension Lowerer {
       : collector.allNames.sorted().compactMap { name in
         functionOfModules(named: name).map { (name: name, function: $0) }
       }
-    do {
-      let macros = try MacroNames.collect(content).sorted().map {
-        (name: $0, node: lowerName(Name($0), scope, at: span))
-      }
-      return MetacodeNode(content, captured: captured, functions: functions, macros: macros, span: span)
-    } catch { return FailingNode(ScriptError(error, at: span)) }
+    let macros = MacroNames.collect(content).sorted().map { (name: $0, node: lowerName(Name($0), scope, at: span)) }
+    return MetacodeNode(content, captured: captured, functions: functions, macros: macros, span: span)
   }
 
   private func localPlace(_ name: String, _ scope: Scope, at span: SourceSpan) -> Place? {

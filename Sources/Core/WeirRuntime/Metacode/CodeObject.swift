@@ -44,17 +44,10 @@ package final class CodeObject: HeapObject, TextRepresentable, @unchecked Sendab
 
   /// Whether functions of a script are part of it, which only the session that made them can call.
   var holdsScriptFunctions: Bool {
-    get throws {
-      var isFound = variables.values.contains(where: \.isScriptFunction)
-      let search = TreeRewriter { expression in
-        if case .embedded(let object) = expression.kind, (object as? EmbeddedValue)?.isScriptFunction == true {
-          isFound = true
-        }
-        return nil
+    variables.values.contains(where: \.isScriptFunction)
+      || content.hasPart { part in
+        if case .embedded(let value as EmbeddedValue) = part.kind { value.isScriptFunction } else { false }
       }
-      _ = try search.rewrite(content)
-      return isFound
-    }
   }
 
   /// The items of a list `<[a, b as n]>` or `parseExpr("[a, b as n]")`; a single item for other metacode.

@@ -60,20 +60,12 @@ struct MacroExpansion {
 
 /// The variables that macros in metacode name.
 enum MacroNames {
-  static func collect(_ metacode: Metacode) throws -> Set<String> {
+  static func collect(_ metacode: Metacode) -> Set<String> {
     var names: Set<String> = []
-    let visit: (Expression) -> Expression? = { expression in
-      if case .macroColumn(let variable, _) = expression.kind { names.insert(variable) }
-      return nil
+    metacode.forEachPart { part in
+      if case .macroColumn(let variable, _) = part.kind { names.insert(variable) }
+      return true
     }
-    let rewriter = TreeRewriter(
-      replace: visit,
-      expand: { item, rewriter in
-        if let macro = item.aliasMacro { _ = visit(macro) }
-        _ = try rewriter.rewrite(item.expression)
-        return [item]
-      })
-    _ = try rewriter.rewrite(metacode)
     return names
   }
 }

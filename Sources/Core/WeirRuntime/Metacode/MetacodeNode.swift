@@ -59,15 +59,3 @@ final class MetacodeNode: Node {
     return MacroExpansion(values: values)
   }
 }
-
-extension NameCollector {
-  /// The names that stand anywhere in metacode.
-  package mutating func visit(_ metacode: Metacode) {
-    switch metacode {
-    case .expression(let expression): visit(expression)
-    case .item(let item): visit(item.expression)
-    case .list(let items): for item in items { visit(item.expression) }
-    case .statement(let statement): visit(statement)
-    }
-  }
-}

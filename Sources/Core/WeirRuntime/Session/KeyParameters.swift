@@ -48,11 +48,10 @@ struct KeyParameters {
     }
     return try statements.map { written in
       var statement = written
-      if case .assignment(var assignment) = written.kind {
-        assignment.value = try rewriter.rewrite(assignment.value)
-        statement.kind = .assignment(assignment)
-      } else {
-        statement.kind = try rewriter.rewrite(written).kind
+      switch written.kind {
+      case .expression, .assignment, .insert, .update, .delete: statement.kind = try rewriter.rewrite(written).kind
+      // The statements within a block would lose their other readings.
+      default: break
       }
       return statement
     }

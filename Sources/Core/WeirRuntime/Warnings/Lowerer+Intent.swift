@@ -21,7 +21,7 @@ extension Lowerer {
       if case .constant(.null) = right.kind { expectNull(left, scope) }
     case .binary(.modulo, let left, _), .binary(.bitAnd, let left, _), .binary(.bitXor, let left, _):
       // Hash functions and generators of random numbers wrap around.
-      left.forEachPart { if case .binary = $0.kind { session.expect([.overflow], at: $0.span) } }
+      left.forEachOperand { if case .binary = $0.kind { session.expect([.overflow], at: $0.span) } }
     case .caseWhen(let cases):
       for branch in cases.branches { session.expectLosses(inBranch: branch.value) }
       session.expectLosses(inBranch: cases.otherwise)
@@ -68,7 +68,7 @@ extension Lowerer {
 extension SessionContext {
   /// A branch is computed also for the rows that do not take it.
   package func expectLosses(inBranch branch: Expression?) {
-    branch?.forEachPart { part in
+    branch?.forEachOperand { part in
       switch part.kind {
       case .call, .methodCall, .cast, .index, .binary(.cast, _, _):
         expect([.lostValue, .cutString, .indexRange], at: part.span)

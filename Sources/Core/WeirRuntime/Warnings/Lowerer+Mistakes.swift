@@ -30,11 +30,11 @@ extension Lowerer {
   /// Checks the clauses of a query. Its plan may compute parts of them without lowering them as they are written.
   /// - Throws: `.value` when warnings are errors.
   package func checkMistakes(in query: SelectStatement, _ scope: Scope, _ columns: QueryColumns) throws {
-    func check(_ clause: Expression) { clause.forEachPart { checkMistakes(in: $0, scope, columns) } }
+    func check(_ clause: Expression) { clause.forEachOperand { checkMistakes(in: $0, scope, columns) } }
     for item in query.items { check(item.expression) }
     for condition in query.conditions {
       check(condition)
-      condition.forEachPart { checkAggregate(inFilter: $0, columns) }
+      condition.forEachOperand { checkAggregate(inFilter: $0, columns) }
     }
     for grouping in query.grouping { for key in grouping.keys { check(key.expression) } }
     if let having = query.having { check(having) }
@@ -176,21 +176,17 @@ extension Expression {
     return PlainCall(self).map { ["sum", "count", "size", "rows", "nunique"].contains($0.name.lowercased()) } ?? false
   }
 
-  /// Visits the expression and then its operands, without subqueries, functions and metacode.
-  @inline(never)
-  package func forEachPart(_ visit: (Expression) -> Void) {
-    guard !NestingLimit.isNearStackEnd else { return }
-    visit(self)
-    let parts: [Expression?]
-    switch kind {
-    case .constant, .name: return
-    case .unary(_, let operand), .cast(let operand, _), .isNull(let operand, _): parts = [operand]
-    case .binary(_, let left, let right): parts = [left, right]
-    case .pair(let left, let right): parts = [left, right]
-    case .between(let value, let low, let high): parts = [value, low, high]
-    case .comparisons(let first, let links): parts = [first] + links.map(\.operand)
-    default: parts = WrittenCall(self)?.arguments.map(\.value) ?? []
+  /// Visits the expression and the operands of its operators and calls. The warnings of release 0.6.0 look no further:
+  /// a script that passed with warnings as errors must still pass.
+  package func forEachOperand(_ visit: (Expression) -> Void) {
+    forEachPart { part in
+      guard !NestingLimit.isNearStackEnd else { return false }
+      visit(part)
+      switch part.kind {
+      case .unary, .cast, .isNull, .binary, .pair, .between, .comparisons, .call, .methodCall, .prefix, .infix:
+        return true
+      default: return false
+      }
     }
-    for part in parts { part?.forEachPart(visit) }
   }
 }

@@ -93,7 +93,7 @@ extension Lowerer {
     }
     guard !session.prefersTimeSeries, session.sources[statement.span]?.isSQLFile == false else { return }
     for condition in conditions {
-      condition.forEachPart { part in
+      condition.forEachOperand { part in
         guard case .binary(let operation, _, let right) = part.kind, operation.level == .additive,
           case .constant(.duration(let length)) = right.kind, length.unit == "M"
         else { return }

@@ -63,7 +63,7 @@ extension TreeWalker {
   @inline(never)
   private mutating func walkAll(_ settings: inout [UpdateStatement.Setting]) throws {
     try walkEach(&settings) { walker, setting in
-      try walker.walk(&setting.column)
+      try walker.walk(assigned: &setting.column)
       try walker.walk(&setting.value)
     }
   }

@@ -19,6 +19,8 @@ package protocol TreeWalker {
   mutating func walk(callee: inout Expression) throws
   /// Walks the `t` of `t.*`.
   mutating func walk(qualifier: inout Expression) throws
+  /// Walks the column or tag before the `=` of `set`.
+  mutating func walk(assigned: inout Expression) throws
   mutating func walk(_ query: inout SelectStatement) throws
   /// Walks the items or the keys of a query. A rewriter may change their number.
   mutating func walk(_ items: inout [SelectItem]) throws
@@ -35,12 +37,19 @@ extension TreeWalker {
   package mutating func walk(_ expression: inout Expression) throws { try mapChildren(of: &expression) }
   package mutating func walk(callee: inout Expression) throws { try walk(&callee) }
   package mutating func walk(qualifier: inout Expression) throws { try walk(&qualifier) }
+  package mutating func walk(assigned: inout Expression) throws { try walk(&assigned) }
   package mutating func walk(_ query: inout SelectStatement) throws { try mapChildren(of: &query) }
   package mutating func walk(_ items: inout [SelectItem]) throws { try mapChildren(of: &items) }
   package mutating func walk(_ grouping: inout GroupingClause) throws { try mapChildren(of: &grouping) }
   package mutating func walk(_ statement: inout Statement) throws { try mapChildren(of: &statement) }
   package mutating func walk(_ block: inout [Statement]) throws { try mapChildren(of: &block) }
   package mutating func walk(_ function: inout FunctionDefinition) throws { try mapChildren(of: &function) }
+
+  /// Walks a node, for a pass that neither throws nor rewrites.
+  package mutating func collect<Node: SyntaxNode>(from node: Node) {
+    var copy: Node = node
+    do { try copy.accept(&self) } catch { preconditionFailure("a collector must not throw") }
+  }
 
   /// Walks copies of the elements, because a write access to the array would copy all of it.
   @inline(__always)

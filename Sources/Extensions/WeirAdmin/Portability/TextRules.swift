@@ -111,17 +111,17 @@ struct TextRules {
   /// `over` is left out, because it is no aggregate there.
   func parts(of expressions: [Expression]) throws -> [Expression] {
     var found: [Expression] = []
-    let walker = TreeRewriter(replace: { part in
+    func visit(_ part: Expression) throws -> Bool {
       found.append(part)
       switch part.kind {
-      case .select, .exists, .quantified, .metacode, .lambda: return part
+      case .select, .exists, .quantified, .metacode, .lambda: return false
       case .over(let function, let clause):
         found += try parts(of: (call(function)?.arguments ?? []) + clause.partition + clause.order.map(\.expression))
-        return part
-      default: return nil
+        return false
+      default: return true
       }
-    })
-    for expression in expressions { _ = try walker.rewrite(expression) }
+    }
+    for expression in expressions { try expression.forEachPart(visit) }
     return found
   }
 }

@@ -238,7 +238,7 @@ struct FlinkNameUses {
     case .metacode(.expression(let code)): withinQuery(naming: []) { $0.visit(code) }
     case .metacode(.item(let item)): withinQuery(naming: []) { $0.visit(item.expression) }
     case .metacode(.list(let items)): withinQuery(naming: []) { $0.visit(items.map(\.expression)) }
-    default: visit(expression.plainOperands.compactMap(\.self))
+    default: visit(expression.children)
     }
   }
 
@@ -332,27 +332,6 @@ extension Expression {
     case .prefix(let callee, let operand): (callee, [Argument(value: operand)])
     case .infix(let left, let callee, let right): (callee, [Argument(value: left), Argument(value: right)])
     default: nil
-    }
-  }
-
-  /// The operands of an expression that only computes a value from them.
-  fileprivate var plainOperands: [Expression?] {
-    switch kind {
-    case .vector(let elements), .tuple(let elements): return elements
-    case .dictionary(let entries): return entries.flatMap { [$0.key, $0.value] }
-    case .named(let operand, _), .unary(_, let operand), .isNull(let operand, _), .cast(let operand, _),
-      .template(let operand, _), .over(let operand, _):
-      return [operand]
-    case .binary(_, let left, let right), .filtered(let left, let right): return [left, right]
-    case .pair(let first, let second): return [first, second]
-    case .comparisons(let first, let links): return [first] + links.map(\.operand)
-    case .conditional(let first, let second, let third), .between(let first, let second, let third):
-      return [first, second, third]
-    case .index(let base, let indices): return [base] + indices
-    case .computedMethodCall(let first, let method, let arguments): return [first, method] + arguments.map(\.value)
-    case .caseWhen(let cases):
-      return [cases.subject, cases.otherwise] + cases.branches.flatMap { [$0.condition, $0.value] }
-    default: return []
     }
   }
 }

@@ -51,7 +51,7 @@ struct ValueCopier {
     guard let expression = code.expression else { throw KernelError.type("the metacode must be an expression") }
     var variables: CapturedVariables = [:]
     for (name, value) in code.variables { variables[name] = EmbeddedValue(try copy(value.cell)) }
-    for name in try expression.plainNames() where variables[name] == nil {
+    for name in expression.plainNames() where variables[name] == nil {
       if let value = author?.globals.value(name) { variables[name] = EmbeddedValue(try copy(value)) }
     }
     var inner = self
@@ -100,13 +100,12 @@ extension SessionContext {
 
 extension Expression {
   /// The names without a module that occur in the expression, in alphabetical order.
-  func plainNames() throws -> [String] {
+  func plainNames() -> [String] {
     var names: Set<String> = []
-    let search = TreeRewriter { part in
+    forEachPart { part in
       if case .name(let name) = part.kind, name.modulePath.isEmpty { names.insert(name.text) }
-      return nil
+      return true
     }
-    _ = try search.rewrite(self)
     return names.sorted()
   }
 }

@@ -30,7 +30,7 @@ final class ConditionTemplate {
   /// - Throws: `ScriptError` for an unknown name.
   init(_ code: CodeObject, type: String?, in session: SessionContext) throws {
     guard let expression = code.expression else { throw KernelError.type("a condition must be an expression") }
-    let free = try expression.plainNames().filter { code.variables[$0] == nil }
+    let free = expression.plainNames().filter { code.variables[$0] == nil }
     let classNames = free.filter { session.function(named: $0) is ClassObject }
     let type = type ?? (classNames.count == 1 ? classNames[0] : nil)
     let eventNames = free.filter { $0 == type || $0 == "event" }

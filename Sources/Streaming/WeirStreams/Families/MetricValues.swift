@@ -46,9 +46,9 @@ final class MetricValues {
       let value: Cell = variables[name]?.cell.copy() ?? session.globals.value(name) ?? .missing
       if !value.isMissing, value.code == nil { try add(value) }
     }
-    _ = try TreeRewriter { [self] part in
+    try expression.forEachPart { part in
       if case .embedded(let value as EmbeddedValue) = part.kind { try add(value.cell) }
-      return nil
-    }.rewrite(expression)
+      return true
+    }
   }
 }

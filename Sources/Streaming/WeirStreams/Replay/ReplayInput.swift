@@ -83,7 +83,7 @@ final class ReplayInput {
     for source in now { tuple.push(.dataSource(source)) }
     let slab = ArgumentSlab(count: 1)
     slab[0] = .vector(tuple)
-    let isParallel = try now.count > 1 && now.allSatisfy { try $0.isPortable }
+    let isParallel = now.count > 1 && now.allSatisfy(\.isPortable)
     let results = try HigherOrder.each(
       DataSource.loader, slab.cells, count: 1, session, .tuple, isParallel: isParallel)
     for index in 0..<now.count {

@@ -120,7 +120,7 @@ final class AnalyticQuery {
   }
 
   private func collect(_ expression: Expression) throws {
-    _ = try TreeRewriter(replace: { try self.take($0) ? $0 : nil }).rewrite(expression)
+    try expression.forEachPart { try !take($0) }
   }
 
   /// - Returns: false where the operands are among the parts of the expression.

@@ -148,41 +148,46 @@ extension Expression {
   }
 }
 
-/// Finds the functions that an expression calls.
-struct CallCollector {
+/// Finds the functions that an expression calls. The empty name stands for any form that this dialect lacks.
+struct CallCollector: TreeWalker {
   private(set) var names: Set<String> = []
   /// Where a function is called first.
   private(set) var places: [String: SourceSpan] = [:]
   /// A word in backquotes occurs, which is a text where no table has such a column.
   private(set) var hasQuotedWord = false
 
-  mutating func visit(_ expression: Expression?) {
-    guard let expression else { return }
+  mutating func visit(_ expression: Expression?) { if let expression { collect(from: expression) } }
+
+  func walk(callee: inout Expression) {}
+
+  mutating func walk(_ expression: inout Expression) throws {
+    if note(expression) { try mapChildren(of: &expression) }
+  }
+
+  /// - Returns: whether the children are still to be visited.
+  private mutating func note(_ expression: Expression) -> Bool {
     switch expression.kind {
-    case .call(let function, let arguments):
+    case .call(let function, _):
       let name = function.seriesName?.text.lowercased() ?? ""
       names.insert(name)
       if places[name] == nil { places[name] = function.span }
-      for argument in arguments { visit(argument.value) }
-    case .unary(_, let operand), .isNull(let operand, _), .cast(let operand, _): visit(operand)
-    case .binary(let operation, let left, let right):
+      return true
+    case .binary(let operation, _, _):
       if !ExpressionBinder.operators.contains(operation) { names.insert("") }
-      visit(all: [left, right])
-    case .comparisons(let first, let links): visit(all: [first] + links.map(\.operand))
-    case .between(let value, let low, let high): visit(all: [value, low, high])
+      return true
     case .infix(let left, let function, let right):
       let word = function.seriesName?.text.lowercased() ?? ""
       if !ExpressionBinder.words.contains(word) { names.insert(word) }
-      visit(all: [left] + (word == "in" ? right.listed : [right]))
-    case .caseWhen(let cases): visit(all: cases.expressions)
-    case .tuple(let members) where members.count == 1: visit(members[0])
+      guard word == "in" else { return true }
+      for operand in [left] + right.listed { visit(operand) }
+    case .unary, .isNull, .cast, .comparisons, .between, .caseWhen: return true
+    case .tuple(let members) where members.count == 1: return true
     case .lambda(let function): if function.jsonMember == nil { names.insert("") }
     case .constant(.string(let literal)):
       if literal.style == .closedWord || literal.style == .word { hasQuotedWord = true }
-    case .constant, .name, .quotedColumn, .member, .star, .starOf: return
+    case .constant, .name, .quotedColumn, .member, .star, .starOf: break
     default: names.insert("")
     }
+    return false
   }
-
-  private mutating func visit(all expressions: [Expression]) { for expression in expressions { visit(expression) } }
 }

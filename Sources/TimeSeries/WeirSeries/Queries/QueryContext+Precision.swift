@@ -37,17 +37,17 @@ private final class PrecisionSearch {
 
   /// - Parameter used: the name of the database in use.
   func visitOperands(of query: SelectStatement, in used: String?) throws {
-    _ = try TreeRewriter(replace: { part in
+    try query.forEachPart { part in
       switch part.kind {
       case .select(let inner), .exists(let inner), .quantified(_, let inner):
         try self.visit(inner, in: used)
-        return part
+        return false
       case .name(let name):
         if let precision = TimePrecision(ofOuterColumn: name.text) { self.finest = max(self.finest, precision) }
-        return part
-      default: return nil
+        return false
+      default: return true
       }
-    }).rewrite(query)
+    }
   }
 
   private func visit(_ query: SelectStatement, in used: String?) throws {

@@ -291,11 +291,4 @@ extension Expression {
     }
     return isFound
   }
-
-  /// Shows the parts of an expression, the whole first.
-  /// - Parameter visit: returns whether to go on with the parts of a part.
-  func forEachPart(_ visit: @escaping (Expression) -> Bool) {
-    // A rewriter throws only what its closure throws, and this one throws nothing.
-    _ = try? TreeRewriter(replace: { visit($0) ? nil : $0 }).rewrite(self)
-  }
 }
