@@ -29,11 +29,11 @@ final class GroupOrder {
     return known?.checks.allSatisfy { $0.passes(query.frame) } == true ? known : nil
   }
 
+  private static let clauses: ClauseSet = [.surrounding, .conditions, .grouping, .order, .top, .limit]
+
   private init?(_ query: QueryExecution) throws {
     let statement = query.statement
-    guard statement.having == nil, !statement.isMap, !statement.isDistinct, statement.grouping.count <= 1 else {
-      return nil
-    }
+    guard statement.hasOnly(Self.clauses), statement.grouping.count <= 1 else { return nil }
     var items = try query.items().enumerated().filter { $0.element.column == nil }
     guard items.allSatisfy({ $0.element.names.count == 1 }) else { return nil }
     if let clause = statement.grouping.first {

@@ -21,8 +21,13 @@ struct AggregateUse {
     return known
   }
 
+  private static let clauses: ClauseSet = [
+    .surrounding, .conditions, .distinct, .grouping, .having, .order, .top, .limit, .map,
+  ]
+
   private init?(_ query: QueryExecution) throws {
     let statement = query.statement
+    guard statement.hasOnly(Self.clauses) else { return nil }
     let clause = query.plan.grouping
     guard clause.map({ $0.kind == .group && $0.sets.isEmpty }) ?? (statement.having == nil && statement.order.isEmpty)
     else { return nil }

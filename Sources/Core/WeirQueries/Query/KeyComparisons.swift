@@ -150,10 +150,13 @@ package struct KeyComparisons {
 }
 
 extension SelectStatement {
+  private static let plainColumnClauses: ClauseSet = [
+    .exec, .with, .hints, .distinct, .conditions, .having, .top, .limit, .map,
+  ]
+
   /// Whether the query selects one column by its name, without groups, order and other queries.
   fileprivate var isPlainColumn: Bool {
-    items.count == 1 && items[0].expression.plainName != nil && grouping.isEmpty && order.isEmpty
-      && setOperations.isEmpty
+    items.count == 1 && items[0].expression.plainName != nil && hasOnly(Self.plainColumnClauses)
   }
 }
 

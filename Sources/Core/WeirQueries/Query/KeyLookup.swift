@@ -33,11 +33,11 @@ final class KeyLookup {
   private let isExec: Bool
   private let span: SourceSpan
 
+  private static let clauses: ClauseSet = [.conditions, .exec, .export, .namedWindows]
+
   /// Whether a query has nothing behind its conditions that would need more than the rows.
   static func canPlan(_ statement: SelectStatement) -> Bool {
-    !statement.conditions.isEmpty && statement.hints.isEmpty && !statement.isDistinct && !statement.isMap
-      && statement.top == nil
-      && statement.grouping.isEmpty && statement.having == nil && statement.order.isEmpty && statement.limit == nil
+    !statement.conditions.isEmpty && statement.hasOnly(Self.clauses)
   }
 
   /// Nil for a query that asks for rows by something else than `=` for the first columns of the key.

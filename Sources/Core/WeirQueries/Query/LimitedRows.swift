@@ -9,10 +9,12 @@ struct LimitedRows {
   /// Whether they are the last rows, as for a negative `limit`.
   let fromEnd: Bool
 
+  private static let clauses: ClauseSet = [.surrounding, .conditions, .distinct, .grouping, .order, .top, .limit, .map]
+
   /// - Returns: nil for a query that needs all its rows.
   init?(_ query: QueryExecution) throws {
     let statement = query.statement
-    guard Shortcut.topRows.isOn, statement.having == nil, statement.top != nil || statement.limit != nil,
+    guard Shortcut.topRows.isOn, statement.top != nil || statement.limit != nil, statement.hasOnly(Self.clauses),
       try query.items().allSatisfy({ try $0.column != nil || $0.names.count <= 1 && $0.value.isElementwise(query) })
     else { return nil }
     (count, fromEnd) = try LimitedRows.shown(by: query)
@@ -34,10 +36,12 @@ struct CandidateRows {
   private let order: [(value: PlannedExpression, item: OrderItem)]
   private var bound: SortBound?
 
+  private static let clauses: ClauseSet = [.surrounding, .conditions, .order, .top, .limit, .map]
+
   /// - Returns: nil for a query that needs all its rows.
   init?(_ query: QueryExecution) throws {
     let statement = query.statement
-    guard statement.grouping.isEmpty, !statement.isDistinct, !statement.order.isEmpty,
+    guard !statement.order.isEmpty, statement.hasOnly(Self.clauses),
       let shown = try LimitedRows(query), !shown.fromEnd,
       shown.count <= 1 << 12, let keys = try CandidateRows.order(of: query)
     else { return nil }

@@ -107,6 +107,8 @@ struct SegmentExecution {
 
   private var hasBlocks: Bool { SegmentRows(segments.view.shape, pieces).hasBlocks }
 
+  private static let leadingClauses: ClauseSet = [.surrounding, .conditions, .top, .limit, .map]
+
   /// Whether there are so many rows that leaving some out early saves time.
   private var isLarge: Bool { rowCount > SegmentExecution.unitRowsMin || hasBlocks }
 
@@ -318,9 +320,7 @@ struct SegmentExecution {
   /// The selected rows of each partition, without most of those that `top` or `limit` leaves out.
   private func selected(_ groupLimit: GroupLimit?) throws -> [SegmentRows.Piece] {
     let isLarge = isLarge
-    if isLarge, statement.grouping.isEmpty, statement.order.isEmpty, !statement.isDistinct,
-      let shown = try LimitedRows(shape), !shown.fromEnd
-    {
+    if isLarge, statement.hasOnly(Self.leadingClauses), let shown = try LimitedRows(shape), !shown.fromEnd {
       return try leading(shown.count)
     }
     var candidates = isLarge ? try CandidateRows(shape) : nil

@@ -25,10 +25,12 @@ extension UnreadRows {
 }
 
 extension QueryExecution {
+  private static let firstRowsClauses: ClauseSet = [.surrounding, .top, .limit, .map]
+
   /// The limit of a query that only shows columns of its first rows; nil for any other query.
   var firstRowsShown: Int? {
-    guard statement.conditions.isEmpty, statement.grouping.isEmpty, statement.order.isEmpty, statement.having == nil,
-      !statement.isDistinct, statement.limit?.offset == nil, statement.top == nil || statement.limit == nil,
+    guard statement.hasOnly(Self.firstRowsClauses),
+      statement.limit?.offset == nil, statement.top == nil || statement.limit == nil,
       statement.items.allSatisfy({ $0.expression.isStar || binder.column($0.expression) != nil })
     else { return nil }
     return (statement.top?.count ?? statement.limit?.count)?.integerLiteral

@@ -108,8 +108,13 @@ package final class MergePlan {
 
   // MARK: Planning
 
+  private static let clauses: ClauseSet = [
+    .surrounding, .conditions, .distinct, .grouping, .having, .order, .top, .limit, .map,
+  ]
+
   private func admit(_ query: QueryExecution) throws -> Bool {
     let statement = query.statement
+    guard statement.hasOnly(Self.clauses) else { return false }
     let clause = query.plan.grouping
     let isPivot = isOfParts && clause?.kind == .pivot && statement.grouping.count == 1 && statement.having == nil
     guard clause == nil ? statement.having == nil : clause?.kind == .group || isPivot, clause?.sets.isEmpty ?? true

@@ -32,9 +32,10 @@ struct TableProjection {
     }
   }
 
+  private static let clauses: ClauseSet = [.conditions, .order]
+
   static func hasForm(_ query: SelectStatement) -> Bool {
-    !QueryClauses.isOwn(query) && query.grouping.isEmpty && query.having == nil && query.top == nil
-      && query.limit == nil && !query.isDistinct && !query.isExec && query.hints.isEmpty && query.setOperations.isEmpty
+    query.hasOnly(Self.clauses)
       && query.source?.expression?.tableName != nil && query.rowExpressions.allSatisfy(isOfOneRow)
   }
 

@@ -71,6 +71,8 @@ final class BatchedEventQuery {
     }
   }
 
+  private static let clauses: ClauseSet = [.conditions, .exec, .hints]
+
   /// Why the text of a query or trigger rules batches out; nil if it does not.
   private static func obstacle(in query: SelectStatement, _ plan: EventPlan) -> String? {
     guard case .table(let table)? = query.source?.kind, table.tableName?.last.seriesText == "%%trows",
@@ -78,9 +80,7 @@ final class BatchedEventQuery {
     else { return "its only source is not `%%trows`" }
     if plan.source.store.isVirtual { return "the table is virtual" }
     if let clause = query.clauses.first(where: { $0.word != .where }) { return "it has `\(clause.word.rawValue)`" }
-    guard query.window == nil, query.partition.isEmpty, query.grouping.isEmpty, query.having == nil,
-      query.order.isEmpty, query.limit == nil, query.top == nil, !query.isDistinct, !query.readsTags,
-      query.range.isEmpty, query.items.first?.expression.withoutDistinct == nil
+    guard query.hasOnly(Self.clauses), query.items.first?.expression.withoutDistinct == nil
     else { return "it chooses or arranges the rows of an event" }
     let expressions = query.rowExpressions + [plan.options.filter].compactMap { $0 }
     guard expressions.allSatisfy(\.isOwn) else { return "it has a subquery or script code" }

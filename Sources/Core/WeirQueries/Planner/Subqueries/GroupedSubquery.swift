@@ -97,8 +97,10 @@ final class GroupedSubquery {
 }
 
 extension QueryNode {
+  private static let oneValueClauses: ClauseSet = [.surrounding, .conditions, .distinct, .having, .order, .map]
+
   /// Whether it has one item, and neither groups nor a limit.
   var isOneValue: Bool {
-    statement.grouping.isEmpty && statement.items.count == 1 && statement.top == nil && statement.limit == nil
+    statement.items.count == 1 && statement.hasOnly(Self.oneValueClauses)
   }
 }

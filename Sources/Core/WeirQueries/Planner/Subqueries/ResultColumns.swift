@@ -29,9 +29,11 @@ struct ResultColumns {
     return try AggregateUse.of(query)?.areOperandsRowwise(query.frame) == true ? known : nil
   }
 
+  private static let clauses: ClauseSet = [.surrounding, .conditions, .distinct, .grouping, .having, .order]
+
   private init?(_ query: QueryExecution) throws {
     let statement = query.statement
-    guard statement.top == nil, statement.limit == nil, !statement.isMap else { return nil }
+    guard statement.hasOnly(Self.clauses) else { return nil }
     if let clause = query.plan.grouping {
       guard try addGroups(query, clause) else { return nil }
     } else {

@@ -19,13 +19,18 @@ final class PartedRun {
   /// Whether `limit` counts the rows of each partition, and so applies to each part.
   private let limitsParts: Bool
 
+  private static let clauses: ClauseSet = [
+    .surrounding, .conditions, .distinct, .tags, .grouping, .having, .order, .top, .limit, .map, .partition,
+    .range, .every, .window, .trueFor, .fill,
+  ]
+
   /// Nil for a query that needs all rows at once.
   init?(
     _ run: QueryRun, _ statement: SelectStatement, _ source: SeriesSource, limitsEach: Bool, _ budget: PartBudget
   ) throws {
     limitsParts = limitsEach && statement.order.isEmpty && statement.limit != nil
     if case .external = statement.window { return nil }
-    guard try statement.rowExpressions.allSatisfy(run.context.mayRunAgain), statement.partitionLimit == nil,
+    guard try statement.rowExpressions.allSatisfy(run.context.mayRunAgain), statement.hasOnly(Self.clauses),
       statement.top == nil || statement.limit == nil, !(statement.isDistinct && limitsParts),
       !statement.calls("interp"), try statement.window == nil || !run.hasRowFunctions(statement)
     else { return nil }
