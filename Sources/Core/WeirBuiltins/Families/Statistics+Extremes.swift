@@ -9,13 +9,14 @@ extension StandardCatalog {
       grouped: { columns, grouping in columns.count == 1 ? try Aggregate.maximum.byGroup(columns, grouping) : nil },
       windowed: { columns, ranges in columns.count == 1 ? try Aggregate.maximum.byRange(columns, ranges) : nil },
       merge: .maximum, operation: .maximum, rowwiseFrom: 2
-    ) { call in try extreme(call, .maximum, call.session.configured(.maximum)) }.fusing,
+    ) { call in try extreme(call, .maximum, call.session.configured(.maximum)) }.fusing.skippingNulls.ignoringOrder,
     Builtin(
       "min(X, [Y])", isAggregate: true,
       grouped: { columns, grouping in columns.count == 1 ? try Aggregate.minimum.byGroup(columns, grouping) : nil },
       windowed: { columns, ranges in columns.count == 1 ? try Aggregate.minimum.byRange(columns, ranges) : nil },
       merge: .minimum, operation: .minimum, rowwiseFrom: 2
-    ) { call in try extreme(call, .minimum, pairsByKey(call) ? .minimum : .minimumOrNull) }.fusing,
+    ) { call in try extreme(call, .minimum, pairsByKey(call) ? .minimum : .minimumOrNull) }
+    .fusing.skippingNulls.ignoringOrder,
     Builtin("maxIgnoreNull(X, Y)") { call in
       try OperatorKernel.apply(.maximum, call[0], call[1])
     }.takingRowByRow(0...1),

@@ -9,11 +9,11 @@ extension StandardCatalog {
     Builtin(
       "wavg(X, Y)", isAggregate: true, grouped: Aggregate.weightedAverage.byGroup,
       windowed: Aggregate.weightedAverage.byRange, merge: .weightedAverage
-    ) { call in try call.pairAggregate(.weightedAverage) },
+    ) { call in try call.pairAggregate(.weightedAverage) }.skippingNulls.ignoringOrder,
     Builtin(
       "wsum(X, Y)", isAggregate: true, grouped: Aggregate.weightedSum.byGroup, windowed: Aggregate.weightedSum.byRange,
       merge: .weightedSum
-    ) { call in try call.pairAggregate(.weightedSum) },
+    ) { call in try call.pairAggregate(.weightedSum) }.skippingNulls.ignoringOrder,
     Builtin(
       "covar(X, Y)", aliases: ["cov"], isAggregate: true, grouped: Aggregate.covariance.byGroup,
       windowed: Aggregate.covariance.byRange

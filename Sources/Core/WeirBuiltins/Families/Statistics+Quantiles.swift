@@ -14,7 +14,7 @@ extension StandardCatalog {
         }
         return try WindowOrder.median(columns[0], .from(starts))
       }
-    ) { call in try call.aggregate(.median) },
+    ) { call in try call.aggregate(.median) }.skippingNulls.ignoringOrder,
     quantile("percentile(X, percent, [interpolation='linear'])", of: 100),
     quantile("quantile(X, q, [interpolation='linear'])", of: 1),
     Builtin("quantileSeries(X, q, [interpolation='linear'])") { call in try quantileSeries(call) },

@@ -13,18 +13,18 @@ extension StandardCatalog {
     Builtin(
       "sum(X)", axis: .aggregate, grouped: Aggregate.sum.byGroup, windowed: Aggregate.sum.byRange, merge: .sum,
       chain: .aggregate(.sum)
-    ) { call in try call.aggregate(.sum) },
+    ) { call in try call.aggregate(.sum) }.skippingNulls.ignoringOrder,
     Builtin(
       "avg(X)", aliases: ["mean"], axis: .aggregate, grouped: Aggregate.average.byGroup,
       windowed: Aggregate.average.byRange, merge: .average, chain: .aggregate(.average)
-    ) { call in try call.aggregate(.average) },
+    ) { call in try call.aggregate(.average) }.skippingNulls.ignoringOrder,
     Builtin(
       "count(X)", isAggregate: true, grouped: Aggregate.count.byGroup, windowed: Aggregate.count.byRange, merge: .count
-    ) { call in try count(call) },
+    ) { call in try count(call) }.skippingNulls.ignoringOrder,
     Builtin(
       "sum2(X)", axis: .aggregate, grouped: Aggregate.sumOfSquares.byGroup, windowed: Aggregate.sumOfSquares.byRange,
       merge: .sumOfSquares
-    ) { call in try call.aggregate(.sumOfSquares) },
+    ) { call in try call.aggregate(.sumOfSquares) }.skippingNulls.ignoringOrder,
     Builtin(
       "sum3(X)", axis: .aggregate, grouped: Aggregate.sumOfCubes.byGroup, windowed: Aggregate.sumOfCubes.byRange,
       merge: .sumOfCubes
@@ -36,7 +36,7 @@ extension StandardCatalog {
     Builtin(
       "prod(X)", axis: .aggregate, grouped: Aggregate.product.byGroup, windowed: Aggregate.product.byRange,
       merge: .product
-    ) { call in try call.aggregate(.product) },
+    ) { call in try call.aggregate(.product) }.skippingNulls,
     Builtin(
       "rms(X)", axis: .aggregate, grouped: Aggregate.rootMeanSquare.byGroup, windowed: Aggregate.rootMeanSquare.byRange,
       merge: .rootMeanSquare
@@ -46,26 +46,26 @@ extension StandardCatalog {
       grouped: { columns, grouping in
         columns.count == 1 ? try Aggregate.distinctCount(ignoreNull: false).byGroup(columns, grouping) : nil
       }
-    ) { call in try distinctCount(call) },
+    ) { call in try distinctCount(call) }.ignoringOrder,
   ]
 
   static let statisticsSpread: [Builtin] = [
     Builtin(
       "var(X)", axis: .aggregate, grouped: Aggregate.variance.byGroup, windowed: Aggregate.variance.byRange,
       merge: .variance
-    ) { call in try call.aggregate(.variance) },
+    ) { call in try call.aggregate(.variance) }.skippingNulls.ignoringOrder,
     Builtin(
       "varp(X)", axis: .aggregate, grouped: Aggregate.populationVariance.byGroup,
       windowed: Aggregate.populationVariance.byRange, merge: .populationVariance
-    ) { call in try call.aggregate(.populationVariance) },
+    ) { call in try call.aggregate(.populationVariance) }.skippingNulls.ignoringOrder,
     Builtin(
       "std(X)", axis: .aggregate, grouped: Aggregate.standardDeviation.byGroup,
       windowed: Aggregate.standardDeviation.byRange, merge: .standardDeviation
-    ) { call in try call.aggregate(.standardDeviation) },
+    ) { call in try call.aggregate(.standardDeviation) }.skippingNulls.ignoringOrder,
     Builtin(
       "stdp(X)", axis: .aggregate, grouped: Aggregate.populationDeviation.byGroup,
       windowed: Aggregate.populationDeviation.byRange, merge: .populationDeviation
-    ) { call in try call.aggregate(.populationDeviation) },
+    ) { call in try call.aggregate(.populationDeviation) }.skippingNulls.ignoringOrder,
     Builtin(
       "sem(X)", axis: .aggregate, grouped: Aggregate.standardError.byGroup, windowed: Aggregate.standardError.byRange,
       merge: .standardError

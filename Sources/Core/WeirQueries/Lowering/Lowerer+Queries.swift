@@ -216,11 +216,6 @@ extension Lowerer {
     return FilteredRowsNode(lower(argument, scope), where: rows, span: argument.span)
   }
 
-  /// Aggregates for which a null is as good as no row.
-  private static func skipsNulls(_ function: String) -> Bool {
-    ["sum", "avg", "min", "max", "count", "med", "std", "stdp", "var", "varp", "prod"].contains(function)
-  }
-
   private func lowerOver(_ written: Expression, _ clause: OverClause, _ scope: Scope, at span: SourceSpan) -> Node {
     if let base = clause.base { return failed(NamedWindows.unknown(base)) }
     var (call, condition) = (written, Expression?.none)
@@ -228,7 +223,7 @@ extension Lowerer {
     guard let plain = PlainCall(call) else {
       return failed(.syntax, "`over` must follow a call of a function", at: span)
     }
-    if condition != nil, !Lowerer.skipsNulls(plain.name) {
+    if condition != nil, (function(named: plain.name) as? BuiltinFunction)?.declaration.skipsNulls != true {
       return failed(.unsupported, "`\(plain.name)` over a window takes no `filter`", at: span)
     }
     if let distinct = plain.arguments.first(where: { $0.distinctOperand != nil }) {

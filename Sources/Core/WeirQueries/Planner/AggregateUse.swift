@@ -4,8 +4,8 @@ import WeirTables
 
 /// The aggregates of a query that reads its rows only through built-in aggregates and the keys of `group by`.
 struct AggregateUse {
-  /// The names of the aggregate functions.
-  private(set) var names: Set<String> = []
+  /// The aggregate functions.
+  private(set) var functions: [Builtin] = []
   /// The keys of `group by`.
   private(set) var keys: [BoundTerm] = []
   /// The arguments of the aggregates.
@@ -38,7 +38,7 @@ struct AggregateUse {
     resultNames = Set(planned.map(\.name))
     let items = try query.items()
     for item in items where try item.names.count > 1 || !admit(item.value.expression, binder) { return nil }
-    guard clause != nil || !names.isEmpty else { return nil }
+    guard clause != nil || !functions.isEmpty else { return nil }
     resultNames.formUnion(items.flatMap(\.names))
     for expression in statement.order.map(\.expression) + [statement.having].compactMap(\.self) {
       guard try admit(expression, binder) else { return nil }
@@ -74,7 +74,7 @@ struct AggregateUse {
     guard let call = PlainCall(function), let builtin = binder.lowerer.function(named: call.name) as? BuiltinFunction,
       builtin.isAggregate
     else { return false }
-    names.insert(builtin.declaration.name)
+    functions.append(builtin.declaration)
     for argument in call.arguments + [condition].compactMap(\.self) where !argument.isStar {
       let values = call.name == "count" ? argument.distinctOperand ?? argument : argument
       arguments.append(try BoundTerm(values, binder, splitsBranches: false))

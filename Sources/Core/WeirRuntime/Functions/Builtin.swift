@@ -182,6 +182,10 @@ package final class Builtin: @unchecked Sendable {
   /// A kernel for a function that gives a vector for each group, such as `ols`. The columns of the call, also those in
   /// a tuple, have the rows of all groups, which begin at the offsets. It gives nil for other arguments.
   package private(set) var groupedLists: (@Sendable (borrowing Call, _ offsets: [Int]) throws -> ArrayVector?)?
+  /// Whether a row of nulls is as good as no row for an aggregate. Over a window, `filter` relies on that.
+  package private(set) var skipsNulls: Bool = false
+  /// Whether the value of an aggregate is independent of the order of rows, but for the last digits of a sum.
+  package private(set) var ignoresOrder: Bool = false
 
   package init(
     _ signature: String, aliases: [String] = [], axis: AxisRule = .whole, isAggregate: Bool? = nil,
@@ -241,6 +245,18 @@ package final class Builtin: @unchecked Sendable {
   /// Sets `formula`.
   package func merging(by formula: MergeFormula) -> Builtin {
     self.formula = formula
+    return self
+  }
+
+  /// Sets `skipsNulls`.
+  package var skippingNulls: Builtin {
+    skipsNulls = true
+    return self
+  }
+
+  /// Sets `ignoresOrder`.
+  package var ignoringOrder: Builtin {
+    ignoresOrder = true
     return self
   }
 

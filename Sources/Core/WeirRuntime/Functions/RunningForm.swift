@@ -53,7 +53,7 @@ extension Builtin {
   ) {
     self.init(signature, aliases: aliases, axis: axis, running: form) { call in
       let columns = try form.columns(call)
-      let count = columns.first?.count ?? 0
+      let count: Int = columns.first?.count ?? 0
       guard columns.allSatisfy({ $0.count == count }) else {
         throw KernelError.shape(
           "\(call.name): the columns differ in length: \(columns.map { String($0.count) }.joined(separator: ", "))")

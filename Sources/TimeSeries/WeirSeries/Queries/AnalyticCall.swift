@@ -24,6 +24,7 @@ final class AnalyticCall {
 
   private var clock: SeriesClock { context.clock }
   private var count: Int { scope.batch.count }
+  private var scriptName: String? { SeriesFunctionDeclaration.scriptNames[name] }
 
   /// The functions that give the value of one row, and their names in the engine.
   private static let picks = [
@@ -81,7 +82,7 @@ final class AnalyticCall {
     }
     // `first(v, 1)` passes over the value 1. Only the functions of the script language have further arguments.
     if let pick = Self.picks[name], arguments.count > (Self.argumentCounts[name] ?? 1) {
-      let own = try computed(QueryDivision.names[name] ?? pick, try arguments.map { try argument($0) })
+      let own = try computed(scriptName ?? pick, try arguments.map { try argument($0) })
       return try received(own, areShown: true)
     }
     guard let first = arguments.first, !first.isStar || name == "count" else {
@@ -131,7 +132,7 @@ final class AnalyticCall {
     if type.form == .time, name != "spread", name != "csum" {
       // The script language counts a time as a number.
       let shown = column(try clock.shown(values, type))
-      return try received(try computed(QueryDivision.names[name] ?? name, [shown] + parameters), areShown: true)
+      return try received(try computed(scriptName ?? name, [shown] + parameters), areShown: true)
     }
     guard type.isNumeric || (name == "spread" && type.form == .time) else {
       throw KernelError.type("`\(name)` needs numbers, got \(type.name)")
@@ -144,7 +145,7 @@ final class AnalyticCall {
       return (try OperatorKernel.apply(.subtract, .vector(ends[0]), .vector(ends[1])).elements, .double)
     }
     guard name == "sum" || name == "csum" else {
-      return try received(try computed(QueryDivision.names[name] ?? name, operands), areShown: false)
+      return try received(try computed(scriptName ?? name, operands), areShown: false)
     }
     let wide = AggregateFunction.sum.resultType(of: type)
     return (try converted(try computed("sum", operands), to: wide), wide)

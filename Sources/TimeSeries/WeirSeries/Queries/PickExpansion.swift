@@ -8,7 +8,7 @@ extension SeriesSource {
   func expandingPicks(of statement: SelectStatement) -> SelectStatement {
     var statement = statement
     let picksRow = statement.computedExpressions.contains {
-      !$0.calledFunctions.isDisjoint(with: ["first", "last", "last_row", "min", "max"])
+      $0.calledFunctions.contains { AggregateFunction.plain[$0]?.picksRow == true }
     }
     statement.items = statement.items.flatMap { item -> [SelectItem] in
       if let members = item.pickedColumns { return members }

@@ -16,14 +16,9 @@ package enum NeededOrder {
   package init(_ query: QueryExecution) throws {
     // A query that cannot be bound reports that when it runs.
     let isFree = try query.frame.tolerating {
-      guard let use = try AggregateUse.of(query), use.names.isSubset(of: NeededOrder.orderFree) else { return false }
+      guard let use = try AggregateUse.of(query), use.functions.allSatisfy(\.ignoresOrder) else { return false }
       return try use.areOperandsRowwise(query.frame)
     }
     self = isFree != true ? .rows : query.plan.grouping == nil ? .none : .groups
   }
-
-  /// Aggregates whose value does not depend on the order of rows, but for the last digits of a sum.
-  private static let orderFree: Set<String> = [
-    "count", "sum", "sum2", "avg", "mean", "min", "max", "nunique", "med", "std", "stdp", "var", "varp", "wavg", "wsum",
-  ]
 }

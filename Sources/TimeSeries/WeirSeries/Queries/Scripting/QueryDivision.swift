@@ -102,7 +102,8 @@ final class QueryDivision {
     case .binary(.divide, let left, let right):
       return Expression(.binary(.ratio, try rewriter.rewrite(left), try rewriter.rewrite(right)), span: part.span)
     case .call(let function, let arguments):
-      guard let name = function.seriesName?.text.lowercased(), let own = QueryDivision.names[name] else { return nil }
+      guard let name = function.seriesName?.text.lowercased(), let own = SeriesFunctionDeclaration.scriptNames[name]
+      else { return nil }
       let arguments = try arguments.map { argument in
         Argument(
           keyword: argument.keyword, value: try argument.value.map(rewriter.rewrite), aliases: argument.aliases)
@@ -111,12 +112,6 @@ final class QueryDivision {
     default: return nil
     }
   }
-
-  /// Aggregates of time-series tables that are called otherwise in the script language.
-  static let names = [
-    "first": "firstNot", "last": "lastNot", "last_row": "last", "stddev": "stdp", "std": "stdp", "variance": "varp",
-    "stddev_pop": "stdp", "var_pop": "varp", "stddev_samp": "std", "var_samp": "var",
-  ]
 
   /// Whether an expression is computed from single rows, by operations of this dialect.
   private func isOfRows(_ expression: Expression) -> Bool {

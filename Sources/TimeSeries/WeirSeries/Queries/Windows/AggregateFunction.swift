@@ -27,7 +27,8 @@ package enum AggregateFunction: Hashable {
     self = .whole(whole)
   }
 
-  private static let plain: [String: AggregateFunction] = [
+  /// The aggregates without parameters, by name.
+  static let plain: [String: AggregateFunction] = [
     "count": .count, "sum": .sum, "avg": .average, "stddev": .deviation, "std": .deviation, "stddev_pop": .deviation,
     "stddev_samp": .sampleDeviation, "variance": .variance, "var_pop": .variance, "var_samp": .sampleVariance,
     "spread": .spread, "min": .least, "max": .greatest, "first": .first, "last": .last, "last_row": .lastRow,
