@@ -177,8 +177,14 @@ final class OverNode: Node {
 
   private func aggregated(_ rows: WindowPartitions, _ frame: Frame, _ count: Int) throws -> Vector {
     guard let function else { throw KernelError(.name, "there is no function `\(name)` for windows") }
-    let columns = try arguments.map { node -> Vector? in
-      guard let vector = try node.eval(frame, rowCount: count).vector, vector.count == count else { return nil }
+    let repeatsFirst: Bool = function.isAggregate && (function is BuiltinFunction || arguments.count == 1)
+    let columns = try arguments.enumerated().map { index, node -> Vector? in
+      let value: Cell = try node.eval(frame, rowCount: count)
+      // `count(1)` has a value in each row. Other scalars are parameters.
+      if index == 0, value.isScalar, !value.isVoid, repeatsFirst {
+        return try Vector.repeating(value, count: 1).repeatedRuns([0, count])
+      }
+      guard let vector = value.vector, vector.count == count else { return nil }
       return try rows.arranged(vector)
     }
     if let column = try kernelValues(function, columns, rows, frame, count) { return column }
