@@ -307,10 +307,10 @@ extension Lowerer {
       if collector.hasColumnRange || statement.operatesOnTuples {
         statement = try columnLists.rewriter.rewrite(statement)
       }
+      if collector.hasWindowFunction, let split = try GroupedWindows.split(statement, self, scope) {
+        return lowerSelect(split, scope, outer: outer, at: span)
+      }
     } catch { return failed(ScriptError(error, at: span)) }
-    if collector.hasWindowFunction, let split = GroupedWindows.split(statement, { self.function(named: $0) != nil }) {
-      return lowerSelect(split, scope, outer: outer, at: span)
-    }
     if hasTimeSeriesClause(statement) {
       return failed(
         .unsupported, "only time-series tables have the clauses of this query", at: span,
