@@ -53,10 +53,15 @@ extension SyntaxNode {
     _ start: ClosureWalker.Start, rewrites: Bool, _ step: (inout Expression) throws(Failure) -> Bool
   ) throws(Failure) -> Self {
     var node: Self = self
+    // The error goes around the walk. As an untyped error, a generic `any Error` gets a second box, which breaks casts.
+    var failure: Failure?
     do {
-      try node.run(start, rewrites: rewrites) { try step(&$0) }
+      try node.run(start, rewrites: rewrites) { (part: inout Expression) throws -> Bool in
+        do throws(Failure) { return try step(&part) } catch { failure = error }
+        throw ClosureWalker.Stop()
+      }
     } catch {
-      guard let failure = error as? Failure else { preconditionFailure("the walk has no errors of its own") }
+      guard let failure else { preconditionFailure("the walk has no errors of its own") }
       throw failure
     }
     return node
@@ -75,6 +80,8 @@ extension SyntaxNode {
 }
 
 private struct ClosureWalker: TreeWalker {
+  struct Stop: Error {}
+
   enum Start {
     case whole
     case children
