@@ -81,6 +81,9 @@ static const WeirManualPage pages[] = {
   {"triggers", (const unsigned char[]){
 #embed "../../../docs/triggers.md" suffix(, 0)
   }},
+  {"checkpoints", (const unsigned char[]){
+#embed "../../../docs/checkpoints.md" suffix(, 0)
+  }},
   {"storage", (const unsigned char[]){
 #embed "../../../docs/storage.md" suffix(, 0)
   }},

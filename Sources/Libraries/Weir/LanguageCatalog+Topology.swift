@@ -26,6 +26,9 @@ extension LanguageCatalog {
     try columns.number("lateRows") { $0.lateRows }
     try columns.number("failedRows") { $0.failedRows }
     try columns.text("lastError") { $0.error }
+    try columns.number("checkpointAge") { $0.checkpoints?.age }
+    try columns.number("checkpointBytes") { $0.checkpoints?.status.bytes }
+    try columns.number("checkpointFailures") { $0.checkpoints?.status.failureCount }
     return .table(try columns.table())
   }
 

@@ -23,6 +23,7 @@ package struct StreamNode: Sendable {
   package var backlogRows: Int?
   package var lateRows: Int?
   package var failedRows: Int?
+  package var checkpoints: CheckpointFigures?
   package var error = ""
 
   package init(_ kind: Kind, _ name: String, detail: String) {

@@ -188,6 +188,8 @@ export class Streams {
 
   #fill(card, node) {
     const { id, kind, name, detail, backlog, lateRows, failedRows, lastError } = node;
+    const { checkpointAge, checkpointBytes, checkpointFailures } = node;
+    const savedSeconds = checkpointAge === null ? null : compact(Math.round(Number(checkpointAge) / 1000));
     const rowCount = this.#listed(node)?.count ?? node.rowCount;
     const rates = this.#samples.get(id)?.rates;
     const count = (label, value, tone) =>
@@ -212,9 +214,12 @@ export class Streams {
       count("waiting", backlog, "warn"),
       count("late", lateRows, "warn"),
       count("failed", failedRows, "bad"),
+      savedSeconds !== null && html("span", {}, `saved ${savedSeconds} s ago`),
     ];
     card.classList.toggle("failing", Boolean(lastError));
-    card.title = [name, rowCount !== null && `${grouped(Number(rowCount))} rows so far`, lastError]
+    const checkpoints =
+      checkpointBytes !== null && `checkpoint of ${grouped(Number(checkpointBytes))} bytes, ${checkpointFailures} failed`;
+    card.title = [name, rowCount !== null && `${grouped(Number(rowCount))} rows so far`, checkpoints, lastError]
       .filter(Boolean)
       .join("\n");
     // The table of a subscription is the node before it, and the database goes above the name.

@@ -31,4 +31,7 @@ package enum Warning: String, CaseIterable, Sendable {
   case closureCopy = "closure-copy"
   case unstoredJob = "unstored-job"
   case changedMeaning = "changed-meaning"
+  case partialCheckpoint = "partial-checkpoint"
+  case repeatedResults = "repeated-results"
+  case localEngine = "local-engine"
 }

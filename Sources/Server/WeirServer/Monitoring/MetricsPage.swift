@@ -35,6 +35,7 @@ struct MetricsPage {
       add(metric.name, type: metric.type, metric.help, [([:], "\(metric.value)")])
     }
     addSubscriptions(try StreamHub.of(session).subscriptionLags())
+    addCheckpoints(try StreamHub.of(session).checkpointFigures())
   }
 
   private mutating func addRequests(_ server: WorkspaceServer) {
@@ -102,6 +103,16 @@ struct MetricsPage {
     }
     add("subscription_lag_rows", type: "gauge", "Rows that wait for a handler or a client.", samples { $0.rows })
     add(counter: "subscription_failed_rows", "Rows on which a handler has failed.", samples { $0.failedRows })
+  }
+
+  private mutating func addCheckpoints(_ engines: [CheckpointFigures]) {
+    func samples(_ value: (CheckpointFigures) -> Int?) -> [Sample] {
+      engines.compactMap { figures in value(figures).map { (["engine": figures.engine], "\($0)") } }
+    }
+    let ages: [Sample] = samples { $0.age.map { $0 / 1000 } }
+    add("checkpoint_age_seconds", type: "gauge", "The time since the last checkpoint of an engine.", ages)
+    add("checkpoint_bytes", type: "gauge", "The size of its states in that checkpoint.", samples { $0.status.bytes })
+    add(counter: "checkpoint_failures", "Checkpoints that failed or were skipped.", samples { $0.status.failureCount })
   }
 
   // MARK: The format

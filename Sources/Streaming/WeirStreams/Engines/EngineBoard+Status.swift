@@ -51,8 +51,8 @@ extension EngineBoard {
     case "memoryUsed", "memoryInUsed": try columns.number(column) { $0.1.memoryUsed }
     case "snapshotDir": try columns.text(column) { $0.0.snapshots?.directory ?? "" }
     case "snapshotInterval": try columns.number(column) { $0.0.snapshots?.interval }
-    case "snapshotMsgId": try columns.number(column) { $0.1.savedMessage.isNull ? -1 : Int($0.1.savedMessage) }
-    case "snapshotTimestamp": try columns.add(column, .timestamp) { .integer($0.1.savedTime, .timestamp) }
+    case "snapshotMsgId": try columns.number(column) { Int($0.1.checkpoints.message) }
+    case "snapshotTimestamp": try columns.add(column, .timestamp) { .integer($0.1.checkpoints.time ?? .null, .timestamp) }
     default:
       guard let setting = kind.settings.first(where: { $0.column == column }) else {
         preconditionFailure("no engine knows the column \(column)")

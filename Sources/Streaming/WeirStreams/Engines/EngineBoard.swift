@@ -41,7 +41,10 @@ package final class EngineBoard: SiteService, Sendable {
       engines[engine.name] = engine
       return true
     }
-    guard !isAdded else { return creators.withLock { $0[engine.name] = ScriptReading.current.value } }
+    guard !isAdded else {
+      if let engine = engine as? StreamEngine { engine.pipelineNode.hub.add(engine) }
+      return creators.withLock { $0[engine.name] = ScriptReading.current.value }
+    }
     clock.forget(engine)
     throw EngineBoard.taken(engine.name)
   }
@@ -89,6 +92,9 @@ package final class EngineBoard: SiteService, Sendable {
   /// Removes an engine, or all engines of a pipeline.
   /// - Throws: `.name` when there is none of that name, and the errors of `didDrop`.
   package func remove(_ name: String) throws {
+    if let node = ((own(name) ?? own(name + "0")) as? StreamEngine)?.pipelineNode {
+      try node.hub.awaitCheckpoints(of: node, storesOffsets: true)
+    }
     let removed = engines.withLock { engines in
       let removed = engines[name].map { [$0] } ?? engines.values.filter { $0.pipeline == name }
       for engine in removed { engines[engine.name] = nil }

@@ -100,6 +100,11 @@ extension SavedStates {
 /// A core whose states can be saved.
 protocol SavedCore: EngineCore, SavedStates {}
 
+/// A core that writes rows to several outputs itself.
+protocol RoutingCore: EngineCore, SavedStates {
+  var outputs: [EngineOutput] { get }
+}
+
 /// The states of engines that hand their rows on to each other, which are saved together: between two batches of the
 /// first one no rows are on their way.
 struct PipelineStates: SavedStates {

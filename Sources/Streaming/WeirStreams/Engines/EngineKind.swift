@@ -70,6 +70,9 @@ enum EngineKind: String, CaseIterable {
     }
   }
 
+  /// Whether it has no parameter `snapshotDir`, and is saved when another engine of its pipeline has snapshots.
+  var isSavedWithPipeline: Bool { [.windowJoin, .sparseReactiveState, .filter, .dispatch, .broadcast].contains(self) }
+
   /// Whether rows come by two inputs, a left and a right one.
   var isJoin: Bool {
     switch self {

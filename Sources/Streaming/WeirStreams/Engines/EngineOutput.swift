@@ -59,6 +59,10 @@ final class EngineOutput {
     }
   }
 
+  /// The table or engine that takes the results.
+  var target: EmbeddedValue? { if case .table(let value) = receiver { value } else { nil } }
+  var callsHandler: Bool { if case .function = receiver { true } else { false } }
+
   /// The table in memory that takes results; nil for another engine, a function, and a table that others change.
   private let table: Table?
 
@@ -147,7 +151,7 @@ final class EngineOutput {
     on threads: (any Threads)? = nil
   ) throws {
     guard results.rowCount > 0 else { return }
-    if let table {
+    if let table, PipelineOutputs.member == nil {
       _ = try table.append(results.columns, on: threads)
       return
     }
@@ -155,7 +159,10 @@ final class EngineOutput {
     let columns = try timed(results.columns, core, rowCount: rowCount, nanoseconds: nanoseconds)
     switch receiver {
     case .nobody: break
-    case .table(let table): _ = try table.cell.rowTarget?.append(columns)
+    case .table(let value):
+      try PipelineOutputs.write(columns, to: value) {
+        _ = try table?.append(columns, on: threads) ?? value.cell.rowTarget?.append(columns)
+      }
     case .function(let handler, let session, let asTable, let names):
       let slab = ArgumentSlab(count: 1)
       slab[0] = asTable ? .table(try Table(names: names, columns: columns)) : .vector(AnyVector(vectors: columns))

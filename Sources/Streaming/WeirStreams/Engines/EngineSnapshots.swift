@@ -3,7 +3,8 @@ import WeirStorage
 import WeirSyntax
 import WeirTables
 
-/// Saves the states of an engine every so many rows, and gives them back to an engine that is made anew.
+/// The snapshots of one engine: it counts the rows until the next checkpoint, and encodes and restores the states.
+/// Used under the lock of the engine.
 final class EngineSnapshots {
   private let engine: String
   let directory: String
@@ -14,15 +15,15 @@ final class EngineSnapshots {
   let rules: LegacyRules
   /// See `MetricValues`.
   var valuesChecksum: UInt64 = 0
-  private let file: StateFile
+  let file: SnapshotFile
+  /// The snapshot that `restore` has yet to decode.
+  private var contents: SnapshotFile.Contents?
   private let host: Host
   private var rowsSinceLast = 0
   /// The id of the last message that the engine took; -1 when it got rows without one.
   private var lastMessage: Int64 = -1
-  /// The same for the last snapshot; null before the first.
-  private(set) var savedMessage: Int64 = .null
-  /// When the last snapshot was made, in local milliseconds; null before the first.
-  private(set) var savedTime: Int64 = .null
+  /// Whether rows have come with the id of a message since the engine was created.
+  private var hasMessages = false
 
   /// The last entry of a stored signature is this text and the format of the rules.
   private static let rulesMark = "rules of format "
@@ -38,11 +39,23 @@ final class EngineSnapshots {
     self.directory = directory
     self.interval = interval
     self.host = host
-    file = StateFile(engine, in: directory, on: host.disk)
     guard try onDisk({ try host.disk.status(of: directory)?.kind == .directory }) else {
       throw KernelError(.io, "The snapshot directory '\(directory)' does not exist.")
     }
-    self.rules = try file.read().map { try EngineSnapshots.header(of: $0).rules } ?? rules
+    let path = try onDisk { try host.disk.canonical(directory) }
+    file = SnapshotFile(member: CheckpointRecord.Member(name: engine, directory: path), disk: host.disk)
+    try file.recover()
+    contents = try file.read()
+    // The next checkpoint replaces the commit record, which a member that is created later would need.
+    for member in contents?.record.members ?? [] { try SnapshotFile(member: member, disk: host.disk).recover() }
+    self.rules = try contents.map { try EngineSnapshots.header(of: $0.columns).rules } ?? rules
+  }
+
+  /// For an engine without `snapshotDir`, which is saved with the engine of `other`.
+  init(_ member: CheckpointRecord.Member, beside other: EngineSnapshots) {
+    (engine, directory, interval) = (member.name, member.directory, .max)
+    (host, rules) = (other.host, other.rules)
+    file = SnapshotFile(member: member, disk: host.disk)
   }
 
   private static func header(of columns: [Vector]) throws -> (signature: [String], rules: LegacyRules) {
@@ -55,23 +68,28 @@ final class EngineSnapshots {
     return (Array(texts.dropLast()), LegacyRules(format: format))
   }
 
-  /// Counts rows that were computed and written to the output, and saves the states when it is time.
+  /// Counts rows that were computed.
+  /// - Parameter message: the id of the last row's message; nil for rows that came in another way.
+  /// - Returns: whether a checkpoint is due.
+  func took(_ rowCount: Int, message: Int64?) -> Bool {
+    if let message { (lastMessage, hasMessages) = (message, true) }
+    rowsSinceLast += rowCount
+    return rowsSinceLast >= interval
+  }
+
   /// - Parameters:
   ///   - signature: says what was computed, so that no other engine takes the states.
-  ///   - message: the id of the last row's message; nil for rows that came in another way.
-  func took(
-    _ rowCount: Int, message: Int64?, _ states: any SavedStates, signature: [String], rowCounts: [Int]
-  ) throws {
-    lastMessage = message ?? lastMessage
-    rowsSinceLast += rowCount
-    guard rowsSinceLast >= interval else { return }
+  ///   - sourceOffset: stands for the id of the last message if the engine gets none.
+  func copy(
+    _ states: any SavedStates, of node: PipelineNode, signature: [String], rowCounts: [Int], sourceOffset: Int?
+  ) throws -> EngineCopy {
+    if !hasMessages, let sourceOffset { lastMessage = Int64(sourceOffset) }
     let now = host.clock.localNanoseconds() / 1_000_000
-    let numbers = try FixedVector(.long, count: rowCounts.count + 2)
-    for (index, number) in ([lastMessage, now] + rowCounts.map { Int64($0) }).enumerated() {
-      numbers.pointer(Int64.self)[index] = number
-    }
-    try file.write([numbers, try header(signature)] + (try states.encode()))
-    (savedMessage, savedTime, rowsSinceLast) = (lastMessage, now, 0)
+    var numbers = StateWriter()
+    try numbers.add([lastMessage, now] + rowCounts.map { Int64($0) })
+    let bytes = try SnapshotFile.encoded(numbers.columns + [try header(signature)] + (try states.encode()))
+    rowsSinceLast = 0
+    return EngineCopy(node: node, snapshots: self, states: bytes, message: lastMessage, time: now)
   }
 
   private func header(_ signature: [String]) throws -> Vector {
@@ -84,8 +102,10 @@ final class EngineSnapshots {
   /// - Parameter notify: gets the notice about metrics whose states were wrong.
   /// - Returns: the rows that each input had taken.
   /// - Throws: `.io` for a damaged file, `.value` for the snapshot of another engine.
-  func restore(_ states: any SavedStates, signature: [String], notify: (String) -> Void) throws -> [Int]? {
-    guard let columns = try file.read() else { return nil }
+  func restore(
+    _ states: any SavedStates, of node: PipelineNode, signature: [String], notify: (String) -> Void
+  ) throws -> [Int]? {
+    guard let (record, columns) = try contents.take() ?? file.read() else { return nil }
     var saved = try EngineSnapshots.header(of: columns).signature
     let values = saved.lastIndex { $0.hasPrefix(Self.valuesMark) }.map { saved.remove(at: $0) }
     guard saved == signature || saved == signature + [EngineSnapshots.distinctMark] else {
@@ -107,10 +127,16 @@ final class EngineSnapshots {
           + "The stored results of these metrics are wrong, and the windows that are open may lack their earlier rows. "
           + "To recompute them, drop the engine, remove its snapshot from \(directory), and replay its input.")
       // The mark keeps a later start from giving the notice again.
-      try file.write([columns[0], try header(signature)] + states.encode())
+      let marked = try SnapshotFile.encoded([columns[0], try header(signature)] + states.encode())
+      try SnapshotFile.commit(record, [(file, marked)])
     }
     let numbers = try (0..<columns[0].count).map { try columns[0].cell(at: $0).asInt64() }
-    (lastMessage, savedMessage, savedTime) = (numbers[0], numbers[0], numbers[1])
+    lastMessage = numbers[0]
+    try node.hub.completeOffsets(of: record)
+    node.hub.monitor.withLock {
+      node.record = record
+      (node.status.message, node.status.time) = (numbers[0], numbers[1])
+    }
     return numbers[2...].map { Int($0) }
   }
 }

@@ -5,7 +5,7 @@ import WeirTables
 
 /// Computes metrics along the rows of each key that has rules, and gives one row of results for each rule of the row's
 /// key. Rules may be added and removed while rows come.
-final class SparseStateCore: EngineCore {
+final class SparseStateCore: EngineCore, SavedStates {
   struct Rule {
     /// The values of the key columns.
     let key: [EmbeddedValue]
@@ -97,6 +97,27 @@ final class SparseStateCore: EngineCore {
 
   private func makeRoom() {
     while partsOfKey.count < keys.count { partsOfKey.append([]) }
+  }
+
+  // MARK: States
+
+  private func identity(of rule: Rule) -> String {
+    ([rule.name, rule.formula] + rule.key.map { $0.cell.text }).joined(separator: "\n")
+  }
+
+  func encode() throws -> [Vector] {
+    var writer = StateWriter()
+    writer.add(try StringVector(parts.map { identity(of: $0.rule) }))
+    for part in parts { try writer.add(try part.program.encode()) }
+    return writer.columns
+  }
+
+  /// Restores the rules that have the same name, formula and key as before. The others start empty.
+  func decode(_ columns: [Vector]) throws {
+    var reader = StateReader(columns)
+    var saved: [String: [Vector]] = [:]
+    for rule in try reader.column().literals() ?? [] { saved[rule] = try reader.group() }
+    for part in parts { try saved[identity(of: part.rule)].map(part.program.decode) }
   }
 
   // MARK: Rows

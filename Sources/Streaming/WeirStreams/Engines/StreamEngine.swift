@@ -35,10 +35,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     /// Bytes of the states.
     var memoryUsed: Int?
     var droppedRowCount = 0
-    /// The id of the last message in the last snapshot, and the time of that in local milliseconds; null where there is
-    /// none.
-    var savedMessage = Int64.null
-    var savedTime = Int64.null
+    var checkpoints: CheckpointStatus
     var lastError = ""
   }
 
@@ -54,6 +51,20 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   private let output: EngineOutput
   let pipeline: String?
   let snapshots: EngineSnapshots?
+  let pipelineNode: PipelineNode
+  private let graph: PipelineGraph
+  /// The tables and engines that get its results.
+  let destinations: [EmbeddedValue]
+  let lanes: [DispatchLane]
+  /// The id of its `StreamNode`.
+  let nodeID: String
+  /// Whether checkpoints have its states.
+  let isSaved: Bool
+  /// Whether a function gets its results, which may pass them to a pipeline.
+  private let callsHandlers: Bool
+  /// The snapshots of an engine that is saved with its pipeline, in the directory of another member.
+  private var borrowedSnapshots: EngineSnapshots?
+  private var hasJoined = false
   /// Nil where the core's states cannot be saved.
   private let states: (any SavedStates)?
   private let signature: [String]
@@ -89,7 +100,16 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     metricTexts = Mutex(definition.metrics)
     settings = definition.settings
     self.core = core
-    let own = core as? any SavedCore
+    pipelineNode = PipelineNode(try StreamHub.of(session))
+    graph = pipelineNode.hub.pipelines
+    let outputs = (core as? any RoutingCore)?.outputs ?? [definition.output]
+    destinations = outputs.compactMap(\.target)
+    callsHandlers = outputs.contains(where: \.callsHandler)
+    lanes = (core as? DispatchCore)?.lanes.flatMap { $0 } ?? []
+    nodeID = StreamNode.Kind.engine.id(definition.name)
+    // The engines of several monitors may have one name.
+    isSaved = definition.snapshots != nil || definition.kind.isSavedWithPipeline && session.scope == nil
+    let own = core as? any SavedStates
     states = definition.statesBehind.isEmpty ? own : own.map { PipelineStates(parts: [$0] + definition.statesBehind) }
     user = session.user
     author = session.principal.copy()
@@ -106,9 +126,12 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     target = self
     nextWake.store(core.wakeTime ?? .max, ordering: .relaxed)
     try output.check(core)
-    guard let snapshots else { return }
+    if let snapshots { try resume(from: snapshots, notify: session.notify) }
+  }
+
+  private func resume(from snapshots: EngineSnapshots, notify: (String) -> Void) throws {
     guard let states else { throw KernelError.unsupported("a \(engineKind.rawValue) has no states to save") }
-    let counts = try snapshots.restore(states, signature: signature, notify: session.notify)
+    let counts = try snapshots.restore(states, of: pipelineNode, signature: signature, notify: notify)
     if let counts, counts.count == rowCounts.count { rowCounts = counts }
     toleratedDropCount = core.droppedRowCount
   }
@@ -122,7 +145,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       Status(
         rowCounts: rowCounts, groupCount: core.groupCount, memoryUsed: try memoryUsed(),
         droppedRowCount: core.droppedRowCount,
-        savedMessage: snapshots?.savedMessage ?? .null, savedTime: snapshots?.savedTime ?? .null,
+        checkpoints: pipelineNode.hub.monitor.withLock { pipelineNode.status },
         lastError: lastError.withLock { $0 })
     }
   }
@@ -132,13 +155,75 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     var node = StreamNode(.engine, name, detail: engineKind.rawValue)
     if let destination = output.destination { node.targets = StreamNode.ids(fedBy: destination, in: session) }
     (node.rows, node.lateRows) = try hold { (rowCounts.reduce(0, +), core.droppedRowCount) }
+    node.checkpoints = pipelineNode.hub.monitor.withLock { pipelineNode.hub.figures(of: pipelineNode) }
     node.error = lastError.withLock { $0 }
+    if let error = node.checkpoints?.status.error, !error.isEmpty { node.error = "the checkpoint failed: \(error)" }
     return node
   }
 
   /// The bytes of the states as a snapshot has them.
   private func memoryUsed() throws -> Int? {
-    try states?.encode().reduce(0) { $0 + (try MemorySize.bytes(.vector($1))) }
+    guard core is any SavedCore else { return nil }
+    return try states?.encode().reduce(0) { $0 + (try MemorySize.bytes(.vector($1))) }
+  }
+
+  // MARK: Checkpoints
+
+  /// Restores an engine without `snapshotDir`, once it is known to belong to a pipeline. Called under the lock.
+  private func joinPipeline() throws {
+    guard !hasJoined, pipelineNode.isMember.load(ordering: .relaxed) else { return }
+    let hub = pipelineNode.hub
+    let saved = hub.monitor.withLock { () -> EngineSnapshots? in
+      guard isSaved, snapshots == nil, rowCounts.allSatisfy({ $0 == 0 }) else { return nil }
+      for node in pipelineNode.pipeline?.nodes ?? [] {
+        if let other = node.engine?.snapshots, let member = node.record?.members.first(where: { $0.name == name }) {
+          return EngineSnapshots(member, beside: other)
+        }
+      }
+      return nil
+    }
+    if let saved, let states {
+      let empty = try states.encode().map { $0.sharingHeader() }
+      do { try resume(from: saved, notify: hub.notify) } catch let error as KernelError where error.kind == .value {
+        // The script has not asked for this snapshot, so an edited engine starts empty, and `checkMembers` warns.
+        try states.decode(empty)
+      } catch {
+        hub.noteLoss(error, at: pipelineNode)
+        throw error
+      }
+      borrowedSnapshots = saved
+      if core.usesClock { plan(core.wakeTime) }
+    }
+    hasJoined = true
+    hub.checkMembers(around: self)
+  }
+
+  /// - Parameter first: a member with snapshots.
+  /// - Returns: nil for an engine that is not saved.
+  func copyStates(beside first: StreamEngine, sourceOffset: Int?) throws -> EngineCopy? {
+    try hold {
+      try joinPipeline()
+      guard isSaved, let states, let other = first.snapshots else { return nil }
+      let member = CheckpointRecord.Member(name: name, directory: other.file.member.directory)
+      let own = snapshots ?? borrowedSnapshots ?? EngineSnapshots(member, beside: other)
+      if snapshots == nil { borrowedSnapshots = own }
+      return try own.copy(
+        states, of: pipelineNode, signature: signature, rowCounts: rowCounts, sourceOffset: sourceOffset)
+    }
+  }
+
+  /// The id of the last message in the last checkpoint, after one that is due; -1 for none.
+  func savedMessage() throws -> Int64 {
+    try pipelineNode.hub.awaitCheckpoints(of: pipelineNode)
+    if snapshots == nil { try hold(joinPipeline) }
+    return pipelineNode.hub.monitor.withLock { pipelineNode.status.message }
+  }
+
+  /// Gives a warning about its pipeline. As an error it fails the next batch, after that has been computed.
+  func warn(_ warning: Warning, _ predicate: String, hint: String) {
+    do { try origin.warn(warning, "the engine `\(name)` \(predicate)", hint: hint) } catch {
+      pipelineNode.outputs.postpone(ScriptError(error, at: .none))
+    }
   }
 
   // MARK: Rows
@@ -208,7 +293,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   private func takeScalars(_ values: UnsafePointer<Cell>) throws -> Bool {
     var isTaken = true
     try running {
-      switch try core.takeRow(values) {
+      // Only batches are kept when an output refuses them.
+      switch hasJoined ? .refused : try core.takeRow(values) {
       case .refused:
         isTaken = false
         return nil
@@ -317,13 +403,12 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
         do {
           try compute(step, results)
           if let checkpoint, core.droppedRowCount > checkpoint.droppedRowCount { try warnOfDroppedRows() }
+          if snapshots?.took(rowCount, message: message) == true { pipelineNode.isDue.store(true, ordering: .relaxed) }
           if writesResults { try output.write(results, of: core, rowCount: rowCount, since: start, clock, on: threads) }
         } catch {
           if let checkpoint, ErrorCause.of(error) == .warning { try restore(checkpoint) }
           throw error
         }
-        guard let snapshots, let states else { return }
-        try snapshots.took(rowCount, message: message, states, signature: signature, rowCounts: rowCounts)
       }
     }
     if hasDropped { try warnOfDroppedRows() }
@@ -360,7 +445,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       let hasAccounts: Bool = AccessGate.isActive
       let outer: RowLineage? = hasAccounts ? lineage.becomeCurrent() : nil
       defer { if hasAccounts { RowLineage.ofTask.value = outer } }
-      full = try hold(body)
+      full = try graph.isInUse.load(ordering: .relaxed) && mayReachPipeline ? visiting(body) : hold(body)
     } catch {
       note(error)
       throw error
@@ -368,6 +453,22 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     guard let full else { return }
     for subscription in full.subscriptions { subscription.catchUp() }
     for wait in full.others { wait() }
+  }
+
+  private var mayReachPipeline: Bool {
+    callsHandlers || pipelineNode.isMember.load(ordering: .relaxed) || PipelineNode.current.value != nil
+  }
+
+  @inline(never)
+  private func visiting(_ body: () throws -> PostponedWaits.Collected?) throws -> PostponedWaits.Collected? {
+    var full: PostponedWaits.Collected?
+    try pipelineNode.hub.visit(pipelineNode) {
+      try hold {
+        try joinPipeline()
+        full = try body()
+      }
+    }
+    return full
   }
 
   private func run(rowCount: Int, _ step: (EngineResults) throws -> Void) throws {
@@ -450,6 +551,8 @@ final class EngineInput: HeapObject, RowTarget, TextRepresentable, @unchecked Se
 extension StreamEngine: NamedEngine {
   var kindName: String { engineKind.rawValue }
   var usesClock: Bool { core.usesClock }
+  func didDrop() { pipelineNode.hub.remove(self) }
+  func didClose() { didDrop() }
 }
 
 extension StreamEngine: NamedObject {

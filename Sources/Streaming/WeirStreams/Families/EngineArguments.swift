@@ -66,9 +66,13 @@ extension Call {
   /// The kind of an engine, its columns, and all arguments that say what it computes.
   func signature(_ kind: EngineKind, _ inputs: [TableSnapshot], metrics: String) -> [String] {
     let columns = inputs.flatMap { zip($0.names, $0.columns).map { "\($0) \($1.type.name)" } }
-    let options = ["keyColumn", "keyColumn1", "keyColumn2", "filter", "timeColumn", "windowSize", "step", "closed"]
+    let common = ["keyColumn", "keyColumn1", "keyColumn2", "filter", "timeColumn", "windowSize", "step", "closed"]
+    let own = kind == .windowJoin ? ["window", "matchingColumn", "sortByTime"] : []
+    let options = (kind == .filter ? [] : common + own)
       .filter { hasParameter($0) && isGiven($0) }.map { "\($0)=\(codeText(self[index(of: $0)]))" }
-    return ["\(kind.rawValue), layout \(StateWriter.layout)", metrics] + columns + options
+    // A sparse engine saves the formula of each rule with its states.
+    let text = kind == .sparseReactiveState ? "" : metrics
+    return ["\(kind.rawValue), layout \(StateWriter.layout)", text] + columns + options
   }
 
   /// The text of a value; that of metacode is as it was written, without its brackets.

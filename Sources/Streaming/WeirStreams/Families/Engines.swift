@@ -78,8 +78,7 @@ extension StreamCatalog {
     },
     Builtin("getSnapshotMsgId(engine)") { call in
       guard let engine = call[0].engine else { throw call.expected(0, "a stream engine") }
-      let message = try engine.status().savedMessage
-      return .integer(message.isNull ? -1 : message, .long)
+      return .integer(try engine.savedMessage(), .long)
     },
     Builtin("getStreamEngine(name)", aliases: ["getAggregator"]) { call in
       try EngineBoard.of(call.session).named(try call.string(0)).copiedForAssignment()

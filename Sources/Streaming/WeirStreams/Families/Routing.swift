@@ -53,13 +53,14 @@ extension Call {
     let isTimed = try flag("outputElapsedTime")
     let rowsMax = try positiveIfGiven("queueDepth") ?? 4096
     let columnCount = shape.columns.count + (isTimed ? 2 : 0)
+    let hub = try StreamHub.of(session)
     let lane = { (value: borrowing Cell) throws -> DispatchLane in
       guard let target = value.rowTarget else { throw KernelError.type("\(engine): `outputTable` must have tables") }
       guard try target.outputShape().columns.count == columnCount else {
         throw KernelError.shape("\(engine): a table of `outputTable` must have \(columnCount) columns")
       }
       value.allowConcurrentUse()
-      return DispatchLane(EmbeddedValue(value.copy()), of: engine, isTimed: isTimed, rowsMax: rowsMax)
+      return DispatchLane(EmbeddedValue(value.copy()), of: engine, isTimed: isTimed, rowsMax: rowsMax, in: hub)
     }
     guard let tuple = self[place].tuple else { return [[try lane(self[place])]] }
     guard (1...100).contains(tuple.count) else { throw invalid(place, "must have 1 to 100 tables") }

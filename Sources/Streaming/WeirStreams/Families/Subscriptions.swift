@@ -103,6 +103,7 @@ extension StreamCatalog {
         throw call.invalid(0, "must be the topic of a subscription, got '\(topic)'")
       }
       try hub.flush(topic)
+      try hub.awaitCheckpoints()
       return .missing
     },
     Builtin("setStreamingMode(mode)") { call in

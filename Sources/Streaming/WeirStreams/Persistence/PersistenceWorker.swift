@@ -24,6 +24,9 @@ final class WriteQueue: Sendable {
   /// - Throws: `.io` when the disk refuses it, `.interrupted`.
   func drain() throws { try worker.drain(self) }
 
+  /// Waits until the rows that wait now are written.
+  func writeQueuedRows() throws { try worker.writeQueuedRows(of: self) }
+
   /// Waits until everything is written, or refused, and takes no more.
   /// - Returns: why rows were lost; nil where none was.
   func close() -> KernelError? { worker.close(self) }
@@ -114,10 +117,10 @@ final class PersistenceWorker: @unchecked Sendable {
 
   /// Waits until the rows that wait now are written, however many follow them.
   /// - Throws: `.io` when the disk refuses them, `.interrupted`.
-  func writeQueuedRows() throws {
+  func writeQueuedRows(of only: WriteQueue? = nil) throws {
     try monitor.withLock {
       for (queue, end) in entries.map({ ($0.queue, $0.blocks.waiting.last?.offsets.upperBound ?? 0) })
-      where place(of: queue) != nil {
+      where place(of: queue) != nil && queue === only ?? queue {
         try wait(for: queue) { $0.blocks.waiting.first.map { $0.offsets.lowerBound >= end } ?? true }
       }
     }

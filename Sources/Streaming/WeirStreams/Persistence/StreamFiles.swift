@@ -126,6 +126,8 @@ final class StreamFiles: @unchecked Sendable {
     }
   }
 
+  func sync() throws { try monitor.withLock { if lock != nil { try log.sync() } } }
+
   /// Syncs the rows and records their end, so that a check notices a file that was cut.
   /// - Throws: `.io`
   func markEnd() throws {

@@ -21,13 +21,22 @@ final class TablePersistence: ChangeSink {
   static func commit(_ steps: [TableStep]) throws {
     for step in steps {
       guard let persistence = step.table.sink as? TablePersistence else { continue }
+      PipelineOutputs.member?.outputs.noteWrite(to: step.table, at: step.next.firstOffset + step.firstAdded)
       if case .addColumn = step.operation { try persistence.files.widen(to: step.next) }
       if let rows = MessageBlock(addedBy: step) { try persistence.write(rows, keeping: step.next.firstOffset) }
     }
   }
 
+  /// Returns when the rows that were appended so far would outlive a power failure.
+  /// - Throws: `.io`, `.interrupted`
+  func makeDurable() throws {
+    try queue?.writeQueuedRows()
+    if !options.syncsWrites { try files.sync() }
+  }
+
   func deferredChange(of table: Table, before: TableSnapshot) throws -> any DeferredChange {
-    PendingRows(of: table, self)
+    PipelineOutputs.member?.outputs.noteWrite(to: table, at: before.firstOffset + before.rowCount)
+    return PendingRows(of: table, self)
   }
 
   /// - Parameter offset: that of the first row that stays in memory. The rows before it are written when this returns.

@@ -51,7 +51,22 @@ final class HandlerRunner: @unchecked Sendable {
 
   /// - Throws: what the handler throws.
   func handle(_ block: MessageBlock) throws {
-    try RowLineage.ofTask.withValue(lineage) { try asSubscriber { try deliver(block) } }
+    try RowLineage.ofTask.withValue(lineage) {
+      try asSubscriber {
+        // The call refers to the fixed arguments too, which would hide that a table is lost.
+        if case .function(let call) = handler { (handlerFunction, handler) = (try call.makeFunction(in: session), nil) }
+        guard PipelineOutputs.member != nil, let target = appendedTarget else { return try deliver(block) }
+        try PipelineOutputs.write(block.columns, to: target) { try deliver(block) }
+      }
+    }
+  }
+
+  /// The table or engine of a handler such as `t` or `append!{t}`.
+  private var appendedTarget: EmbeddedValue? {
+    if case .target(let value) = handler { return value }
+    guard let partial = handlerFunction as? PartialFunction, ["append!", "tableInsert"].contains(partial.target.name)
+    else { return nil }
+    return partial.firstArgument
   }
 
   /// Runs `body` with the rights of the subscriber, who may have lost the right to read since subscribing.
@@ -63,8 +78,6 @@ final class HandlerRunner: @unchecked Sendable {
   }
 
   private func deliver(_ block: MessageBlock) throws {
-    // The call refers to the fixed arguments too, which would hide that a table is lost.
-    if case .function(let call) = handler { (handlerFunction, handler) = (try call.makeFunction(in: session), nil) }
     if case .target(let value) = handler {
       if value.cell.isUnreachableTable { reportLostTable() }
       if options.needsOffset, let engine = value.cell.engine {

@@ -19,6 +19,8 @@ extension StreamHub {
       }
       if working.allSatisfy({ $0.hub.droppedRowNotices.isEmpty }) { break }
     }
+    // After an interruption, the next start replays from the last checkpoint.
+    for (hub, _) in working { try? hub.awaitCheckpoints(storesOffsets: true) }
     return hubs.map(\.hub.droppedRowNotices)
   }
 

@@ -35,7 +35,11 @@ extension StreamHub {
   private func isSettled(for owner: RowOrigin) -> Bool {
     func isSlow(since start: Int64?) -> Bool { start.map { now - $0 >= StreamHub.patienceNanoseconds } ?? false }
     return lanes.allSatisfy { !$0.hasRows(of: owner) || isSlow(since: $0.busySince) }
-      && !schedule.contains { $0.hasWork(for: owner) && !isSlow(since: ($0.server ?? $0.worker).busySince) }
+      && !schedule.contains {
+        $0.hasWork(for: owner) && !isSlow(since: ($0.server ?? $0.worker).busySince)
+          && !isSlow(since: $0.pipelineNode.pipeline?.hold?.start)
+      }
+      && pipelines.runs.allSatisfy { $0.origin?.belongs(to: owner) != true || isSlow(since: $0.start) }
   }
 
   /// Hands over all rows, also those that wait for others, and returns when the handlers have returned.
@@ -84,7 +88,11 @@ extension StreamHub {
     }
     if isWanted {
       // Ctrl-C ends the waiting, and with it the subscriptions.
-      do { try flush(nil, isAnnounced: true) } catch { return [ScriptError(error, at: .none)] }
+      do {
+        try flush(nil, isAnnounced: true)
+        try awaitCheckpoints(storesOffsets: true)
+        try flush(nil)
+      } catch { return [ScriptError(error, at: .none)] }
     }
     return monitor.withLock {
       finalFailures = exchange(&unreadFailures, with: [:]).sorted { $0.key < $1.key }.map(\.value)

@@ -39,6 +39,8 @@ extension StreamHub {
       defer { own?.awaited = nil }
       while subscription.queueDepth() >= subscription.queueRowsMax {
         if let own, subscription.worker.waits(for: own) { break }
+        // The checkpoint may be waiting for this task, or for another subscription of its worker.
+        if subscription.pipelineNode.isHeld, StreamHub.isInsideNode { break }
         var deadline = Deadline.never
         if let origin = RowOrigin.current {
           if subscription.reader.awaitedOrigins.contains(where: origin.belongs) { break }
@@ -113,14 +115,17 @@ extension StreamHub {
   private static let restNanoseconds: Int64 = 50_000
 
   private func end(step outcome: Subscription.Outcome, of subscription: Subscription, _ worker: StreamWorker) {
-    let hasEnded = monitor.withLock {
-      let failedCalls = subscription.counts.failedCalls
+    let (hasEnded, checkpoint) = monitor.withLock {
+      let (failedCalls, origin) = (subscription.counts.failedCalls, subscription.stepOrigin)
       schedule.endStep(of: subscription, with: outcome)
-      if subscription.counts.failedCalls > failedCalls { noteFailure(of: subscription) }
+      if subscription.counts.failedCalls > failedCalls {
+        noteFailure(subscription.failureSummary, as: subscription.number)
+      }
       worker.busySince = nil
       monitor.wakeAll()
-      return subscription.sourceFailure != nil
+      return (subscription.sourceFailure != nil, beginCheckpoint(of: subscription.pipelineNode, for: origin))
     }
+    if let checkpoint { perform(checkpoint, isShared: worker.number >= 0 || StreamHub.isInsideNode) }
     if hasEnded { announceEnd(of: subscription) }
   }
 
@@ -128,11 +133,9 @@ extension StreamHub {
   private static let unreadFailuresMax = 4096
 
   /// - Precondition: called under the monitor.
-  private func noteFailure(of subscription: Subscription) {
-    guard unreadFailures.count < StreamHub.unreadFailuresMax || unreadFailures[subscription.number] != nil else {
-      return
-    }
-    unreadFailures[subscription.number] = subscription.failureSummary
+  func noteFailure(_ failure: ScriptError?, as number: Int) {
+    guard unreadFailures.count < StreamHub.unreadFailuresMax || unreadFailures[number] != nil else { return }
+    unreadFailures[number] = failure
   }
 
   /// Waits until a subscription of the worker has something to do.
@@ -206,12 +209,15 @@ extension StreamHub {
 
   /// Rows that the handler appends have the origin of the rows that it gets.
   private func carryOut(_ step: Subscription.Step, for subscription: Subscription) -> Subscription.Outcome {
-    subscription.stepOrigin.acting { run(step, for: subscription) }
+    PipelineNode.current.withValue(subscription.pipelineNode) {
+      subscription.stepOrigin.acting { run(step, for: subscription) }
+    }
   }
 
   private func run(_ step: Subscription.Step, for subscription: Subscription) -> Subscription.Outcome {
     if case .load(let history) = step { return load(history, for: subscription) }
     var rows = Subscription.HandledRows()
+    let (node, progress) = (subscription.pipelineNode, subscription.progress)
     do {
       switch step {
       case .load: break
@@ -220,19 +226,28 @@ extension StreamHub {
         var wanted = try subscription.runner.filtered(block)
         wanted.arrival = block.arrival
         // Rows that nobody wants count as handled when no others wait before them.
-        if wanted.rowCount == 0, monitor.withLock({ subscription.hasNoFilteredRows }) { try subscription.store(rows) }
+        if wanted.rowCount == 0, monitor.withLock({ subscription.hasNoFilteredRows }) {
+          try progress.handle(upTo: block.lastOffset, as: node) {}
+        }
         return .filtered(wanted)
       case .handle(let blocks):
         let block = try MessageBlock.joined(blocks)
         rows = Subscription.HandledRows(block)
-        try subscription.runner.handle(block)
-        try subscription.store(rows)
+        try progress.handle(upTo: block.lastOffset, as: node) { try subscription.runner.handle(block) }
       case .tick(let offset):
         try subscription.runner.handle(try MessageBlock(without: subscription.table, offset: offset))
       }
-      return .handled(rows)
+      guard node.isMember.load(ordering: .relaxed), let refusal = node.outputs.takeFailure() else {
+        return .handled(rows)
+      }
+      report(refusal, of: subscription)
+      return .failed(rows, refusal, at: host.clock.localNanoseconds())
     } catch {
       let error = ScriptError(error, at: .none)
+      // Such a batch has reached only a part of the pipeline, and would pass in a replay.
+      if error.cause == .diskFull || error.kind == .interrupted && subscription.hasDurableSource {
+        noteLoss(error, at: node)
+      }
       report(error, of: subscription)
       return .failed(rows, error, at: host.clock.localNanoseconds())
     }

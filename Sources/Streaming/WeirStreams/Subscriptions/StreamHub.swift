@@ -12,6 +12,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// Writes lines for the person at the terminal.
   let notify: @Sendable (String) -> Void
   let schedule: SubscriptionSchedule
+  let pipelines = PipelineGraph()
   /// The subscriptions by topic.
   private(set) var topics: [String: Subscription] = [:]
   /// The subscriptions by the names of table and action; several publishers may have tables of one name.
@@ -29,8 +30,9 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// Whether threads that append rows call the handlers themselves.
   var isSynchronous: Bool { schedule.isSynchronous }
   /// Where the offsets of subscriptions are kept.
-  private let offsetDirectory: String
+  let offsetDirectory: String
   /// The failures of handlers that no script has read, by the number of the subscription, which may have ended.
+  /// Lanes and checkpoints have the negated number of their `PipelineNode`.
   var unreadFailures: [Int: ScriptError] = [:]
   /// The failures that the last call of `finish` has returned.
   var finalFailures: [ScriptError] = []
@@ -112,6 +114,8 @@ package final class StreamHub: SiteService, @unchecked Sendable {
     try endSuperseded(topic)
     let runner = HandlerRunner(request, topic: topic, for: session)
     let store = try storedOffset(topic, request, session.site)
+    let isDurable = request.remote != nil || request.table.sink is TablePersistence
+    var former: Subscription?
     let subscription = try monitor.withLock {
       guard topics[topic] == nil else {
         throw KernelError.value(
@@ -119,7 +123,10 @@ package final class StreamHub: SiteService, @unchecked Sendable {
             + "Change an actionName or cancel the existing subscription first. RefId: S03002")
       }
       let worker = request.options.readerRowsMax == nil ? worker(for: request.options.hash) : StreamWorker(number: -1)
-      let subscription = Subscription(topic, request, runner, worker, self, storing: store)
+      // The engines of a live pipeline have got the rows of a former subscription, whatever offset is stored.
+      former = endedSubscriptions.first { $0.topic == topic }
+      let progress = (store == nil ? nil : former?.progress) ?? SubscriptionProgress(store)
+      let subscription = Subscription(topic, request, runner, worker, self, progress, hasDurableSource: isDurable)
       register(subscription)
       return subscription
     }
@@ -127,10 +134,12 @@ package final class StreamHub: SiteService, @unchecked Sendable {
       for worker in limits.isPooling ? workers : [subscription.worker] where !subscription.hasReader {
         try start(worker)
       }
-      let first = request.offset == MessageBlock.stored ? subscription.offsetOfNextRun : request.offset
+      let first = request.offset == MessageBlock.stored ? subscription.progress.next : request.offset
       let start = try request.remote?.open(from: first) ?? first
       var firstOffset = 0
-      try request.table.observe(with: subscription) { firstOffset = try begin(subscription, at: start, $0) }
+      try request.table.observe(with: subscription) {
+        firstOffset = try begin(subscription, at: start, $0, replacing: former)
+      }
       try store?.begin(at: firstOffset)
       request.remote?.begin { [self, weak subscription] error in
         if let subscription { endSource(of: subscription, with: error) }
@@ -138,6 +147,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
       checkFeed(request.table)
     } catch {
       monitor.withLock { forget(subscription) }
+      removeEndedSubscriptions { $0 === subscription && former == nil }
       request.table.remove(subscription)
       throw error
     }
@@ -167,12 +177,14 @@ package final class StreamHub: SiteService, @unchecked Sendable {
     guard !hasSubscription(topic) else {
       throw KernelError.value("Cancel the subscription \(topic) before you remove its offset.")
     }
+    removeEndedSubscriptions { $0.topic == topic }
     return try TopicOffset.remove(topic, in: offsetDirectory, on: host.disk)
   }
 
   /// - Precondition: the table has no subscriptions.
   func removeOffsets(ofTable table: String, at site: Site) throws {
     let topic = StreamHub.topic(table, "", publisher: StreamHub.publisher(site))
+    removeEndedSubscriptions { $0.tableName == table }
     try TopicOffset.removeAll(ofTable: topic, in: offsetDirectory, on: host.disk)
   }
 
@@ -192,10 +204,19 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// Hands the rows to a subscription that were there before it.
   /// - Returns: the offset of its first row.
   /// - Throws: `.value` when the first of them is not there.
-  private func begin(_ subscription: Subscription, at offset: Int, _ table: TableSnapshot) throws -> Int {
+  private func begin(
+    _ subscription: Subscription, at offset: Int, _ table: TableSnapshot, replacing former: Subscription?
+  ) throws -> Int {
     let files = (subscription.table.sink as? TablePersistence)?.files
     let first = try StreamHub.firstOffset(offset, of: subscription.table, table)
     monitor.withLock {
+      subscription.progress.begin(at: first)
+      if subscription.isActive, !subscription.hasReader {
+        subscription.pipelineNode.subscription = subscription
+        pipelines.add(subscription.pipelineNode)
+        for node in former?.pipelineNode.neighbours ?? [] { pipelines.link(subscription.pipelineNode, to: node) }
+        if let former { pipelines.remove(former.pipelineNode) }
+      }
       if first < table.firstOffset { subscription.begin(with: RowHistory(files, first..<table.firstOffset)) }
       if let rows = MessageBlock(table, from: max(first, table.firstOffset)) {
         subscription.add(WaitingRows(rows), from: RowOrigin.current)
@@ -239,6 +260,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   func forget(_ subscription: Subscription) {
     guard subscription.isActive else { return }
     subscription.close()
+    if subscription.pipelineNode.pipeline == nil { pipelines.remove(subscription.pipelineNode) }
     schedule.update(subscription)
     let (table, action) = (subscription.tableName, subscription.actionName)
     topics[subscription.topic] = nil
@@ -275,6 +297,10 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// - Returns: false when there is no such subscription.
   /// - Throws: `.interrupted` while it waits for the handler.
   func unsubscribe(_ topic: String, because reason: String = "a script has unsubscribed it") throws -> Bool {
+    // The rows that the pipeline has queued for the subscription belong to the checkpoint.
+    if let node = monitor.withLock({ topics[topic].flatMap { $0.pipelineNode.owesRows ? $0.pipelineNode : nil } }) {
+      try awaitCheckpoints(of: node, storesOffsets: true)
+    }
     let found: Subscription? = monitor.withLock {
       guard let found = topics[topic] else { return nil }
       found.endSource(with: StreamHub.ended(found.tableName, because: reason))
@@ -283,6 +309,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
     }
     guard let subscription = found else { return false }
     defer { announceEnd(of: subscription) }
+    defer { removeEndedSubscriptions { $0 === subscription && !$0.progress.followsCheckpoints } }
     subscription.table.remove(subscription)
     subscription.remote?.end()
     let deadline = now + StreamHub.patienceNanoseconds
@@ -291,6 +318,8 @@ package final class StreamHub: SiteService, @unchecked Sendable {
       if now >= deadline { subscription.runner.cancellation.request() }
       return false
     }
+    if !StreamHub.isInsideNode { try wait(looksAtClock: false) { !subscription.progress.awaitsReceivers } }
+    try awaitCheckpoints(of: subscription.pipelineNode, storesOffsets: true)
     return true
   }
 
@@ -308,6 +337,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
 
   /// Ends all subscriptions, and stops the handlers that run.
   func unsubscribeAll() {
+    closePipelines()
     endPublications(because: "The server stops.")
     let ended = monitor.withLock {
       let ended = subscriptions

@@ -62,8 +62,10 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   let worker: StreamWorker
   let remote: (any RemoteStream)?
   private let hub: StreamHub
-  /// Where the last offset is kept; nil for subscriptions that begin anew in each run.
-  private let storedOffset: (any OffsetStore)?
+  let progress: SubscriptionProgress
+  let pipelineNode: PipelineNode
+  /// Whether the rows of its table outlive this site. Such a table ends one pipeline and begins the next.
+  let hasDurableSource: Bool
 
   /// Rows that come before all others; nil when there are none left.
   private var history: RowHistory?
@@ -119,11 +121,12 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
 
   init(
     _ topic: String, _ request: SubscriptionRequest, _ runner: HandlerRunner, _ worker: StreamWorker, _ hub: StreamHub,
-    storing storedOffset: (any OffsetStore)?
+    _ progress: SubscriptionProgress, hasDurableSource: Bool
   ) {
     (self.topic, tableName, actionName) = (topic, request.tableName, request.actionName)
     (table, options, remote) = (request.table, request.options, request.remote)
-    (self.runner, self.worker, self.hub, self.storedOffset) = (runner, worker, hub, storedOffset)
+    (self.runner, self.worker, self.hub, self.progress) = (runner, worker, hub, progress)
+    (pipelineNode, self.hasDurableSource) = (PipelineNode(hub), hasDurableSource)
     queueRowsMax = request.options.readerRowsMax ?? hub.limits.queueRowsMax
     (lastCall, number) = (hub.now, hub.nextArrival())
   }
@@ -156,17 +159,6 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
       ).exchanged
   }
 
-  /// Behind the row that was handled last in an earlier run; the first row where there was none.
-  var offsetOfNextRun: Int { storedOffset?.offset.map { $0 + 1 } ?? 0 }
-
-  // MARK: Called by who is at work for the subscription
-
-  /// Keeps the offset of rows that were handled.
-  /// - Throws: `.io`
-  func store(_ rows: HandledRows) throws {
-    if let storedOffset, let offset = rows.lastOffset { try storedOffset.store(offset) }
-  }
-
   // MARK: Called under the monitor
 
   /// Counts the rows that wait.
@@ -181,6 +173,8 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   /// Lets the task of a scope add rows to its last ones without the monitor. Only where the worker has been woken for
   /// these: then it finds the others, too.
   func openQueue(upTo rowsMax: Int, for scope: RowOrigin.Scope) {
+    // A checkpoint has to know of all rows that other nodes add.
+    guard hasDurableSource || pipelineNode.pipeline == nil else { return }
     guard options.batchRows > 0, isDue(isLate: false), let last = ready.waiting.last?.tableRows else { return }
     (openRows, openScope, openScopeReference) = (last, scope, .passUnretained(scope))
     openEndMax.store(last.offsets.upperBound + rowsMax - 1 - ready.rowCount, ordering: .relaxed)
@@ -208,6 +202,10 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     var rows = rows
     rows.arrival = hub.nextArrival()
     origins.add(origin, at: rows.arrival)
+    if !hasDurableSource, hub.pipelines.isInUse.load(ordering: .relaxed), let feeder = PipelineNode.current.value {
+      hub.pipelines.link(feeder, to: pipelineNode)
+      pipelineNode.lastInnerArrival = rows.arrival
+    }
     if history != nil { later.append(rows) } else { receive(rows) }
     reader.wake()
   }
@@ -319,6 +317,7 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   private func isDue(isLate: Bool) -> Bool {
     guard !ready.isEmpty else { return false }
     return isLate || options.batchRows == 0 || ready.rowCount >= options.batchRows || sourceFailure != nil
+      || pipelineNode.isDraining
   }
 
   /// How many blocks the handler gets together: one, or with `batchSize` all.

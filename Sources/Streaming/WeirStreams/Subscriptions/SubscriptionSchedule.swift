@@ -27,6 +27,8 @@ final class SubscriptionSchedule {
   private var heaps: [MinHeap<Subscription>]
   /// One at most for each thread that calls handlers.
   private var busy: [Subscription] = []
+  /// The subscriptions that a checkpoint holds, by their numbers.
+  private var held: [Int: Subscription] = [:]
   private var turnCount = 0
 
   init(_ limits: StreamLimits) {
@@ -46,7 +48,9 @@ final class SubscriptionSchedule {
 
   /// Moves a subscription to where it belongs. Called after each change of its queues.
   func update(_ subscription: Subscription) {
-    guard subscription.isActive, !subscription.isBusy, !subscription.hasReader else {
+    let isHeld = subscription.pipelineNode.isHeld && subscription.isActive
+    if isHeld || !held.isEmpty { held[subscription.number] = isHeld ? subscription : nil }
+    guard subscription.isActive, !subscription.isBusy, !subscription.hasReader, !isHeld else {
       return move(subscription, to: nil)
     }
     let worker = isPooled(subscription) ? pool : subscription.worker.number
@@ -71,9 +75,10 @@ final class SubscriptionSchedule {
     if let heap { heaps[heap].insert(subscription) }
   }
 
-  /// Whether a subscription that is busy or due passes a test.
+  /// Whether a subscription that is busy, due or held passes a test.
   func contains(where passes: (Subscription) -> Bool) -> Bool {
     busy.contains { $0.isActive && passes($0) } || dueHeaps.contains { heaps[$0].elements.contains(where: passes) }
+      || held.values.contains(where: passes)
   }
 
   // MARK: Steps

@@ -22,9 +22,11 @@ extension OffsetStore {
 ///
 /// The file has two sectors, which are written in turn, so that a crash leaves one of them whole.
 final class TopicOffset: OffsetStore, @unchecked Sendable {
-  // Unchecked: one handler runs at a time, and it alone writes.
+  // Unchecked: its `SubscriptionProgress` lets one task use it at a time.
   private let file: any OpenFile
   private let syncs: Bool
+  /// The disk on which the name of the file has yet to be synced.
+  private var unsyncedDisk: (any Disk)?
   private var writeCount: UInt64
   private(set) var offset: Int?
 
@@ -40,6 +42,7 @@ final class TopicOffset: OffsetStore, @unchecked Sendable {
     let path = TopicOffset.path(topic, directory)
     file = try onDisk { try disk.open(path, .readWrite) }
     if syncs { try onDisk { try disk.makeDurableDirectories(directory) } }
+    unsyncedDisk = syncs ? nil : disk
     let latest = try TopicOffset.read(path, disk)
     (offset, writeCount, self.syncs) = (latest?.offset, latest?.writeCount ?? 0, syncs)
   }
@@ -71,6 +74,23 @@ final class TopicOffset: OffsetStore, @unchecked Sendable {
       try disk.syncCommit(in: directory)
       return true
     }
+  }
+
+  /// Replaces a stored offset, unless it was changed or removed.
+  /// - Parameter old: -1 for a file without an offset.
+  static func advance(_ topic: String, from old: Int, to new: Int, in directory: String, on disk: any Disk) throws {
+    let path = path(topic, directory)
+    guard try onDisk({ try disk.exists(path) }), try read(path, disk)?.offset ?? -1 == old else { return }
+    try TopicOffset(topic, in: directory, on: disk, syncs: true).store(new)
+  }
+
+  func sync() throws {
+    guard !syncs else { return }
+    try onDisk {
+      try file.sync()
+      try unsyncedDisk?.makeDurableDirectories(FilePath.parent(of: file.path))
+    }
+    unsyncedDisk = nil
   }
 
   /// Removes the offsets of all subscriptions of a table: one that gets its name counts its rows anew.

@@ -4,7 +4,7 @@ import WeirTables
 
 /// Deals rows out to several receivers, each of which has a thread of its own. Rows with one key go to one receiver, in
 /// their order.
-final class DispatchCore: EngineCore {
+final class DispatchCore: EngineCore, SavedStates {
   enum Rule: String {
     case hash
     /// Keys in turn, as they come.
@@ -27,7 +27,7 @@ final class DispatchCore: EngineCore {
   private let keyColumn: Int
   private let options: Options
   /// Each list of receivers gets all rows.
-  private let lanes: [[DispatchLane]]
+  let lanes: [[DispatchLane]]
   private let hub: StreamHub
   private var groups: GroupNumbers
 
@@ -42,6 +42,14 @@ final class DispatchCore: EngineCore {
   deinit { hub.close(lanes.flatMap { $0 }) }
 
   var groupCount: Int { groups.count }
+
+  /// The order in which the keys came decides their receivers.
+  func encode() -> [Vector] { options.rule == .uniform ? groups.keys : [groups.keys[0].slice(0, 0)] }
+
+  func decode(_ columns: [Vector]) throws {
+    var reader = StateReader(columns)
+    try groups.restore(try reader.columns(like: groups.keys))
+  }
 
   func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws {
     let start = clock.monotonicNanoseconds()

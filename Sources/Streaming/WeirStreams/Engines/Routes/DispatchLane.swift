@@ -11,10 +11,12 @@ final class DispatchLane: @unchecked Sendable {
     let start: Int64
     let origin: RowOrigin?
     let lineage: RowLineage? = RowLineage.ofTask.value
+    let receipt: SubscriptionProgress.Receipt? = SubscriptionProgress.Receipt.current.value?.retained()
   }
 
   let engine: String
-  private let target: EmbeddedValue
+  let target: EmbeddedValue
+  let pipelineNode: PipelineNode
   /// The creator of the engine, whose rights apply on the thread of the lane.
   private let author = Principal.current?.copy()
   /// Adds the microseconds that the rows took, and the moment at which they are written.
@@ -23,7 +25,7 @@ final class DispatchLane: @unchecked Sendable {
   private var blocks: [Block] = []
   private(set) var rowCount = 0
   var isClosed = false
-  var hasFailed = false
+  var failureCount = 0
   /// Since when rows are being written; nil while none are.
   private(set) var busySince: Int64?
   private var task: TaskID?
@@ -31,7 +33,8 @@ final class DispatchLane: @unchecked Sendable {
   private var origins = PendingOrigins()
   private var (addedCount, writtenCount) = (0, 0)
 
-  init(_ target: EmbeddedValue, of engine: String, isTimed: Bool, rowsMax: Int) {
+  init(_ target: EmbeddedValue, of engine: String, isTimed: Bool, rowsMax: Int, in hub: StreamHub) {
+    pipelineNode = PipelineNode(hub)
     (self.target, self.engine, self.isTimed, self.rowsMax) = (target, engine, isTimed, rowsMax)
   }
 
@@ -76,8 +79,15 @@ final class DispatchLane: @unchecked Sendable {
       columns.append(try Vector.repeating(.integer(elapsed, .long), count: count))
       columns.append(try Vector.repeating(.integer(clock.localNanoseconds(), .nanotimestamp), count: count))
     }
-    let append = { _ = try self.target.cell.rowTarget?.append(columns) }
-    if let author { try author.acting(append) } else { try append() }
+    SubscriptionProgress.Receipt.current.value = block.receipt
+    defer { SubscriptionProgress.Receipt.current.value = nil }
+    let append = { [target] in
+      try PipelineOutputs.write(columns, to: target) { _ = try target.cell.rowTarget?.append(columns) }
+    }
+    try PipelineNode.current.withValue(pipelineNode) {
+      if let author { try author.acting(append) } else { try append() }
+    }
+    if let refusal = pipelineNode.outputs.takeFailure() { throw refusal }
   }
 }
 
@@ -144,12 +154,19 @@ extension StreamHub {
     do { try block.origin.acting { try lane.write(block, host.clock) } } catch {
       failure = ScriptError(error, at: .none)
     }
-    let isFirst = monitor.withLock {
+    do { try block.receipt?.release() } catch { failure = failure ?? ScriptError(error, at: .none) }
+    let (isFirst, checkpoint) = monitor.withLock {
       lane.endBlock()
       monitor.wakeAll()
-      defer { if failure != nil { lane.hasFailed = true } }
-      return !lane.hasFailed
+      if let failure {
+        lane.failureCount += 1
+        let times = lane.failureCount == 1 ? "once" : "\(lane.failureCount) times"
+        let text = "a receiver of the engine \(lane.engine) failed \(times), at last with: \(failure.text)"
+        noteFailure(ScriptError(failure.kind, text, at: .none, cause: failure.cause), as: -lane.pipelineNode.number)
+      }
+      return (lane.failureCount == 1, beginCheckpoint(of: lane.pipelineNode, for: block.origin))
     }
+    if let checkpoint { perform(checkpoint, isShared: true) }
     if let failure, isFirst { notify("weir: a receiver of the engine \(lane.engine) failed: \(failure.text)") }
   }
 }

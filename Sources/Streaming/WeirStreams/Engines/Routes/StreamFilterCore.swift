@@ -7,7 +7,7 @@ import WeirTables
 ///
 /// Where `replay` has put rows of several tables into one, the rows get their own columns back, and the receivers get
 /// them in the order in which they came.
-final class StreamFilterCore: EngineCore {
+final class StreamFilterCore: RoutingCore {
   /// The rows that one receiver wants.
   struct Rule {
     var output: EngineOutput
@@ -40,6 +40,22 @@ final class StreamFilterCore: EngineCore {
   init(_ rules: [Rule], timeColumn: Int, conditionColumn: Int?, schemas: [String: TableSnapshot]) {
     (self.rules, self.timeColumn, self.conditionColumn, self.schemas) = (rules, timeColumn, conditionColumn, schemas)
     metricCount = rules.count
+  }
+
+  var outputs: [EngineOutput] { rules.map(\.output) }
+
+  /// Conditions may depend on earlier rows.
+  private var programs: [RowProgram] {
+    rules.compactMap { if case .expression(let program) = $0.condition { program } else { nil } }
+  }
+
+  func encode() throws -> [Vector] { try RunningFunction.joined(try programs.map { try $0.encode() }) }
+
+  func decode(_ columns: [Vector]) throws {
+    guard columns.first?.count == programs.count else { throw KernelError.value("the filter has other conditions") }
+    for (program, states) in zip(programs, try RunningFunction.split(columns, into: programs.count)) {
+      try program.decode(states)
+    }
   }
 
   func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws {

@@ -1,0 +1,124 @@
+import Synchronization
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+/// The connections between the engines and subscriptions of a site. Used under the monitor of the hub.
+///
+/// Connections that the definitions show are made at once, and the others when the first rows pass. Until then the
+/// two sides have exchanged no rows, so their separate checkpoints agree.
+final class PipelineGraph {
+  /// Set by the first engine with snapshots. Before that, nodes are not connected. Also read without the monitor.
+  let isInUse = Atomic<Bool>(false)
+  /// The checkpoints that are under way.
+  var runs: [CheckpointRun] = []
+  private var nodesByNumber: [Int: PipelineNode] = [:]
+  private var lastNumber = 0
+
+  /// In the order of creation; empty while the graph is not in use.
+  var nodes: [PipelineNode] {
+    isInUse.load(ordering: .relaxed) ? Array(nodesByNumber.values).sorted { $0.number < $1.number } : []
+  }
+
+  func add(_ node: PipelineNode) {
+    lastNumber += 1
+    node.number = lastNumber
+    nodesByNumber[node.number] = node
+    let isFirst: Bool = node.engine?.snapshots != nil && !isInUse.exchange(true, ordering: .relaxed)
+    guard isInUse.load(ordering: .relaxed) else { return }
+    let all: [PipelineNode] = nodes
+    for new in isFirst ? all.filter({ $0.subscription == nil }) : [node] {
+      for other in all where Self.feeds(new, other) || Self.feeds(other, new) { connect(new, other) }
+    }
+    regroup([node])
+  }
+
+  private static func feeds(_ node: PipelineNode, _ other: PipelineNode) -> Bool {
+    if let engine = other.engine {
+      if node.record?.hasMember(engine.name) == true { return true }
+      // Rows may wait in such a subscription before its first call.
+      if let subscription = node.subscription {
+        return !subscription.hasDurableSource && subscription.options.targets.contains(engine.nodeID)
+      }
+    }
+    if let lane = other.lane { return node.engine?.lanes.contains { $0 === lane } == true }
+    return (node.engine?.destinations ?? node.lane.map { [$0.target] } ?? []).contains { destination in
+      guard let subscription = other.subscription else { return destination.cell.fedEngine?.pipelineNode === other }
+      return destination.cell.table === subscription.table && !subscription.hasDurableSource
+    }
+  }
+
+  /// Records that rows pass between two nodes.
+  func link(_ feeder: PipelineNode, to node: PipelineNode) {
+    guard feeder.hub === node.hub, feeder.isInGraph, node.isInGraph else { return }
+    guard node.lastFeeder.exchange(feeder.address, ordering: .relaxed) != feeder.address else { return }
+    connect(feeder, node)
+    if feeder.pipeline !== node.pipeline { regroup([node]) }
+  }
+
+  private func connect(_ one: PipelineNode, _ other: PipelineNode) {
+    guard one !== other, !one.neighbours.contains(where: { $0 === other }) else { return }
+    one.neighbours.append(other)
+    other.neighbours.append(one)
+  }
+
+  /// - Precondition: the caller has a reference to the engine or subscription, whose release may take the monitor.
+  func remove(_ node: PipelineNode) {
+    guard node.isInGraph else { return }
+    let (neighbours, pipeline) = (node.neighbours, node.pipeline)
+    for other in neighbours {
+      other.neighbours.removeAll { $0 === node }
+      other.lastFeeder.store(0, ordering: .relaxed)
+    }
+    if node.subscription == nil { node.isMember.store(false, ordering: .relaxed) }
+    detach(node)
+    if pipeline != nil { regroup(neighbours) }
+  }
+
+  /// Ends all checkpoints that have not been copied, and the reference cycles.
+  /// - Returns: objects for the caller to release after the monitor.
+  func removeAll() -> [AnyObject?] {
+    Array(nodesByNumber.values).flatMap { node -> [AnyObject?] in
+      defer { detach(node) }
+      return [node.engine, node.subscription, node.lane]
+    }
+  }
+
+  private func detach(_ node: PipelineNode) {
+    nodesByNumber[node.number] = nil
+    node.pipeline?.hold = nil
+    node.pipeline = nil
+    node.neighbours = []
+    node.engine = nil
+    node.subscription = nil
+    node.lane = nil
+    node.hub.monitor.wakeAll()
+  }
+
+  /// Makes new pipelines around some nodes. A checkpoint that holds a former one begins again.
+  private func regroup(_ starts: [PipelineNode]) {
+    var seen: Set<Int> = []
+    for start in starts where seen.insert(start.number).inserted {
+      var found: [PipelineNode] = [start]
+      var index = 0
+      while index < found.count {
+        for other in found[index].neighbours where seen.insert(other.number).inserted { found.append(other) }
+        index += 1
+      }
+      found.sort { $0.number < $1.number }
+      let pipeline: Pipeline? = found.contains { $0.engine?.snapshots != nil } ? Pipeline(found) : nil
+      for node in found {
+        node.pipeline?.hold = nil
+        node.pipeline = pipeline
+        node.isMember.store(pipeline != nil, ordering: .relaxed)
+        if let subscription = node.subscription { node.hub.schedule.update(subscription) }
+      }
+      start.hub.monitor.wakeAll()
+    }
+  }
+}
+
+extension Cell {
+  /// The engine that this value is, or is an input of.
+  var fedEngine: StreamEngine? { heapKind == .resource ? engine ?? (object as? EngineInput)?.engine : nil }
+}

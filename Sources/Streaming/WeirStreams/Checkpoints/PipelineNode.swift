@@ -1,0 +1,104 @@
+import Synchronization
+import WeirHost
+import WeirTables
+
+/// An engine, a subscription or a lane of a dispatch engine in the `PipelineGraph`.
+final class PipelineNode: @unchecked Sendable {
+  // Unchecked: the monitor of the hub guards the variables.
+
+  /// The node whose rows the task is processing.
+  static let current = TaskLocal<PipelineNode>(isInherited: true)
+
+  let hub: StreamHub
+  let outputs = PipelineOutputs()
+  /// Whether it belongs to a pipeline. It stays set at the end of the site, so that a last batch stores no offset.
+  let isMember = Atomic<Bool>(false)
+  /// Whether it has asked for a checkpoint that has not been copied yet.
+  let isDue = Atomic<Bool>(false)
+  /// The address of the node that was linked to it last, so that further rows from there take no lock.
+  let lastFeeder = Atomic<Int>(0)
+
+  // One of the three is set while the node is in the graph.
+  var engine: StreamEngine?
+  var subscription: Subscription?
+  var lane: DispatchLane?
+  var isInGraph: Bool { engine != nil || subscription != nil || lane != nil }
+
+  /// Ascends in the order of creation.
+  var number = 0
+  var neighbours: [PipelineNode] = []
+  var pipeline: Pipeline?
+  /// The number of tasks in the engine.
+  var visitorCount = 0
+  /// The arrival number of the last rows that another node has queued for the subscription; nil for none.
+  var lastInnerArrival: Int?
+  /// Whether a checkpoint with this node is being written.
+  var isSaving = false
+  /// The last checkpoint that the engine has restored or written.
+  var record: CheckpointRecord?
+  var status = CheckpointStatus()
+  /// The error by which its pipeline has lost results. No checkpoint follows, so that a restart computes them again.
+  var loss: String?
+
+  init(_ hub: StreamHub) { self.hub = hub }
+
+  var address: Int { Int(bitPattern: ObjectIdentifier(self)) }
+
+  /// Whether the subscription has rows from another node, which it has to handle before a checkpoint.
+  var owesRows: Bool { lastInnerArrival.map { subscription?.hasRows(before: $0 + 1) == true } ?? false }
+
+  /// Whether a checkpoint keeps the subscription from taking its next step.
+  var isHeld: Bool { pipeline?.hold != nil && !owesRows }
+  /// Whether a checkpoint waits for rows of the subscription, which therefore do not wait for a batch.
+  var isDraining: Bool { pipeline?.hold != nil && owesRows }
+}
+
+/// The connected nodes around an engine with snapshots. A change of the graph replaces the object.
+final class Pipeline: @unchecked Sendable {
+  // Unchecked: the monitor of the hub guards the variables.
+
+  /// In the order of creation.
+  let nodes: [PipelineNode]
+  /// The checkpoint that holds the entries.
+  var hold: CheckpointRun?
+  /// Counts the calls of its engines. A copy of the states is valid if the count has not changed meanwhile.
+  var visitCount = 0
+  /// The number of consecutive checkpoints for which it has not come to rest.
+  var stallCount = 0
+  /// No interval triggers a checkpoint before this time of the hub.
+  var pausedUntil = Int64.min
+  private let hasOneEngine: Bool
+
+  init(_ nodes: [PipelineNode]) {
+    self.nodes = nodes
+    hasOneEngine = nodes.count(where: { $0.engine != nil }) == 1
+  }
+
+  var isDue: Bool { nodes.contains { $0.isDue.load(ordering: .relaxed) } }
+  var hasUnstoredOffsets: Bool { nodes.contains { $0.subscription?.progress.awaitsCheckpoint == true } }
+
+  /// Whether no row is between two nodes, and no earlier checkpoint is being written.
+  var isAtRest: Bool {
+    nodes.allSatisfy { node in
+      guard node.visitorCount == 0, !node.isSaving, !node.owesRows, node.lane?.isIdle != false else { return false }
+      guard let subscription = node.subscription, subscription.isBusy else { return true }
+      // A lone engine saves within the call of its handler, unless the checkpoint needs the offset of that call.
+      let options: SubscriptionOptions = subscription.options
+      return hasOneEngine && !options.persistsOffset && (options.needsOffset || !subscription.hasDurableSource)
+    }
+  }
+}
+
+/// The figures of an engine's checkpoints since its creation.
+package struct CheckpointStatus: Sendable {
+  package var count = 0
+  package var failureCount = 0
+  /// The size of the engine's states in the last checkpoint.
+  package var bytes = 0
+  /// The time of the last checkpoint in local milliseconds, which may be that of an earlier process.
+  var time: Int64?
+  /// The id of the last message in that checkpoint.
+  var message: Int64 = -1
+  /// Empty unless the last checkpoint has failed.
+  var error = ""
+}

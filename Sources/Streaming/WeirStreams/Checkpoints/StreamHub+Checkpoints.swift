@@ -1,0 +1,178 @@
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+// The events at which checkpoints begin, and the waits for them.
+extension StreamHub {
+  /// Holds the pipeline of a node if its checkpoint is due. The caller has to perform the result.
+  /// - Precondition: called under the monitor.
+  func beginCheckpoint(of node: PipelineNode, for origin: RowOrigin?) -> CheckpointRun? {
+    guard let pipeline = node.pipeline, pipeline.hold == nil, pipeline.isDue else { return nil }
+    return now >= pipeline.pausedUntil || pipeline.isAtRest ? CheckpointRun(pipeline, for: origin) : nil
+  }
+
+  /// Performs a checkpoint on this task if that needs no wait, and on a thread of its own otherwise.
+  /// - Parameter isShared: whether the task is a worker or a lane, for which other rows wait.
+  /// - Returns: the failure of a checkpoint on this task. It has been counted and reported.
+  @discardableResult
+  func perform(_ run: CheckpointRun, isShared: Bool) -> ScriptError? {
+    let isHere: Bool = monitor.withLock {
+      run.pipeline.isAtRest ? !(isShared && run.isLarge) : isSynchronous && !isShared && !Self.isInsideNode
+    }
+    do { if isHere { try run.perform() } else { performInBackground(run) } } catch {
+      return ScriptError(error, at: .none)
+    }
+    return nil
+  }
+
+  func performInBackground(_ run: CheckpointRun) {
+    do {
+      // The run counts and reports its own failure.
+      _ = try host.threads.start(name: "weir checkpoint", stackBytes: sessionStackBytes) { try? run.perform() }
+    } catch { run.end(ScriptError(.io, "no thread can be started: \(error)", at: .none)) }
+  }
+
+  /// Whether the task runs a handler or an engine, for which a checkpoint may be waiting.
+  static var isInsideNode: Bool { PipelineNode.current.value != nil || TaskID.heldEngine.pointee != nil }
+
+  /// In the synchronous mode, delivers the rows that a checkpoint waits for, or has held back.
+  func deliverForCheckpoint() {
+    guard !Self.isInsideNode, monitor.withLock({ isSynchronous }) else { return }
+    let worker: StreamWorker? = StreamWorker.current.value
+    // The loop of an appender goes on by itself, and a nested loop for each batch would exhaust the stack.
+    if let worker, worker.number < 0, monitor.withLock({ pipelines.runs.allSatisfy { $0.pipeline.isAtRest } }) {
+      return
+    }
+    StreamWorker.current.value = nil
+    defer { StreamWorker.current.value = worker }
+    deliverHere()
+  }
+
+  /// Waits for the checkpoints that are due or under way. A handler only starts them.
+  /// - Parameters:
+  ///   - node: nil for all pipelines.
+  ///   - storesOffsets: whether an offset that is not stored yet makes a checkpoint due.
+  /// - Throws: `.interrupted`
+  func awaitCheckpoints(of node: PipelineNode? = nil, storesOffsets: Bool = false) throws {
+    guard pipelines.isInUse.load(ordering: .relaxed) else { return }
+    let runs: [CheckpointRun] = monitor.withLock {
+      (node.map { [$0] } ?? pipelines.nodes).compactMap { member in
+        guard let pipeline = member.pipeline, node != nil || pipeline.nodes[0] === member else { return nil }
+        if storesOffsets, pipeline.hasUnstoredOffsets {
+          for other in pipeline.nodes { other.isDue.store(true, ordering: .relaxed) }
+        }
+        return beginCheckpoint(of: member, for: nil)
+      }
+    }
+    for run in runs { performInBackground(run) }
+    guard !Self.isInsideNode else { return }
+    // A pipeline at work begins ever new checkpoints. The second round is for one that had to begin again.
+    for _ in 0..<2 {
+      let awaited: [CheckpointRun] = monitor.withLock {
+        pipelines.runs.filter { run in node == nil || run.pipeline.nodes.contains { $0 === node } }
+      }
+      try wait(looksAtClock: false) { !pipelines.runs.contains { run in awaited.contains { $0 === run } } }
+    }
+  }
+
+  /// Stops the checkpoints of a pipeline whose results are lost.
+  func noteLoss(_ error: any Error, at node: PipelineNode) {
+    let text: String = ScriptError(error, at: .none).text
+    monitor.withLock { for member in node.pipeline?.nodes ?? [] where member.engine != nil { member.loss = text } }
+  }
+
+  // MARK: Engines
+
+  /// Runs a call of an engine as a part of its pipeline, and then a checkpoint that has become due.
+  @inline(never)
+  func visit(_ node: PipelineNode, _ body: () throws -> Void) throws {
+    let feeder: PipelineNode? = PipelineNode.current.value
+    let isEntry: Bool = !Self.isInsideNode
+    if let feeder, node.lastFeeder.load(ordering: .relaxed) == feeder.address, !node.isMember.load(ordering: .relaxed) {
+      return try PipelineNode.current.withValue(node, body)
+    }
+    try wait(looksAtClock: true) {
+      if let feeder { pipelines.link(feeder, to: node) }
+      if isEntry, let hold = node.pipeline?.hold, now < hold.deadline { return false }
+      node.visitorCount += 1
+      node.pipeline?.visitCount += 1
+      return true
+    }
+    var failure: (any Error)?
+    do { try PipelineNode.current.withValue(node, body) } catch {
+      failure = error
+      if ErrorCause.of(error) == .diskFull { noteLoss(error, at: node) }
+    }
+    let run: CheckpointRun? = monitor.withLock {
+      node.visitorCount -= 1
+      guard let pipeline = node.pipeline else { return nil }
+      if pipeline.hold != nil { monitor.wakeAll() }
+      guard feeder == nil || failure == nil && pipeline.isDue && pipeline.isAtRest else { return nil }
+      return beginCheckpoint(of: node, for: RowOrigin.current)
+    }
+    let isShared: Bool = (StreamWorker.current.value?.number ?? -1) >= 0
+    if let run, let error = perform(run, isShared: isShared), feeder == nil, error.kind != .runtime {
+      failure = error
+    }
+    if let refusal = node.outputs.takeFailure() {
+      if let feeder { feeder.outputs.postpone(refusal) } else { failure = failure ?? refusal }
+    }
+    if let failure { throw failure }
+  }
+
+  /// Stores the offsets of a restored checkpoint, if a crash came between its commit and that step.
+  func completeOffsets(of record: CheckpointRecord) throws {
+    for offset in record.offsets where offset.stored != offset.handled && !hasSubscription(offset.topic) {
+      try TopicOffset.advance(offset.topic, from: offset.stored, to: offset.handled, in: offsetDirectory, on: host.disk)
+    }
+  }
+
+  func add(_ engine: StreamEngine) {
+    monitor.withLock {
+      for lane in engine.lanes {
+        lane.pipelineNode.lane = lane
+        pipelines.add(lane.pipelineNode)
+      }
+      engine.pipelineNode.engine = engine
+      pipelines.add(engine.pipelineNode)
+    }
+  }
+
+  /// Removes an engine from the graph. When this returns, no checkpoint writes its files any more.
+  func remove(_ engine: StreamEngine) {
+    monitor.withLock {
+      pipelines.remove(engine.pipelineNode)
+      for lane in engine.lanes { pipelines.remove(lane.pipelineNode) }
+      while engine.pipelineNode.isSaving { monitor.wait() }
+    }
+    removeEndedSubscriptions { $0.pipelineNode.pipeline == nil }
+  }
+
+  // MARK: Subscriptions
+
+  /// An ended subscription with `persistOffset` stays in its pipeline, so that the next checkpoint stores the offset of
+  /// the rows that the engines have got from it.
+  /// - Precondition: called under the monitor.
+  var endedSubscriptions: [Subscription] { pipelines.nodes.compactMap { $0.subscription }.filter { !$0.isActive } }
+
+  func removeEndedSubscriptions(where isRemoved: (Subscription) -> Bool) {
+    // They are released after the monitor.
+    _ = monitor.withLock { () -> [Subscription] in
+      let ended: [Subscription] = endedSubscriptions.filter(isRemoved)
+      for subscription in ended { pipelines.remove(subscription.pipelineNode) }
+      return ended
+    }
+  }
+
+  /// Ends all checkpoints, before the handlers are stopped in the middle of their batches.
+  func closePipelines() {
+    _ = monitor.withLock { () -> [AnyObject?] in
+      let saving: [PipelineNode] = pipelines.nodes
+      let released: [AnyObject?] = pipelines.removeAll()
+      while saving.contains(where: { $0.isSaving }) { monitor.wait() }
+      return released
+    }
+  }
+
+  package func release(_ check: LeakCheck) { closePipelines() }
+}

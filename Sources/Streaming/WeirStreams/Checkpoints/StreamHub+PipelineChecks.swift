@@ -1,0 +1,57 @@
+import WeirRuntime
+import WeirTables
+
+// The warnings about pipelines that would not recover, or have not recovered, exactly.
+extension StreamHub {
+  /// Compares the pipeline of an engine with its checkpoint, before the engine's first rows in that pipeline.
+  func checkMembers(around engine: StreamEngine) {
+    var findings: [String] = []
+    monitor.withLock {
+      let node: PipelineNode = engine.pipelineNode
+      let nodes: [PipelineNode] = node.pipeline?.nodes ?? []
+      // Checkpoints of this process have members that were checked before.
+      let restored: [CheckpointRecord] = nodes.compactMap { $0.status.count == 0 ? $0.record : nil }
+      let generation: Int = node.record?.generation ?? 0
+      if restored.contains(where: { $0.generation > generation && (generation == 0 || $0.hasMember(engine.name)) }) {
+        if engine.isSaved { findings.append("has no state in the checkpoint from which its pipeline resumes") }
+      }
+      for member in node.record?.members ?? [] where !nodes.contains(where: { $0.engine?.name == member.name }) {
+        findings.append("resumes without the engine `\(member.name)` of its checkpoint")
+      }
+      for offset in node.record?.offsets ?? [] where engine.snapshots != nil {
+        guard let source = topics[offset.topic], source.hasDurableSource else { continue }
+        guard let first = source.progress.first, first != offset.handled + 1 else { continue }
+        findings.append("resumes at offset \(offset.handled + 1), but \(offset.topic) began at \(first)")
+      }
+    }
+    for finding in findings {
+      engine.warn(
+        .partialCheckpoint, finding,
+        hint: "create all engines before you subscribe with `offset=-2`, or remove all their snapshots and offsets")
+    }
+    guard !engine.isSaved, engine.pipeline == nil else { return }
+    engine.warn(
+      .partialCheckpoint, "has no snapshots, so it starts empty when the rest of its pipeline resumes",
+      hint: "give it `snapshotDir` and `snapshotIntervalInMsgCount`")
+  }
+
+  /// Checks that the tables which a pipeline has written since its last checkpoint would have dropped a replay.
+  func checkOutputs(_ written: [PipelineOutputs.Written], of engine: StreamEngine) {
+    for (table, firstOffset) in written {
+      if table.key != nil {
+        guard table.endOffset - table.rowCount > firstOffset else { continue }
+        engine.warn(
+          .repeatedResults, "has a keyed output that holds fewer rows in memory than a restart may repeat",
+          hint: "raise the `cacheSize` of the table, or lower `snapshotIntervalInMsgCount`")
+      } else if let name = monitor.withLock({ nameAsSource(of: table) }) {
+        engine.warn(
+          .repeatedResults, "may repeat rows of `\(name)` after a restart, which the next pipeline would count twice",
+          hint: "make it a `keyedStreamTable`, or do not persist it")
+      }
+    }
+  }
+
+  private func nameAsSource(of table: Table) -> String? {
+    topics.values.first { $0.table === table && $0.pipelineNode.pipeline != nil }?.tableName
+  }
+}

@@ -1,0 +1,119 @@
+import Synchronization
+import WeirHost
+import WeirRuntime
+
+/// The offset up to which a subscription has handled its rows, and the moment at which that offset is stored.
+///
+/// In a pipeline, a checkpoint stores it. Otherwise it is stored after each batch, once the receivers of dispatch
+/// engines have taken that batch and all earlier ones.
+final class SubscriptionProgress: @unchecked Sendable {
+  // Unchecked: the monitor guards `store` and `receipts`.
+
+  /// Counts the handler and the lanes that still have rows of one batch.
+  final class Receipt: Sendable {
+    static let current = TaskLocal<Receipt>(isInherited: true)
+
+    fileprivate let holderCount = Atomic<Int>(1)
+    /// -1 unless the handler has succeeded outside a pipeline.
+    fileprivate let offset = Atomic<Int>(-1)
+    private let progress: SubscriptionProgress
+
+    fileprivate init(_ progress: SubscriptionProgress) { self.progress = progress }
+
+    func retained() -> Receipt {
+      holderCount.add(1, ordering: .relaxed)
+      return self
+    }
+
+    /// - Throws: `.io` when an offset cannot be stored.
+    func release() throws {
+      if holderCount.subtract(1, ordering: .acquiringAndReleasing).newValue == 0 { try progress.storeReceived() }
+    }
+  }
+
+  /// Nil without `persistOffset`.
+  private let store: (any OffsetStore)?
+  let followsCheckpoints: Bool
+  private let monitor = Monitor()
+  private var receipts: [Receipt] = []
+  private let receiptCount = Atomic<Int>(0)
+  private let firstOffset = Atomic<Int>(-1)
+  private let handledOffset = Atomic<Int>(-1)
+  private let storedOffset = Atomic<Int>(-1)
+
+  init(_ store: (any OffsetStore)?) {
+    self.store = store
+    followsCheckpoints = store is TopicOffset
+  }
+
+  /// The offset of the first row of the subscription; nil before it has begun.
+  var first: Int? {
+    let offset: Int = firstOffset.load(ordering: .relaxed)
+    return offset < 0 ? nil : offset
+  }
+
+  var handled: Int { handledOffset.load(ordering: .relaxed) }
+  var awaitsCheckpoint: Bool { followsCheckpoints && handled != storedOffset.load(ordering: .relaxed) }
+  var awaitsReceivers: Bool { receiptCount.load(ordering: .relaxed) > 0 }
+
+  /// The offset at which `offset=-2` begins.
+  var next: Int { first != nil ? handled + 1 : store?.offset.map { $0 + 1 } ?? 0 }
+
+  func begin(at offset: Int) {
+    if first == nil { storedOffset.store(offset - 1, ordering: .relaxed) }
+    firstOffset.store(offset, ordering: .relaxed)
+    handledOffset.store(offset - 1, ordering: .relaxed)
+  }
+
+  /// Runs the handler of the rows up to an offset.
+  /// - Throws: the error of `body`, or `.io`.
+  func handle(upTo offset: Int, as node: PipelineNode, _ body: () throws -> Void) throws {
+    var isHandled = true
+    defer { if isHandled { handledOffset.store(offset, ordering: .relaxed) } }
+    guard store != nil else { return try body() }
+    let receipt = Receipt(self)
+    monitor.withLock { receipts.append(receipt) }
+    receiptCount.add(1, ordering: .relaxed)
+    let outcome: Result<Void, any Error> = Result { try Receipt.current.withValue(receipt, body) }
+    // The engines may have taken the rows of a call that fails, so a checkpoint passes them too.
+    if case .failure(let error) = outcome { isHandled = ScriptError(error, at: .none).kind != .interrupted }
+    if followsCheckpoints, node.isMember.load(ordering: .relaxed) {
+      // A restart before the first checkpoint has to begin at the same row.
+      if first == handled + 1, !awaitsCheckpoint { receipt.offset.store(handled, ordering: .relaxed) }
+    } else if case .success = outcome {
+      receipt.offset.store(offset, ordering: .relaxed)
+    }
+    try receipt.release()
+    try outcome.get()
+  }
+
+  private func storeReceived() throws {
+    try monitor.withLock {
+      let done: ArraySlice<Receipt> = receipts.prefix { $0.holderCount.load(ordering: .acquiring) == 0 }
+      let (count, offset): (Int, Int) = (done.count, done.reduce(-1) { max($0, $1.offset.load(ordering: .relaxed)) })
+      receipts.removeFirst(count)
+      defer { receiptCount.subtract(count, ordering: .relaxed) }
+      guard offset >= 0 else { return }
+      try store?.store(offset)
+      storedOffset.store(offset, ordering: .relaxed)
+    }
+  }
+
+  /// Syncs the stored offset, by which a restart recognises a checkpoint whose offset was not stored.
+  /// - Returns: nil unless checkpoints store the offset in a file.
+  func durableOffset() throws -> Int? {
+    guard let file = store as? TopicOffset else { return nil }
+    return try monitor.withLock {
+      try file.sync()
+      return file.offset ?? -1
+    }
+  }
+
+  func didCommit(_ offset: Int) throws {
+    guard followsCheckpoints else { return }
+    try monitor.withLock {
+      if let file = store as? TopicOffset, file.offset ?? -1 != offset { try file.store(offset) }
+      storedOffset.store(offset, ordering: .relaxed)
+    }
+  }
+}
