@@ -150,7 +150,8 @@ let package = Package(
       linkerSettings: [.unsafeFlags(quickStart, .when(platforms: [.linux], configuration: .release))]),
     .executableTarget(
       name: "WeirBench",
-      dependencies: ["Weir", "WeirSeries", "WeirRaft", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"]),
+      dependencies: ["Weir", "WeirSeries", "WeirRaft", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"],
+      path: "Tests/Benchmarks/WeirBench"),
     // The sources of the package in examples/embedding, built here too so that the library is compiled once for both.
     .executableTarget(name: "EmbeddingExample", dependencies: ["Weir"], path: "examples/embedding/Sources/embedding"),
     .target(name: "TestSamples", path: "Tests/TestSamples"),
@@ -323,7 +324,7 @@ let groups: [String: [String]] = [
   "ScaleOut": ["WeirDistributed", "WeirFlink", "WeirFlinkInput"],
   "Libraries": ["Weir", "WeirFoundation", "WeirC", "CWeir"],
   "Command": [
-    "WeirMain", "WeirCommand", "WeirCommandIO", "WeirEditor", "WeirBench", "CConsole", "CEditLine", "CManual",
+    "WeirMain", "WeirCommand", "WeirCommandIO", "WeirEditor", "CConsole", "CEditLine", "CManual",
   ],
   "Packaging": ["CLinkedTLS", "CNotices", "COlderGlibc", "CTermcap"],
 ]

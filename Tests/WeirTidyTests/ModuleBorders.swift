@@ -41,7 +41,6 @@ enum ModuleBorders {
     "WeirCommand": ["WeirFlink", "WeirEditor", "WeirCommandIO", "CEditLine", "CManual", "CConsole"],
     "WeirMain": ["WeirCommand"],
     "WeirC": ["WeirCommand", "WeirDistributed"],
-    "WeirBench": ["Weir"],
   ]
 
   /// Modules of the toolchain that cost no start-up time. `Dispatch` is not among them: threads come from `WeirHost`.
