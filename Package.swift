@@ -1,333 +1,337 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
+// MARK: Kinds of build
+
+/// One file that runs on any Linux of the same processor: see `.ci/release`. Only the linking of the command differs.
+let isStatic: Bool = Context.environment["WEIR_STATIC"] != nil
+/// The library of the wheel, which needs neither Swift nor libedit: see `.ci/wheel`. Only its linking is new.
+let isShared: Bool = Context.environment["WEIR_SHARED"] != nil
+/// Lets the thread sanitizer see how threads wait for each other: see `.ci/sanitize`.
+let showsMutexes: Bool = Context.environment["WEIR_SANITIZE"] == "thread"
+/// Adds the fuzzer, and instruments all modules for it: see `.ci/fuzz`.
+let isFuzzed: Bool = Context.environment["WEIR_FUZZ"] != nil
+/// The index store for the test targets, in a build where no other target writes an index: see `.ci/compile`.
+let testIndex: String? = Context.environment["WEIR_TEST_INDEX"]
+/// Limits the package to these targets and their dependencies: see `.ci/test`.
+let selection: [String]? = Context.environment["WEIR_TARGETS"]?.split(separator: " ").map(String.init)
+
+// MARK: Kinds of optimisation
+
+func inRelease(_ flags: String...) -> [SwiftSetting] { [.unsafeFlags(flags, .when(configuration: .release))] }
+
+/// SwiftPM's own optimisation.
+let standard: [SwiftSetting] = []
+/// Drops the run-time checks that no two accesses to a property overlap, which would slow inner loops and the compiler.
+/// Debug builds keep them. Only from tools version 6.2 on can a package with this flag be a dependency.
+let hot: [SwiftSetting] = inRelease("-enforce-exclusivity=unchecked")
+#if arch(x86_64)
+  /// Processors with Intel's JCC erratum run a loop more slowly if one of its jumps crosses a border of 32 bytes.
+  /// Without this padding, the speed of a kernel there would depend on the size of the code before it.
+  let padded: [SwiftSetting] = inRelease("-Xllvm", "-x86-branches-within-32B-boundaries")
+#else
+  let padded: [SwiftSetting] = []
+#endif
+/// For code that runs once for a command or definition, or spends its time in the engine. Code that runs for each row
+/// or byte belongs into an optimised module, such as WeirCommandIO.
+let cold: [SwiftSetting] = inRelease("-Onone")
+/// For cold modules that would have twice the machine code without optimisation.
+let compact: [SwiftSetting] = inRelease("-Osize")
 /// The C loops compile in seconds, so every build has the same ones.
-let optimised: [CSetting] = [.unsafeFlags(["-O2"], .when(configuration: .debug))]
+let optimisedC: [CSetting] = [.unsafeFlags(["-O2"], .when(configuration: .debug))]
+
+/// In debug builds, types run their `checkInvariants` after each change. Each batch of files reads its whole module,
+/// so these builds have one batch for each core.
+let common: [SwiftSetting] =
+  [
+    .define("WEIR_INTERNAL_CHECKS", .when(configuration: .debug)),
+    .unsafeFlags(["-driver-batch-size-limit", "200", "-index-ignore-system-modules"], .when(configuration: .debug)),
+  ] + (isFuzzed ? [.unsafeFlags(["-sanitize=fuzzer", "-parse-as-library"])] : [])
+
+// MARK: Linking
+
+func libraries(_ names: String...) -> [LinkerSetting] { names.map { .linkedLibrary($0) } }
 
 /// Loading Swift's shared libraries would take a third of a short run. Relocating the executable and searching its
 /// exported symbols would take another third. The price: only libraries, heap and stacks get random addresses.
-let quickStart = ["-static-stdlib", "-Xclang-linker", "-no-pie", "-Xlinker", "--no-export-dynamic"]
+let quickStart: LinkerSetting = .unsafeFlags(
+  ["-static-stdlib", "-Xclang-linker", "-no-pie", "-Xlinker", "--no-export-dynamic"],
+  .when(platforms: [.linux], configuration: .release))
+
+/// The library of the wheel exports the functions of `weir.h`.
+let sharedLibrary: LinkerSetting = .unsafeFlags([
+  "-static-stdlib", "-use-ld=lld", "-Xlinker", "-soname=libweir.so",
+  "-Xlinker", "--version-script=\(Context.packageDirectory)/Sources/Libraries/Python/libweir.map",
+  "-Xlinker", "--gc-sections", "-Xlinker", "--wrap=hypot", "-Xlinker", "--wrap=hypotf",
+])
+
+/// A static library comes before those that it needs. Debian's libtinfo.a cannot go into a shared library, so CTermcap
+/// replaces it there.
+let editLine: [LinkerSetting] =
+  isShared
+  ? libraries(":libedit.a", ":libbsd.a", ":libmd.a")
+  : isStatic ? libraries("edit", "tinfo", "bsd", "md") : libraries("edit")
+
+// MARK: Kinds of target
+
+/// A Swift module in a folder of `Sources`.
+/// - Parameter links: further targets, which the module does not import.
+func module(
+  _ name: String, in group: String, _ optimisation: [SwiftSetting], imports: [String], links: [String] = [],
+  linker: [LinkerSetting] = []
+) -> Target {
+  .target(
+    name: name, dependencies: (imports + links).map(dependency), path: "Sources/\(group)/\(name)",
+    swiftSettings: optimisation + common, linkerSettings: linker)
+}
+
+/// A module of C code, or a wrapper of a C library, in a folder of `Sources`.
+func cModule(
+  _ name: String, in group: String, _ optimisation: [CSetting] = [], exclude: [String] = [],
+  linker: [LinkerSetting] = []
+) -> Target {
+  .target(
+    name: name, path: "Sources/\(group)/\(name)", exclude: exclude, cSettings: optimisation, linkerSettings: linker)
+}
+
+func program(
+  _ name: String, at path: String, imports: [String], links: [String] = [], linker: [LinkerSetting] = []
+) -> Target {
+  .executableTarget(
+    name: name, dependencies: (imports + links).map(dependency), path: path, swiftSettings: common,
+    linkerSettings: linker)
+}
+
+func tests(_ name: String, _ optimisation: [SwiftSetting] = cold, imports: [String], exclude: [String] = []) -> Target {
+  let index: [SwiftSetting] = testIndex.map { [.unsafeFlags(["-index-store-path", $0])] } ?? []
+  return .testTarget(
+    name: name, dependencies: (imports + ["TestSamples"]).map(dependency), exclude: exclude,
+    swiftSettings: optimisation + common + index)
+}
+
+func dependency(_ name: String) -> Target.Dependency {
+  name.hasPrefix("NIO") ? .product(name: name, package: "swift-nio") : .byName(name: name)
+}
+
+// MARK: Targets
 
 // ARCHITECTURE.md shows the modules and which of them may import which.
-let package = Package(
-  name: "Weir",
-  platforms: [.macOS(.v15)],
-  products: [
-    .library(name: "Weir", targets: ["Weir"]),
-    .library(name: "WeirFoundation", targets: ["WeirFoundation"]),
-    .executable(name: "weir", targets: ["WeirMain"]),
-    .executable(name: "weir-bench", targets: ["WeirBench"]),
-    .executable(name: "weir-embedding", targets: ["EmbeddingExample"]),
-  ],
-  dependencies: [.package(url: "https://github.com/apple/swift-nio", from: "2.101.2")],
-  targets: [
-    .target(name: "CLibrary", linkerSettings: [.linkedLibrary("iconv", .when(platforms: [.macOS]))]),
-    .systemLibrary(name: "CZlib"),
-    .target(name: "WeirHost", dependencies: ["CLibrary", "CZlib"]),
-    .target(name: "WeirSyntax", dependencies: ["CKernels"]),
-    .target(name: "CKernels", cSettings: optimised),
-    .target(name: "WeirLog", dependencies: ["WeirHost", "CKernels"]),
-    .target(name: "WeirTables", dependencies: ["WeirHost", "CKernels"]),
-    .target(name: "WeirRaft", dependencies: ["WeirLog", "WeirHost"]),
-    .target(name: "WeirStorage", dependencies: ["WeirTables", "WeirLog", "WeirHost", "CKernels"]),
-    .target(name: "WeirAnalytics", dependencies: ["WeirTables", "WeirHost", "CKernels"]),
-    .target(
-      name: "WeirRuntime",
-      dependencies: ["WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost", "CKernels"]),
-    .target(
-      name: "WeirQueries",
-      dependencies: ["WeirRuntime", "CKernels", "WeirHost", "WeirStorage", "WeirSyntax", "WeirTables"]),
-    .target(name: "WeirRunning", dependencies: ["WeirQueries", "WeirRuntime", "WeirHost", "WeirSyntax", "WeirTables"]),
-    .target(
-      name: "WeirBuiltins",
-      dependencies: [
-        "WeirRunning", "WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirLog",
-        "WeirTables", "WeirHost",
-        "CKernels",
-      ]),
-    .target(
-      name: "WeirScience",
-      dependencies: ["WeirBuiltins", "WeirRuntime", "WeirAnalytics", "WeirLog", "WeirTables", "WeirHost", "CKernels"]),
-    .target(
-      name: "WeirAdmin",
-      dependencies: [
-        "WeirBuiltins", "WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirTables",
-        "WeirHost", "WeirLog", "CKernels",
-      ]),
-    .target(name: "WeirDistributed", dependencies: ["WeirQueries", "WeirRuntime", "WeirSyntax", "WeirTables"]),
-    .target(
-      name: "WeirPortability",
-      dependencies: ["WeirSeries", "WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirSyntax"]),
-    .target(
-      name: "WeirStreams",
-      dependencies: [
-        "WeirQueries", "WeirRunning", "WeirRuntime", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost",
-      ]),
-    .target(
-      name: "WeirCluster",
-      dependencies: [
-        "WeirStreams", "WeirRaft", "WeirRuntime", "WeirStorage", "WeirLog", "WeirTables", "WeirHost",
-      ]),
-    .target(
-      name: "WeirSeries",
-      dependencies: [
-        "WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost",
-        "CKernels",
-      ]),
-    .target(
-      name: "WeirWide",
-      dependencies: ["WeirRuntime", "WeirAnalytics", "WeirStorage", "WeirLog", "WeirTables", "WeirHost", "CKernels"]),
-    .target(
-      name: "WeirSearch",
-      dependencies: [
-        "WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost",
-        "CKernels",
-      ]),
-    .target(
-      name: "WeirWire",
-      dependencies: ["WeirRuntime", "WeirAnalytics", "WeirLog", "WeirTables", "WeirHost", "CKernels"]),
-    .target(
-      name: "WeirEvents",
-      dependencies: ["WeirWire", "WeirStreams", "WeirQueries", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"]),
-    .target(name: "WeirBacktest", dependencies: ["WeirStreams", "WeirRuntime", "WeirTables", "WeirHost", "CKernels"]),
-    .target(
-      name: "WeirConnect",
-      dependencies: [
-        "WeirStreams", "WeirBuiltins", "WeirStorage", "WeirRuntime", "WeirAnalytics", "WeirTables", "WeirHost",
-      ]),
-    .target(name: "CWeir", exclude: ["README.md", "Topics"]),
-    .target(
-      name: "WeirArrow",
-      dependencies: ["WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirLog", "WeirTables", "WeirHost", "CWeir"]),
-    .target(
-      name: "Weir",
-      dependencies: [
-        "WeirSeries", "WeirCluster", "WeirStreams", "WeirBuiltins", "WeirQueries", "WeirRuntime", "WeirSyntax",
-        "WeirTables",
-        "WeirHost", "WeirWide", "WeirSearch", "WeirWire", "WeirArrow", "WeirEvents", "WeirBacktest", "WeirConnect",
-        "WeirStorage", "CWeir", "WeirScience", "WeirAdmin", "WeirPortability",
-      ]),
-    .target(name: "WeirFoundation", dependencies: ["Weir"]),
-    .target(name: "CTLS"),
-    .target(name: "CPBKDF2", cSettings: optimised),
-    .target(
-      name: "WeirServer",
-      dependencies: [
-        "Weir", "WeirWire", "WeirSearch", "WeirSeries", "WeirRuntime", "WeirTables", "WeirHost", "CTLS", "CPBKDF2",
-        "WeirAnalytics", "WeirCluster", "WeirLog", "WeirStorage", "WeirStreams", "WeirWide", "WeirAdmin",
-      ]
-        + ["NIOCore", "NIOPosix", "NIOHTTP1"].map { .product(name: $0, package: "swift-nio") }),
-    .target(
-      name: "WeirEditor",
-      dependencies: ["Weir", "WeirSeries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirTables", "WeirHost"]),
-    .target(
-      name: "WeirFlinkInput", dependencies: ["WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirTables", "WeirHost"]),
-    .target(
-      name: "WeirFlink",
-      dependencies: [
-        "WeirServer", "WeirWire", "WeirSeries", "WeirStreams", "WeirQueries", "WeirRuntime", "WeirAnalytics",
-        "WeirSyntax", "WeirTables", "WeirHost", "WeirFlinkInput",
-      ]),
-    .target(name: "WeirCommandIO", dependencies: ["WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirTables"]),
-    .target(name: "CManual"),
-    .target(name: "CConsole", exclude: ["Page"]),
-    .target(name: "CEditLine", linkerSettings: [.linkedLibrary("edit")]),
-    .target(
-      name: "WeirCommand",
-      dependencies: [
-        "Weir", "WeirStreams", "WeirRaft", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost",
-        "WeirSeries", "CEditLine", "WeirWide", "WeirSearch", "WeirServer", "WeirEditor", "CManual", "WeirFlink",
-        "WeirWire", "CConsole", "WeirAnalytics", "WeirCluster", "WeirStorage", "WeirCommandIO",
-      ]),
-    .target(
-      name: "WeirC",
-      dependencies: [
-        "CWeir", "Weir", "WeirCommand", "WeirArrow", "WeirBuiltins", "WeirRuntime", "WeirTables", "WeirHost",
-        "WeirServer", "WeirSyntax", "WeirAnalytics", "WeirDistributed", "WeirQueries",
-      ]),
-    .executableTarget(
-      name: "WeirMain", dependencies: ["WeirCommand", "WeirHost"],
-      linkerSettings: [.unsafeFlags(quickStart, .when(platforms: [.linux], configuration: .release))]),
-    .executableTarget(
-      name: "WeirBench",
-      dependencies: ["Weir", "WeirSeries", "WeirRaft", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"],
-      path: "Tests/Benchmarks/WeirBench"),
-    // The sources of the package in examples/embedding, built here too so that the library is compiled once for both.
-    .executableTarget(name: "EmbeddingExample", dependencies: ["Weir"], path: "examples/embedding/Sources/embedding"),
-    .target(name: "TestSamples", path: "Tests/TestSamples"),
-    .testTarget(name: "WeirHostTests", dependencies: ["WeirHost"]),
-    .testTarget(name: "WeirRaftTests", dependencies: ["WeirRaft", "WeirLog", "WeirHost"], exclude: ["Transcripts"]),
-    .target(name: "CPseudoTerminal", path: "Tests/CPseudoTerminal", linkerSettings: [.linkedLibrary("util")]),
-    .testTarget(
-      name: "WeirCommandTests", dependencies: ["WeirCommand", "WeirCommandIO", "WeirHost", "CPseudoTerminal"]),
-    .testTarget(name: "WeirGrammarTests", dependencies: ["WeirSyntax"]),
-    .testTarget(
-      name: "WeirUnitTests",
-      dependencies: [
-        "WeirAnalytics", "WeirLog", "WeirStorage", "WeirBuiltins", "WeirAdmin", "WeirQueries", "WeirRuntime",
-        "WeirTables", "WeirHost",
-      ]),
-    .testTarget(
-      name: "WeirScriptTests",
-      dependencies: ["Weir", "WeirStreams", "WeirSeries", "WeirRuntime", "WeirBuiltins", "WeirSyntax"]),
-    .testTarget(
-      name: "WeirGeneratedTests",
-      dependencies: [
-        "WeirCommand", "Weir", "WeirTables", "WeirBuiltins", "WeirScience", "WeirQueries", "WeirRuntime", "WeirHost",
-      ]),
-    .testTarget(
-      name: "WeirDocsTests",
-      dependencies: [
-        "WeirCommand", "Weir", "WeirSeries", "WeirPortability", "WeirBuiltins", "WeirRuntime", "WeirHost",
-      ]),
-    .testTarget(
-      name: "WeirWideTests", dependencies: ["Weir", "WeirWide", "WeirRuntime", "WeirLog", "WeirTables", "WeirHost"],
-      exclude: ["Homes"]),
-    .testTarget(name: "WeirSearchTests", dependencies: ["Weir", "WeirSearch", "WeirRuntime", "WeirHost"]),
-    .testTarget(name: "WeirServerTests", dependencies: ["WeirServer", "WeirWire", "WeirRuntime", "WeirHost"]),
-    .testTarget(name: "WeirTests", dependencies: ["Weir", "WeirFoundation", "WeirHost"]),
-    .testTarget(name: "WeirTidyTests", dependencies: ["WeirHost"], swiftSettings: [.unsafeFlags(["-O"])]),
-  ]
-)
+var targets: [Target] = [
+  cModule("CLibrary", in: "Core", linker: [.linkedLibrary("iconv", .when(platforms: [.macOS]))]),
+  .systemLibrary(name: "CZlib", path: "Sources/Core/CZlib"),
+  cModule("CKernels", in: "Core", optimisedC),
+  module(
+    "WeirHost", in: "Core", standard, imports: ["CLibrary", "CZlib"], links: showsMutexes ? ["CVisibleMutex"] : []),
+  module("WeirSyntax", in: "Core", hot, imports: ["CKernels"]),
+  module("WeirLog", in: "Core", standard, imports: ["WeirHost", "CKernels"]),
+  module("WeirTables", in: "Core", hot + padded, imports: ["WeirHost", "CKernels"]),
+  module("WeirStorage", in: "Core", hot, imports: ["WeirTables", "WeirLog", "WeirHost", "CKernels"]),
+  module("WeirAnalytics", in: "Core", hot + padded, imports: ["WeirTables", "WeirHost", "CKernels"]),
+  module(
+    "WeirRuntime", in: "Core", hot + padded,
+    imports: ["WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost", "CKernels"]),
+  module(
+    "WeirQueries", in: "Core", hot,
+    imports: ["WeirRuntime", "CKernels", "WeirHost", "WeirStorage", "WeirSyntax", "WeirTables"]),
+  module(
+    "WeirRunning", in: "Core", hot, imports: ["WeirQueries", "WeirRuntime", "WeirHost", "WeirSyntax", "WeirTables"]),
+  module(
+    "WeirBuiltins", in: "Core", hot,
+    imports: [
+      "WeirRunning", "WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirLog",
+      "WeirTables", "WeirHost", "CKernels",
+    ]),
 
-// Debug builds check at run time that no two accesses to a property overlap. In the engine's release builds the checks
-// would slow inner loops and the compiler. Only from tools version 6.2 on can a package with this flag be a dependency.
-let hotModules: Set = [
-  "WeirTables", "WeirStorage", "WeirAnalytics", "WeirRuntime", "WeirQueries", "WeirRunning", "WeirBuiltins",
-  "WeirStreams", "WeirSeries", "WeirRaft",
-  "WeirSearch", "WeirWide", "WeirWire", "WeirArrow", "WeirEvents", "WeirBacktest", "WeirSyntax", "WeirCluster",
-  "WeirScience", "WeirAdmin", "WeirPortability", "WeirDistributed", "Weir",
+  module(
+    "WeirStreams", in: "Streaming", hot,
+    imports: [
+      "WeirQueries", "WeirRunning", "WeirRuntime", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost",
+    ]),
+  module(
+    "WeirEvents", in: "Streaming", hot,
+    imports: ["WeirWire", "WeirStreams", "WeirQueries", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"]),
+  module(
+    "WeirBacktest", in: "Streaming", hot,
+    imports: ["WeirStreams", "WeirRuntime", "WeirTables", "WeirHost", "CKernels"]),
+  module(
+    "WeirConnect", in: "Streaming", standard,
+    imports: ["WeirStreams", "WeirBuiltins", "WeirStorage", "WeirRuntime", "WeirAnalytics", "WeirTables", "WeirHost"]),
+  module("WeirRaft", in: "Streaming", hot, imports: ["WeirLog", "WeirHost"]),
+  module(
+    "WeirCluster", in: "Streaming", hot,
+    imports: ["WeirStreams", "WeirRaft", "WeirRuntime", "WeirStorage", "WeirLog", "WeirTables", "WeirHost"]),
+
+  module(
+    "WeirSeries", in: "TimeSeries", hot,
+    imports: [
+      "WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost",
+      "CKernels",
+    ]),
+  module(
+    "WeirPortability", in: "TimeSeries", hot + compact,
+    imports: ["WeirSeries", "WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirSyntax"]),
+
+  module(
+    "WeirScience", in: "Extensions", hot,
+    imports: ["WeirBuiltins", "WeirRuntime", "WeirAnalytics", "WeirLog", "WeirTables", "WeirHost", "CKernels"]),
+  module(
+    "WeirAdmin", in: "Extensions", hot + compact,
+    imports: [
+      "WeirBuiltins", "WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirTables",
+      "WeirHost", "WeirLog", "CKernels",
+    ]),
+  module(
+    "WeirArrow", in: "Extensions", hot,
+    imports: ["WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirLog", "WeirTables", "WeirHost", "CWeir"]),
+  module(
+    "WeirSearch", in: "Extensions", hot,
+    imports: [
+      "WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost",
+      "CKernels",
+    ]),
+  module(
+    "WeirWide", in: "Extensions", hot,
+    imports: ["WeirRuntime", "WeirAnalytics", "WeirStorage", "WeirLog", "WeirTables", "WeirHost", "CKernels"]),
+
+  cModule("CWeir", in: "Libraries", exclude: ["README.md", "Topics"]),
+  module(
+    "Weir", in: "Libraries", hot,
+    imports: [
+      "WeirSeries", "WeirCluster", "WeirStreams", "WeirBuiltins", "WeirQueries", "WeirRuntime", "WeirSyntax",
+      "WeirTables", "WeirHost", "WeirWide", "WeirSearch", "WeirWire", "WeirArrow", "WeirEvents", "WeirBacktest",
+      "WeirConnect", "WeirStorage", "CWeir", "WeirScience", "WeirAdmin", "WeirPortability",
+    ]),
+  module("WeirFoundation", in: "Libraries", standard, imports: ["Weir"]),
+  module(
+    "WeirC", in: "Libraries", standard,
+    imports: [
+      "CWeir", "Weir", "WeirCommand", "WeirArrow", "WeirBuiltins", "WeirRuntime", "WeirTables", "WeirHost",
+      "WeirServer", "WeirSyntax", "WeirAnalytics", "WeirDistributed", "WeirQueries",
+    ],
+    links: isShared ? ["CTermcap", "COlderGlibc"] : [], linker: isShared ? [sharedLibrary] : []),
+
+  cModule("CTLS", in: "Server"),
+  cModule("CPBKDF2", in: "Server", optimisedC),
+  module(
+    "WeirWire", in: "Server", hot,
+    imports: ["WeirRuntime", "WeirAnalytics", "WeirLog", "WeirTables", "WeirHost", "CKernels"]),
+  module(
+    "WeirServer", in: "Server", standard,
+    imports: [
+      "Weir", "WeirWire", "WeirSearch", "WeirSeries", "WeirRuntime", "WeirTables", "WeirHost", "CTLS", "CPBKDF2",
+      "WeirAnalytics", "WeirCluster", "WeirLog", "WeirStorage", "WeirStreams", "WeirWide", "WeirAdmin", "NIOCore",
+      "NIOPosix", "NIOHTTP1",
+    ]),
+
+  module(
+    "WeirDistributed", in: "ScaleOut", hot + compact,
+    imports: ["WeirQueries", "WeirRuntime", "WeirSyntax", "WeirTables"]),
+  module(
+    "WeirFlinkInput", in: "ScaleOut", standard,
+    imports: ["WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirTables", "WeirHost"]),
+  module(
+    "WeirFlink", in: "ScaleOut", cold,
+    imports: [
+      "WeirServer", "WeirWire", "WeirSeries", "WeirStreams", "WeirQueries", "WeirRuntime", "WeirAnalytics",
+      "WeirSyntax", "WeirTables", "WeirHost", "WeirFlinkInput",
+    ]),
+
+  cModule("CManual", in: "Command"),
+  cModule("CConsole", in: "Command", exclude: ["Page"]),
+  cModule("CEditLine", in: "Command", linker: editLine),
+  module(
+    "WeirEditor", in: "Command", compact,
+    imports: ["Weir", "WeirSeries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirTables", "WeirHost"]),
+  module(
+    "WeirCommandIO", in: "Command", standard, imports: ["WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirTables"]),
+  module(
+    "WeirCommand", in: "Command", cold,
+    imports: [
+      "Weir", "WeirStreams", "WeirRaft", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost",
+      "WeirSeries", "CEditLine", "WeirWide", "WeirSearch", "WeirServer", "WeirEditor", "CManual", "WeirFlink",
+      "WeirWire", "CConsole", "WeirAnalytics", "WeirCluster", "WeirStorage", "WeirCommandIO",
+    ]),
+  program(
+    "WeirMain", at: "Sources/Command/WeirMain", imports: ["WeirCommand", "WeirHost"],
+    links: isStatic ? ["CLinkedTLS", "CNotices"] : [],
+    linker: [isStatic ? .unsafeFlags(["-static-executable"]) : quickStart]),
+
+  // The sources of the package in examples/embedding, built here too so that the library is compiled once for both.
+  .executableTarget(name: "EmbeddingExample", dependencies: ["Weir"], path: "examples/embedding/Sources/embedding"),
+  program(
+    "WeirBench", at: "Tests/Benchmarks/WeirBench",
+    imports: ["Weir", "WeirSeries", "WeirRaft", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"]),
+
+  .target(name: "TestSamples", path: "Tests/TestSamples"),
+  .target(name: "CPseudoTerminal", path: "Tests/CPseudoTerminal", linkerSettings: libraries("util")),
+  tests("WeirHostTests", imports: ["WeirHost"]),
+  tests("WeirRaftTests", imports: ["WeirRaft", "WeirLog", "WeirHost"], exclude: ["Transcripts"]),
+  tests("WeirCommandTests", imports: ["WeirCommand", "WeirCommandIO", "WeirHost", "CPseudoTerminal"]),
+  tests("WeirGrammarTests", imports: ["WeirSyntax"]),
+  tests(
+    "WeirUnitTests",
+    imports: [
+      "WeirAnalytics", "WeirLog", "WeirStorage", "WeirBuiltins", "WeirAdmin", "WeirQueries", "WeirRuntime",
+      "WeirTables", "WeirHost",
+    ]),
+  tests(
+    "WeirScriptTests", imports: ["Weir", "WeirStreams", "WeirSeries", "WeirRuntime", "WeirBuiltins", "WeirSyntax"]),
+  tests(
+    "WeirGeneratedTests",
+    imports: [
+      "WeirCommand", "Weir", "WeirTables", "WeirBuiltins", "WeirScience", "WeirQueries", "WeirRuntime", "WeirHost",
+    ]),
+  tests(
+    "WeirDocsTests",
+    imports: ["WeirCommand", "Weir", "WeirSeries", "WeirPortability", "WeirBuiltins", "WeirRuntime", "WeirHost"]),
+  tests(
+    "WeirWideTests",
+    imports: ["Weir", "WeirWide", "WeirRuntime", "WeirLog", "WeirTables", "WeirHost"],
+    exclude: ["Homes"]),
+  tests("WeirSearchTests", imports: ["Weir", "WeirSearch", "WeirRuntime", "WeirHost"]),
+  tests("WeirServerTests", imports: ["WeirServer", "WeirWire", "WeirRuntime", "WeirHost"]),
+  tests("WeirTests", imports: ["Weir", "WeirFoundation", "WeirHost"]),
+  // These tests read each character of the repository, so every build optimises them.
+  tests("WeirTidyTests", [.unsafeFlags(["-O"])], imports: ["WeirHost"]),
 ]
-// These modules and the tests run once for a command or definition, or spend their time in the engine, so they compile
-// without optimisation. Code of theirs that runs for each row or byte belongs into an optimised module, such as
-// WeirCommandIO. WeirTidyTests reads each character of the repository, and stays optimised.
-let coldModules = Set(package.targets.filter(\.isTest).map(\.name)).subtracting(["WeirTidyTests"])
-  .union(["WeirCommand", "WeirFlink"])
-// These modules are cold too, but have twice the machine code without optimisation.
-let compactModules: Set<String> = ["WeirAdmin", "WeirDistributed", "WeirEditor", "WeirPortability"]
-for (modules, flag) in [
-  (hotModules, "-enforce-exclusivity=unchecked"), (coldModules, "-Onone"), (compactModules, "-Osize"),
-] {
-  for target in package.targets where modules.contains(target.name) {
-    target.swiftSettings = (target.swiftSettings ?? []) + [.unsafeFlags([flag], .when(configuration: .release))]
-  }
+
+var products: [Product] = [
+  .library(name: "Weir", targets: ["Weir"]),
+  .library(name: "WeirFoundation", targets: ["WeirFoundation"]),
+  .executable(name: "weir", targets: ["WeirMain"]),
+  .executable(name: "weir-bench", targets: ["WeirBench"]),
+  .executable(name: "weir-embedding", targets: ["EmbeddingExample"]),
+]
+
+// MARK: Targets of one kind of build
+
+if isStatic {
+  targets.append(cModule("CLinkedTLS", in: "Packaging", linker: libraries("ssl", "crypto")))
+  targets.append(cModule("CNotices", in: "Packaging"))
 }
-
-// Each batch of files reads its whole module, so debug builds have one batch for each core. Compiling whole modules
-// takes a third less processor time, but it is not incremental and uses few cores. That suits only `.ci/run`.
-let batching: [String] =
-  Context.environment["WEIR_WHOLE_MODULES"] == nil
-  ? ["-driver-batch-size-limit", "200"]
-  : ["-wmo", "-num-threads", "2", "-disable-batch-mode", "-no-emit-module-separately-wmo"]
-// In debug builds, types check what they promise after each change: the functions `checkInvariants`.
-for target in package.targets where target.name.hasPrefix("Weir") {
-  target.swiftSettings = (target.swiftSettings ?? []) + [
-    .define("WEIR_INTERNAL_CHECKS", .when(configuration: .debug)),
-    .unsafeFlags(batching + ["-index-ignore-system-modules"], .when(configuration: .debug)),
-  ]
+if isShared {
+  targets += [cModule("CTermcap", in: "Packaging"), cModule("COlderGlibc", in: "Packaging")]
+  products.append(.library(name: "weir-shared", type: .dynamic, targets: ["WeirC"]))
 }
-
-// Processors with Intel's JCC erratum run a loop more slowly if one of its jumps crosses a border of 32 bytes. Without
-// this padding, the speed of a kernel there would depend on the size of the code before it.
-#if arch(x86_64)
-  for target in package.targets where ["WeirTables", "WeirAnalytics", "WeirRuntime"].contains(target.name) {
-    let padding: [String] = ["-Xllvm", "-x86-branches-within-32B-boundaries"]
-    target.swiftSettings?.append(.unsafeFlags(padding, .when(configuration: .release)))
-  }
-#endif
-
-for target in package.targets where target.isTest { target.dependencies.append("TestSamples") }
-
-// A filtered test run builds only the targets that WEIR_TARGETS names, and their dependencies: see `.ci/test`.
-if let names = Context.environment["WEIR_TARGETS"] {
+if showsMutexes { targets.append(.target(name: "CVisibleMutex", path: "Tests/CVisibleMutex")) }
+if isFuzzed {
+  targets.append(
+    program(
+      "WeirFuzz", at: "Tests/Fuzz/Sources",
+      imports: ["Weir", "WeirServer", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"],
+      linker: [.unsafeFlags(["-sanitize=fuzzer", "-use-ld=lld"])]))
+  products.append(.executable(name: "weir-fuzz", targets: ["WeirFuzz"]))
+}
+if var pending = selection {
   var needed = Set<String>()
-  var pending = names.split(separator: " ").map(String.init)
   while let name = pending.popLast() {
-    guard needed.insert(name).inserted, let target = package.targets.first(where: { $0.name == name }) else { continue }
+    guard needed.insert(name).inserted, let target = targets.first(where: { $0.name == name }) else { continue }
     for case .byNameItem(let dependency, _) in target.dependencies { pending.append(dependency) }
   }
-  package.targets.removeAll { !needed.contains($0.name) }
-  package.products.removeAll { $0.name != "weir" || !needed.contains("WeirMain") }
+  targets.removeAll { !needed.contains($0.name) }
+  products.removeAll { $0.name != "weir" || !needed.contains("WeirMain") }
 }
 
-// One file that runs on any Linux of the same processor: see `.ci/release`. Only the linking of the command differs.
-if Context.environment["WEIR_STATIC"] != nil {
-  package.targets.append(.target(name: "CLinkedTLS", linkerSettings: ["ssl", "crypto"].map { .linkedLibrary($0) }))
-  package.targets.append(.target(name: "CNotices"))
-  for target in package.targets {
-    switch target.name {
-    case "WeirMain":
-      target.linkerSettings = [.unsafeFlags(["-static-executable"])]
-      target.dependencies += ["CLinkedTLS", "CNotices"]
-    // A static library comes before those that it needs.
-    case "CEditLine": target.linkerSettings = ["edit", "tinfo", "bsd", "md"].map { .linkedLibrary($0) }
-    default: break
-    }
-  }
-}
-
-// The library of the wheel, which needs neither Swift nor libedit: see `Sources/Libraries/Python/hatch_build.py`.
-// Only linking is new after a release build. It exports the functions of `weir.h`.
-if Context.environment["WEIR_SHARED"] != nil {
-  package.products.append(.library(name: "weir-shared", type: .dynamic, targets: ["WeirC"]))
-  package.targets += [.target(name: "CTermcap"), .target(name: "COlderGlibc")]
-  let options = [
-    "-soname=libweir.so", "--version-script=\(Context.packageDirectory)/Sources/Libraries/Python/libweir.map",
-    "--gc-sections",
-    "--wrap=hypot", "--wrap=hypotf",
-  ]
-  for target in package.targets {
-    switch target.name {
-    case "WeirC":
-      target.linkerSettings = [.unsafeFlags(["-static-stdlib", "-use-ld=lld"] + options.flatMap { ["-Xlinker", $0] })]
-      // Debian's libtinfo.a cannot go into a shared library.
-      target.dependencies.append("CTermcap")
-      target.dependencies.append("COlderGlibc")
-    case "CEditLine":
-      target.linkerSettings = [":libedit.a", ":libbsd.a", ":libmd.a"].map { .linkedLibrary($0) }
-    default: break
-    }
-  }
-}
-
-// Lets the thread sanitizer see how threads wait for each other: see `.ci/sanitize`.
-if Context.environment["WEIR_SANITIZE"] == "thread" {
-  package.targets.append(.target(name: "CVisibleMutex", path: "Tests/CVisibleMutex"))
-  package.targets.first { $0.name == "WeirHost" }?.dependencies.append("CVisibleMutex")
-}
-
-// The fuzzer, and what it needs of everything it runs: see `.ci/fuzz`. Out of the way of every other build.
-if Context.environment["WEIR_FUZZ"] != nil {
-  package.products.append(.executable(name: "weir-fuzz", targets: ["WeirFuzz"]))
-  package.targets.append(
-    .executableTarget(
-      name: "WeirFuzz",
-      dependencies: ["Weir", "WeirServer", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"],
-      path: "Tests/Fuzz/Sources",
-      linkerSettings: [.unsafeFlags(["-sanitize=fuzzer", "-use-ld=lld"])]))
-  for target in package.targets where target.name.hasPrefix("Weir") {
-    target.swiftSettings = (target.swiftSettings ?? []) + [.unsafeFlags(["-sanitize=fuzzer", "-parse-as-library"])]
-  }
-}
-
-// The folders of `Sources`, which ARCHITECTURE.md describes.
-let groups: [String: [String]] = [
-  "Core": [
-    "WeirHost", "WeirSyntax", "WeirLog", "WeirTables", "WeirStorage", "WeirAnalytics", "WeirRuntime", "WeirQueries",
-    "WeirRunning", "WeirBuiltins",
-    "CKernels", "CLibrary", "CZlib",
-  ],
-  "Streaming": ["WeirStreams", "WeirEvents", "WeirBacktest", "WeirConnect", "WeirRaft", "WeirCluster"],
-  "TimeSeries": ["WeirSeries", "WeirPortability"],
-  "Extensions": ["WeirScience", "WeirAdmin", "WeirArrow", "WeirSearch", "WeirWide"],
-  "Server": ["WeirWire", "WeirServer", "CTLS", "CPBKDF2"],
-  "ScaleOut": ["WeirDistributed", "WeirFlink", "WeirFlinkInput"],
-  "Libraries": ["Weir", "WeirFoundation", "WeirC", "CWeir"],
-  "Command": [
-    "WeirMain", "WeirCommand", "WeirCommandIO", "WeirEditor", "CConsole", "CEditLine", "CManual",
-  ],
-  "Packaging": ["CLinkedTLS", "CNotices", "COlderGlibc", "CTermcap"],
-]
-for (group, modules) in groups {
-  for target in package.targets where modules.contains(target.name) { target.path = "Sources/\(group)/\(target.name)" }
-}
+let package = Package(
+  name: "Weir", platforms: [.macOS(.v15)], products: products,
+  dependencies: [.package(url: "https://github.com/apple/swift-nio", from: "2.101.2")], targets: targets)

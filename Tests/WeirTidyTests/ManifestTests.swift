@@ -2,17 +2,16 @@ import Testing
 
 /// SwiftPM lets a module import whatever lies behind its dependencies, so only a test keeps the manifest true.
 @Suite struct ManifestTests {
-  /// The quoted names in the list of dependencies of each target that every build has.
+  /// The list `imports` of each module and program, whose name is the first string of its declaration.
   private static func dependencies(in manifest: String) -> [String: Set<String>] {
-    let common = manifest.split(separator: "\n)\n", maxSplits: 1)[0].replacing(".executableTarget(", with: ".target(")
+    func strings(_ text: Substring) -> [String] {
+      let parts = text.split(separator: "\"", omittingEmptySubsequences: false)
+      return parts.enumerated().filter { $0.offset % 2 == 1 }.map { String($1) }
+    }
     var targets: [String: Set<String>] = [:]
-    for part in common.split(separator: ".target(").dropFirst() {
-      var declaration = part
-      for end in [".testTarget(", ".systemLibrary(", "Settings:", "path:", "package:", "exclude:", "//"] {
-        declaration = declaration[..<(declaration.firstRange(of: end)?.lowerBound ?? declaration.endIndex)]
-      }
-      let names = declaration.split(separator: "\"").enumerated().filter { $0.offset % 2 == 1 }.map { String($1) }
-      if let name = names.first { targets[name] = Set(names.dropFirst()) }
+    for part in manifest.replacing("  program(", with: "  module(").split(separator: "  module(").dropFirst() {
+      guard let name = strings(part).first, let list = part.firstRange(of: "imports: [") else { continue }
+      targets[name] = Set(strings(part[list.upperBound...].prefix { $0 != "]" }))
     }
     return targets
   }
@@ -28,7 +27,7 @@ import Testing
     let files = RepositoryFile.all()
     let targets = Self.dependencies(in: try #require(files.first { $0.path == "Package.swift" }).text)
     let others: Set<String> = ["Swift", "Synchronization"]
-    let modules = Dictionary(grouping: files.filter { $0.isSwift && $0.module != nil }) { $0.module ?? "" }
+    let modules = Dictionary(grouping: files.filter { $0.isSwift && $0.module?.hasPrefix("Weir") == true }) { $0.module ?? "" }
     #expect(modules.count > 20)
     for (module, sources) in modules.sorted(by: { $0.key < $1.key }) {
       let imported = Set(sources.flatMap(Self.imports)).subtracting(others)
