@@ -55,11 +55,3 @@ struct OrderClause {
     return (place, item.isDescending, item.nulls.map { $0 == .first } ?? (item.isDescending != isNullLeast))
   }
 }
-
-extension Expression {
-  /// A number as it is written, without a point.
-  package var wholeNumber: Int? {
-    guard case .constant(.number(let literal)) = kind else { return nil }
-    return literal.bigint.flatMap { Int(exactly: $0) }
-  }
-}

@@ -29,11 +29,11 @@ extension QueryContext {
 
 /// Finds the finest precision among the tables of subqueries, also through views.
 private final class PrecisionSearch {
-  private let site: SeriesSite
+  private let site: any QuerySite
   private var views: Set<ObjectIdentifier> = []
   private(set) var finest = TimePrecision.milliseconds
 
-  init(_ site: SeriesSite) { self.site = site }
+  init(_ site: any QuerySite) { self.site = site }
 
   /// - Parameter used: the name of the database in use.
   func visitOperands(of query: SelectStatement, in used: String?) throws {

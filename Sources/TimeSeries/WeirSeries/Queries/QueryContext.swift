@@ -4,7 +4,7 @@ import WeirTables
 
 /// What every part of a statement knows: whose it is, when it runs, and how times are read.
 struct QueryContext {
-  let site: SeriesSite
+  let site: any QuerySite
   var owner: QueryOwner
   var variables: CapturedVariables
   private(set) var clock: SeriesClock
@@ -34,7 +34,7 @@ struct QueryContext {
   /// See `ExpressionBinder.flagConditions`.
   var flagConditions: [SourceSpan] = []
 
-  init(_ site: SeriesSite, _ session: SessionContext, _ variables: CapturedVariables, _ precision: TimePrecision) {
+  init(_ site: any QuerySite, _ session: SessionContext, _ variables: CapturedVariables, _ precision: TimePrecision) {
     let owner = QueryOwner(session, database: session.timeSeriesDatabase)
     self.init(site, owner, variables, SeriesClock(precision: precision, zone: site.zone(of: session)), now: site.now)
     caller = ScriptCaller(session)
@@ -42,7 +42,7 @@ struct QueryContext {
 
   /// - Parameter now: nanoseconds since 1970.
   init(
-    _ site: SeriesSite, _ owner: QueryOwner, _ variables: CapturedVariables, _ clock: SeriesClock, now: Int64
+    _ site: any QuerySite, _ owner: QueryOwner, _ variables: CapturedVariables, _ clock: SeriesClock, now: Int64
   ) {
     (self.site, self.owner, self.variables, self.clock) = (site, owner, variables, clock)
     nowNanoseconds = now

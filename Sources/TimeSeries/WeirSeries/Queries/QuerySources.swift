@@ -58,8 +58,8 @@ final class QuerySources {
 
   private static func find(_ name: QualifiedName, _ context: QueryContext) throws -> Entry {
     let (site, used, wanted) = (context.site, context.owner.database, name.last.seriesText)
-    if let database = key(name, context)[0], InformationSchema.names.contains(database) {
-      return .rows(try InformationSchema(context).source(wanted))
+    if let database = key(name, context)[0], let rows = try site.systemTable(wanted, in: database, context) {
+      return .rows(rows)
     }
     if let view = try site.database(of: name, in: used).readView(wanted) {
       try site.require(.read, to: view.secured, for: context.owner.principal)

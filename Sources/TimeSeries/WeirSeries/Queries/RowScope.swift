@@ -40,8 +40,8 @@ final class RowScope: ExpressionScope {
     }
     let wanted = name.seriesText
     var found = source.places(of: wanted, in: table)
-    if found.isEmpty, StreamTarget.isGroupNumber(wanted) {
-      found = source.places(of: StreamTarget.groupNumberName, in: table)
+    if found.isEmpty, StreamTerms.isGroupNumber(wanted) {
+      found = source.places(of: StreamTerms.groupNumberName, in: table)
     }
     // TDengine keeps all blanks in the name of a computed column, and format 2 none.
     if found.isEmpty, name.isQuoted, case let bare = wanted.filter({ $0 != " " }),

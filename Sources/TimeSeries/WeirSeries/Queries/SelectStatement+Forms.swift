@@ -68,3 +68,23 @@ extension QueryRun {
     return rows
   }
 }
+
+extension SelectStatement {
+  /// The tables and views that the query reads directly.
+  var sourceNames: [QualifiedName] {
+    func names(of source: TableSource) -> [QualifiedName] {
+      switch source.kind {
+      case .join(_, let left, let right, _, _), .product(let left, let right): names(of: left) + names(of: right)
+      case .table(let expression):
+        if case .select(let query) = expression.kind {
+          query.sourceNames
+        } else {
+          expression.tableName.map { [$0] } ?? []
+        }
+      }
+    }
+    var all = (source.map(names) ?? []) + setOperations.flatMap { $0.query.sourceNames }
+    if case .external(let windows, _) = window { all += windows.sourceNames }
+    return all
+  }
+}

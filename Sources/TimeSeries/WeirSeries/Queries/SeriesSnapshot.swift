@@ -102,3 +102,16 @@ extension SeriesSource {
     return source
   }
 }
+
+extension SeriesSource {
+  /// Estimates the work of reading a range of ticks table by table, as a number of rows.
+  func work(reading ticks: ClosedRange<Int64>) throws -> Int {
+    guard let store else { return 0 }
+    let tableWork = 64 * (store.isFamily && !isChild ? store.lines.count : 1)
+    guard store.rowCount >= SeriesLock.claimedRowsMin else { return store.rowCount + tableWork }
+    let parts = try parts([0], ticks: ticks)
+    return (0..<parts.count).reduce(tableWork) { $0 + parts.rowCount(of: $1) }
+  }
+
+  private var isChild: Bool { if case .table = kind { true } else { false } }
+}

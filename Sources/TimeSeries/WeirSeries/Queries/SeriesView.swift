@@ -3,7 +3,7 @@ import WeirSyntax
 import WeirTables
 
 /// `create view v as select …`: a query under a name. It runs whenever the view is read.
-final class SeriesView {
+final class SeriesView: StoredView {
   let name: String
   /// The statement that made it.
   let definition: JournalStatement
@@ -86,5 +86,32 @@ extension TableSource {
       source.kind = .product(left.withAliases(context), right.withAliases(context))
     }
     return source
+  }
+}
+
+extension SeriesDatabase {
+  /// In the order of their names.
+  var views: [SeriesView] { viewsByName.keys.compactMap(view).sorted { $0.name < $1.name } }
+
+  func view(_ name: String) -> SeriesView? { viewsByName[name].flatMap { $0 as? SeriesView } }
+
+  /// The view that a query means: a table of the same name comes first.
+  func readView(_ name: String) -> SeriesView? { hasTable(name) ? nil : view(name) }
+}
+
+extension QueryRun {
+  func rows(of view: SeriesView, alias: String?) throws -> SeriesSource {
+    if context.takesShapes, let shape = view.shape, shape.version == context.site.schemaVersion {
+      var source = shape.source
+      for index in source.columns.indices { source.columns[index].table = alias ?? view.name }
+      return source
+    }
+    var own = context.inside(view)
+    own.caller = ScriptCaller(viewOf: view.caller)
+    let run = QueryRun(context: own)
+    return try (own.openViews ?? OpenViews()).reading(view) {
+      try own.caller?.whileLearning { try run.derived(view.query, alias ?? view.name) }
+        ?? run.derived(view.query, alias ?? view.name)
+    }
   }
 }

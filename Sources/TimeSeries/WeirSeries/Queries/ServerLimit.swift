@@ -46,15 +46,3 @@ package struct ServerLimit: Sendable {
   // Source: "Data Ingestion" in TDengine's manual.
   package static let expiredRow = Self("expired-row", "a new row is no older than the `keep` of its database")
 }
-
-extension SeriesSite {
-  package func refusals(of statement: Statement, in session: SessionContext) -> [ScriptError] {
-    session.catalog.refusals?(statement, session, false) ?? []
-  }
-
-  /// - Precondition: the task holds the lock.
-  /// - Throws: the first refusal.
-  func requirePortable(_ statement: Statement, in session: SessionContext) throws {
-    if let refusal = session.catalog.refusals?(statement, session, true).first { throw refusal }
-  }
-}

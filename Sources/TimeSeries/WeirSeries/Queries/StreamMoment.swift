@@ -12,7 +12,7 @@ struct StreamMoment {
   var table: ((String?) throws -> SeriesSource)?
 
   /// The trigger's table, and the stored time from which it has all rows of the event's window.
-  var window: (source: StreamSource, firstTime: Int64)?
+  var window: (store: RowStore, firstTime: Int64)?
   /// Returns the stored times of the expired rows in that window which the trigger has not counted, by table.
   var hiddenTimes: () throws -> [Int: [ClosedRange<Int64>]]? = { nil }
   /// Returns the ordinals of the tables in the event's partition.
@@ -22,7 +22,7 @@ struct StreamMoment {
 
   /// A source in which the rows of the event's window have not expired. The stream has retained them.
   func showingWindow(_ source: SeriesSource) throws -> SeriesSource {
-    guard let window, source.store === window.source.store, var snapshot = source.snapshot,
+    guard let window, source.store === window.store, var snapshot = source.snapshot,
       window.firstTime < snapshot.virtual?.firstTime ?? snapshot.firstTime
     else { return source }
     let (hidden, tables) = (try hiddenTimes() ?? [:], try partitionTables())
@@ -69,7 +69,7 @@ final class EventQuery {
   private let owner: QueryOwner
   /// The clock of its results: the finest among its tables and its trigger.
   let clock: SeriesClock
-  private unowned let site: SeriesSite
+  private unowned let site: any QuerySite
   private let caller: ScriptCaller?
 
   init(_ statement: SelectStatement, _ context: QueryContext) {

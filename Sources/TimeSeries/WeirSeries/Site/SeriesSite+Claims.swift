@@ -3,9 +3,6 @@ import WeirSyntax
 
 // The rules for claims and scopes of `SeriesLock`.
 extension SeriesSite {
-  /// A write of fewer rows keeps the lock, because it ends within about a millisecond.
-  static let claimedRowsMin = 1 << 13
-
   /// Runs `body` with a claim on a database where that is safe, and otherwise under the lock.
   /// - Parameters:
   ///   - isLong: whether `body` would hold up queries for long without a claim.
@@ -97,25 +94,5 @@ extension SeriesSite {
       default: nil
       }
     return tables.map { scope(of: $0, in: session) } ?? .all
-  }
-}
-
-extension SelectStatement {
-  /// The tables and views that the query reads directly.
-  var sourceNames: [QualifiedName] {
-    func names(of source: TableSource) -> [QualifiedName] {
-      switch source.kind {
-      case .join(_, let left, let right, _, _), .product(let left, let right): names(of: left) + names(of: right)
-      case .table(let expression):
-        if case .select(let query) = expression.kind {
-          query.sourceNames
-        } else {
-          expression.tableName.map { [$0] } ?? []
-        }
-      }
-    }
-    var all = (source.map(names) ?? []) + setOperations.flatMap { $0.query.sourceNames }
-    if case .external(let windows, _) = window { all += windows.sourceNames }
-    return all
   }
 }

@@ -118,12 +118,6 @@ extension SeriesSite {
   }
 }
 
-extension SecuredObject {
-  static func series(_ database: String, _ table: String? = nil) -> SecuredObject {
-    SecuredObject(.series, database: database, table: table)
-  }
-}
-
 extension SeriesSite.Found {
   var secured: SecuredObject {
     var object = SecuredObject.series(database.name, name)

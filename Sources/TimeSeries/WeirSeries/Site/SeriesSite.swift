@@ -265,39 +265,7 @@ package final class SeriesSite: @unchecked Sendable {
     return database
   }
 
-  package enum Found {
-    case table(SeriesTable)
-    case family(SuperTable)
-
-    var name: String {
-      switch self {
-      case .table(let table): table.name
-      case .family(let family): family.name
-      }
-    }
-
-    var database: SeriesDatabase {
-      switch self {
-      case .table(let table): table.database
-      case .family(let family): family.database
-      }
-    }
-
-    var store: RowStore {
-      switch self {
-      case .table(let table): table.store
-      case .family(let family): family.store
-      }
-    }
-
-    /// The rows that belong to no other table; nil for a child.
-    var ownStore: RowStore? {
-      switch self {
-      case .table(let table): table.family == nil ? table.store : nil
-      case .family(let family): family.store
-      }
-    }
-  }
+  package typealias Found = SeriesMember
 
   /// The table that a name means.
   /// - Parameter access: the right that the user needs at least. Effects are checked again when they are recorded.
@@ -413,5 +381,13 @@ extension SeriesSite: SiteService {
       listedDatabases = []
       journal = nil
     }
+  }
+}
+
+extension SeriesSite: StreamSite {
+  var headMeter: HeadMeter { flushes.heads }
+
+  func systemTable(_ name: String, in database: String, _ context: QueryContext) throws -> SeriesSource? {
+    InformationSchema.names.contains(database) ? try InformationSchema(self, context).source(name) : nil
   }
 }

@@ -263,3 +263,8 @@ final class SeriesLock: @unchecked Sendable {
 
   private func wakeAll() { monitor.withLock { monitor.wakeAll() } }
 }
+
+extension SeriesLock {
+  /// A write of fewer rows keeps the lock, because it ends within about a millisecond.
+  static let claimedRowsMin = 1 << 13
+}

@@ -75,19 +75,4 @@ extension SeriesResult {
     case .text(let text): quoted(text)
     }
   }
-
-  /// A string of JSON.
-  static func quoted(_ text: String) -> String {
-    var quoted = "\""
-    for letter in text.unicodeScalars {
-      switch letter {
-      case "\"", "\\": quoted += "\\\(letter)"
-      case "\n": quoted += "\\n"
-      case _ where letter.value < 32:
-        quoted += "\\u00" + (letter.value < 16 ? "0" : "") + String(letter.value, radix: 16)
-      default: quoted.unicodeScalars.append(letter)
-      }
-    }
-    return quoted + "\""
-  }
 }

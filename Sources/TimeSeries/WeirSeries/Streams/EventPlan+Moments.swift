@@ -21,7 +21,7 @@ extension EventPlan {
     moment.values = placeholders.mapValues { .constant($0.value(event), $0.type) }
     moment.valueColumns = Set(source.source.columns[..<source.source.valueCount].map(\.name))
     if trigger.windows != nil {
-      moment.window = (source, clock.precision.stored(max(0, event.occasion.start)))
+      moment.window = (source.store, clock.precision.stored(max(0, event.occasion.start)))
       moment.hiddenTimes = { [self] in try ticks(of: event.occasion).map { try hiddenTimes(key, $0, now: event.now) } }
       moment.partitionTables = { [self] in try tables(of: key) }
     }

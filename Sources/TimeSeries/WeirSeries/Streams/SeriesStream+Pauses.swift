@@ -75,7 +75,7 @@ extension SeriesStream {
     var finalEnds: [[Scalar]: Int64] = [:]
     if start == nil, let state = ended.state {
       if !ended.tableSteps.isEmpty { forEachShortenablePartition { finalEnds[$2] = $0.states[$1][.finalStart] } }
-      do { try restore(state: state, format: SeriesJournal.format, into: core.emptied(now: now)) } catch {
+      do { try restore(state: state, format: JournalLayout.presentFormat, into: core.emptied(now: now)) } catch {
         return handle(IncompleteState(cause: error), now: now)
       }
       backlog = []

@@ -13,7 +13,7 @@ struct IncompleteState: Error {
 extension SeriesStream {
   /// Why the stream waits for `resume stream`; nil if it does not.
   var holdReason: String? {
-    if awaitsResume { return failure ?? RecoveryAttempts.holdReason }
+    if awaitsResume { return failure ?? SeriesStream.recoveryHoldReason }
     if let functionWait { return functionWait.reason }
     return suspension.map { "\($0); the stream waits for `resume stream` or `drop stream`" }
   }
@@ -139,6 +139,43 @@ extension StreamStep {
     case .history(let rows): rows.earliestTick
     case .recalculate(let ticks): ticks.lowerBound
     case .wake, .output, .otherTags, .missingRows, .retag, .drop, .release, .relink, .pause: .max
+    }
+  }
+}
+
+extension SeriesStream {
+  static let recoveryHoldReason =
+    "two processes have ended while the streams were recovered, so this one waits for `resume stream` or `drop stream`"
+}
+
+extension SeriesStream {
+  /// Whether flushes retain the expired rows for the rebuild, because they tell where the later windows begin. That
+  /// ends when a missed row expires, so a suspended stream cannot make its table grow without a bound.
+  func rebuildsFromExpiredRows(before expiry: Int64) -> Bool {
+    core.windows?.book.findsBoundsInRows == true && unwrittenFrom >= expiry
+  }
+
+  /// Sets `StreamTarget.openTicks` from a core that is about to be dropped, perhaps in the middle of a step.
+  func noteOpenTicks() {
+    target.openTicks = [:]
+    guard let windows = core.windows else { return }
+    let events: EventStreamCore? = core as? EventStreamCore
+    let count: Int = events.map { min($0.groups.count, windows.timelines.count) } ?? .max
+    var ticks: [Int64?] = windows.book.firstOpenTicks { $0 < count ? windows.threshold(in: $0) : nil }
+    if !ticks.isEmpty, backlog.isEmpty, unwrittenFrom != .max {
+      for window in windows.unwrittenWindows() where window.partition < ticks.count {
+        ticks[window.partition] = ticks[window.partition].map { min($0, window.start) }
+      }
+    }
+    for case (let number, var tick?) in ticks.enumerated() {
+      if case let next = windows.book.place(of: tick, in: number), next > 0 {
+        tick = windows.query.program.lastTick(of: windows.book.window(next - 1, of: number)) + 1
+        if next < windows.book.windowCount(of: number) { tick = min(tick, windows.book.window(next, of: number).start) }
+      } else {
+        // An evicted event may have ended at the watermark.
+        tick = max(tick, windows.states[number].horizon?.firstTick ?? .min)
+      }
+      target.openTicks[StreamTarget.groupNumber(events?.groups[number].key ?? windows.key(number))] = tick
     }
   }
 }

@@ -134,7 +134,7 @@ final class SeriesStream {
   var targetDatabase: String { target.database.name }
   var targetName: String { target.name }
 
-  func reads(_ column: String, of found: SeriesSite.Found) -> Bool {
+  func reads(_ column: String, of found: SeriesMember) -> Bool {
     let isSource =
       switch found {
       case .table(let table): source.reads(table)

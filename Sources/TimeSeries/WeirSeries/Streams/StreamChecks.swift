@@ -25,11 +25,11 @@ final class StreamChecks {
   /// An error at the first of some clauses that the query has.
   private func unsupported(_ text: String, at words: Keyword...) -> ScriptError {
     let clause = query.clauses.first { words.contains($0.word) }
-    return ScriptError(StreamChecks.unsupported(text), at: clause?.span ?? .none)
+    return ScriptError(StreamTerms.unsupported(text), at: clause?.span ?? .none)
   }
 
   private func unsupported(_ text: String, atCall name: String) -> ScriptError {
-    ScriptError(StreamChecks.unsupported(text), at: calls.places[name] ?? .none)
+    ScriptError(StreamTerms.unsupported(text), at: calls.places[name] ?? .none)
   }
 
   private var isFamily: Bool { if case .family = source.kind { true } else { false } }
@@ -60,7 +60,7 @@ final class StreamChecks {
                 ? "distinct"
                 : !query.commonTables.isEmpty
                   ? "with" : query.isExec ? "exec" : query.setOperations.first?.kind.rawValue
-    if let refused { throw unsupported("`\(refused)` has no place in a stream") }
+    if let refused { throw StreamTerms.unsupported("`\(refused)` has no place in a stream") }
   }
 
   /// Whether the query asks for the time of the statement.
@@ -78,8 +78,6 @@ final class StreamChecks {
     return !calls.names.union(names.names.map { $0.lowercased() }).isDisjoint(with: ["now", "today"])
   }
 
-  static func unsupported(_ text: String) -> KernelError { .unsupported("Unsupported stream query: \(text)") }
-
   func check() throws {
     // A window that the clock closes is computed once.
     let refused = StreamChecks.refusedFunctions.subtracting(options.trigger == .forceWindowClose ? ["elapsed"] : [])
@@ -88,14 +86,14 @@ final class StreamChecks {
     }
     let hasAggregate = query.items.contains { $0.expression.hasAggregate }
     let isInterpolation = functions.contains("interp")
-    guard query.window != nil || !hasAggregate else { throw StreamChecks.unsupported("an aggregate needs a window") }
+    guard query.window != nil || !hasAggregate else { throw StreamTerms.unsupported("an aggregate needs a window") }
     try checkWindow()
     if functions.contains("twa") { try checkTimeWeighted() }
     if isInterpolation || query.every != nil || !query.range.isEmpty { try checkInterpolation() }
     if options.trigger == .forceWindowClose { try checkForced() }
     if options.trigger == .continuousWindowClose {
       guard case .interval = query.window else {
-        throw StreamChecks.unsupported("`continuous_window_close` goes with `interval`")
+        throw StreamTerms.unsupported("`continuous_window_close` goes with `interval`")
       }
     }
   }
@@ -108,7 +106,7 @@ final class StreamChecks {
       guard isExplicit, options.ignoresExpired, options.watermark > 0 else {
         throw unsupported("`count_window` needs `ignore expired 1` and a `watermark`", at: .countWindow)
       }
-    case .external: throw StreamChecks.unsupported("`external_window` has no place in a stream")
+    case .external: throw StreamTerms.unsupported("`external_window` has no place in a stream")
     case .state, .event: break
     }
     guard !isFamily || isPartedByTable else {
@@ -134,7 +132,7 @@ final class StreamChecks {
       throw unsupported("`interp` in a stream has `every`, and neither `range` nor a window", atCall: "interp")
     }
     guard options.trigger == .atOnce || options.trigger == .forceWindowClose else {
-      throw StreamChecks.unsupported("`interp` goes with `at_once` and `force_window_close`")
+      throw StreamTerms.unsupported("`interp` goes with `at_once` and `force_window_close`")
     }
     guard !isFamily || isPartedByTable else {
       throw unsupported("`interp` over a super table needs `partition by tbname`", atCall: "interp")
@@ -148,10 +146,10 @@ final class StreamChecks {
     case .interval(let length, _, let step?)
     where try TickSpan(length, source.precision) == TickSpan(step, source.precision):
       break
-    default: throw StreamChecks.unsupported("`force_window_close` goes with `interval`, without `sliding`")
+    default: throw StreamTerms.unsupported("`force_window_close` goes with `interval`, without `sliding`")
     }
     if let mode = query.fill?.mode, [.next, .linear, .near].contains(mode) {
-      throw StreamChecks.unsupported("`force_window_close` does not know what comes next: fill with what was before")
+      throw StreamTerms.unsupported("`force_window_close` does not know what comes next: fill with what was before")
     }
   }
 }

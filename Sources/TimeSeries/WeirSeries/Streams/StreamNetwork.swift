@@ -471,7 +471,7 @@ final class StreamNetwork {
 
   /// An error reaches the statement after its rows have reached all streams.
   private func deliver(_ rows: @autoclosure () throws -> [Vector], to feed: SeriesFeed) {
-    let result = Result { try SeriesSite.whole(rows) }
+    let result = Result { try StopFlag.watching(nil, rows) }
     if case .success(let columns) = result, columns[0].isEmpty { return }
     deliveries.add(result, to: feed.table)
   }

@@ -3,10 +3,7 @@ import WeirHost
 import WeirTables
 
 /// What a stream writes to: a super table with a child for each partition, or a normal table.
-final class StreamTarget {
-  /// The target of the stream whose work the task does. Expressions report to it what they lose.
-  static let ofTask = TaskLocal<StreamTarget>()
-
+final class StreamTarget: ReportingTarget {
   enum Destination {
     case family(SuperTable)
     case table(SeriesTable)
@@ -20,14 +17,6 @@ final class StreamTarget {
     /// `tags (t int as …)`: an index in `tagValues`.
     case computed(Int)
     case null
-  }
-
-  /// The tag that tells the partitions of a stream apart.
-  static let groupNumberName = "groupid"
-
-  /// Whether a name is one of those that the tag goes by.
-  static func isGroupNumber(_ name: String) -> Bool {
-    name.lowercased() == groupNumberName || name.lowercased() == "group_id"
   }
 
   let destination: Destination
@@ -505,7 +494,7 @@ extension StreamTarget.Destination {
     }
   }
 
-  var found: SeriesSite.Found {
+  var found: SeriesMember {
     switch self {
     case .family(let family): .family(family)
     case .table(let table): .table(table)
@@ -553,11 +542,6 @@ extension DataType {
     guard let text = value.letters, !holds(text) else { return nil }
     return kind == .nchar ? text.unicodeScalars.count : text.utf8.count
   }
-}
-
-extension Scalar {
-  /// A time; 0 for null.
-  var tick: Int64 { if case .integer(let tick) = self { tick } else { exactNumber?.whole ?? 0 } }
 }
 
 extension SeriesTable {

@@ -117,6 +117,6 @@ final class StreamWatch: Sendable {
 extension StreamWatch {
   /// Runs work that computes rows for a target.
   func run<Value>(for target: StreamTarget, _ body: () throws -> Value) throws -> Value {
-    try StreamTarget.ofTask.withValue(target) { try run(body) }
+    try StreamTerms.targetOfTask.withValue(target) { try run(body) }
   }
 }

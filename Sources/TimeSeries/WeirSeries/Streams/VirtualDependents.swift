@@ -5,7 +5,7 @@ struct VirtualDependents {
   /// It may also have links that no longer exist.
   private var readers: [ColumnPath: Set<ColumnPath>] = [:]
 
-  init(_ site: SeriesSite) {
+  init(_ site: any StreamSite) {
     for database in site.listedDatabases {
       for table in database.tables where table.isVirtual { add(table.options, of: SeriesPath(table)) }
     }
@@ -19,7 +19,7 @@ struct VirtualDependents {
 
   /// The virtual columns that show other rows after an effect, although it writes none. Dropped tables are left out.
   /// - Precondition: the effect has not been applied yet.
-  func columns(relinkedBy effect: SeriesEffect, at site: SeriesSite) -> [TableColumn] {
+  func columns(relinkedBy effect: SeriesEffect, at site: any StreamSite) -> [TableColumn] {
     func table(of path: ColumnPath) -> SeriesTable? { site.database(path.database)?.table(path.table) }
     let changed = columns(changedBy: effect, at: site)
     var (found, open) = (Set(changed), changed)
@@ -36,8 +36,8 @@ struct VirtualDependents {
   }
 
   /// The columns that an effect adds, renames, drops or links to another source.
-  private func columns(changedBy effect: SeriesEffect, at site: SeriesSite) -> [ColumnPath] {
-    func columns(of path: SeriesPath, _ names: (SeriesSite.Found) -> [String]) -> [ColumnPath] {
+  private func columns(changedBy effect: SeriesEffect, at site: any StreamSite) -> [ColumnPath] {
+    func columns(of path: SeriesPath, _ names: (SeriesMember) -> [String]) -> [ColumnPath] {
       guard let found = site.found(path) else { return [] }
       let names = names(found)
       return (names.isEmpty ? [] : found.tables).flatMap { table in

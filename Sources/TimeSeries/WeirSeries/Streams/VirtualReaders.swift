@@ -61,7 +61,7 @@ final class VirtualReaders {
 
   /// Takes note of an effect before it is applied.
   /// - Returns: the argument for `finish`.
-  func note(_ effect: SeriesEffect, at site: SeriesSite, now: Int64) -> [Relinking] {
+  func note(_ effect: SeriesEffect, at site: any StreamSite, now: Int64) -> [Relinking] {
     guard !isEmpty else { return [] }
     if effect.changesSchema || effect.createsTables && known?.lacksSources != false { known = nil }
     // A source that comes back has other rows than the streams have counted.
@@ -120,7 +120,8 @@ final class VirtualReaders {
     dependents = nil
     var lacksSources = false
     let all = streams.compactMap { stream -> Links? in
-      guard stream.source.source.database?.site?.feeds(stream.target.store, stream.source) != true else {
+      let site = stream.source.source.database?.site as? any StreamSite
+      guard site?.feeds(stream.target.store, stream.source) != true else {
         stream.fail(KernelError.value("the stream reads what it writes, through a virtual table"))
         return nil
       }

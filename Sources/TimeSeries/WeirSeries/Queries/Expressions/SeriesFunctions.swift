@@ -95,19 +95,3 @@ struct ValueFunction: Sendable {
     self.call = call
   }
 }
-
-/// The order of two values of one form; null comes before everything.
-enum ScalarOrder {
-  static func precedes(_ left: Scalar, _ right: Scalar) -> Bool {
-    switch (left, right) {
-    case (_, .null): false
-    case (.null, _): true
-    case (.text(let first), .text(let second)): first.bytesPrecede(second)
-    case (.integer(let first), .integer(let second)): first < second
-    case (.decimal(let first), .decimal(let second)): first < second
-    case (.integer(let first), .decimal(let second)): DecimalValue(units: Int128(first), scale: 0) < second
-    case (.decimal(let first), .integer(let second)): first < DecimalValue(units: Int128(second), scale: 0)
-    default: (left.number ?? 0) < (right.number ?? 0)
-    }
-  }
-}

@@ -124,3 +124,20 @@ extension FunctionDefinition {
       ? (words[0], Identifier(words[1], span: name.span), literal.text) : (nil, name, literal.text)
   }
 }
+
+extension SeriesResult {
+  /// A string of JSON.
+  static func quoted(_ text: String) -> String {
+    var quoted = "\""
+    for letter in text.unicodeScalars {
+      switch letter {
+      case "\"", "\\": quoted += "\\\(letter)"
+      case "\n": quoted += "\\n"
+      case _ where letter.value < 32:
+        quoted += "\\u00" + (letter.value < 16 ? "0" : "") + String(letter.value, radix: 16)
+      default: quoted.unicodeScalars.append(letter)
+      }
+    }
+    return quoted + "\""
+  }
+}

@@ -128,17 +128,4 @@ extension Vector {
     }
     return self
   }
-
-  /// Applies a function to each element of a fixed width.
-  @inline(__always)
-  func transformed<Input: BitwiseCopyable, Output: BitwiseCopyable>(
-    to type: ElementType, _ body: (Input) -> Output
-  ) throws -> Vector {
-    let result = try FixedVector(type, count: count)
-    let (source, target) = (raw.assumingMemoryBound(to: Input.self), result.raw.assumingMemoryBound(to: Output.self))
-    try Interruption.inChunks(count) { start, end in
-      for row in start..<end { target[row] = body(source[row]) }
-    }
-    return withExtendedLifetime(self) { result }
-  }
 }

@@ -18,7 +18,7 @@ extension ExpressionBinder {
     let body = try parts.body()
     let function = try caller.session.function(of: parts.names, giving: body)
     if caller.isLasting, let name = try caller.functionAlongRows(expression) {
-      throw StreamChecks.unsupported("`\(name)` cannot be kept up to date")
+      throw StreamTerms.unsupported("`\(name)` cannot be kept up to date")
     }
     func call(named name: String?) throws -> ScriptCall {
       try ScriptCall(

@@ -90,7 +90,7 @@ extension ExpressionBinder {
     let result = try caller.constant(caller.name(of: query)) {
       try caller.run { session in
         try session.runSubquery(code) { inner, captured in
-          try SeriesSite.of(session).subquery(inner, captured, in: session)
+          try session.querySite.subquery(inner, captured, in: session)
         }
       }
     }

@@ -56,7 +56,7 @@ struct ParameterLiterals {
 
   private static func isParameter(_ name: String) -> Bool {
     ScriptParameters.isVariableName(name) || name.hasPrefix(ScriptParameters.columnName(of: "?"))
-      || PreparedStatement.isParameter(Identifier(name, span: .none))
+      || name.hasPrefix(preparedPrefix)
   }
 
   // MARK: Expressions
@@ -228,4 +228,11 @@ struct ParameterLiterals {
       return .window(try replacing(inWindow: window), try trueFor.map { try replacing(inLimits: $0) })
     }
   }
+}
+
+extension ParameterLiterals {
+  /// The start of the names that stand for the `?` of a client's prepared statement.
+  static let preparedPrefix: String = "_parameter_"
+
+  static func isPrepared(_ name: Identifier?) -> Bool { name?.text.hasPrefix(preparedPrefix) == true }
 }

@@ -149,11 +149,11 @@ private final class StreamSession {
   private let database: String?
   private let make: () -> SessionContext
   private var session: SessionContext?
-  private unowned let site: SeriesSite
+  private unowned let site: any QuerySite
 
   init(_ author: SessionContext) {
     (definitions, database) = (Definitions(of: author), author.timeSeriesDatabase)
-    site = SeriesSite.of(author)
+    site = author.querySite
     let (factory, output) = (SessionFactory(forCodeStoredBy: author), author.output)
     let zone = site.zone(of: author)
     let legacy = author.legacy.ofSubqueries

@@ -7,11 +7,11 @@ import WeirTables
 /// Each query with `over` inside it runs first, and an ordinary table takes its place. A query that has `over` itself
 /// is then divided between the dialects.
 final class ScriptFallback {
-  private let site: SeriesSite
+  private let site: any QuerySite
   private let session: SessionContext
   private var variables: CapturedVariables
 
-  init(_ site: SeriesSite, _ variables: CapturedVariables, in session: SessionContext) {
+  init(_ site: any QuerySite, _ variables: CapturedVariables, in session: SessionContext) {
     self.site = site
     self.session = session
     self.variables = variables

@@ -82,9 +82,6 @@ extension StringVector {
   func string(at row: Int) -> String { String(decoding: bytes(at: row), as: UTF8.self) }
 }
 
-/// A value in 64 bits: an integer or time, the bits of a double, or the number of a text.
-typealias Word = Int64
-
 extension ValueForm {
   var nullWord: Word {
     switch self {

@@ -72,3 +72,18 @@ struct Window {
     }
   }
 }
+
+/// Start and end of a window with rows.
+struct SeriesWindow {
+  /// `_wstart`.
+  let start: Int64
+  /// The first tick behind an interval; else the time of the last row.
+  let end: Int64
+  var rowCount = 0
+  /// There is no such window: the end of an event is still to come, or none of the rows at its time counts in it.
+  var isMissing = false
+  /// The window has the zeroth state, or its start condition has not held long enough yet.
+  var isLeftOut = false
+  /// The state of a state window.
+  var state: Word = 0
+}

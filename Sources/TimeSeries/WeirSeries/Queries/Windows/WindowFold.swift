@@ -136,3 +136,20 @@ extension PartitionProgram {
     return aggregates.allSatisfy { $0.kind != .whole }
   }
 }
+
+extension [Word] {
+  /// The entries of one width for which a condition holds.
+  func entries(width: Int, where isKept: (UnsafePointer<Word>) -> Bool) -> [Word] {
+    var kept: [Word] = []
+    forEachEntry(width: width) { if isKept($0) { kept += UnsafeBufferPointer(start: $0, count: width) } }
+    return kept
+  }
+
+  /// Visits consecutive entries of one width.
+  func forEachEntry(width: Int, _ body: (UnsafePointer<Word>) throws -> Void) rethrows {
+    try withUnsafeBufferPointer { words in
+      guard let start = words.baseAddress else { return }
+      for first in Swift.stride(from: 0, to: words.count - words.count % width, by: width) { try body(start + first) }
+    }
+  }
+}

@@ -101,3 +101,10 @@ struct PartitionProgram {
     aggregates.map { AggregateAccumulator($0.kind, of: inputs[$0.input]) }
   }
 }
+
+extension PartitionProgram {
+  /// Whether a value of a window also depends on the rows beside it.
+  var looksBeyondWindows: Bool {
+    aggregates.contains { if case .whole(let function) = $0.function { function.readsBorders } else { false } }
+  }
+}

@@ -9,9 +9,12 @@ package struct InformationSchema {
   package static let names: Set<String> = [name, "performance_schema"]
 
   let context: QueryContext
-  var site: SeriesSite { context.site }
+  let site: SeriesSite
 
-  init(_ context: QueryContext) { self.context = context }
+  init(_ site: SeriesSite, _ context: QueryContext) {
+    self.site = site
+    self.context = context
+  }
 
   func source(_ table: String) throws -> SeriesSource {
     let (columns, rows) = try content(table)

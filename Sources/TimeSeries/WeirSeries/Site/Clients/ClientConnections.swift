@@ -33,8 +33,8 @@ extension InformationSchema {
   /// Only an administrator sees the connections of others. Without any, the session itself is listed.
   var connections: Content {
     let user = context.owner.user
-    let seesAll = context.site.site.users.isAdministrator(context.owner.principal.identity)
-    let listed = context.site.connections.all.filter { seesAll || $0.value.user == user }
+    let seesAll = site.site.users.isAdministrator(context.owner.principal.identity)
+    let listed = site.connections.all.filter { seesAll || $0.value.user == user }
     let own = [(key: 1, value: ClientConnections.Entry(user: user, endPoint: ""))]
     return (
       [number("conn_id")] + ["user", "app", "end_point", "user_app", "user_ip", "connector_info"].map(text),

@@ -52,7 +52,7 @@ package final class PreparedInsert {
       let table = target.table.tableName
     else { throw KernelError.unsupported("an insert with parameters has one table and one row of values") }
     let operands = groups[0].map { $0?.seriesName } + (target.subtable?.tagValues ?? []).map(\.seriesName)
-    guard (operands + [table.last]).count(where: PreparedStatement.isParameter) == parameterCount else {
+    guard (operands + [table.last]).count(where: ParameterLiterals.isPrepared) == parameterCount else {
       throw KernelError.unsupported("a parameter of an insert is the table, a whole tag or a whole value")
     }
     self.target = target
@@ -63,7 +63,7 @@ package final class PreparedInsert {
 
   /// Whether the names of the tables are bound.
   package var takesTableName: Bool {
-    PreparedStatement.isParameter(nameIndex.map { $0 < values.count ? values[$0]?.seriesName : nil } ?? table.last)
+    ParameterLiterals.isPrepared(nameIndex.map { $0 < values.count ? values[$0]?.seriesName : nil } ?? table.last)
   }
 
   // MARK: Tables
@@ -120,7 +120,7 @@ package final class PreparedInsert {
       guard !(isTag ? layout.tags : layout.columns).contains(where: { $0.index == index }) else {
         throw KernelError(.name, "a column is named twice", rule: .rowSyntax)
       }
-      let isBound = PreparedStatement.isParameter(value.seriesName)
+      let isBound = ParameterLiterals.isPrepared(value.seriesName)
       if isBound { layout.fields.append(ParameterField(column, isTag ? .tag : .column, precision)) }
       let slot: Slot = (index, isBound ? nil : value)
       if isTag { layout.tags.append(slot) } else { layout.columns.append(slot) }

@@ -18,7 +18,6 @@ package struct PreparedStatement {
   package var text: String { pieces.joined(separator: "?") }
 
   private static let parametersMax = 1 << 16
-  private static let namePrefix = "_parameter_"
 
   /// - Throws: `.syntax`; `.unsupported` for parameters in a definition, or inside the values of an insert.
   package init(_ text: String, in session: SessionContext) throws {
@@ -46,9 +45,7 @@ package struct PreparedStatement {
     }
   }
 
-  private static func name(_ index: Int) -> String { namePrefix + String(index) }
-
-  static func isParameter(_ name: Identifier?) -> Bool { name?.text.hasPrefix(namePrefix) == true }
+  private static func name(_ index: Int) -> String { ParameterLiterals.preparedPrefix + String(index) }
 
   private func joined(with operand: (Int) -> String) -> String {
     pieces.dropFirst().enumerated().reduce(into: pieces[0]) { text, next in
@@ -136,27 +133,5 @@ package struct ParameterField {
     let unit = time == .milliseconds ? 0 : time == .microseconds ? 1 : 2
     precision = type.form == .time ? unit : type.isDecimal ? type.length : 0
     scale = if case .decimal(let scale) = type.kind { scale } else { 0 }
-  }
-}
-
-extension DataType {
-  /// Whether the type was declared as BLOB, which is VARBINARY of the greatest length.
-  var isBlob: Bool { kind == .varbinary && length == Self.lengthMax }
-
-  /// The number by which TDengine's clients know the type.
-  var clientCode: Int {
-    switch kind {
-    case .bool: 1
-    case .integer(let bytes, let isSigned): (isSigned ? 2 : 11) + bytes.trailingZeroBitCount
-    case .float: 6
-    case .double: 7
-    case .varchar, .session: 8
-    case .timestamp: 9
-    case .nchar: 10
-    case .json: 15
-    case .varbinary: isBlob ? 18 : 16
-    case .geometry: 20
-    case .decimal: length > 18 ? 17 : 21
-    }
   }
 }

@@ -1,15 +1,6 @@
 import Synchronization
 import WeirHost
 
-/// The bytes of the heads of all tables of a site together.
-final class HeadMeter: Sendable {
-  private let total = Atomic(0)
-
-  var bytes: Int { total.load(ordering: .relaxed) }
-
-  func add(_ bytes: Int) { total.add(bytes, ordering: .relaxed) }
-}
-
 /// The state of a site's flushes that is read and awaited without its lock. One flush runs at a time.
 final class FlushActivity: Sendable {
   let heads = HeadMeter()

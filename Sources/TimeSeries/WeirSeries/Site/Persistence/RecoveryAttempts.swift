@@ -21,9 +21,6 @@ struct RecoveryAttempts {
 
   private static let attemptsMax = 2
 
-  static let holdReason =
-    "two processes have ended while the streams were recovered, so this one waits for `resume stream` or `drop stream`"
-
   init(in directory: String, on disk: any Disk, isReadOnly: Bool) throws(HostError) {
     (self.directory, self.disk, self.isReadOnly) = (directory, disk, isReadOnly)
     for phase in Phase.allCases { counts[phase] = try disk.status(of: path(phase))?.size }

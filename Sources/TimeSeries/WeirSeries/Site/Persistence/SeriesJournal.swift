@@ -40,7 +40,7 @@ final class SeriesJournal {
   /// The mark of the file is `weirmap4` for format 6, `weirmap3` for formats 4 and 5, `weirmap2` for format 3, and
   /// `weirmap1` for format 2.
   private static let version = 4
-  static let format = 6
+  static let format = JournalLayout.presentFormat
   /// The first version whose records are effects.
   private static let effectsVersion = 2
   private static let identity: UInt64 = 0x7365_7269_6573

@@ -220,3 +220,13 @@ extension SeriesSite {
     return []
   }
 }
+
+extension SeriesSite {
+  /// A stream whose statement could not be run again: it stays among the others, with the reason.
+  struct LostStream {
+    let number: Int
+    let name: String
+    let definition: JournalStatement
+    let message: String
+  }
+}

@@ -40,7 +40,7 @@ extension SeriesSite {
     }
     let hasFlushed = segments.firstReplayedNumber != nil
     segments.endReplay(removesItsFiles: false)
-    if attempts?.holdsStreams == true, !streams.isEmpty { tell("streams are held: \(RecoveryAttempts.holdReason)") }
+    if attempts?.holdsStreams == true, !streams.isEmpty { tell("streams are held: \(SeriesStream.recoveryHoldReason)") }
     releaseStreams()
     for stream in streams where stream.bindings.collision != nil {
       stream.noteCollision()

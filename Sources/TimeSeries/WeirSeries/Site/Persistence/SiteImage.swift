@@ -353,15 +353,3 @@ struct SiteImage {
     }
   }
 }
-
-extension SeriesColumn: SavedState {
-  func save(_ encoder: inout ByteEncoder) {
-    encoder.add(name)
-    encoder.add(type.declaration)
-  }
-
-  init(saved decoder: inout ByteDecoder) throws {
-    name = try decoder.text()
-    type = try DataType(declaration: try decoder.text())
-  }
-}

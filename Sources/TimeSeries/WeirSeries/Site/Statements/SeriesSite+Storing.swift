@@ -39,7 +39,7 @@ extension SeriesSite {
       try finishRecord(parts.map { $0.database })
     }
     // One row can start any number of queries.
-    if let database, rowCount >= Self.claimedRowsMin || network.runsQueries(database.name) {
+    if let database, rowCount >= SeriesLock.claimedRowsMin || network.runsQueries(database.name) {
       try journalForWriting()
       do { try claiming(database, write) } catch {
         if hasLoaded { removeUncommittedSegments() }

@@ -88,7 +88,7 @@ extension StatementRun {
 
   /// The columns of a table, then the tags.
   func describe(_ name: QualifiedName) throws -> Cell {
-    if let columns = try InformationSchema(context(.milliseconds)).columns(of: name) {
+    if let columns = try InformationSchema(site, context(.milliseconds)).columns(of: name) {
       return try described(columns, tags: [], hasSecondKey: false)
     }
     if let view = try site.database(of: name, in: session).readView(name.last.seriesText) {
@@ -255,7 +255,7 @@ extension StatementRun {
   }
 
   private func views(_ views: [SeriesView], _ show: ShowStatement) throws -> Cell {
-    let (schema, matches) = (InformationSchema(context(.milliseconds)), try matcher(of: show))
+    let (schema, matches) = (InformationSchema(site, context(.milliseconds)), try matcher(of: show))
     let content = schema.views(views.filter { matches($0.name) })
     return .table(try schema.shown(InformationSchema.arranged(content, as: "ins_views")))
   }
@@ -264,7 +264,7 @@ extension StatementRun {
     guard case .table(let table) = try site.tableOrFamily(name, in: session), !table.tagColumns.isEmpty else {
       throw KernelError.value("only a child table has values of tags")
     }
-    let schema = InformationSchema(context(table.database.precision))
+    let schema = InformationSchema(site, context(table.database.precision))
     return .table(try schema.shown(schema.tags(of: [table])))
   }
 

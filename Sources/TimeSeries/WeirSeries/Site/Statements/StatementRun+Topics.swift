@@ -3,23 +3,6 @@ import WeirRuntime
 import WeirSyntax
 import WeirTables
 
-/// `create topic`: a name for the new rows of a table or database, or for some of their values. `subscribeTable` and
-/// `TopicConsumer` read it.
-package struct SeriesTopic {
-  let name: String
-  /// The database of its table.
-  package let database: String
-  let definition: JournalStatement
-}
-
-/// The conditions and items of a topic's query.
-struct TopicProjection {
-  let used: Set<Int>
-  let filter: VectorExpression?
-  let columns: [SeriesColumn]
-  let items: [VectorExpression]
-}
-
 extension StatementRun {
   func createTopic(_ create: CreateNamedStatement, text: String) throws {
     let name = create.name.last.seriesText
@@ -135,7 +118,7 @@ extension InformationSchema {
   var topics: Content {
     (
       [text("topic_name"), text("db_name"), time("create_time"), text("sql")],
-      context.site.topics.map {
+      site.topics.map {
         [.text($0.name), .text($0.database), moment($0.definition.now), .text($0.definition.text)]
       }
     )

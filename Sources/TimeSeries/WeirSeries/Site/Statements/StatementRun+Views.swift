@@ -69,20 +69,3 @@ extension StatementRun {
     try site.commit(found.map { .setView(SeriesPath($0.name, $1), nil) })
   }
 }
-
-extension QueryRun {
-  func rows(of view: SeriesView, alias: String?) throws -> SeriesSource {
-    if context.takesShapes, let shape = view.shape, shape.version == context.site.schemaVersion {
-      var source = shape.source
-      for index in source.columns.indices { source.columns[index].table = alias ?? view.name }
-      return source
-    }
-    var own = context.inside(view)
-    own.caller = ScriptCaller(viewOf: view.caller)
-    let run = QueryRun(context: own)
-    return try (own.openViews ?? OpenViews()).reading(view) {
-      try own.caller?.whileLearning { try run.derived(view.query, alias ?? view.name) }
-        ?? run.derived(view.query, alias ?? view.name)
-    }
-  }
-}

@@ -73,7 +73,7 @@ final class EventBuilder {
 
   private func source() throws -> SeriesSource {
     guard let name = event.table else {
-      guard case .period = event.kind else { throw StreamChecks.unsupported("this trigger needs `from` and a table") }
+      guard case .period = event.kind else { throw StreamTerms.unsupported("this trigger needs `from` and a table") }
       let database = try site.databaseInUse(run.session.timeSeriesDatabase)
       return SeriesSource(try SeriesTable.hidden(in: database), name: nil)
     }
@@ -150,7 +150,7 @@ final class EventBuilder {
         includesWindowEnd: trigger.windows?.program.rule.isInterval == false)
     }
     guard let statement = create.query else {
-      guard event.notice != nil else { throw StreamChecks.unsupported("a stream has `as` and a query, or `notify`") }
+      guard event.notice != nil else { throw StreamTerms.unsupported("a stream has `as` and a query, or `notify`") }
       return try plan(nil, [])
     }
     try QueryClauses.check(statement)
@@ -193,7 +193,7 @@ final class EventBuilder {
     else { return }
     switch window {
     case .interval, .session: return
-    default: throw StreamChecks.unsupported("this window over a super table needs `partition by tbname`")
+    default: throw StreamTerms.unsupported("this window over a super table needs `partition by tbname`")
     }
   }
 
@@ -298,7 +298,7 @@ final class EventBuilder {
         case .table(let table): table.store
         case .family(let family): family.store
         }
-      if store === target.store { throw StreamChecks.unsupported("the stream would read what it writes") }
+      if store === target.store { throw StreamTerms.unsupported("the stream would read what it writes") }
     }
   }
 }

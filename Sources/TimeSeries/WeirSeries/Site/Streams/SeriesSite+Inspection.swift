@@ -11,7 +11,7 @@ extension SeriesSite {
     else { throw KernelError(.name, "Stream not exist: \(name)") }
     try requireSource(of: stream)
     if !stream.targetName.isEmpty { try require(.read, to: .series(stream.targetDatabase, stream.targetName)) }
-    if stream.awaitsResume { throw KernelError.value(RecoveryAttempts.holdReason) }
+    if stream.awaitsResume { throw KernelError.value(SeriesStream.recoveryHoldReason) }
     stream.catchUp()
     if let reason = stream.holdReason { throw KernelError.value(reason) }
     return stream

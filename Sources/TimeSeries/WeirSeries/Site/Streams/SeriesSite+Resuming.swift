@@ -80,36 +80,6 @@ extension SeriesSite {
 }
 
 extension SeriesStream {
-  /// Whether flushes retain the expired rows for the rebuild, because they tell where the later windows begin. That
-  /// ends when a missed row expires, so a suspended stream cannot make its table grow without a bound.
-  func rebuildsFromExpiredRows(before expiry: Int64) -> Bool {
-    core.windows?.book.findsBoundsInRows == true && unwrittenFrom >= expiry
-  }
-
-  /// Sets `StreamTarget.openTicks` from a core that is about to be dropped, perhaps in the middle of a step.
-  func noteOpenTicks() {
-    target.openTicks = [:]
-    guard let windows = core.windows else { return }
-    let events: EventStreamCore? = core as? EventStreamCore
-    let count: Int = events.map { min($0.groups.count, windows.timelines.count) } ?? .max
-    var ticks: [Int64?] = windows.book.firstOpenTicks { $0 < count ? windows.threshold(in: $0) : nil }
-    if !ticks.isEmpty, backlog.isEmpty, unwrittenFrom != .max {
-      for window in windows.unwrittenWindows() where window.partition < ticks.count {
-        ticks[window.partition] = ticks[window.partition].map { min($0, window.start) }
-      }
-    }
-    for case (let number, var tick?) in ticks.enumerated() {
-      if case let next = windows.book.place(of: tick, in: number), next > 0 {
-        tick = windows.query.program.lastTick(of: windows.book.window(next - 1, of: number)) + 1
-        if next < windows.book.windowCount(of: number) { tick = min(tick, windows.book.window(next, of: number).start) }
-      } else {
-        // An evicted event may have ended at the watermark.
-        tick = max(tick, windows.states[number].horizon?.firstTick ?? .min)
-      }
-      target.openTicks[StreamTarget.groupNumber(events?.groups[number].key ?? windows.key(number))] = tick
-    }
-  }
-
   /// Lets a rebuild replace the final windows that have grown over later rows, which would otherwise be in no result.
   fileprivate func unprotectJoinedWindows() throws {
     guard let expiry = target.finalBefore, let windows = core.windows, windows.book.findsBoundsInRows,

@@ -39,7 +39,7 @@ struct StreamBuilder {
 
   private func make() throws -> SeriesStream {
     if let event = create.event { return try EventBuilder(run, create, event).build() }
-    guard let name = create.target else { throw StreamChecks.unsupported("a stream needs a target") }
+    guard let name = create.target else { throw StreamTerms.unsupported("a stream needs a target") }
     try QueryClauses.check(query)
     try StreamChecks.checkClauses(query)
     let source = try source()
@@ -101,7 +101,7 @@ struct StreamBuilder {
   private func source() throws -> SeriesSource {
     guard let written = query.source, case .table(let expression) = written.kind,
       let name = expression.tableName, !InformationSchema.names.contains(name.parts[0].seriesText)
-    else { throw StreamChecks.unsupported("a stream reads one table") }
+    else { throw StreamTerms.unsupported("a stream reads one table") }
     let alias = written.alias?.seriesText
     return try site.streamSource(name, alias: alias, at: expression.span, in: run.session)
   }
@@ -147,7 +147,7 @@ struct StreamBuilder {
     let statement = timed(query, by: "_irowts")
     let binding = try QueryBinding(statement, source, context)
     let items = try InterpolationItems(binding)
-    guard let every = statement.every else { throw StreamChecks.unsupported("`interp` needs `every`") }
+    guard let every = statement.every else { throw StreamTerms.unsupported("`interp` needs `every`") }
     let step = try TickSpan(every, source.precision).ticks
     guard step > 0 else { throw KernelError.value("`every` takes a length of time without months and years") }
     let core = PointStreamCore(
@@ -193,10 +193,10 @@ struct StreamBuilder {
 
   private func rows(_ source: SeriesSource, _ context: QueryContext) throws -> Computation {
     let binding = try QueryBinding(query, source, context)
-    guard !binding.hasAggregates else { throw StreamChecks.unsupported("an aggregate needs a window") }
+    guard !binding.hasAggregates else { throw StreamTerms.unsupported("an aggregate needs a window") }
     let (columns, items) = try binding.rowItems(in: ItemScope(binding))
     guard columns.first?.type.form == .time else {
-      throw StreamChecks.unsupported("without a window the first item is a timestamp")
+      throw StreamTerms.unsupported("without a window the first item is a timestamp")
     }
     let isStable: Bool = !StreamChecks.readsClock(query) && query.rowExpressions.allSatisfy(\.isOwnAndStable)
     let core = RowStreamCore(
@@ -269,7 +269,7 @@ extension SeriesSite {
       throw KernelError.value("Cannot write the same stable as other stream: \(target.name)")
     }
     guard !feeds(target.store, source) else {
-      throw StreamChecks.unsupported("the stream would read what it writes")
+      throw StreamTerms.unsupported("the stream would read what it writes")
     }
   }
 

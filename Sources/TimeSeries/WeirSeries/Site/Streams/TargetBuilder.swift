@@ -94,7 +94,7 @@ final class TargetBuilder {
         hasSecondKey = true
       }
     }
-    guard columns.count > 1 else { throw StreamChecks.unsupported("a stream gives a value beside the time") }
+    guard columns.count > 1 else { throw StreamTerms.unsupported("a stream gives a value beside the time") }
     return (columns, hasSecondKey)
   }
 
@@ -109,8 +109,8 @@ final class TargetBuilder {
     guard let written = create.tags else {
       if create.event != nil { return keyTags }
       // The output of another stream brings such a tag as a column.
-      let names = [StreamTarget.groupNumberName, "group_id"] + columns.indices.map { "group_id\($0)" }
-      let free = names.first { columns.index(of: $0) == nil } ?? StreamTarget.groupNumberName
+      let names = [StreamTerms.groupNumberName, "group_id"] + columns.indices.map { "group_id\($0)" }
+      let free = names.first { columns.index(of: $0) == nil } ?? StreamTerms.groupNumberName
       return [(SeriesColumn(name: free, type: .groupNumber), .groupNumber)]
     }
     return try written.enumerated().map { index, tag in
@@ -200,14 +200,14 @@ final class TargetBuilder {
           return key.source
         }
       }
-      return family.tags.map { StreamTarget.isGroupNumber($0.name) ? .groupNumber : .null }
+      return family.tags.map { StreamTerms.isGroupNumber($0.name) ? .groupNumber : .null }
     }
     guard Set(written.map(\.name.seriesText)).count == written.count else {
       throw KernelError(.name, "a tag of the target is named twice")
     }
     var tags = [StreamTarget.Tag](repeating: .null, count: family.tags.count)
     for (index, tag) in written.enumerated() {
-      let number = StreamTarget.isGroupNumber(tag.name.seriesText) ? StreamTarget.groupNumberName : nil
+      let number = StreamTerms.isGroupNumber(tag.name.seriesText) ? StreamTerms.groupNumberName : nil
       guard let place = family.tags.index(of: tag.name) ?? family.tags.firstIndex(where: { $0.name == number }) else {
         throw ScriptError(.name, "the target has no tag `\(tag.name.text)`", at: tag.name.span)
       }

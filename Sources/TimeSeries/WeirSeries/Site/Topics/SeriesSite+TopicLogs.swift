@@ -69,7 +69,7 @@ extension SeriesSite {
   func removeLogs(where isDropped: (SeriesTopic) -> Bool) {
     guard let home else { return }
     for topic in topics where isDropped(topic) {
-      do { try topicLogs.remove(of: topic, in: home, after: journal) } catch {
+      do { try topicLogs.remove(of: topic, in: home, after: journal?.sync) } catch {
         tell("the messages of the topic `\(topic.name)` cannot be removed: \(ScriptError(error, at: .none).text)")
       }
     }
@@ -129,9 +129,9 @@ extension SeriesDatabase {
 
 extension InformationSchema {
   private var groups: [(topic: String, name: String, consumer: Int?, offset: Int?)] {
-    context.site.topics.flatMap { topic in
+    site.topics.flatMap { topic in
       // A consumer of a damaged log gets its error.
-      ((try? context.site.topicLogs.log(of: topic))?.groups ?? []).map { (topic.name, $0.name, $0.consumer, $0.offset) }
+      ((try? site.topicLogs.log(of: topic))?.groups ?? []).map { (topic.name, $0.name, $0.consumer, $0.offset) }
     }
   }
 

@@ -69,21 +69,3 @@ extension SeriesSite {
     }
   }
 }
-
-extension SeriesEffect {
-  var createsTables: Bool {
-    switch self {
-    case .createTable, .createChildren: true
-    case .insert(let rows): !rows.newChildren.isEmpty
-    default: false
-    }
-  }
-
-  /// Whether the source of a virtual table may be another one afterwards, or be missing.
-  var changesSchema: Bool {
-    switch self {
-    case .dropDatabase, .dropTable, .alter: true
-    default: false
-    }
-  }
-}

@@ -15,7 +15,7 @@ extension StatementRun {
       let table = try virtualTable(show)
       return try declared(table.name, declaration(ofVirtual: table))
     case ["vtable", "validate"]:
-      let schema = InformationSchema(context(.milliseconds))
+      let schema = InformationSchema(site, context(.milliseconds))
       return .table(try schema.shown(schema.references(of: [try virtualTable(show)])))
     default: return nil
     }

@@ -1,5 +1,8 @@
 /// The parts that the records of an earlier journal format lack. `LegacyRules` has the former meanings of statements.
 struct JournalLayout {
+  /// The format that `SeriesJournal` writes.
+  static let presentFormat: Int = 6
+
   private let format: Int
 
   init(format: Int) { self.format = format }

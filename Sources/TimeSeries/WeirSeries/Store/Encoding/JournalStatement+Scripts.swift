@@ -92,13 +92,3 @@ extension JournalStatement {
     return names
   }
 }
-
-extension SeriesSite {
-  /// A stream whose statement could not be run again: it stays among the others, with the reason.
-  struct LostStream {
-    let number: Int
-    let name: String
-    let definition: JournalStatement
-    let message: String
-  }
-}

@@ -33,15 +33,3 @@ extension TableOptions: SavedState {
     ownTags = try decoder.states()
   }
 }
-
-extension SeriesDatabase {
-  /// The effects that give the tables of an image their options.
-  var optionEffects: [SeriesEffect] {
-    members.flatMap { member -> [SeriesEffect] in
-      guard member.options != TableOptions() else { return [] }
-      let effect = SeriesEffect.setOptions(member.path, member.options)
-      guard case .table(let table) = member, !table.options.ownTags.isEmpty else { return [effect] }
-      return [effect, .setTags(member.path, table.tags)]
-    }
-  }
-}

@@ -202,3 +202,25 @@ extension DataType {
     return .real(Double(Float(number)))
   }
 }
+
+extension DataType {
+  /// Whether the type was declared as BLOB, which is VARBINARY of the greatest length.
+  var isBlob: Bool { kind == .varbinary && length == Self.lengthMax }
+
+  /// The number by which TDengine's clients know the type.
+  var clientCode: Int {
+    switch kind {
+    case .bool: 1
+    case .integer(let bytes, let isSigned): (isSigned ? 2 : 11) + bytes.trailingZeroBitCount
+    case .float: 6
+    case .double: 7
+    case .varchar, .session: 8
+    case .timestamp: 9
+    case .nchar: 10
+    case .json: 15
+    case .varbinary: isBlob ? 18 : 16
+    case .geometry: 20
+    case .decimal: length > 18 ? 17 : 21
+    }
+  }
+}

@@ -158,3 +158,27 @@ enum TextNumber {
     return value.magnitude < 0x1p63 ? Int64(value) : value < 0 ? -.max : .max
   }
 }
+
+/// The order of two values of one form; null comes before everything.
+enum ScalarOrder {
+  static func precedes(_ left: Scalar, _ right: Scalar) -> Bool {
+    switch (left, right) {
+    case (_, .null): false
+    case (.null, _): true
+    case (.text(let first), .text(let second)): first.bytesPrecede(second)
+    case (.integer(let first), .integer(let second)): first < second
+    case (.decimal(let first), .decimal(let second)): first < second
+    case (.integer(let first), .decimal(let second)): DecimalValue(units: Int128(first), scale: 0) < second
+    case (.decimal(let first), .integer(let second)): first < DecimalValue(units: Int128(second), scale: 0)
+    default: (left.number ?? 0) < (right.number ?? 0)
+    }
+  }
+}
+
+extension Scalar {
+  /// A time; 0 for null.
+  var tick: Int64 { if case .integer(let tick) = self { tick } else { exactNumber?.whole ?? 0 } }
+}
+
+/// A value in 64 bits: an integer or time, the bits of a double, or the number of a text.
+typealias Word = Int64

@@ -16,7 +16,7 @@ final class DatabaseVersion {
     copy.site = original.site
     copy.readsOtherDatabases = original.readsOtherDatabases
     copy.failure = original.failure
-    for view in original.views { copy.setView(view, view.name) }
+    for (name, view) in original.viewsByName { copy.setView(view, name) }
     for member in original.members where member.name != excluded {
       switch member {
       case .family(let family): copy.add(SuperTable(copying: family, in: copy))
@@ -42,23 +42,10 @@ final class DatabaseVersion {
 
 extension SeriesDatabase {
   /// Whether work on so many rows takes clearly longer than copying the list of tables.
-  func isWorthVersion(rowCount: Int) -> Bool { rowCount >= SeriesSite.claimedRowsMin + 16 * memberCount }
+  func isWorthVersion(rowCount: Int) -> Bool { rowCount >= SeriesLock.claimedRowsMin + 16 * memberCount }
 }
 
 extension RowStore {
   /// The live rows of the head and of the segments.
   var rowCount: Int { segments.reduce(count - deadCount) { $0 + $1.liveCount } }
-}
-
-extension SeriesSource {
-  /// Estimates the work of reading a range of ticks table by table, as a number of rows.
-  func work(reading ticks: ClosedRange<Int64>) throws -> Int {
-    guard let store else { return 0 }
-    let tableWork = 64 * (store.isFamily && !isChild ? store.lines.count : 1)
-    guard store.rowCount >= SeriesSite.claimedRowsMin else { return store.rowCount + tableWork }
-    let parts = try parts([0], ticks: ticks)
-    return (0..<parts.count).reduce(tableWork) { $0 + parts.rowCount(of: $1) }
-  }
-
-  private var isChild: Bool { if case .table = kind { true } else { false } }
 }

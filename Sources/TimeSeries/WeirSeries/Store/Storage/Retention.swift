@@ -61,3 +61,11 @@ extension SeriesDatabase {
 
   var stores: [RowStore] { superTables.map(\.store) + normalTables.map(\.store) }
 }
+
+extension Expression {
+  /// A number as it is written, without a point.
+  package var wholeNumber: Int? {
+    guard case .constant(.number(let literal)) = kind else { return nil }
+    return literal.bigint.flatMap { Int(exactly: $0) }
+  }
+}

@@ -64,7 +64,7 @@ final class RowStore {
     self.columns = try columns.map { try $0.type.storage(database.precision).empty() }
     (self.database, self.isFamily, self.hasSecondKey) = (database.name, isFamily, hasSecondKey)
     lines = isFamily ? [] : [Line()]
-    meter = database.site?.flushes.heads
+    meter = database.site?.headMeter
     measure()
   }
 

@@ -11,7 +11,7 @@ package final class SeriesDatabase {
   var syncDelay: Int64?
   package var retention = Retention()
   /// The site in which its virtual tables find their sources.
-  weak var site: SeriesSite?
+  weak var site: (any StoreSite)?
   /// Whether one of its virtual tables has had a source in another database.
   var readsOtherDatabases = false
   /// Whether a query that names only its tables may read those of other databases.
@@ -23,7 +23,7 @@ package final class SeriesDatabase {
   /// The stored time before which the last flush of this process has removed the rows that no stream needs.
   var removedBefore = Int64.min
   /// Tables and super tables in the order of their creation. Dropped ones leave gaps until these are half of all.
-  private var order: [SeriesSite.Found?] = []
+  private var order: [SeriesMember?] = []
   private var gapCount = 0
   /// The index in `order` for each name.
   private var slots = HashSlots()
@@ -32,16 +32,14 @@ package final class SeriesDatabase {
   /// In the order of their creation.
   private(set) var superTables: [SuperTable] = []
 
-  private var viewsByName: [String: SeriesView] = [:]
-  /// In the order of their names.
-  var views: [SeriesView] { viewsByName.values.sorted { $0.name < $1.name } }
+  private(set) var viewsByName: [String: any StoredView] = [:]
 
   init(_ name: String, precision: TimePrecision, created: Int64, syncDelay: Int64?) {
     (self.name, self.precision, self.created, self.syncDelay) = (name, precision, created, syncDelay)
   }
 
   /// Tables and super tables in the order of their creation.
-  var members: [SeriesSite.Found] { order.compactMap { $0 } }
+  var members: [SeriesMember] { order.compactMap { $0 } }
 
   var memberCount: Int { order.count - gapCount }
   var tables: [SeriesTable] { order.indices.compactMap(table(at:)) }
@@ -71,20 +69,15 @@ package final class SeriesDatabase {
 
   func hasTable(_ name: String) -> Bool { index(of: name) != nil }
 
-  func view(_ name: String) -> SeriesView? { viewsByName[name] }
-
   func noTable(_ name: String) -> KernelError {
-    let names = members.map(\.name) + views.map(\.name)
+    let names = members.map(\.name) + viewsByName.keys.sorted()
     return KernelError(
       missing: .table, "Table does not exist: \(self.name).\(name)",
       hint: Suggestion.nearest(to: name, among: names).map { "did you mean `\($0)`?" })
   }
 
-  /// The view that a query means: a table of the same name comes first.
-  func readView(_ name: String) -> SeriesView? { hasTable(name) ? nil : view(name) }
-
   /// - Parameter view: nil to remove it.
-  func setView(_ view: SeriesView?, _ name: String) { viewsByName[name] = view }
+  func setView(_ view: (any StoredView)?, _ name: String) { viewsByName[name] = view }
 
   /// - Throws: `.name` when the name is taken.
   func requireNew(_ name: String) throws {
@@ -107,7 +100,7 @@ package final class SeriesDatabase {
     superTables.append(table)
   }
 
-  private func add(_ member: SeriesSite.Found) {
+  private func add(_ member: SeriesMember) {
     assert(!hasTable(member.name), "the name of a table is taken")
     if case .table(let table) = member, table.family == nil { normalIndices.insert(order.count) }
     slots.insert(order.count, Self.hash(member.name))
@@ -148,3 +141,6 @@ package final class SeriesDatabase {
     for member in kept { add(member) }
   }
 }
+
+/// A view, which a database only keeps under its name. Queries know it as a `SeriesView`.
+protocol StoredView: AnyObject {}

@@ -36,7 +36,7 @@ extension SeriesTable {
   package var tagColumns: [SeriesColumn] { family?.tags ?? options.ownTags }
 }
 
-extension SeriesSite.Found {
+extension SeriesMember {
   var isVirtual: Bool { options.isVirtual }
 
   var path: SeriesPath { SeriesPath(database.name, name) }

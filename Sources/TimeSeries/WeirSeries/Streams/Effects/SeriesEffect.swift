@@ -57,20 +57,6 @@ enum SeriesEffect {
   }
 }
 
-/// The full name of a table, super table or view.
-struct SeriesPath: CustomStringConvertible {
-  let database: String
-  let name: String
-
-  init(_ database: String, _ name: String) { (self.database, self.name) = (database, name) }
-
-  init(_ table: SeriesTable) { self.init(table.database.name, table.name) }
-
-  init(_ family: SuperTable) { self.init(family.database.name, family.name) }
-
-  var description: String { "\(database).\(name)" }
-}
-
 /// A change of one column or tag of a normal table or a super table.
 struct SchemaChange {
   enum Operation: UInt8 { case add = 1, drop, rename, changeType }
@@ -81,14 +67,6 @@ struct SchemaChange {
   let index: Int
   /// The column after the change; the dropped one for `drop`.
   let column: SeriesColumn
-}
-
-/// All rows of one table from one key to another, both included.
-struct KeyRange {
-  /// The ordinal of the table in its store.
-  let table: Int
-  let first: RowKey
-  var last: RowKey
 }
 
 /// A change of one stream.
@@ -114,16 +92,6 @@ enum StreamCommand {
   case release
 }
 
-extension RowStore {
-  /// The rows in a range of keys, by their numbers.
-  func rows(in range: KeyRange) -> [Int] {
-    var found = RowNumbers()
-    select(range.table, range.first.time...range.last.time, into: &found)
-    let rows = found.map { $0 }
-    return hasSecondKey ? rows.filter { key(of: $0) >= range.first && key(of: $0) <= range.last } : rows
-  }
-}
-
 extension SeriesChange {
   /// The effects that repeat this change.
   /// - Precondition: the store has not been compacted since.
@@ -141,5 +109,35 @@ extension SeriesChange {
       effects.append(.insert(JournalRows(path, rows, tables: isFamily ? Array(store.owners[inserted]) : [0])))
     }
     return effects
+  }
+}
+
+extension SeriesDatabase {
+  /// The effects that give the tables of an image their options.
+  var optionEffects: [SeriesEffect] {
+    members.flatMap { member -> [SeriesEffect] in
+      guard member.options != TableOptions() else { return [] }
+      let effect = SeriesEffect.setOptions(member.path, member.options)
+      guard case .table(let table) = member, !table.options.ownTags.isEmpty else { return [effect] }
+      return [effect, .setTags(member.path, table.tags)]
+    }
+  }
+}
+
+extension SeriesEffect {
+  var createsTables: Bool {
+    switch self {
+    case .createTable, .createChildren: true
+    case .insert(let rows): !rows.newChildren.isEmpty
+    default: false
+    }
+  }
+
+  /// Whether the source of a virtual table may be another one afterwards, or be missing.
+  var changesSchema: Bool {
+    switch self {
+    case .dropDatabase, .dropTable, .alter: true
+    default: false
+    }
   }
 }

@@ -18,7 +18,8 @@ final class NoticeOutbox {
   /// - Parameter reportChange: called on any thread when the stream may have to be held or may go on, and when the file
   ///   may have to be replaced.
   init(
-    _ notice: EventNotice, of stream: SeriesStream, at site: SeriesSite, reportChange: @escaping @Sendable () -> Void
+    _ notice: EventNotice, of stream: SeriesStream, at site: any StreamSite,
+    reportChange: @escaping @Sendable () -> Void
   ) throws {
     pausesOnFailure = notice.pausesOnFailure
     let home = notice.pausesOnFailure && !site.site.settings.isReadOnly ? site.home : nil

@@ -79,7 +79,7 @@ struct SavedStream: SavedState {
   }
 
   /// The source with the columns that it had when the stream was made.
-  func source(in site: SeriesSite, alias: String?) throws -> SeriesSource {
+  func source(in site: any StreamSite, alias: String?) throws -> SeriesSource {
     let database = site.database(sourceDatabase)
     if readsFamily {
       let family = try (isAttached ? database?.superTable(sourceName) : nil) ?? droppedFamily()
@@ -97,7 +97,7 @@ struct SavedStream: SavedState {
   }
 
   /// The table that it writes to; that of a stream which only notifies is nowhere else.
-  func destination(in site: SeriesSite) throws -> StreamTarget.Destination {
+  func destination(in site: any StreamSite) throws -> StreamTarget.Destination {
     let database = site.database(targetDatabase)
     if targetName.isEmpty { return .table(try SeriesTable.hidden(in: database ?? droppedDatabase)) }
     if let family = database?.superTable(targetName) { return .family(family) }

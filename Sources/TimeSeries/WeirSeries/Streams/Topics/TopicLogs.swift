@@ -68,11 +68,11 @@ final class TopicLogs {
   func log(of topic: SeriesTopic) throws -> TopicLog? { try entries[Self.name(of: topic)]?.get() }
 
   /// Removes the log of a topic that was dropped.
-  /// - Parameter journal: has the record of the drop, which goes to the disk first; nil during replay.
-  func remove(of topic: SeriesTopic, in home: DatabaseHome, after journal: SeriesJournal?) throws {
+  /// - Parameter syncJournal: puts the record of the drop on the disk first; nil during replay.
+  func remove(of topic: SeriesTopic, in home: DatabaseHome, after syncJournal: (() throws -> Void)?) throws {
     let path = FilePath.join(Self.directory(in: home), Self.name(of: topic))
     // The entry of a lost log goes too.
-    if journal != nil, entries[Self.name(of: topic)] == nil { try home.inventory.remove(path) }
+    if syncJournal != nil, entries[Self.name(of: topic)] == nil { try home.inventory.remove(path) }
     guard let entry = entries.removeValue(forKey: Self.name(of: topic)) else { return }
     if case .success(let log) = entry {
       log.markRemoved()
@@ -80,7 +80,7 @@ final class TopicLogs {
     }
     targets.byStore = [:]
     // After a crash, a draft is removed, and a part of a log would be damage.
-    try journal?.sync()
+    try syncJournal?()
     try home.inventory.remove(path)
     try onDisk {
       try home.disk.rename(path, to: path + Self.draftSuffix)

@@ -1,21 +1,6 @@
 import WeirLog
 import WeirTables
 
-/// Start and end of a window with rows.
-struct SeriesWindow {
-  /// `_wstart`.
-  let start: Int64
-  /// The first tick behind an interval; else the time of the last row.
-  let end: Int64
-  var rowCount = 0
-  /// There is no such window: the end of an event is still to come, or none of the rows at its time counts in it.
-  var isMissing = false
-  /// The window has the zeroth state, or its start condition has not held long enough yet.
-  var isLeftOut = false
-  /// The state of a state window.
-  var state: Word = 0
-}
-
 /// How rows are taken in.
 struct Intake {
   /// Windows whose last tick is before it are closed; nil before the first row.
@@ -140,22 +125,5 @@ extension PartitionProgram {
     case .session(let tolerance): window.end + tolerance
     default: window.end
     }
-  }
-}
-
-extension [Word] {
-  /// Visits consecutive entries of one width.
-  func forEachEntry(width: Int, _ body: (UnsafePointer<Word>) throws -> Void) rethrows {
-    try withUnsafeBufferPointer { words in
-      guard let start = words.baseAddress else { return }
-      for first in Swift.stride(from: 0, to: words.count - words.count % width, by: width) { try body(start + first) }
-    }
-  }
-
-  /// The entries of one width for which a condition holds.
-  func entries(width: Int, where isKept: (UnsafePointer<Word>) -> Bool) -> [Word] {
-    var kept: [Word] = []
-    forEachEntry(width: width) { if isKept($0) { kept += UnsafeBufferPointer(start: $0, count: width) } }
-    return kept
   }
 }

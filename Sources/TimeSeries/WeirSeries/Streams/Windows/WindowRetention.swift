@@ -167,9 +167,4 @@ extension PartitionProgram {
     case .whole, .session, .state: false
     }
   }
-
-  /// Whether a value of a window also depends on the rows beside it.
-  var looksBeyondWindows: Bool {
-    aggregates.contains { if case .whole(let function) = $0.function { function.readsBorders } else { false } }
-  }
 }

@@ -155,7 +155,7 @@ extension InsertPart.Target {
   }
 }
 
-extension SeriesSite.Found {
+extension SeriesMember {
   /// The normal table or super table that has the rows.
   var target: InsertPart.Target {
     switch self {

@@ -9,8 +9,8 @@ struct TableColumn {
 
 // A virtual table is a `SeriesTable` whose store stays empty. Its options name a source for each column, which may be
 // a column of another virtual table. The end of that chain is the column's origin.
-extension SeriesSite {
-  static let sourceHopsMax = 32
+extension StoreSite {
+  static var sourceHopsMax: Int { 32 }
 
   /// The column or tag that a path names.
   /// - Parameter target: the virtual column or tag that reads it, in `database`.
@@ -20,7 +20,7 @@ extension SeriesSite {
   ) throws -> TableColumn {
     let home = try databaseInUse(path.database)
     guard let table = home.table(path.table) else {
-      guard home.hasTable(path.table) || home.view(path.table) != nil else { throw home.noTable(path.table) }
+      guard home.hasTable(path.table) || home.viewsByName[path.table] != nil else { throw home.noTable(path.table) }
       throw KernelError.type("the source of `\(target.name)` is a normal table or a child table: \(path)")
     }
     let columns = isTag ? table.tagColumns : table.columns
