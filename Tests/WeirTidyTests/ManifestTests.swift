@@ -27,7 +27,9 @@ import Testing
     let files = RepositoryFile.all()
     let targets = Self.dependencies(in: try #require(files.first { $0.path == "Package.swift" }).text)
     let others: Set<String> = ["Swift", "Synchronization"]
-    let modules = Dictionary(grouping: files.filter { $0.isSwift && $0.module?.hasPrefix("Weir") == true }) { $0.module ?? "" }
+    let modules = Dictionary(grouping: files.filter { $0.isSwift && $0.module?.hasPrefix("Weir") == true }) {
+      $0.module ?? ""
+    }
     #expect(modules.count > 20)
     for (module, sources) in modules.sorted(by: { $0.key < $1.key }) {
       let imported = Set(sources.flatMap(Self.imports)).subtracting(others)
