@@ -55,3 +55,12 @@ struct JournalRows {
     self.rows = rows
   }
 }
+
+extension InsertPart.NewChild: SavedState {
+  func save(_ encoder: inout ByteEncoder) {
+    encoder.add(name)
+    encoder.add(scalars: tags)
+  }
+
+  init(saved decoder: inout ByteDecoder) throws { self.init(name: try decoder.text(), tags: try decoder.scalars()) }
+}

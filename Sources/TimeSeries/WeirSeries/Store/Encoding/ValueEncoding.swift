@@ -2,6 +2,11 @@ import WeirLog
 import WeirTables
 
 extension ByteEncoder {
+  mutating func add(scalars: [Scalar]) {
+    add(UInt32(scalars.count))
+    for value in scalars { add(value) }
+  }
+
   mutating func add(_ value: Scalar) {
     switch value {
     case .null: add(UInt8(0))
@@ -41,6 +46,8 @@ extension ByteEncoder {
 }
 
 extension ByteDecoder {
+  mutating func scalars() throws -> [Scalar] { try (0..<number(UInt32.self)).map { _ in try scalar() } }
+
   mutating func scalar() throws -> Scalar {
     let place = next
     switch try number(UInt8.self) {

@@ -136,15 +136,6 @@ extension Retention: SavedState {
   }
 }
 
-extension InsertPart.NewChild: SavedState {
-  func save(_ encoder: inout ByteEncoder) {
-    encoder.add(name)
-    encoder.add(scalars: tags)
-  }
-
-  init(saved decoder: inout ByteDecoder) throws { self.init(name: try decoder.text(), tags: try decoder.scalars()) }
-}
-
 extension SchemaChange: SavedState {
   func save(_ encoder: inout ByteEncoder) {
     encoder.add(operation.rawValue)
@@ -323,11 +314,6 @@ extension StreamStep: SavedState {
 }
 
 extension ByteEncoder {
-  mutating func add(scalars: [Scalar]) {
-    add(UInt32(scalars.count))
-    for value in scalars { add(value) }
-  }
-
   mutating func add(counted bytes: [UInt8]) {
     add(UInt64(bytes.count))
     add(bytes)
@@ -340,8 +326,6 @@ extension ByteEncoder {
 }
 
 extension ByteDecoder {
-  mutating func scalars() throws -> [Scalar] { try (0..<number(UInt32.self)).map { _ in try scalar() } }
-
   mutating func countedBytes() throws -> [UInt8] { Array(try run(try count())) }
 
   fileprivate mutating func ticks() throws -> ClosedRange<Int64> {
