@@ -392,7 +392,7 @@ extension Lowerer {
     _ update: UpdateStatement, _ scope: Scope, _ words: NameCollector, at span: SourceSpan
   ) -> Action {
     UpdateTableAction(
-      update, table: lowerChangedTable(update.table, scope), qualifier: tableName(update.table),
+      update, table: lowerChangedTable(update.table, scope), qualifier: update.alias?.text ?? tableName(update.table),
       source: update.source.map { lowerSource($0, scope) },
       scope: scope, words: words, span: span)
   }
@@ -401,7 +401,7 @@ extension Lowerer {
     _ delete: DeleteStatement, _ scope: Scope, _ words: NameCollector, at span: SourceSpan
   ) -> Action {
     DeleteAction(
-      delete, table: lowerChangedTable(delete.table, scope), qualifier: tableName(delete.table),
+      delete, table: lowerChangedTable(delete.table, scope), qualifier: delete.alias?.text ?? tableName(delete.table),
       source: delete.source.map { lowerSource($0, scope) },
       scope: scope, words: words, span: span)
   }

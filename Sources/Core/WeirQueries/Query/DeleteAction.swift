@@ -27,6 +27,7 @@ final class DeleteAction: Action {
     self.source = source
     self.scope = scope
     var query = SelectStatement(span: span)
+    query.source = statement.alias.map { TableSource(.table(statement.table), alias: $0, span: span) }
     query.conditions = statement.conditions
     if let grouping = statement.grouping {
       query.grouping = [grouping]

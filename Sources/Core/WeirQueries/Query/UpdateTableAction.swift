@@ -30,6 +30,7 @@ final class UpdateTableAction: Action {
     self.source = source
     self.scope = scope
     var query = SelectStatement(span: span)
+    query.source = statement.alias.map { TableSource(.table(statement.table), alias: $0, span: span) }
     query.conditions = statement.conditions
     query.items = statement.settings.map { SelectItem(expression: $0.value, span: $0.value.span) }
     if let grouping = statement.grouping {

@@ -1,5 +1,5 @@
 extension Parser {
-  /// `update t set a = 1 [from …] [where …] [context by …]`
+  /// `update t [[as] x] set a = 1 [from …] [where …] [context by …]`
   ///
   /// grammar: update
   mutating func parseUpdate() throws(SyntaxError) -> UpdateStatement {
@@ -9,9 +9,16 @@ extension Parser {
     enterQueryStatement()
     defer { mode = saved }
     let table = try parseTableReference()
+    let alias: Identifier? = try parseChangedAlias(before: [.set])
     try expect(.set, "after the table")
     var update = UpdateStatement(
       table: table, settings: try parseSettings(), source: nil, conditions: [], grouping: nil)
+    update.alias = alias
+    if let alias, isAt(.from) {
+      throw SyntaxError(
+        "an `update` with `from` takes its aliases there", at: alias.span,
+        hint: "join the tables, as in `update t set … from t x join u on x.id = u.id`")
+    }
     if take(.from) { update.source = try parseTableSource() }
     if isAt(.where) { update.conditions = try parseConditions() }
     if isAt(.context), isNext(.by) { update.grouping = try parseGrouping() }
@@ -19,6 +26,15 @@ extension Parser {
     _ = take(.map)
     try endChange(from: first, changesAllRows: update.conditions.isEmpty && update.having == nil)
     return update
+  }
+
+  /// Without `as`, one of the clauses has to follow the alias. Otherwise `delete from t expired`, which lacks its
+  /// `where`, would empty the table.
+  ///
+  /// grammar: changedAlias
+  private mutating func parseChangedAlias(before clauses: [Keyword]) throws(SyntaxError) -> Identifier? {
+    guard isAt(.as) || !clauses.contains(current.keyword) && clauses.contains(peek(1).keyword) else { return nil }
+    return try parseSourceAlias()
   }
 
   /// grammar: settings
@@ -33,7 +49,7 @@ extension Parser {
     return settings
   }
 
-  /// `delete from t [where …]`, `delete t from ej(t, u, …) where …`
+  /// `delete from t [[as] x] [where …]`, `delete t from ej(t, u, …) where …`
   ///
   /// grammar: delete
   mutating func parseDelete() throws(SyntaxError) -> DeleteStatement {
@@ -45,6 +61,7 @@ extension Parser {
     var statement: DeleteStatement
     if take(.from) {
       statement = DeleteStatement(table: try parseTableReference(), source: nil, conditions: [])
+      statement.alias = try parseChangedAlias(before: [.where, .context])
     } else {
       let table = try parseTableReference()
       guard take(.from) else { throw expected("`from` after the table", hint: "write `delete from t where …`") }

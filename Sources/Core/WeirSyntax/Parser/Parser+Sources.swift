@@ -143,7 +143,7 @@ extension Parser {
     return try parsePostfix(Expression(.constant(constant), span: span(from: start)))
   }
 
-  private mutating func parseSourceAlias() throws(SyntaxError) -> Identifier? {
+  mutating func parseSourceAlias() throws(SyntaxError) -> Identifier? {
     if isAt(.as) {
       advance()
       return try parseIdentifier("an alias")

@@ -65,7 +65,7 @@ extension TreePrinter {
   }
 
   private func text(_ update: UpdateStatement) -> String {
-    let table = text(update.table)
+    let table = text(update.table) + (update.alias.map { " as \($0.text)" } ?? "")
     let head = update.setsTags ? "alter table using \(table) set tag " : "update \(table) set "
     var parts = [head + update.settings.map(text).joined(separator: ",")]
     if let source = update.source { parts.append("from \(text(source))") }
@@ -81,6 +81,7 @@ extension TreePrinter {
     var parts = [
       delete.source.map { "delete \(text(delete.table)) from \(text($0))" } ?? "delete from \(text(delete.table))"
     ]
+    if let alias = delete.alias { parts.append("as \(alias.text)") }
     if !delete.conditions.isEmpty { parts.append("where \(list(delete.conditions))") }
     if let grouping = delete.grouping { parts.append(text(grouping)) }
     if let having = delete.having { parts.append("having \(text(having))") }

@@ -61,6 +61,8 @@ package struct UpdateStatement: Sendable {
   }
 
   package var table: Expression
+  /// The `x` of `update t x set …`. Nil if there is a `source`, which names its own tables.
+  package var alias: Identifier?
   package var settings: [Setting]
   package var source: TableSource?
   package var conditions: [Expression]
@@ -86,6 +88,8 @@ package struct UpdateStatement: Sendable {
 package struct DeleteStatement: Sendable {
   /// The table to delete from; in the short form the same as `source`.
   package var table: Expression
+  /// The `x` of `delete from t x`. Only the short form has one.
+  package var alias: Identifier?
   /// Nil in the short form.
   package var source: TableSource?
   package var conditions: [Expression]

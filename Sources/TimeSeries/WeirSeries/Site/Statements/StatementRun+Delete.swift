@@ -13,8 +13,8 @@ extension StatementRun {
     let found = try site.tableOrFamily(name, in: session, for: .delete)
     let source =
       switch found {
-      case .table(let table): SeriesSource(table, name: nil)
-      case .family(let family): SeriesSource(family, name: nil)
+      case .table(let table): SeriesSource(table, name: statement.alias?.seriesText)
+      case .family(let family): SeriesSource(family, name: statement.alias?.seriesText)
       }
     if found.isVirtual { throw KernelError.virtualTable(found.name, "stores no rows") }
     let context = try source.guarding(context(source.precision), conditions: statement.conditions)

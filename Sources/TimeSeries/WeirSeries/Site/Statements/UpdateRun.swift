@@ -37,8 +37,8 @@ final class UpdateRun {
     }
     guard !found.isVirtual else { throw KernelError.virtualTable(found.name, "stores no rows") }
     switch found {
-    case .table(let table): source = SeriesSource(table, name: nil)
-    case .family(let family): source = SeriesSource(family, name: nil)
+    case .table(let table): source = SeriesSource(table, name: statement.alias?.seriesText)
+    case .family(let family): source = SeriesSource(family, name: statement.alias?.seriesText)
     }
     var context = try source.guarding(
       run.context(source.precision), conditions: statement.conditions, settings: statement.settings)
@@ -106,7 +106,7 @@ final class UpdateRun {
     query.items = (keys.map { Expression(.quotedColumn(column($0).name)) } + computed).map {
       SelectItem(expression: $0)
     }
-    query.source = TableSource(.table(name.expression), span: name.span)
+    query.source = TableSource(.table(name.expression), alias: statement.alias, span: name.span)
     query.conditions = statement.conditions
     query.readsTags = readsTags
     let context = try context.counting(operands: statement.conditions + computed)
