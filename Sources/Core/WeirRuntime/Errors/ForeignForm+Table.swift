@@ -1,3 +1,5 @@
+import WeirSyntax
+
 extension ForeignForm {
   /// The forms and their hints. They are text, because each element of an array literal would take machine code.
   ///
@@ -28,7 +30,7 @@ extension ForeignForm {
     START show stable/table/database/stream/topic END
       write the plural, as in `show tables` or `show stables`
     with recursive NAME ... END
-      `with recursive` is not supported: repeat a query in a `do { … } while (…)` loop, or write `1..n` for a series
+      \(SyntaxError.recursionHint)
     * exclude/except NAME
     * exclude/except ( ... )
       `*` cannot exclude columns: list the other columns, or write `t.copy().dropColumns!("x")`

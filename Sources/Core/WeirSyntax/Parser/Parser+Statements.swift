@@ -286,8 +286,16 @@ extension Parser {
     }
   }
 
+  /// Whether the statement continues `with recursive`, which a line break has made a statement of its own.
+  private var followsWithRecursive: Bool {
+    (max(firstOfStatement - 2, 0)..<firstOfStatement).contains {
+      tokens[$0].keyword == .with && tokens[$0 + 1].keyword == .recursive
+    }
+  }
+
   private var endHint: String? {
     if isAt(.hash) || isAt(.subtract) && tokens[index + 1].kind == .subtract { return SyntaxError.commentHint }
+    if isAt(.as), followsWithRecursive { return SyntaxError.recursionHint }
     if isAt(.as), firstOfStatement > 0, tokens[firstOfStatement].hasNewlineBefore { return Self.missingCommaHint }
     return isAt(.identifier) || isAt(.select) || isAt(.exec) ? "statements end at a newline or `;`" : nil
   }

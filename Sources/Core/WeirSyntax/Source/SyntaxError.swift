@@ -36,3 +36,8 @@ package struct SyntaxError: Error, Sendable, Hashable {
     self.isIncomplete = isIncomplete
   }
 }
+
+extension SyntaxError {
+  package static let recursionHint: String =
+    "`with recursive` is not supported: repeat a query in a `do { … } while (…)` loop, or write `1..n` for a series"
+}
