@@ -128,6 +128,23 @@ def test_subqueries_have_the_types_and_forms_of_one_process(tables, query):
     weir.dask.sql(query, tables, script="def mixed(x) { return x[0] == 0 ? 1.5 : 1 }", verify=True)
 
 
+@pytest.mark.parametrize(
+    "query",
+    [
+        "select sum(id) from t group by sym order by 1 desc limit 2",
+        "select distinct sym from t group by price, sym",
+        "select distinct sym from t group by price, sym order by sum(id) desc limit 2",
+        "select sym from t group by price, sym except select sym from u where other < 2 group by other, sym",
+        "select id from t where id >= all (select max(other) from u group by sym)",
+        "select id from t where id in (select max(other) from u group by sym)",
+        "select 1 from t where id < 0 union all select other from u",
+        "select id, null as r from t union all select id, price from t",
+    ],
+)
+def test_added_keys_and_constants_are_those_of_one_process(tables, query: str) -> None:
+    weir.dask.sql(query, tables, verify=True)
+
+
 @pytest.mark.parametrize("method", ["tasks", "p2p"])
 def test_each_shuffle_keeps_the_order_of_a_key(tables, method, client):
     with dask.config.set({"dataframe.shuffle.method": method}):

@@ -59,6 +59,15 @@ def test_the_function_of_a_new_stream_keeps_its_annotation(run):
     assert run("use forms; insert into m values (1700000002000, 1); exec v from o")[-1] == "[2,2]"
 
 
+@pytest.mark.parametrize(("stored_format", "sums"), [(7, "[9,5]"), (8, "[5,9]")])
+def test_a_view_keeps_its_positions(run, tmp_path: Path, stored_format: int, sums: str) -> None:
+    run("def sums(t) { return (select sum(x) as s from t group by g order by 1).s }; addFunctionView(sums)")
+    view = tmp_path / "functionViews/sums.dos"
+    next(tmp_path.glob(".inventory/functionViews*")).unlink()
+    view.write_text(f"{view.read_text().rpartition(' ')[0]} {stored_format}\n")
+    assert run("sums(table(1 2 as g, 9 5 as x))") == [sums]
+
+
 @pytest.mark.parametrize(("stored_format", "halves"), [(6, "[1,]"), (7, "[1.5]")])
 def test_a_view_keeps_the_rules_of_with(run, tmp_path, stored_format, halves):
     run("""create database p; create table p.t (ts timestamp, v int); insert into p.t values (1, 3) (2, null);

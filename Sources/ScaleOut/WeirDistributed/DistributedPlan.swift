@@ -15,6 +15,8 @@ package final class DistributedPlan: @unchecked Sendable {
   struct Planned {
     let step: DistributedStep
     let names: [String]
+    /// See `QueryResult.comparedColumns`.
+    var comparedColumns: Range<Int>?
   }
 
   /// A table that no worker has as a whole.

@@ -38,7 +38,8 @@ final class DistributedQuery {
     statement.commonTables = []
     statement.setOperations = []
     var result: Planned
-    do { result = try plan(single: statement, tables, owner, isInner, frame) } catch {
+    let use: ResultUse = isInner || !written.setOperations.isEmpty ? .rows : .script
+    do { result = try plan(single: statement, as: use, tables, owner, isInner, frame) } catch {
       // A subquery that cannot run by itself is correlated. One worker reports any other error of the query too.
       guard ScriptError(error, at: written.span).kind != .interrupted, !owner.isLifting,
         let subquery = GatheredQuery.subquery(of: statement, reading: tables)
@@ -58,14 +59,15 @@ final class DistributedQuery {
   }
 
   private static func plan(
-    single written: SelectStatement, _ tables: Tables, _ owner: DistributedPlan, _ isInner: Bool, _ frame: Frame
+    single written: SelectStatement, as use: ResultUse, _ tables: Tables, _ owner: DistributedPlan, _ isInner: Bool,
+    _ frame: Frame
   ) throws -> Planned {
     var statement = written
     let subqueries = try LiftedSubquery.lift(from: &statement, tables, owner, frame)
     let lowerer = Lowerer(session: frame.session)
     let lowered = lowerer.lowerSelect(statement, Scope(enclosing: nil, isTopLevel: true), outer: nil, at: written.span)
     if let error = lowerer.errors.first { throw error }
-    guard let node = lowered as? QueryNode, !statement.isMap, !statement.hasHint("HINT_EXPLAIN") else {
+    guard let node = lowered.read(as: use) as? QueryNode, !statement.isMap, !statement.hasHint("HINT_EXPLAIN") else {
       throw ScriptError.undistributable("this is no plain query of the script language", at: written.span)
     }
     let query = DistributedQuery(node, tables, subqueries, owner)
@@ -93,7 +95,16 @@ final class DistributedQuery {
   private static func union(
     _ own: Planned, _ operation: SetOperation, _ other: Planned, _ frame: Frame
   ) throws -> Planned {
-    let (names, shape) = (own.names, own.step.shape)
+    let names: [String] = own.names
+    func typed(_ rows: PartitionTable) throws -> PartitionTable {
+      var rows: PartitionTable = rows
+      for (index, later) in zip(rows.columns.indices, other.step.shape.columns)
+      where own.step.shape.columns[index].type == .void {
+        rows.columns[index] = try rows.columns[index].typed(like: later)
+      }
+      return rows
+    }
+    let shape: PartitionTable = try typed(own.step.shape)
     let converted = try DistributedStep(.map, "convert the columns", [other.step.ordered(frame)], frame) { run in
       let all = try Table(names: names, columns: shape.columns.map { try $0.emptyLike(capacity: 0) })
       do { try all.append(run.inputs[0].columns) } catch { throw ScriptError(error, at: operation.query.span) }
@@ -101,14 +112,16 @@ final class DistributedQuery {
     }
     // The first query gives the types. That of a script's function is a guess until there are rows.
     let checked = try DistributedStep(.map, "", [own.step.ordered(frame)], frame) { run in
-      for (column, planned) in zip(run.inputs[0].columns, shape.columns)
+      for (column, planned) in zip(run.inputs[0].columns, own.step.shape.columns)
       where !column.isEmpty && column.type != planned.type && [.double, .any, .void].contains(planned.type) {
         throw ScriptError(.type, changedTypes, at: operation.query.span)
       }
-      return run.inputs[0]
+      return try typed(run.inputs[0])
     }
     let both = try DistributedStep(.append, "union all", [checked, converted], frame) { $0.inputs[0] }
-    return Planned(step: operation.isAll ? both : try both.distinct(keyCount: 0, frame), names: names)
+    return Planned(
+      step: operation.isAll ? both : try both.distinct(keyCount: 0, frame), names: names,
+      comparedColumns: own.comparedColumns == other.comparedColumns ? own.comparedColumns : nil)
   }
 
   private static let changedTypes = "the partitions have other types than the plan; convert their columns"
@@ -145,9 +158,10 @@ final class DistributedQuery {
     var rest = clauses.plan.statement
     rest.source = nil
     let text = TreePrinter.metacode.text(rest)
+    let compared: Range<Int>? = try shape.comparedColumns()
     func whole(_ input: DistributedStep, _ text: String) throws -> Planned {
       let step = try computing(text, input, frame) { try PartitionTable(clauses.query($0.inputs[0], $0.frame).run()) }
-      return Planned(step: step, names: isPivot ? [] : step.shape.names ?? [])
+      return Planned(step: step, names: isPivot ? [] : step.shape.names ?? [], comparedColumns: compared)
     }
     if source.step.isWhole { return try whole(source.step, text) }
     if isPivot, source.obstacle == nil, let planned = try pivot(shape, conditions, frame) { return planned }
@@ -187,14 +201,14 @@ final class DistributedQuery {
         return try Self.traced(query, run, isOrdered: isOrdered, query.run)
       }
     }
-    guard !step.isWhole else { return Planned(step: step, names: names) }
+    guard !step.isWhole else { return Planned(step: step, names: names, comparedColumns: compared) }
     // A function may give each group another type.
     if isInner, try hasOpenType || step.shape.columns.contains(where: GuessedColumn.isOne) {
       step = try step.withCommonTypes(frame)
       owner.guessesTypes = true
     }
-    if statement.isDistinct { step = try step.distinct(keyCount: statement.order.count, frame) }
-    return Planned(step: try limited(step, clauses, frame), names: names)
+    if statement.isDistinct { step = try step.distinct(keyCount: statement.order.count, comparing: compared, frame) }
+    return Planned(step: try limited(step, clauses, frame), names: names, comparedColumns: compared)
   }
 
   /// The result of a partition, with the keys of its order among all.

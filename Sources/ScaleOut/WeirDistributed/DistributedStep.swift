@@ -158,8 +158,10 @@ final class DistributedStep {
   private static let sampleCount = 256
 
   /// The first of the rows that are equal in their columns, and in the first `keyCount` keys of their order.
-  func distinct(keyCount: Int, _ frame: Frame) throws -> DistributedStep {
-    let keys = { (rows: PartitionTable) in rows.columns + rows.order.prefix(keyCount).map(\.vector) }
+  func distinct(keyCount: Int, comparing columns: Range<Int>? = nil, _ frame: Frame) throws -> DistributedStep {
+    let keys = { (rows: PartitionTable) -> [Vector] in
+      columns.map { Array(rows.columns[$0]) } ?? rows.columns + rows.order.prefix(keyCount).map(\.vector)
+    }
     func firstOfEach(_ input: DistributedStep) throws -> DistributedStep {
       try DistributedStep(.map, "distinct", [input], frame) { run in
         let groups = try RowGrouping.make(keys: keys(run.inputs[0]), threads: run.frame.session.host.threads)

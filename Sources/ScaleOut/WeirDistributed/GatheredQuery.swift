@@ -30,12 +30,20 @@ struct GatheredQuery {
 
   /// `except` or `intersect`.
   func plan(_ own: Planned, _ operation: SetOperation, _ other: Planned) throws -> Planned {
-    let (names, span) = ([owner.newVariable(), owner.newVariable()], operation.query.span)
-    var statement = Self.select(from: names[0], at: span)
-    let second = Self.select(from: names[1], at: span)
-    statement.setOperations = [SetOperation(operation.kind, isAll: operation.isAll, query: second)]
-    let obstacle = SplitObstacle("`\(operation.kind)` needs all rows at once", at: span)
-    return try plan(statement, Array(zip(names, [own, other])), obstacle)
+    let obstacle = SplitObstacle("`\(operation.kind)` needs all rows at once", at: operation.query.span)
+    let steps = try [own, other].map { try $0.step.gathered(for: obstacle, limit: owner.gatherLimit, frame) }
+    func result(_ inputs: [PartitionTable], _ frame: Frame) throws -> QueryResult {
+      var rows: QueryResult = QueryResult(
+        names: own.names, columns: inputs[0].columns, comparedColumns: own.comparedColumns)
+      let second: QueryResult = QueryResult(
+        names: other.names, columns: inputs[1].columns, comparedColumns: other.comparedColumns)
+      try operation.apply(to: &rows, second, frame)
+      return rows
+    }
+    let step = try DistributedStep(.map, "run the query  [gather: \(obstacle.text)]", steps, frame) { run in
+      PartitionTable(columns: try result(run.inputs, run.frame).columns, names: own.names)
+    }
+    return Planned(step: step, names: own.names, comparedColumns: try result(steps.map(\.shape), frame).comparedColumns)
   }
 
   /// A query with a correlated subquery. Its large tables become tables of `with`.

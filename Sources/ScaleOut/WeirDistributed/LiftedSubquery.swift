@@ -46,9 +46,9 @@ struct LiftedSubquery {
       var reader = SelectStatement(span: query.span)
       reader.isExec = query.isExec
       var item = Expression(.star, span: query.span)
-      // `exec` of one item gives no keys of groups, and a scalar for an aggregate over all rows.
-      if query.isExec, query.items.count == 1, !query.items[0].expression.isStar, let result = found.last?.result,
-        let name = result.names.last
+      // One item gives no keys of groups. `exec` gives a scalar for an aggregate over all rows.
+      if query.hasOneItemOfGroups || query.isExec && query.items.count == 1 && !query.items[0].expression.isStar,
+        let result = found.last?.result, let name = result.names.last
       {
         item = Expression(.quotedColumn(name), span: query.span)
         if result.step.shape.isScalar {

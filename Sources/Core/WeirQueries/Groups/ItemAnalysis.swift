@@ -251,7 +251,7 @@ extension QueryBinder {
 
 extension Expression {
   /// Whether the aggregates within it are not those of the groups of the query.
-  fileprivate var hasOwnRows: Bool {
+  var hasOwnRows: Bool {
     switch kind {
     case .select, .exists, .quantified, .lambda, .metacode, .over, .filtered: true
     default: false

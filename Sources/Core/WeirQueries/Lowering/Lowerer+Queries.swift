@@ -151,39 +151,15 @@ extension Lowerer {
       let function = languageFunction(name)
     else { return nil }
     let values = lower(left, scope)
-    let query = Lowerer.ungrouped(statement)
+    let list = lowerSubquery(statement, scope, at: right.span)
     guard scope.columns != nil else {
-      return CallNode(
-        function, [values, lowerSelect(query, scope, outer: rowAround, at: right.span)], names: nil, span: span)
+      let query: Node = list.query.read(as: .values)
+      let members: Node = statement.hasOneItemOfGroups ? SubqueryValueNode(list, as: .list) : query
+      return CallNode(function, [values, members], names: nil, span: span)
     }
-    let list = lowerSubquery(query, scope, at: right.span)
     return SubqueryTestNode(values, list, membership: name == "in", span: span) { frame, values, list in
       try FunctionCall.apply(function, frame.session, values, list)
     }
-  }
-
-  /// The query with the one column that it selects, without the keys of its groups.
-  private static func ungrouped(_ statement: SelectStatement) -> SelectStatement {
-    guard statement.items.count == 1, statement.grouping.contains(where: { $0.kind == .group }) else {
-      return statement
-    }
-    var query = statement
-    query.isExec = false
-    let span = statement.span
-    // `having` and `order by` may use the item's own name. A key of that name would hide the item.
-    let keys = statement.grouping.flatMap(\.keys)
-    var words = NameCollector()
-    for key in keys { words.visit(key.expression) }
-    let taken = (keys.flatMap(\.aliases).map(\.text) + words.members.map(\.column) + words.names)
-      .map { $0.lowercased() }
-    let own = statement.items[0].aliases.first { !taken.contains($0.text.lowercased()) }
-    let name = own ?? Identifier("value", span: span)
-    query.items[0].aliases = [name]
-    var column = SelectStatement(span: span)
-    column.isExec = true
-    column.items = [SelectItem(expression: Expression(.name(Name(name.text)), span: span), span: span)]
-    column.source = TableSource(.table(Expression(.select(query), span: span)), span: span)
-    return column
   }
 
   private static func quantifier(_ name: String) -> Quantifier? {
@@ -273,6 +249,7 @@ extension Lowerer {
     let candidates = qualified + words.compactMap { columns.index(of: $0) }
     let outer = candidates.isEmpty ? nil : OuterRow(columns)
     let query = lowerSelect(statement, scope, outer: outer ?? columns.outer, at: span)
+    if !statement.isExec { query.read(as: .rows) }
     let subquery = Subquery(
       query, isValue: isValue, outer: outer, qualified: qualified, results: columns.subqueryResults,
       key: span == .none ? nil : ExpressionKey(written: Expression(.select(statement))), span: span)
@@ -418,8 +395,8 @@ extension Lowerer {
     switch target.rows {
     case .query(let query):
       return InsertAction(
-        table: table, columns: columns, values: [], query: lowerSelect(query, scope, outer: nil, at: query.span),
-        span: span)
+        table: table, columns: columns, values: [],
+        query: lowerSelect(query, scope, outer: nil, at: query.span).read(as: .rows), span: span)
     case .table(let rows):
       return InsertAction(table: table, columns: columns, values: [], query: lowerTable(rows, scope), span: span)
     case .values(let groups):
@@ -477,13 +454,12 @@ extension SelectStatement {
     return count
   }
 
-  /// The query for `exists`. `select 1 from t where …` gives one row whatever is selected, so this selects the rows
-  /// themselves.
+  /// The query for `exists`, with `*` in place of constants, so that it can become a semi join.
   fileprivate var askingForRows: SelectStatement {
     let givesConstants = items.allSatisfy { item in
       if case .constant = item.expression.kind { true } else { false }
     }
-    guard source != nil, givesConstants, grouping.isEmpty, having == nil else { return self }
+    guard source != nil, givesConstants, grouping.isEmpty, having == nil, setOperations.isEmpty else { return self }
     var query = self
     query.items = [SelectItem(expression: Expression(.star, span: span), span: span)]
     return query

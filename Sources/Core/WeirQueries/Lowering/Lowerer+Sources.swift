@@ -71,7 +71,7 @@ extension Lowerer {
       }
     }
     let table = lowerSchemaTable(expression, scope) ?? lowerMissingDatabase(expression, scope)
-    return checking(table ?? lower(expression, scope), expression, scope)
+    return checking(table ?? lower(expression, scope).read(as: .rows), expression, scope)
   }
 
   /// The table that a statement changes, which must be no constant.

@@ -205,7 +205,7 @@ extension Lowerer {
       if hasOnlyParameters, series.understands(query) {
         rows = TimeSeriesQueryNode(query, series, variables, span: query.span)
       } else {
-        rows = lower(Expression(.select(query), span: query.span), scope)
+        rows = lower(Expression(.select(query), span: query.span), scope).read(as: .rows)
       }
     case .table(let table): rows = lowerTable(table, scope)
     case .values, .file: return nil

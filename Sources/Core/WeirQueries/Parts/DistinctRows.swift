@@ -3,24 +3,26 @@ import WeirTables
 
 /// The first of all equal rows, among rows that come in parts.
 ///
-///     let distinct = DistinctRows(keyCount: 2, isNumbered: false, budget)
+///     let distinct = DistinctRows(columnCount: 2, isNumbered: false, budget)
 ///     for part in parts { try distinct.add(part) }
 ///     try distinct.finish { columns, _ in … }
 final class DistinctRows {
   private let buckets: HashBuckets
-  private let keyCount: Int
+  private let columnCount: Int
   private let isNumbered: Bool
   private var rowCount = 0
 
-  /// - Parameter isNumbered: whether `finish` gives numbers by which the rows sort into their first order.
-  init(keyCount: Int, isNumbered: Bool, _ budget: PartBudget) {
-    buckets = HashBuckets(keys: Array(0..<keyCount), dropsRepetitions: true, budget)
-    self.keyCount = keyCount
+  /// - Parameters:
+  ///   - compared: the columns that tell rows apart; nil for all.
+  ///   - isNumbered: whether `finish` gives numbers by which the rows sort into their first order.
+  init(columnCount: Int, compared: Range<Int>? = nil, isNumbered: Bool, _ budget: PartBudget) {
+    buckets = HashBuckets(keys: Array(compared ?? 0..<columnCount), dropsRepetitions: true, budget)
+    self.columnCount = columnCount
     self.isNumbered = isNumbered
   }
 
   func add(_ columns: [Vector]) throws {
-    precondition(columns.count == keyCount, "a part has other columns")
+    precondition(columns.count == columnCount, "a part has other columns")
     let numbers = rowCount..<rowCount + columns[0].count
     rowCount = numbers.upperBound
     try buckets.add(try columns + (isNumbered ? [Vector.rowNumbers(numbers)] : []))
@@ -31,7 +33,7 @@ final class DistinctRows {
   func finish(_ take: (_ columns: [Vector], _ numbers: Vector?) throws -> Void) throws {
     try HashBuckets.forEach([buckets]) { sides in
       let columns = try buckets.firstOfEach(sides[0])
-      try take(Array(columns.prefix(keyCount)), isNumbered ? columns.last : nil)
+      try take(Array(columns.prefix(columnCount)), isNumbered ? columns.last : nil)
     }
   }
 }

@@ -22,7 +22,7 @@ package struct PartOrder {
 /// `distinct`, `order by`, `top` and `limit` over the results of parts.
 package final class PartedResult {
   /// Whether the order of the rows can be seen: by the reader, or through a limit.
-  let needsOrder: Bool
+  private(set) var needsOrder: Bool
   /// Whether later rows cannot be in the result.
   package private(set) var isComplete = false
   let sorter: RowSorter
@@ -43,6 +43,8 @@ package final class PartedResult {
   /// For `distinct`: restores the order of the rows before it.
   private var ordering: RowSorter?
   private var distinct: DistinctRows?
+  /// The columns that `distinct` compares; nil for all.
+  private var compared: Range<Int>?
 
   private static let veryMany = 1 << 40
 
@@ -68,14 +70,19 @@ package final class PartedResult {
     _ shape: QueryExecution, inOrder: Bool, _ budget: PartBudget, take: @escaping (QueryResult) throws -> Void
   ) throws {
     let isLimited = !shape.limitsGroups && (shape.statement.top != nil || shape.statement.limit != nil)
+    let compared: Range<Int>? = try shape.comparedColumns()
     try self.init(
       isDistinct: shape.statement.isDistinct, shown: isLimited ? { try shape.rowRange($0) } : nil, inOrder: inOrder,
       typesMayWiden: shape.properties.hasOpenType, budget
     ) { names, columns in
       var result = QueryResult()
       for (name, column) in zip(names, columns) { result.append(name, column) }
+      result.comparedColumns = compared
       try take(result)
     }
+    self.compared = compared
+    // The order decides which added keys remain.
+    if isDistinct, compared != nil { needsOrder = true }
   }
 
   /// - Parameters:
@@ -85,8 +92,9 @@ package final class PartedResult {
   /// - Throws: an error that stops the scan, when `isComplete`.
   package func add(_ values: [Vector], names: [String], keys: [SortKey], origin: [Vector]) throws {
     self.names = names
-    let (keys, origin) = needsOrder ? (keys, origin.map { SortKey($0) }) : ([], [])
+    var (keys, origin) = needsOrder ? (keys, origin.map { SortKey($0) }) : ([], [])
     guard isDistinct else { return try sort(values, keys + origin) }
+    if compared != nil { (keys, origin) = ([], keys + origin) }
     directions = try keys.map { SortKey(try Vector.empty(.int), descending: $0.descending, nullsFirst: $0.nullsFirst) }
     let columns = values + keys.map(\.vector)
     guard !origin.isEmpty else { return try addDistinct(columns) }
@@ -95,7 +103,7 @@ package final class PartedResult {
   }
 
   private func addDistinct(_ part: [Vector]) throws {
-    distinct = distinct ?? DistinctRows(keyCount: part.count, isNumbered: needsOrder, budget)
+    distinct = distinct ?? DistinctRows(columnCount: part.count, compared: compared, isNumbered: needsOrder, budget)
     try distinct?.add(part)
   }
 

@@ -63,7 +63,7 @@ package final class WholeAggregate {
       return
     }
     guard plan.name != "count", plan.name != "nunique" else {
-      values = .distinct(DistinctRows(keyCount: 1, isNumbered: false, budget))
+      values = .distinct(DistinctRows(columnCount: 1, isNumbered: false, budget))
       return
     }
     let share = try plan.options.first.map { try row.value(of: $0).asDouble() } ?? 0.5

@@ -51,6 +51,7 @@ extension AggregationPlan {
     keys = groups.keys.map(\.value.expression)
     items = groups.keys.filter(\.isShown).map { ($0.name, $0.value.expression) }
     items += groups.items.map { ($0.names[0], $0.value.expression) }
+    positionOffset = groups.positionOffset
     let (ofRow, identities) = (meaning, keys.map(binder.key))
     meaning = { expression, isOfGroup in
       guard isOfGroup else { return try ofRow(expression, false) }

@@ -59,6 +59,8 @@ package struct AggregationPlan {
   package var keys: [Expression] = []
   /// The columns of the result.
   package var items: [(name: String, value: Expression)] = []
+  /// The number of leading `items` that the positions of `order by` do not count.
+  package var positionOffset: Int = 0
   package var window: Window?
   /// Nil for the script language.
   package var series: Series?

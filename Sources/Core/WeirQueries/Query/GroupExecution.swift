@@ -40,6 +40,7 @@ final class GroupExecution {
       result = try QueryResult.joined(sets.map(\.result), query.session)
     }
     if let interval { try interval.key.fill(&result, keys: plan.keys.map(\.name), window: interval.name) }
+    result.comparedColumns = plan.comparedColumns
     try query.finish(&result, sortedBy: sortColumns)
     let shown = plan.shownCount
     result.names.removeSubrange(shown...)

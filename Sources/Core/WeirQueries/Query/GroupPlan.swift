@@ -33,6 +33,11 @@ struct GroupPlan {
   let having: Item?
   /// How many columns the result shows: the keys that are no items, and the items.
   let shownCount: Int
+  /// The columns of the items, if keys are added before them and no item aggregates. Equal aggregates of different
+  /// groups remain different rows.
+  let comparedColumns: Range<Int>?
+  /// The number of added keys that the positions of `order by` do not count.
+  let positionOffset: Int
   /// The column of the result that has the first key.
   private(set) var firstKeyColumn: Int?
   /// As many as `order by` has.
@@ -51,6 +56,7 @@ struct GroupPlan {
       keys.append(Key(value: key.value, name: key.name, isShown: !isItem))
     }
     var names = keys.filter(\.isShown).map(\.name)
+    let addedCount: Int = names.count
     if keys.first?.isShown == true { firstKeyColumn = 0 }
     let binder = query.binder
     var known = ItemAnalysis.Known(
@@ -69,12 +75,19 @@ struct GroupPlan {
       names += own.count > 1 ? own.filter { !$0.isEmpty } : own
     }
     shownCount = names.count
+    let aggregates = { (item: Item) -> Bool in
+      item.step.parts.contains { $0.role?.aggregate != nil }
+        || item.key == nil && item.value.properties(query).blocker != nil
+    }
+    comparedColumns = addedCount == 0 || items.contains(where: aggregates) ? nil : addedCount..<names.count
+    let offset: Int = try query.positionOffset(in: names, itemCount: names.count - addedCount)
+    positionOffset = offset
     known.role = { [names] value in
       try matcher.key(value).map { .key($0) }
         ?? query.resultColumn(value.expression, in: names).map { .resultColumn($0) }
     }
     order = try query.statement.order.map { [analysis] item in
-      try query.sortColumn(item.expression, in: names).map { .resultColumn($0) }
+      try query.sortColumn(item.expression, in: names, offset: offset).map { .resultColumn($0) }
         ?? .value(try split(PlannedExpression(item.expression), by: analysis))
     }
     having = try query.statement.having.map { [analysis] in try split(PlannedExpression($0), by: analysis) }
@@ -93,6 +106,14 @@ struct GroupPlan {
       builtin.declaration.merge?.readsSums == true
     else { return nil }
     return try (binder.bind(call.arguments[0]).node as? ColumnNode)?.index
+  }
+}
+
+extension QueryExecution {
+  /// `QueryResult.comparedColumns`, before the query runs.
+  package func comparedColumns() throws -> Range<Int>? {
+    guard let clause = plan.grouping, clause.kind == .group else { return nil }
+    return try (plan.groups ?? GroupPlan(self, clause)).comparedColumns
   }
 }
 

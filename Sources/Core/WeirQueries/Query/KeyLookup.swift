@@ -43,7 +43,9 @@ final class KeyLookup {
   /// Nil for a query that asks for rows by something else than `=` for the first columns of the key.
   /// - Parameter query: over the columns of `table`.
   init?(_ query: QueryExecution, _ table: TableSnapshot) throws {
-    guard let key = table.key, let values = query.plan.keyValues(query.binder) else { return nil }
+    guard let key = table.key, let values = query.plan.keyValues(query.binder), try !query.selectsConstants() else {
+      return nil
+    }
     self.values = ChildList(values.nodes)
     isExec = query.statement.isExec
     span = query.statement.span

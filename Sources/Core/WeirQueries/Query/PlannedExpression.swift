@@ -12,8 +12,9 @@ extension QueryExecution {
   package func keys(of clause: GroupingClause) -> [PlannedKey] {
     if let known = plan.keys[clause.kind] { return known }
     let naming = binder.naming
+    let numbered: [SelectItem] = numberedItems(for: clause)
     let made = clause.keys.map { item in
-      let plain = clause.kind == .group ? itemMeant(by: bareCall(item)) : bareCall(item)
+      let plain = clause.kind == .group ? itemMeant(by: bareCall(item), among: numbered) : bareCall(item)
       return PlannedKey(
         value: PlannedExpression(plain.expression),
         name: plain.aliases.first?.text ?? naming.name(plain.expression))
@@ -22,12 +23,28 @@ extension QueryExecution {
     return made
   }
 
+  /// The items that positions in `group by` count. `*` counts as its columns, unless all positions name other items.
+  private func numberedItems(for clause: GroupingClause) -> [SelectItem] {
+    let written: [SelectItem] = statement.items
+    let positions: [Int] = clause.keys.compactMap(\.expression.integerLiteral)
+    // The query reports an error in its items when it plans them.
+    guard positions.contains(where: { $0 > written.count || $0 > 0 && written[$0 - 1].isStar }),
+      let expanded = try? expand(written)
+    else { return written }
+    return expanded.map { item in
+      let span: SourceSpan = item.value.span
+      let value: Expression =
+        item.column.map { Expression(.quotedColumn(source.names[$0]), span: span) } ?? item.value.expression
+      return SelectItem(expression: value, aliases: [Identifier(item.names[0], span: span)], span: span)
+    }
+  }
+
   /// `group by 2` is by the second item, `group by k` by the one called `k` where no column and no variable is.
-  private func itemMeant(by key: SelectItem) -> SelectItem {
+  private func itemMeant(by key: SelectItem, among numbered: [SelectItem]) -> SelectItem {
     switch key.expression.kind {
     case .constant(.number(let number)):
-      guard case .int(let place?) = number.value, statement.items.indices.contains(Int(place) - 1) else { return key }
-      return statement.items[Int(place) - 1]
+      guard case .int(let place?) = number.value, numbered.indices.contains(Int(place) - 1) else { return key }
+      return numbered[Int(place) - 1]
     case .name(let name) where !name.isQualified && binder.columns.index(of: name.text) == nil:
       guard binder.lowerer.variable(name.text, binder.scope, at: key.span) == nil else { return key }
       return statement.items.first { $0.aliases.first?.text == name.text } ?? key

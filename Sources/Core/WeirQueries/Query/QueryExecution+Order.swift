@@ -46,7 +46,8 @@ extension QueryExecution {
     }
     partOrder?.keys = keys
     guard !keys.isEmpty, partOrder == nil else { return }
-    let limited = try limitsGroups || !Shortcut.topRows.isOn ? result.rowCount : rowRange(result.rowCount).upperBound
+    let needsAll: Bool = limitsGroups || statement.isDistinct && result.comparedColumns != nil
+    let limited = try needsAll || !Shortcut.topRows.isOn ? result.rowCount : rowRange(result.rowCount).upperBound
     if limited < result.rowCount { session.profile?.note("the first \(limited) of \(result.rowCount) rows") }
     let threads = session.host.threads
     try result.gather(try SortKernel.firstRows(limited, keys: keys, threads: threads), threads)
@@ -54,8 +55,10 @@ extension QueryExecution {
 
   private func sortPlan(_ names: [String], _ hasSource: Bool, _ sorter: ResultSorter) throws -> SortPlan {
     if let known = plan.sorting, known.names == names, known.hasSource == hasSource { return known }
+    let offset: Int =
+      try statement.sortedMembers?.groupedItemCount.map { try positionOffset(in: names, itemCount: $0) } ?? 0
     let keys = try statement.order.map { item -> SortPlan.Key in
-      if let column = try sortColumn(item.expression, in: names) { return .resultColumn(column) }
+      if let column = try sortColumn(item.expression, in: names, offset: offset) { return .resultColumn(column) }
       return hasSource ? .value(try sorter.binder.bind(item.expression)) : .unplanned
     }
     let made = SortPlan(names: names, hasSource: hasSource, keys: keys)
@@ -63,9 +66,26 @@ extension QueryExecution {
     return made
   }
 
+  /// The number of added keys that the positions of `order by` skip. It is 0 if a position exceeds the items, because
+  /// the clause then counts the columns of the result.
+  /// - Parameter itemCount: the number of columns that the written items make, which are the last of `names`.
+  func positionOffset(in names: [String], itemCount: Int) throws -> Int {
+    let offset: Int = names.count - itemCount
+    let positions: [Int] = statement.order.compactMap(\.expression.integerLiteral)
+    guard offset > 0, let key = statement.order.first(where: { $0.expression.integerLiteral != nil })?.expression,
+      positions.allSatisfy({ $0 >= 1 && $0 <= itemCount }), !session.rules(at: key.span).positionsCountAddedKeys
+    else { return 0 }
+    try session.reportHabit(
+      .sortKey, at: key.span,
+      "position \(positions[0]) is the selected item `\(names[offset + positions[0] - 1])`; "
+        + "up to release 0.6.0 it was `\(names[positions[0] - 1])`",
+      hint: "sort by the name of the column")
+    return offset
+  }
+
   /// The result column that a key of `order by` refers to: by its position, from 1, or as `resultColumn` finds it.
   /// - Throws: `.syntax` for any other constant, `.range` for a position that does not exist.
-  func sortColumn(_ key: Expression, in names: [String]) throws -> Int? {
+  func sortColumn(_ key: Expression, in names: [String], offset: Int) throws -> Int? {
     switch key.kind {
     case .constant, .constants:
       guard let number = key.integerLiteral else {
@@ -77,7 +97,7 @@ extension QueryExecution {
       guard (1...max(names.count, 1)).contains(number) else {
         throw ScriptError(.range, "the result has no column \(number)", at: key.span)
       }
-      return number - 1
+      return offset + number - 1
     default: return resultColumn(key, in: names)
     }
   }

@@ -210,7 +210,7 @@ package final class QueryExecution {
       try ItemValue.spread(value, names: item.names, at: item.value.span, to: &values)
     }
     var result = try QueryResult(values)
-    if !isKept { try result.gather([]) }
+    if isKept { try matchConstants(&result) } else { try result.gather([]) }
     return try finish(
       &result, alignedColumns: result.rowCount == rows.rowCount && !result.isScalar ? { try self.rows.column($0) } : nil
     )
@@ -245,16 +245,15 @@ package final class QueryExecution {
   /// - Parameter alignedColumns: a column of the source, row for row beside the result; nil when the rows of the result
   ///   are others.
   func finish(_ result: inout QueryResult, alignedColumns: ((Int) throws -> Vector)?) throws -> QueryResult {
-    try removeRepetitions(&result)
-    try order(&result, statement.isDistinct ? nil : alignedColumns)
+    try removeRepetitions(&result) { try order(&$0, statement.isDistinct ? nil : alignedColumns) }
     if !limitsGroups { try limit(&result) }
     return result
   }
 
   /// The same for a result whose columns at `sortColumns` are the keys of `order by`.
   func finish(_ result: inout QueryResult, sortedBy sortColumns: [Int]) throws {
-    try removeRepetitions(&result)
-    if !sortColumns.isEmpty {
+    try removeRepetitions(&result) { result in
+      guard !sortColumns.isEmpty else { return }
       try session.step("order by") { try sort(&result, by: sortColumns.map { result.columns[$0] }) }
     }
     try limit(&result)
@@ -263,10 +262,13 @@ package final class QueryExecution {
   /// `top` and `limit` hold for each group.
   package var limitsGroups: Bool { plan.grouping?.kind == .context }
 
-  private func removeRepetitions(_ result: inout QueryResult) throws {
-    guard statement.isDistinct, !result.columns.isEmpty, partOrder == nil else { return }
-    let grouping = try RowGrouping.make(keys: result.columns, threads: session.host.threads)
+  /// `distinct` and `order by`. Of rows that differ only in added keys, the first one in the sorted result remains.
+  private func removeRepetitions(_ result: inout QueryResult, andSort sort: (inout QueryResult) throws -> Void) throws {
+    guard statement.isDistinct, !result.columns.isEmpty, partOrder == nil else { return try sort(&result) }
+    if result.comparedColumns != nil { try sort(&result) }
+    let grouping = try RowGrouping.make(keys: result.comparedValues, threads: session.host.threads)
     if grouping.groupCount < result.rowCount { try result.gather(grouping.firstRows, session.host.threads) }
+    if result.comparedColumns == nil { try sort(&result) }
   }
 
   private func limit(_ result: inout QueryResult) throws {

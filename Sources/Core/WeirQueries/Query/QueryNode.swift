@@ -24,6 +24,8 @@ package final class QueryNode: Node {
     statement.conditions = []
     statement.grouping = [GroupingClause(kind: .group, keys: [key], span: span)]
   }
+  /// `QueryResult.comparedColumns` of the latest result, for the set operation that has evaluated this query.
+  private var comparedColumns: Range<Int>?
   private var reader = ResultReader.script
   /// No script can name a column like this.
   static let ownerColumn = "\u{0}owner"
@@ -57,6 +59,7 @@ package final class QueryNode: Node {
       keyedName = nil
     }
     super.init(span: statement.span)
+    if !others.isEmpty { read(as: .rows) }
   }
 
   private static func needsPlanner(_ statement: SelectStatement, _ source: QuerySource, _ words: NameCollector) -> Bool
@@ -139,13 +142,20 @@ package final class QueryNode: Node {
     var (result, plan) = try result(frame, from: table)
     if statement.isDistinct, !frame.session.legacy.hasDistinctScalars { result.isScalar = false }
     try frame.session.checkCancellation()
-    let names = plan.uniqueNames(result.names)
-    if let rows = result.spilled { return Cell(object: SpilledResult(names: names, rows), kind: .resource) }
-    guard !others.isEmpty else { return QueryNode.value(result, names, isExec: statement.isExec) }
-    let combined = result.table(names)
-    try combine(combined, frame)
-    let columns = combined.snapshot.columns
-    return statement.isExec && columns.count == 1 ? .vector(columns[0]) : .table(combined)
+    result.names = plan.uniqueNames(result.names)
+    if let rows = result.spilled { return Cell(object: SpilledResult(names: result.names, rows), kind: .resource) }
+    if !others.isEmpty { try combine(&result, frame) }
+    comparedColumns = result.comparedColumns
+    return value(of: result)
+  }
+
+  /// - Precondition: the names of the columns differ.
+  func value(of result: QueryResult) -> Cell {
+    guard plans.use == .values, statement.hasOneItemOfGroups else {
+      return QueryNode.value(result, result.names, isExec: statement.isExec)
+    }
+    let item: QueryResult = statement.onlyItem(of: result)
+    return .table(item.table(item.names))
   }
 
   private func result(_ frame: Frame, from table: borrowing Cell) throws -> (QueryResult, QueryPlan) {
@@ -194,39 +204,26 @@ package final class QueryNode: Node {
     return .vector(result.columns[0])
   }
 
-  static func requireWidth(of other: TableSnapshot, _ own: TableSnapshot, _ name: String, at span: SourceSpan) throws {
-    guard other.columns.count != own.columns.count else { return }
-    throw ScriptError(
-      .shape, "`\(name)` of \(own.columns.count) and \(other.columns.count) columns", at: span,
-      hint: "select the same number of columns in both queries")
-  }
-
-  /// Applies `union` and its like to the own rows and those of the other queries. Names and types stay those of the own
-  /// columns.
-  /// - Parameter rows: gives the rows of another query; nil when it has to be evaluated.
+  /// Applies `union` and its like to the own rows and those of the other queries.
+  /// - Parameter branch: gives the rows of a query after `union`, given the columns so far; nil when it has to be
+  ///   evaluated.
+  /// - Precondition: the names of the columns differ.
   func combine(
-    _ result: Table, _ frame: Frame, rows: (SetOperation, Node) throws -> TableSnapshot? = { _, _ in nil }
+    _ result: inout QueryResult, _ frame: Frame, branch: (Node, [Vector]) throws -> TableSnapshot? = { _, _ in nil }
   ) throws {
+    result.isScalar = false
+    result.matrix = nil
     for (operation, query) in zip(statement.setOperations, others) {
-      let other = try rows(operation, query) ?? QuerySource.rows(of: try query.eval(frame), at: query.span)
-      let own = result.snapshot
-      try QueryNode.requireWidth(of: other, own, operation.kind.rawValue, at: query.span)
-      try frame.session.checkColumnOrder(other.names, of: operation, into: own.names)
-      frame.willStore(at: operation.query.span)
-      let columns: [Vector]
-      if operation.kind == .union {
-        try result.append(other.columns)
-        columns = result.snapshot.columns
-      } else {
-        columns = try operation.comparable(own, other, at: query.span)
+      let known: TableSnapshot? =
+        try operation.kind == .union && result.comparedColumns == nil ? branch(query, result.columns) : nil
+      let rows: TableSnapshot = try known ?? QuerySource.rows(of: try query.eval(frame), at: query.span)
+      var other: QueryResult = QueryResult(names: rows.names, columns: rows.columns)
+      if known == nil { other.comparedColumns = (query as? QueryNode)?.comparedColumns }
+      if plans.use == .values, other.columns.count != result.columns.count {
+        result = statement.onlyItem(of: result)
+        other = operation.query.onlyItem(of: other)
       }
-      guard let rows = try operation.rows(of: columns, first: own.rowCount, frame.session.host.threads) else {
-        continue
-      }
-      try result.update(.update) { snapshot in
-        snapshot.columns = try snapshot.columns.map { try $0.gather(rows) }
-        snapshot.rowCount = rows.count
-      }
+      try operation.apply(to: &result, other, frame)
     }
   }
 }

@@ -24,6 +24,8 @@ package final class QueryPlan {
   /// The items as they are written: for `update`, the values of its columns.
   private(set) lazy var writtenItems = statement.items.map { PlannedExpression($0.expression) }
   var items: [PlannedItem]?
+  /// Nil for a query that a statement makes for its own work, as `update` does.
+  fileprivate(set) var use: ResultUse?
   /// The keys of the grouping clauses.
   var keys: [GroupingKind: [PlannedKey]] = [:]
   /// The arguments of `interval`, which one of the keys may be.
@@ -116,6 +118,7 @@ package final class QueryPlan {
       whole.types, whole.hidden, whole.key, whole.isPartitioned, whole.meanings
     )
     items = whole.items
+    use = whole.use
     rankLimit = whole.rankLimit
   }
 
@@ -223,6 +226,7 @@ package final class QueryPlans {
   var changeGuard: ChangeGuard?
   /// Whether the items are results that the statement may name: those of `select` and `exec`.
   var namesResults = false
+  var use: ResultUse = .script
   /// Nil unless the statement reads time-series tables through `with`.
   var operators: SeriesOperators?
 
@@ -281,6 +285,14 @@ package final class QueryPlans {
     }
     plan.columns.outer = outer
     plan.columns.subqueryResults = subqueryResults
+    if namesResults { plan.use = use }
+    if outer != nil {
+      try QueryBinder(session: session, scope: scope, columns: plan.columns).checkOuterAggregates(in: statement)
+    }
+    if let star = statement.order.first(where: \.expression.isStar) {
+      try session.reportHabit(
+        .sortKey, at: star.expression.span, "`order by *` sorts nothing", hint: "list the columns")
+    }
     guard Shortcut.cachedPlans.isOn else { return plan }
     if known.count == QueryPlans.countMax { known.removeFirst() }
     known.append(plan)

@@ -8,12 +8,20 @@ package struct QueryResult {
   package var columns: [Vector] = []
   /// Nothing but scalars were computed, from all rows.
   package var isScalar = false
+  /// The columns that `distinct`, `except` and `intersect` compare; nil for all. See `GroupPlan.comparedColumns`.
+  package var comparedColumns: Range<Int>?
   /// What `exec … pivot by` gives in place of a table.
   var matrix: MatrixObject?
   /// For `ResultReader.writer`: the rows of a result that does not fit, in place of the columns.
   var spilled: SpilledRows?
 
   init() {}
+
+  package init(names: [String], columns: [Vector], comparedColumns: Range<Int>? = nil) {
+    self.names = names
+    self.columns = columns
+    self.comparedColumns = comparedColumns
+  }
 
   /// Columns of one length out of vectors and scalars. A scalar is repeated; scalars alone make one row.
   init(_ values: [ItemValue]) throws {
@@ -35,6 +43,8 @@ package struct QueryResult {
   }
 
   var rowCount: Int { columns.first?.count ?? 0 }
+
+  var comparedValues: [Vector] { comparedColumns.map { Array(columns[$0]) } ?? columns }
 
   /// Adds a column. It shares its elements with the source until one of them is written (copy on write).
   mutating func append(_ name: String, _ column: Vector) {

@@ -11,6 +11,7 @@ final class SubqueryValueNode: Node {
   init(_ subquery: Subquery, as form: Subquery.Form = .plain) {
     self.subquery = subquery
     self.form = form
+    subquery.read(isValue: form != .plain)
     super.init(span: subquery.span)
   }
 
@@ -29,6 +30,7 @@ final class ExistsNode: Node {
   private let subquery: Subquery
 
   init(_ subquery: Subquery) {
+    subquery.query.read(as: .existence)
     self.subquery = subquery
     super.init(span: subquery.span)
   }
@@ -111,6 +113,7 @@ final class SubqueryTestNode: Node {
   ) {
     self.operand = operand
     self.subquery = subquery
+    subquery.query.read(as: .values)
     self.membership = membership
     self.test = test
     super.init(span: span)

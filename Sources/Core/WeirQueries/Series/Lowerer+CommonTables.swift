@@ -9,7 +9,7 @@ extension Lowerer {
   func lowerCommonTables(of statement: SelectStatement, _ scope: Scope) -> [CommonTableNode] {
     var definitions: [CommonTable] = scope.commonDefinitions
     return statement.commonTables.map { table in
-      let query = lowerSelect(table.query, scope, outer: nil, at: table.query.span)
+      let query = lowerSelect(table.query, scope, outer: nil, at: table.query.span).read(as: .rows)
       let node = CommonTableNode(table.name.text, query, columns: table.columns.map(\.text), span: table.name.span)
       node.mustRunOnce = mayBeVolatile(table.query) && statement.mentions(of: node.name) != 1
       definitions.append(node.mustRunOnce ? FilledTable(node).definition(as: table.name) : table)

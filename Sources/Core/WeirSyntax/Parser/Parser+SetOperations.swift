@@ -63,6 +63,16 @@ extension SetOperation.Kind {
 }
 
 extension SelectStatement {
+  /// The set operation, if the parser has made this query for the `order by` and `limit` at its end. Its `*` then has
+  /// no source location.
+  package var sortedMembers: SelectStatement? {
+    guard items.count == 1, items[0].span == .none, span != .none, case .star = items[0].expression.kind,
+      case .table(let table)? = source?.kind, table.span.end <= span.end, table.span.start >= span.start,
+      case .select(let members) = table.kind, !members.setOperations.isEmpty
+    else { return nil }
+    return members
+  }
+
   /// Moves `order by` and `limit` to a query around, unless they belong to something else here.
   fileprivate mutating func giveOrder(to whole: inout SelectStatement) {
     guard !grouping.contains(where: { $0.kind == .context }) else { return }

@@ -19,6 +19,18 @@ extension TreePrinter {
 
   /// Without `with` and other queries.
   private func plainText(_ query: SelectStatement) -> String {
+    // After a written `select *`, positions would also count the keys that `group by` adds.
+    if var members = query.sortedMembers, members.grouping.contains(where: { $0.kind == .group }),
+      query.order.contains(where: { if case .constant = $0.expression.kind { true } else { false } }),
+      let last = members.setOperations.popLast()
+    {
+      members.isExec = query.isExec
+      let first: String =
+        last.kind == .intersect && members.commonTables.isEmpty ? "(\(text(members)))" : text(members)
+      let words: [String] = [first, last.kind.rawValue + (last.isAll ? " all" : ""), "(\(text(last.query)))"]
+      let whole: String = (words + endParts(query)).joined(separator: " ")
+      return query.setOperations.isEmpty ? whole : "(\(whole))"
+    }
     var parts: [String] = []
     parts.append(query.isExec ? "exec" : "select")
     if !query.hints.isEmpty { parts.append("[\(query.hints.joined(separator: ","))]") }

@@ -34,4 +34,7 @@ package enum Warning: String, CaseIterable, Sendable {
   case partialCheckpoint = "partial-checkpoint"
   case repeatedResults = "repeated-results"
   case localEngine = "local-engine"
+  case sortKey = "sort-key"
+  case constantRow = "constant-row"
+  case outerAggregate = "outer-aggregate"
 }

@@ -86,7 +86,8 @@ struct FlinkJob {
   }
 
   private func sortKey(_ key: OrderItem) -> SortKey {
-    let named = key.expression.position.flatMap { items.indices.contains($0 - 1) ? items[$0 - 1].term : nil }
+    let index: Int? = key.expression.position.map { plan.positionOffset + $0 - 1 }
+    let named = index.flatMap { items.indices.contains($0) ? items[$0].term : nil }
     // Null is the least value in the script language, and the greatest in time-series tables.
     return SortKey(
       term: named ?? translator.term(key.expression, .results), isDescending: key.isDescending,

@@ -44,6 +44,8 @@ extension CorrelatedRun {
 
   /// The one value of the subquery; null where it has no row.
   func values() throws -> Vector {
+    // Only a run shows that a subquery is correlated, and so has one value for each row.
+    subquery.read(isValue: true)
     guard groups.groupCount > 0 else { return try noValues() }
     let values = try valuesOfGroups()
     // A value of a SYMBOL column is a STRING.

@@ -104,8 +104,9 @@ extension Decorrelation.Matches {
     own.rowCount = positions.count
     own.keyed = nil
     return try query.node.running {
-      let result = try query.execution(over: own, conditionsFrom: conditionCount).run()
-      return QueryNode.value(result, ColumnNames.unique(result.names), isExec: query.node.statement.isExec)
+      var result = try query.execution(over: own, conditionsFrom: conditionCount).run()
+      result.names = ColumnNames.unique(result.names)
+      return query.node.value(of: result)
     }
   }
 }

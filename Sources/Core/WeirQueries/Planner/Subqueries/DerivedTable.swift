@@ -113,10 +113,11 @@ package final class DerivedTable {
     let operations = node.statement.setOperations
     let isDistinct = operations.last?.isAll == false
     guard operations.allSatisfy({ $0.kind == .union && ($0.isAll || isDistinct) }),
+      !node.statement.takesTypeOfLaterMember,
       try node.running(seeing: commonTables, query.canGoInParts)
     else { return try take(try rows(layout, implied: implied, unread: unread)) }
     let (kept, items) = computed(without: unread)
-    let distinct = isDistinct ? DistinctRows(keyCount: kept.count, isNumbered: inOrder, budget) : nil
+    let distinct = isDistinct ? DistinctRows(columnCount: kept.count, isNumbered: inOrder, budget) : nil
     func hand(_ columns: [Vector]) throws {
       guard let distinct else { return try take(rows(layout, columns, at: kept)) }
       try distinct.add(columns)
@@ -128,10 +129,10 @@ package final class DerivedTable {
           if !node.others.isEmpty, shape == nil || $0.rowCount > 0 { shape = try $0.table().snapshot.withoutRows }
           try hand($0.columns)
         }
-        for other in node.others {
+        for (operation, other) in zip(operations, node.others) {
           try DerivedTable.forEachPart(of: other, inOrder: inOrder, budget, frame) { part in
             guard let table = shape.map({ Table($0) }) else { return }
-            try QueryNode.requireWidth(of: part, table.snapshot, "union", at: other.span)
+            try operation.requireWidth(table.snapshot.columns.count, part.columns.count)
             try table.append(part.columns)
             shape = table.snapshot.withoutRows
             try hand(table.snapshot.columns)
@@ -180,15 +181,13 @@ package final class DerivedTable {
     return try frame.session.step("select") {
       try node.running(seeing: commonTables) {
         let onSource = implied.compactMap { $0.implied { columns[$0].value } }
-        let result =
+        var result =
           try isLarge
           ? query.parted(onSource, items, PartBudget(frame.session)).collected(for: .query)
           : query.result(implied: onSource, items: items, for: .query)
+        result.names = ColumnNames.unique(result.names)
+        try node.combine(&result, frame) { try implied.isEmpty ? nil : DerivedTable.branch($0, of: $1, implied, frame) }
         let table = try result.table()
-        try node.combine(table, frame) { operation, other in
-          guard operation.kind == .union, !implied.isEmpty else { return nil }
-          return try DerivedTable.branch(other, of: table.snapshot, implied, frame)
-        }
         frame.session.profile?.add(rows: table.snapshot.rowCount)
         return table.snapshot
       }
@@ -197,7 +196,7 @@ package final class DerivedTable {
 
   /// The rows of a later branch of a union; nil when it has not been evaluated.
   private static func branch(
-    _ node: Node, of first: TableSnapshot, _ implied: [Predicate], _ frame: Frame
+    _ node: Node, of first: [Vector], _ implied: [Predicate], _ frame: Frame
   ) throws -> TableSnapshot? {
     guard let source = try open(node, name: nil, frame) else { return nil }
     switch source.kind {
@@ -205,12 +204,22 @@ package final class DerivedTable {
       // The union converts a column of another type, and a condition may say something else about the converted value.
       let types = source.layout.columns.map(\.type)
       let agrees = { (column: Int) in
-        column < types.count && types[column] == first.columns[column].type && !types[column].isDecimal
+        column < types.count && types[column] == first[column].type && !types[column].isDecimal
       }
       return try table.result(implied: implied.filter { $0.columns.allSatisfy(agrees) }, items: nil)
     case .rows(let rows): return try rows.table().snapshot
     case .unread, .segments, .join: preconditionFailure("a query is none of these")
     }
+  }
+}
+
+extension SelectStatement {
+  /// Whether an item is `NULL` where a later query has values. The first rows then have no type until that query runs.
+  fileprivate var takesTypeOfLaterMember: Bool {
+    func nulls(_ query: SelectStatement) -> [Int] {
+      query.items.indices.filter { if case .constant(.null) = query.items[$0].expression.kind { true } else { false } }
+    }
+    return setOperations.contains { !nulls(self).allSatisfy(nulls($0.query).contains) }
   }
 }
 

@@ -86,6 +86,9 @@ struct ResultColumns {
   private mutating func addGroups(_ query: QueryExecution, _ clause: GroupingClause) throws -> Bool {
     guard let keys = try AggregateUse.of(query)?.keys else { return false }
     let groups = try query.plan.groups ?? GroupPlan(query, clause)
+    // A condition on an added key would change which of the equal rows remains.
+    let compares: Bool = query.statement.isDistinct || query.statement.setOperations.contains { $0.kind != .union }
+    guard groups.comparedColumns == nil || !compares else { return false }
     for (index, key) in groups.keys.enumerated() where key.isShown {
       columns.append(Column(name: key.name, value: keys[index].value(from: 0), item: nil, isRequired: true))
     }
