@@ -36,18 +36,12 @@ package struct TreeRewriter {
   }
 }
 
-extension TreeRewriter: TreeWalker {
+extension TreeRewriter: ScopedWalker {
   package var rewrites: Bool { true }
 
   package mutating func walk(_ expression: inout Expression) throws {
     guard let replacement = try replace(expression) else { return try mapChildren(of: &expression) }
     expression = replacement
-  }
-
-  package func walk(qualifier: inout Expression) {}
-
-  package mutating func walk(_ function: inout FunctionDefinition) throws {
-    if case .expression = function.body { try mapChildren(of: &function) }
   }
 
   package mutating func walk(_ items: inout [SelectItem]) throws {

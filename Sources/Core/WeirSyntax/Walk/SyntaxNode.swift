@@ -79,7 +79,18 @@ extension SyntaxNode {
   }
 }
 
-private struct ClosureWalker: TreeWalker {
+/// A pass that gets only the values of a node's own scope, as the closures of `SyntaxNode` do.
+package protocol ScopedWalker: TreeWalker {}
+
+extension ScopedWalker {
+  package mutating func walk(qualifier: inout Expression) throws {}
+
+  package mutating func walk(_ function: inout FunctionDefinition) throws {
+    if case .expression = function.body { try mapChildren(of: &function) }
+  }
+}
+
+private struct ClosureWalker: ScopedWalker {
   struct Stop: Error {}
 
   enum Start {
@@ -93,12 +104,6 @@ private struct ClosureWalker: TreeWalker {
 
   mutating func walk(_ expression: inout Expression) throws {
     if try step(&expression) { try mapChildren(of: &expression) }
-  }
-
-  func walk(qualifier: inout Expression) {}
-
-  mutating func walk(_ function: inout FunctionDefinition) throws {
-    if case .expression = function.body { try mapChildren(of: &function) }
   }
 }
 
