@@ -63,6 +63,9 @@ package struct TaskID: Hashable, Sendable {
     return TaskID(address: UInt(bitPattern: context.pointee.leader ?? context))
   }
 
+  /// Whether the calling task runs the body of a parallel loop. Its own loops then use no other thread.
+  package static var isInsideLoop: Bool { TaskContext.current.pointee.isInsideLoop }
+
   /// A task-local address for the outermost stream engine that the calling task holds. It is set for each row, so it
   /// counts no references, unlike a `TaskLocal`.
   package static var heldEngine: UnsafeMutablePointer<UnsafeRawPointer?> {

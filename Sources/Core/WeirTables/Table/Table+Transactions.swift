@@ -14,7 +14,7 @@ final class CommittedVersion {
   }
 
   /// Whether the calling task reads this version. A commit ends that for all tables of the transaction at once.
-  var isRead: Bool { !transaction.isCommitted && TaskID.leader != transaction.task }
+  var isRead: Bool { !transaction.isCommitted && !transaction.isOfCaller }
 }
 
 // A transaction notes the rows that it reads before it locks a table, so that it loses no update of another session.

@@ -25,7 +25,11 @@ package final class TableTransaction {
     var outdatedReads: ReadSet?
   }
 
-  let task = TaskID.current
+  private let task = TaskID.current
+  /// A transaction inside a parallel loop has no helpers: the other threads of that loop do not work for it.
+  private let mayHaveHelpers = !TaskID.isInsideLoop
+  /// Whether the calling thread works for this transaction, and so reads its private versions.
+  var isOfCaller: Bool { task == (mayHaveHelpers ? TaskID.leader : TaskID.current) }
   private let committed = Atomic(false)
   /// May be asked by any task.
   var isCommitted: Bool { committed.load(ordering: .acquiring) }
