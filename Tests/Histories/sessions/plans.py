@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 
 import running
 
+from . import callers
 from .kinds import FIRST_BATCHES, KINDS, POISON, Kind, Replicated, rows_of, shown
 
 OPERATIONS = sorted({"put", "read", "cancel", *(name for kind in KINDS for name in kind.operations)})
@@ -29,6 +30,7 @@ class Operation:
     amount: int = 0
     copies: int = 1
     """How often a read returns each row."""
+    caller: str = "direct"
     cancel_after: int | None = None
     """The milliseconds after which the call, which runs as a job, is cancelled."""
     number: int = 0
@@ -55,19 +57,14 @@ class Operation:
 
     def call(self) -> str:
         """An expression for its result."""
-        return f"op{self.number}()" if self.cancel_after is None else f"cancelled(op{self.number}, {self.cancel_after})"
+        if self.cancel_after is not None:
+            return f"cancelled(op{self.number}, {self.cancel_after})"
+        return callers.CALLERS[self.caller].replace("{f}", f"op{self.number}")
 
     def __str__(self) -> str:
         outcome = "killed" if self.is_killed else f"error {self.error}" if self.error else f"-> {self.result!r}"
-        cancel = "" if self.cancel_after is None else " (cancelled)"
-        return f"[{self.start:g}, {self.end:g}] op{self.number} {self.name}{cancel}: {self.body}  {outcome}"
-
-
-CANCELLED = """def cancelled(f, wait) {
-  job = submitJob("cancelled", "", f); sleep(wait)
-  try { cancelJob(job) } catch (ended) {}
-  return getJobReturn(job, true)
-}"""
+        caller = self.caller if self.cancel_after is None else "cancelled"
+        return f"[{self.start:g}, {self.end:g}] op{self.number} {self.name} ({caller}): {self.body}  {outcome}"
 
 
 @dataclass
@@ -101,6 +98,10 @@ class Plan:
             if "cancel" in weights[kind.name] and not isinstance(kind, Replicated) and chance.random() < 0.25:
                 operations[0].cancel_after = chance.choice([0, 1, 1, 2, 4])
             self.sessions[index % len(self.sessions)] += map(self.numbered, operations)
+        ways = list(running.swarm(chance, dict.fromkeys(callers.CALLERS, 1), ["direct"]))
+        for session in self.sessions:
+            for operation in session:
+                operation.caller = chance.choice(ways)
 
     def numbered(self, operation: Operation) -> Operation:
         self.count += 1
@@ -112,7 +113,7 @@ class Plan:
         scripts = [kind.open if is_restart and kind.open is not None else kind.start() for kind in self.kinds]
         scripts += [f"share table(1:0, `batch`v, [INT, LONG]) as {sink}" for sink in self.subscriptions]
         scripts += [f"topic = {_subscribe(kind, f'heard{kind.name}')}" for kind in self.kinds if kind.topic]
-        return "\ngo\n".join(filter(None, scripts)) + "\ngo\n"
+        return "\ngo\n".join(filter(None, [callers.TABLES, *scripts])) + "\ngo\n"
 
     def final_reads(self, only_durable: bool = False) -> list[Operation]:
         kinds = [kind for kind in self.kinds if kind.open is not None or not only_durable]

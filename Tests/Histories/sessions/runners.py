@@ -16,9 +16,9 @@ from pathlib import Path
 from process import ANSWER_SECONDS, BINARY
 from running import Mismatch
 
-from . import checker
+from . import callers, checker
 from .kinds import CLUSTER, Replicated, shown
-from .plans import CANCELLED, Operation, Plan
+from .plans import Operation, Plan
 
 BOOL_TAG = b"\1\0"
 
@@ -111,7 +111,7 @@ class SimulatedHistory(History):
         lines = [
             "share table(1:0, `number`event`text, [INT, STRING, BLOB]) as journal",
             self.startup + start,
-            CANCELLED,
+            callers.FUNCTIONS,
         ]
         lines.append("def note(number, event, text) { tableInsert(journal, number, event, blob(text)) }")
         lines += [operation.definition() for operation in operations.values()]
@@ -152,7 +152,7 @@ class Client:
         self.socket = socket.create_connection(("127.0.0.1", port), ANSWER_SECONDS)
         self.link = self.socket.makefile("rwb")
         self._request(f"connect\nlogin\n{user}\n{password}\n0")
-        self.run(f"{CANCELLED}; ''")
+        self.run(f"{callers.FUNCTIONS}; ''")
 
     def close(self) -> None:
         self.link.close()
