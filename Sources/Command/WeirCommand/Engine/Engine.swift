@@ -175,8 +175,11 @@ package struct CheckFinding: Sendable {
 
   package var severity: Severity
   package var failure: ScriptFailure
+  /// Whether the settings turn this warning into an error.
+  package var isFatal: Bool
 
-  package init(_ severity: Severity, _ failure: ScriptFailure) {
+  package init(_ severity: Severity, _ failure: ScriptFailure, isFatal: Bool = false) {
+    self.isFatal = isFatal
     self.severity = severity
     self.failure = failure
   }

@@ -276,7 +276,10 @@ final class SessionEngine: Engine, @unchecked Sendable {
     }
     findings += analysis.hints().map { (.hint, $0.error) }
     return findings.sorted { $0.1.span.start < $1.1.span.start }.map { severity, error in
-      CheckFinding(severity, failure(error, in: unit, severity: severity == .error ? nil : severity.rawValue))
+      CheckFinding(
+        severity, failure(error, in: unit, severity: severity == .error ? nil : severity.rawValue),
+        isFatal: severity == .warning && session.failsOnWarnings
+          && (error.cause == .warning || error.kind == .unsupported))
     }
   }
 }

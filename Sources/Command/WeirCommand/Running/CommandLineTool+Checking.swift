@@ -43,7 +43,7 @@ extension CommandLineTool {
   }
 
   private func fails(_ finding: CheckFinding) -> Bool {
-    if site.configuration.failsOnWarnings, finding.severity == .warning { return true }
+    if finding.isFatal { return true }
     guard settings.isStrict else { return finding.severity == .error }
     // The warnings of `--portable` are those about something unsupported.
     return [.error, .note].contains(finding.severity) || finding.failure.code == "SYSTEM_Unsupported"

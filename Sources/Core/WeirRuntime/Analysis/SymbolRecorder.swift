@@ -1,3 +1,4 @@
+import WeirHost
 import WeirSyntax
 
 /// Collects the symbols, references and warnings of one text while a `Lowerer` resolves its names.
@@ -59,8 +60,8 @@ package final class SymbolRecorder {
     return symbol
   }
 
-  func warn(_ kind: ScriptError.Kind, _ text: String, at span: SourceSpan, hint: String) {
-    if warnings[span] == nil { warnings[span] = ScriptError(kind, text, at: span, hint: hint) }
+  func warn(_ kind: ScriptError.Kind, _ text: String, at span: SourceSpan, hint: String, cause: ErrorCause?) {
+    if warnings[span] == nil { warnings[span] = ScriptError(kind, text, at: span, hint: hint, cause: cause) }
   }
 
   // MARK: Locations

@@ -89,6 +89,8 @@ package struct Configuration: Sendable {
   package var isPortable = false
   /// The setting `warningsAsErrors`, or the option `--warnings-as-errors`.
   package var failsOnWarnings = false
+  /// The setting `allWarningsAsErrors`, which implies `failsOnWarnings`.
+  package var failsOnAllWarnings: Bool { values["allWarningsAsErrors"].flatMap(Configuration.flag) ?? false }
   /// The setting `disabledWarnings`.
   package private(set) var disabledWarnings: [Warning] = []
   /// The time that the end of a workspace waits for a job or handler: `closeWaitSeconds`.
@@ -168,7 +170,8 @@ package struct Configuration: Sendable {
         localSite = (String(words[0]), Int(port), String(words[2]))
       case "nullAsMinValueForComparison": isNullLowest = try flag()
       case "portable": isPortable = try flag()
-      case "warningsAsErrors": failsOnWarnings = try flag()
+      case "warningsAsErrors": failsOnWarnings = try flag() || failsOnAllWarnings
+      case "allWarningsAsErrors": failsOnWarnings = try flag() || failsOnWarnings
       case "disabledWarnings":
         disabledWarnings = try value.split(separator: ",").map(Configuration.trimmed).map { word in
           if let warning = Warning(rawValue: String(word)) { return warning }

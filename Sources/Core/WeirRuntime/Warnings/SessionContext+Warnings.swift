@@ -15,6 +15,11 @@ extension SessionContext {
 
   package var failsOnWarnings: Bool { state.pointee.failsOnWarnings }
 
+  /// Whether the settings turn a warning into an error.
+  package func fails(on warning: Warning) -> Bool {
+    failsOnWarnings && (warning.isOriginal || site.settings.configuration.failsOnAllWarnings)
+  }
+
   /// Exempts a new session from `warningsAsErrors`. It works on rows that are already stored, so an error would only
   /// lose their results.
   package func tolerateWarnings() { state.pointee.failsOnWarnings = false }
@@ -36,7 +41,7 @@ extension SessionContext {
   {
     let key: GivenWarnings.Key = GivenWarnings.Key(warning: warning, span: span, subject: subject)
     guard isWanted(key) else { return }
-    if failsOnWarnings { throw warning.error(text, at: span, hint: hint) }
+    if fails(on: warning) { throw warning.error(text, at: span, hint: hint) }
     givenWarnings.settle(key)
     show(text, hint: hint, names: warning.rawValue, at: span, identity: text)
   }
@@ -55,7 +60,7 @@ extension SessionContext {
     guard wants(loss, at: span) else { return }
     var shown: Loss = loss
     if !showsValuesInWarnings { shown.example = nil }
-    if failsOnWarnings { throw loss.kind.error(shown.text, at: span, hint: loss.hint) }
+    if fails(on: loss.kind) { throw loss.kind.error(shown.text, at: span, hint: loss.hint) }
     givenWarnings.add(shown, for: GivenWarnings.Key(warning: loss.kind, span: span, subject: loss.target))
   }
 
@@ -153,10 +158,11 @@ extension Lowerer {
     if let recorder {
       guard session.isWanted(.init(warning: warning, span: span)) else { return }
       return recorder.warn(
-        warning == .closureCopy ? .immutable : .type, text, at: span, hint: "\(hint) [\(warning.rawValue)]")
+        warning == .closureCopy ? .immutable : .type, text, at: span, hint: "\(hint) [\(warning.rawValue)]",
+        cause: session.fails(on: warning) ? .warning : nil)
     }
     // Stored code has to load under any setting.
-    guard !isReceived || !session.failsOnWarnings else { return }
+    guard !isReceived || !session.fails(on: warning) else { return }
     do { try session.reportHabit(warning, at: span, text, hint: hint) } catch { report(ScriptError(error, at: span)) }
   }
 }

@@ -14,6 +14,7 @@ package final class WarningOrigin: Sendable {
   private let notices: SiteNotices
   private let channel: NoticeChannel
   private let runCount = Atomic(0)
+  private let fatal: [Warning]
 
   package convenience init(_ call: borrowing Call) { self.init(call.session, at: call.span) }
 
@@ -21,6 +22,7 @@ package final class WarningOrigin: Sendable {
     prefix = session.sources.prefix(for: span)
     silenced = Warning.allCases.filter { session.silences($0, at: span) }
     isFatal = session.failsOnWarnings
+    fatal = Warning.allCases.filter(session.fails)
     notices = session.site.notices
     channel = session.notices
   }
@@ -34,7 +36,7 @@ package final class WarningOrigin: Sendable {
   /// - Throws: `.value` when warnings are errors.
   package func warn(_ warning: Warning, _ text: String, hint: String) throws {
     guard !silenced.contains(warning) else { return }
-    if isFatal { throw warning.error(text, at: .none, hint: hint) }
+    if fatal.contains(warning) { throw warning.error(text, at: .none, hint: hint) }
     let line = Warning.line(prefix, text, hint: hint, names: warning.rawValue)
     channel.actingByDefault { notices.notifyOnce(line) }
   }

@@ -1,5 +1,10 @@
+extension Warning {
+  /// Whether release 0.6.0 had the warning. `warningsAsErrors` covers only these, so that a new check stops no program.
+  package var isOriginal: Bool { !Self.allCases.drop { $0 != .changedMeaning }.dropFirst().contains(self) }
+}
+
 /// The kinds of warnings. Comments and the setting `disabledWarnings` use the raw values, which `docs/warnings.md`
-/// lists.
+/// lists. New kinds go at the end.
 package enum Warning: String, CaseIterable, Sendable {
   case lostValue = "lost-value"
   case cutString = "cut-string"
