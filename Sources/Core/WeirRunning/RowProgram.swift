@@ -48,7 +48,8 @@ package final class RowProgram {
   /// The error that left the states half updated; nil while they are valid.
   var failure: String?
 
-  init(columnCount: Int, steps: [Step], results: [Int], _ session: SessionContext) {
+  init(columnCount: Int, steps: [Step], results: [Int], _ layout: StateLayout, _ session: SessionContext) {
+    self.layout = layout
     self.columnCount = columnCount
     slotCount = steps.reduce(columnCount) { $0 + $1.slots.count }
     let stateless = steps.filter { !$0.isStateful }
@@ -111,11 +112,14 @@ package final class RowProgram {
   }
 
   /// The states of all functions.
-  package func encode() throws -> [Vector] { try RunningFunction.joined(try functions.map { try $0.encode() }) }
+  package func encode() throws -> [Vector] {
+    try layout.marking(try RunningFunction.joined(try functions.map { try $0.encode() }))
+  }
 
   /// Restores states that `encode` gave for an equal program.
-  /// - Throws: `.io` when the columns are not such states.
+  /// - Throws: `.io` when the columns are not such states, `.value` for the states of another program.
   package func decode(_ columns: [Vector]) throws {
+    let columns = try layout.states(in: columns)
     for (function, columns) in zip(functions, try RunningFunction.split(columns, into: functions.count)) {
       try function.decode(columns)
     }
@@ -123,6 +127,7 @@ package final class RowProgram {
 
   /// In the order in which saved states have them.
   private let functions: [RunningFunction]
+  private let layout: StateLayout
 
   /// Removes the states of a group.
   package func remove(_ group: Int) {

@@ -32,6 +32,12 @@ package final class RowProgramBuilder {
   private var known: [StateKey: Range<Int>] = [:]
   private var results: [Int] = []
   private var read: Set<Int> = []
+  /// For each slot, the columns and the running functions from which it is computed.
+  private var sources: [Set<String>]
+  private var layout = StateLayout()
+
+  /// A new step, with a sample of each of its values.
+  private typealias Draft = (RowProgram.Operation, samples: [EmbeddedValue], isStateful: Bool, sources: Set<String>)
 
   /// - Parameters:
   ///   - shape: names and types of the columns.
@@ -46,6 +52,7 @@ package final class RowProgramBuilder {
     self.purpose = purpose
     columnCount = source.names.count
     names = source.names
+    sources = source.names.map { [$0] }
     qualifiers = source.qualifiers
     samples = try source.columns.map {
       EmbeddedValue(.vector(try $0.type == .void ? Vector.empty(.double) : $0.slice(0, 0)))
@@ -83,7 +90,9 @@ package final class RowProgramBuilder {
     try severalValues(expression) ?? slots(of: expression).map { reference($0, at: expression.span) }
   }
 
-  package func program() -> RowProgram { RowProgram(columnCount: columnCount, steps: steps, results: results, session) }
+  package func program() -> RowProgram {
+    RowProgram(columnCount: columnCount, steps: steps, results: results, layout, session)
+  }
 
   /// The form of `program` for single rows, with the same states; nil where a step or a type has none.
   package func scalarForm(of program: RowProgram) throws -> ScalarProgram? {
@@ -114,22 +123,25 @@ package final class RowProgramBuilder {
       let bound = try binder.bind(expression)
       read.formUnion(bound.columns.filter { $0 < columnCount })
       let isStateful = bound.columns.contains { self.isStateful[$0] }
+      let used = Set(bound.columns.flatMap { sources[$0] })
       let readsUnknown = !unknownSlots.isDisjoint(with: bound.columns)
       guard let value = try sample(of: bound, readsUnknown: readsUnknown)?.cell.copy() else {
         let count = declaredValueCount(of: expression)
         markNextUnknown(count)
         let assumed = try (0..<count).map { _ in EmbeddedValue(.vector(try .empty(.double))) }
-        return (.value(bound.node), assumed, isStateful)
+        return (.value(bound.node), assumed, isStateful, used)
       }
       if readsUnknown { markNextUnknown(value.tuple.flatMap(RowProgramBuilder.members)?.count ?? 1) }
-      if value.isScalar || value.vector?.count == 0 { return (.value(bound.node), [EmbeddedValue(value)], isStateful) }
+      if value.isScalar || value.vector?.count == 0 {
+        return (.value(bound.node), [EmbeddedValue(value)], isStateful, used)
+      }
       if bound.columns.isEmpty, let list = value.vector, list.storage != .any, list.storage != .array {
-        return (.list(list), [EmbeddedValue(.vector(ArrayVector(offsets: [0], values: list.slice(0, 0))))], false)
+        return (.list(list), [EmbeddedValue(.vector(ArrayVector(offsets: [0], values: list.slice(0, 0))))], false, [])
       }
       guard let members = value.tuple.flatMap(RowProgramBuilder.members) else {
         throw ScriptError(.unsupported, "the expression has no value for each row", at: expression.span)
       }
-      return (.value(bound.node), members, isStateful)
+      return (.value(bound.node), members, isStateful, used)
     }
   }
 
@@ -202,15 +214,15 @@ package final class RowProgramBuilder {
 
   /// The slots of the values of an expression, one behind the other.
   private func slots(
-    of expression: Expression, _ binder: QueryBinder,
-    _ make: () throws -> (RowProgram.Operation, samples: [EmbeddedValue], isStateful: Bool)
+    of expression: Expression, _ binder: QueryBinder, _ make: () throws -> Draft
   ) throws -> Range<Int> {
     let key = StateKey(expression, binder, occurrence: results.count)
     if let slots = known[key] { return slots }
-    let (operation, values, isStateful) = try make()
+    let (operation, values, isStateful, used) = try make()
     let slots = names.count..<names.count + values.count
     names += slots.map { "\u{1}\($0)" }
     samples += values
+    sources += values.map { _ in used }
     self.isStateful += values.map { _ in isStateful }
     let isPlain =
       switch operation {
@@ -295,6 +307,7 @@ package final class RowProgramBuilder {
     let slots = try slots(of: call, binder()) {
       var columns: [Int] = []
       var parameters: [RunningArgument] = []
+      var settings: [String] = []
       for (index, argument) in arguments.enumerated() {
         guard let argument else {
           parameters.append(.constant(EmbeddedValue(.missing)))
@@ -307,6 +320,9 @@ package final class RowProgramBuilder {
           columns += slots
           for slot in slots where slot < columnCount { read.insert(slot) }
         } else if let value = try constant(argument) {
+          // An initial value applies only to new groups, so it may differ from run to run.
+          let isInitial = function.parameters.index(of: "init") == index
+          if !isInitial { settings.append(StateLayout.text(of: value)) }
           parameters.append(.constant(EmbeddedValue(value)))
         } else {
           throw ScriptError(
@@ -315,7 +331,8 @@ package final class RowProgramBuilder {
         }
       }
       if let chosenRows { columns.append(try slot(of: chosenRows)) }
-      return try step(over: columns, at: span) { [session, parameters] samples in
+      let label = "\(function.name)(\(settings.joined(separator: ", ")))"
+      return try step(label, over: columns, at: span) { [session, parameters] samples in
         let cells = ArgumentList(capacity: parameters.count)
         for parameter in parameters { cells.push(parameter.value(samples)) }
         guard let running = try function.running(cells, in: session) else {
@@ -331,9 +348,9 @@ package final class RowProgramBuilder {
   /// The step of a running function over some slots.
   /// - Parameter make: gets samples of these slots.
   private func step(
-    over columns: [Int], hasKnownType: Bool = true, at span: SourceSpan,
+    _ label: String, over columns: [Int], hasKnownType: Bool = true, at span: SourceSpan,
     _ make: @escaping (_ samples: [Vector]) throws -> RunningFunction
-  ) throws -> (RowProgram.Operation, samples: [EmbeddedValue], isStateful: Bool) {
+  ) throws -> Draft {
     do {
       let (inputs, isUnknown) = (try columns.map { try sample($0) }, columns.map(unknownSlots.contains))
       let late = isUnknown.contains(true) ? try LateTypedFunction(inputs, isUnknown: isUnknown, make) : nil
@@ -341,7 +358,9 @@ package final class RowProgramBuilder {
       let result = try late?.sample ?? function.step(inputs, BatchGroups([], groupCount: 0))
       let parts = function.partCount.map { RowProgram.parts(of: result, count: $0) } ?? [result]
       if late != nil || !hasKnownType { markNextUnknown(parts.count) }
-      return (.running(function, arguments: columns), parts.map { EmbeddedValue(.vector($0)) }, true)
+      layout.add(label, over: inputs, from: columns.map { sources[$0] })
+      let used = Set(columns.flatMap { sources[$0] } + [label])
+      return (.running(function, arguments: columns), parts.map { EmbeddedValue(.vector($0)) }, true, used)
     } catch { throw ScriptError(error, at: span) }
   }
 }
@@ -373,7 +392,7 @@ extension RowProgramBuilder {
     let slots = try slots(of: call, binder()) {
       let slots = try columns.map { try slot(of: $0) }
       for slot in slots where slot < columnCount { read.insert(slot) }
-      return try step(over: slots, hasKnownType: hasKnownType, at: call.span, make)
+      return try step(PlainCall(call)?.name ?? "object", over: slots, hasKnownType: hasKnownType, at: call.span, make)
     }
     return reference(slots.lowerBound, at: call.span)
   }

@@ -45,6 +45,8 @@ private struct EarlierElement<Element: VectorElement>: WholeState, ~Copyable {
     return count > firstRow ? rows[earlier] : .null
   }
 
+  func fits(_ common: Void) -> Bool { rows.numbers.lowerBound <= max(count - distance, 0) }
+
   func encode(into encoder: inout StateEncoder) {
     encoder.add(count)
     rows.encode(into: &encoder)

@@ -106,6 +106,13 @@ struct WindowStart: ~Copyable {
     return made
   }
 
+  /// Whether windows of this extent can follow.
+  func fits(_ extent: RunningExtent) -> Bool {
+    guard count > 0 else { return true }
+    guard case .rows(let most) = extent.kind else { return times != nil }
+    return times == nil && (extent.isCumulative ? row == 0 : length <= most && length != .max)
+  }
+
   func encode(into encoder: inout StateEncoder) {
     encoder.add(count)
     encoder.add(length)
@@ -155,6 +162,7 @@ struct RecentRows<Row: BitwiseCopyable>: ~Copyable {
   @inline(__always)
   subscript(number: Int) -> Row { ring.unsafelyUnwrapped[number & mask] }
 
+  var numbers: Range<Int> { first..<end }
   var all: [Row] { (first..<end).map { self[$0] } }
   var last: Row? { end > first ? self[end - 1] : nil }
 

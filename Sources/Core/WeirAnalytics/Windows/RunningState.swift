@@ -20,10 +20,13 @@ protocol RunningState: ~Copyable {
   /// Takes over an encoded state.
   /// - Precondition: no row was taken in yet.
   mutating func decode(from decoder: inout StateDecoder) throws
+  /// Whether a decoded state can continue. An old snapshot may have that of another function or window.
+  func fits(_ common: Common) -> Bool
 }
 
 extension RunningState where Self: ~Copyable {
   @inline(__always) func prefetch() {}
+  func fits(_ common: Common) -> Bool { true }
 
   @inline(__always)
   mutating func step<Rows: WindowRows>(
@@ -179,7 +182,9 @@ final class GroupStates<State: RunningState & ~Copyable> {
     for group in 0..<max(decodedCount, 0) {
       decoded.makeRoom(for: group)
       try decoded.states[group].decode(from: &decoder)
+      guard decoded.states[group].fits(common) else { throw RunningFunction.misfit }
     }
+    guard decoder.isAtEnd else { throw RunningFunction.misfit }
     withExtendedLifetime(columns) {
       swap(&states, &decoded.states)
       swap(&count, &decoded.count)
@@ -270,6 +275,8 @@ struct StateDecoder {
   private var offset = 0
 
   init(_ bytes: UnsafeRawBufferPointer) { self.bytes = bytes }
+
+  var isAtEnd: Bool { offset == bytes.count }
 
   mutating func value<Value: BitwiseCopyable>(_ type: Value.Type = Value.self) throws -> Value {
     guard bytes.count - offset >= MemoryLayout<Value>.size else { throw RunningFunction.damaged }

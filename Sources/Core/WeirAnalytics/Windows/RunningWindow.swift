@@ -203,6 +203,10 @@ struct RunningWindow<Result: WindowResult>: TimedState, ~Copyable {
     placeCount = Int32(count)
   }
 
+  func fits(_ common: RunningResult<Result>) -> Bool {
+    start.fits(common.extent) && (start.count == 0 || common.extent.isCumulative == (start.length == .max))
+  }
+
   func encode(into encoder: inout StateEncoder) {
     start.encode(into: &encoder)
     encoder.add(next)

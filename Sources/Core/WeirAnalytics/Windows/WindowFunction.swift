@@ -81,6 +81,8 @@ private struct PresentValues: TimedState, WholeState, ~Copyable {
 
   var lastTime: Int64 { start.lastTime }
 
+  func fits(_ common: Void) -> Bool { start.fits(extent) }
+
   mutating func step(_ row: TimedRow<Double>) -> Double {
     let number = start.advance(extent.kind, time: row.time, bound: row.bound)
     rows.forget(before: start.row)

@@ -196,6 +196,8 @@ private struct RunningOrder: TimedState, WholeState, ~Copyable {
 
   var lastTime: Int64 { start.lastTime }
 
+  func fits(_ common: Void) -> Bool { start.fits(extent) }
+
   mutating func step(_ row: TimedRow<Double>) -> Double {
     let before = start.row
     let number = start.advance(extent.kind, time: row.time, bound: row.bound)

@@ -42,6 +42,7 @@ final class StateSlots: SlotMetrics {
   private let formerAggregations: [Aggregation]
   /// The values of `arguments` for the current batch.
   private var values: [Vector] = []
+  private var layout = StateLayout()
 
   /// - Returns: nil when an item has an aggregate without an incremental state.
   init?(_ split: MetricAggregates, over shape: TableSnapshot) throws {
@@ -54,6 +55,9 @@ final class StateSlots: SlotMetrics {
       if !keys.contains(key) {
         guard let found = try collector.aggregate(part.value.expression) else { return nil }
         keys.append(key)
+        let call = PlainCall.isRowCount(part.value.expression) ? nil : PlainCall(part.value.expression)
+        let places = [found.first, found.second].prefix(call?.arguments.count ?? 0)
+        layout.add(call?.name ?? "count", over: places.map { collector.arguments[$0].sample })
         aggregations.append(Aggregation(states: found.states, first: found.first, second: found.second))
       }
       indices[ObjectIdentifier(part)] = keys.firstIndex(of: key)
@@ -134,10 +138,11 @@ final class StateSlots: SlotMetrics {
 
   func encode(slotCount: Int) throws -> [Vector] {
     reserve(slotCount)
-    return try aggregations.map { try $0.states.encode(slotCount: slotCount) }
+    return try layout.marking(try aggregations.map { try $0.states.encode(slotCount: slotCount) })
   }
 
   func decode(_ columns: [Vector], slotCount: Int) throws {
+    let columns = try layout.states(in: columns)
     let saved = columns.count == aggregations.count || formerCollisions.isEmpty ? aggregations : formerAggregations
     guard columns.count == saved.count else { throw RunningFunction.damaged }
     reserve(slotCount)

@@ -22,6 +22,7 @@ extension RunningFunction {
           var rows = try columns.map { try groups.part(index, of: $0) }
           let results = try model.emptyLike(capacity: rows[0].count)
           if let before = remembered[group] {
+            guard before.count == rows.count + 1 else { throw misfit }
             rows = try zip(before, rows).map { try $0.followed(by: $1) }
             try results.append(contentsOf: before[columns.count])
           }

@@ -78,6 +78,7 @@ extension RunningFunction {
           var rows = try columns.map { try groups.part(index, of: $0) }
           let before = remembered[group]
           if let before {
+            guard before.count == rows.count else { throw misfit }
             rows = try zip(before, rows).map { try $0.followed(by: $1) }
           }
           let skipped = before?[0].count ?? 0

@@ -42,5 +42,6 @@ package final class RunningFunction {
     self.decode = decode
   }
 
+  package static let misfit = KernelError.value("a saved state is that of another function or window")
   package static let damaged = KernelError(.io, "the saved state of a function is damaged")
 }

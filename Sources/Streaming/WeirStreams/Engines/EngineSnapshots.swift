@@ -113,7 +113,11 @@ final class EngineSnapshots {
         "The snapshot of '\(engine)' has the states of other metrics, columns or keys. Remove it, or choose another name."
       )
     }
-    try states.decode(Array(columns[2...]))
+    do { try states.decode(Array(columns[2...])) } catch let error as KernelError where error.kind != .memory {
+      throw KernelError(
+        error.kind, "the snapshot of '\(engine)' does not fit the engine: \(error.text)",
+        hint: "restore the former metrics, or remove the snapshot from \(directory) and replay the input")
+    }
     if let values, values != valuesEntry {
       notify(
         "weir: the engine `\(engine)` resumes from a snapshot that was computed with other values of the variables in "
