@@ -41,6 +41,8 @@ protocol EngineCore: AnyObject {
   /// When `wake` is to be called though no rows come, in nanoseconds of the monotonic clock; nil for never.
   var wakeTime: Int64? { get }
   func wake(at clock: any Clock, _ results: EngineResults) throws
+  /// Sets `wakeTime` for restored states.
+  func resumeTimers(at clock: any Clock)
 }
 
 extension EngineCore {
@@ -50,6 +52,7 @@ extension EngineCore {
   func showUnfinished(_ results: EngineResults) throws {}
   var readableRows: TableSnapshot? { nil }
   var usesClock: Bool { false }
+  func resumeTimers(at clock: any Clock) {}
   var wakeTime: Int64? { nil }
   func wake(at clock: any Clock, _ results: EngineResults) throws {}
 }

@@ -134,6 +134,15 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     let counts = try snapshots.restore(states, of: pipelineNode, signature: signature, notify: notify)
     if let counts, counts.count == rowCounts.count { rowCounts = counts }
     toleratedDropCount = core.droppedRowCount
+    if counts != nil { resumeTimers() }
+  }
+
+  /// Starts the timers of restored states. They wait at least a second, so that the script can connect the output.
+  /// - Precondition: no other task has the engine yet.
+  func resumeTimers() {
+    guard core.usesClock else { return }
+    core.resumeTimers(at: clock)
+    nextWake.store(max(core.wakeTime ?? .max, clock.monotonicNanoseconds() + 1_000_000_000), ordering: .relaxed)
   }
 
   var displayText: String { "<\(engineKind.rawValue) \(name)>" }

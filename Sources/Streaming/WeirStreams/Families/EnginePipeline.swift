@@ -208,6 +208,7 @@ struct EnginePipeline {
       engines.append(engine)
       output = try EngineOutput(to: EmbeddedValue(.engine(engine)))
     }
+    if snapshots != nil { for engine in engines { engine.resumeTimers() } }
     for engine in engines { try board.add(engine) }
     return .engine(engines[engines.count - 1])
   }

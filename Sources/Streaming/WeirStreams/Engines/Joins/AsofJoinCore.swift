@@ -158,6 +158,11 @@ final class AsofJoinCore: SavedCore {
   var usesClock: Bool { timeouts != nil }
   var wakeTime: Int64? { timeouts?.next }
 
+  func resumeTimers(at clock: any Clock) {
+    plan(Array(sides[0].queues.indices), clock)
+    hasOldRows = false
+  }
+
   private func plan(_ places: [Int], _ clock: any Clock) {
     guard timeouts != nil, !places.isEmpty else { return }
     let now = clock.monotonicNanoseconds()

@@ -79,6 +79,7 @@ final class CrossSectionalCore: SavedCore {
     case .clock(let nanoseconds):
       try update(rows, 0..<rows.rowCount)
       state.latestTime = try time(of: rows, rows.rowCount - 1, clock)
+      state.isPending = true
       wakeTime = wakeTime ?? clock.monotonicNanoseconds() + nanoseconds
     case .interval(let grid): try add(rows, grid, results)
     case .count(let count, let next): try add(rows, count, next, clock, results)
@@ -261,11 +262,20 @@ final class CrossSectionalCore: SavedCore {
     }
   }
 
+  func resumeTimers(at clock: any Clock) {
+    switch definition.trigger {
+    case .clock(let wait) where state.isPending, .count(_, .nanoseconds(let wait)) where !state.held.isEmpty:
+      wakeTime = clock.monotonicNanoseconds() + wait
+    default: break
+    }
+  }
+
   func wake(at clock: any Clock, _ results: EngineResults) throws {
     wakeTime = nil
     switch definition.trigger {
     case .count(let count, let patience): try finishTime(count, patience, clock, results)
     default:
+      state.isPending = false
       let time = definition.times == nil ? clock.localNanoseconds() / 1_000_000 : state.latestTime
       try output(at: time, results)
     }

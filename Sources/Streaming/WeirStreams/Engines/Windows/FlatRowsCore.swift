@@ -39,6 +39,7 @@ final class FlatRowsCore: SavedCore {
   }
 
   func wake(at clock: any Clock, _ results: EngineResults) throws { try core.wake(at: clock, results) }
+  func resumeTimers(at clock: any Clock) { core.resumeTimers(at: clock) }
   var formerCollisions: [String] { core.formerCollisions }
 
   func encode() throws -> [Vector] { try core.encode() }

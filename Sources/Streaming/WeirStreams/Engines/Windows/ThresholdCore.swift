@@ -71,7 +71,7 @@ final class ThresholdCore: SavedCore {
       }
       try slots.withUnsafeBufferPointer { if let base = $0.baseAddress { try states.add(slots.indices, to: base) } }
     }
-    wakeTime = definition.sessionEnds?.nextWake(clock)
+    resumeTimers(at: clock)
   }
 
   private func slot(for time: Int64, value: Double, of id: Int) -> Int32 {
@@ -128,6 +128,8 @@ final class ThresholdCore: SavedCore {
   // MARK: Time
 
   var usesClock: Bool { definition.sessionEnds != nil }
+
+  func resumeTimers(at clock: any Clock) { wakeTime = definition.sessionEnds?.nextWake(clock) }
 
   func wake(at clock: any Clock, _ results: EngineResults) throws {
     wakeTime = nil

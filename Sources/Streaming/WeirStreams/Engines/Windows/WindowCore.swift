@@ -107,10 +107,7 @@ final class WindowCore: SavedCore {
     let assigned = urgentRow.take()
     if assigned == nil { try prepare(rows, clock) }
     try states.change(rows) { try add(rows.rowCount, urgent: assigned, results) }
-    if usesClock {
-      idleEnd = definition.idleNanoseconds.map { clock.monotonicNanoseconds() + $0 }
-      planWaking(clock)
-    }
+    if usesClock { resumeTimers(at: clock) }
   }
 
   /// Reads the time and finds the group of each row.
@@ -294,6 +291,11 @@ final class WindowCore: SavedCore {
     let first = firstClockTime ?? now
     firstClockTime = first
     return max(first, now - definition.clockDelay)
+  }
+
+  func resumeTimers(at clock: any Clock) {
+    idleEnd = definition.idleNanoseconds.map { clock.monotonicNanoseconds() + $0 }
+    planWaking(clock)
   }
 
   private func planWaking(_ clock: any Clock) {
