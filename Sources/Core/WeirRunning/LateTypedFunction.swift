@@ -41,7 +41,7 @@ final class LateTypedFunction {
 
   var running: RunningFunction {
     RunningFunction(
-      partCount: function.partCount,
+      partCount: function.partCount, isAtomic: function.isAtomic,
       step: { [self] columns, rows in
         let columns = try typed(columns)
         return try narrowed(try function.step(columns, rows))

@@ -36,7 +36,7 @@ package final class RowProgram {
   }
 
   let columnCount: Int
-  private let slotCount: Int
+  let slotCount: Int
   /// In an order in which each step finds its arguments.
   let steps: [Step]
   /// Steps with states that need no results of each other, and may run at once.
@@ -48,7 +48,10 @@ package final class RowProgram {
   /// The error that left the states half updated; nil while they are valid.
   var failure: String?
 
-  init(columnCount: Int, steps: [Step], results: [Int], _ layout: StateLayout, _ session: SessionContext) {
+  init(
+    columnCount: Int, steps: [Step], results: [Int], samples: [Vector], _ layout: StateLayout, _ session: SessionContext
+  ) {
+    self.samples = samples
     self.layout = layout
     self.columnCount = columnCount
     slotCount = steps.reduce(columnCount) { $0 + $1.slots.count }
@@ -79,14 +82,19 @@ package final class RowProgram {
   /// First half of `run`: computes the values that need no state, and lets the functions check the rows.
   package func prepare(_ columns: [Vector], _ rows: BatchGroups) throws -> PreparedRows {
     try requireStates()
-    let slots = ArgumentList(capacity: slotCount)
-    for column in columns { slots.push(.vector(column)) }
-    for _ in columnCount..<slotCount { slots.push(.missing) }
+    let slots = emptySlots(after: columns)
     try session.withFrame { frame in
       for step in steps where !step.isStateful { try run(step, slots, rows, frame) }
       for step in steps { try check(step, slots, rows) }
     }
     return PreparedRows(groups: rows, slots: slots)
+  }
+
+  func emptySlots(after columns: [Vector]) -> ArgumentList {
+    let slots = ArgumentList(capacity: slotCount)
+    for column in columns { slots.push(.vector(column)) }
+    for _ in columnCount..<slotCount { slots.push(.missing) }
+    return slots
   }
 
   /// Prepares the calling thread for the steps.
@@ -97,12 +105,18 @@ package final class RowProgram {
   }
 
   /// Second half of `run`: updates the states.
+  /// - Parameter failures: gets the errors of single rows. Their results are null, and the states stay valid.
   /// - Returns: as `run`.
-  package func run(_ rows: PreparedRows) throws -> [Vector] {
+  package func run(_ rows: PreparedRows, _ failures: MetricFailures? = nil) throws -> [Vector] {
     try session.withFrame { frame in
       do {
         try runIndependent(rows.slots, rows.groups)
-        for step in dependent { try run(step, rows.slots, rows.groups, frame) }
+        for (index, step) in dependent.enumerated() {
+          do { try run(step, rows.slots, rows.groups, frame) } catch {
+            guard let failures, step.isAtomic, MetricFailures.isOfValues(error) else { throw error }
+            return try finish(dependent[index...], of: rows, failures, frame)
+          }
+        }
       } catch {
         failure = ScriptError(error, at: .none).text
         throw error
@@ -128,13 +142,15 @@ package final class RowProgram {
   /// In the order in which saved states have them.
   private let functions: [RunningFunction]
   private let layout: StateLayout
+  /// An empty vector for each result.
+  let samples: [Vector]
 
   /// Removes the states of a group.
   package func remove(_ group: Int) {
     for function in functions { function.remove(group) }
   }
 
-  private func run(_ step: Step, _ slots: ArgumentList, _ rows: BatchGroups, _ frame: Frame) throws {
+  func run(_ step: Step, _ slots: ArgumentList, _ rows: BatchGroups, _ frame: Frame) throws {
     switch step.operation {
     case .value(let node):
       let value = try frame.evaluate(node, over: slots.base)
@@ -177,7 +193,7 @@ package final class RowProgram {
   }
 
   /// Lets a function check the batch, if its arguments are computed already.
-  private func check(_ step: Step, _ slots: ArgumentList, _ rows: BatchGroups) throws {
+  func check(_ step: Step, _ slots: ArgumentList, _ rows: BatchGroups) throws {
     guard case .running(let function, let arguments) = step.operation,
       arguments.allSatisfy({ !slots.base[$0].isMissing })
     else { return }
@@ -201,7 +217,14 @@ package final class RowProgram {
 /// A batch for which `RowProgram.prepare` has computed the values that need no state.
 package final class PreparedRows {
   package let groups: BatchGroups
-  fileprivate let slots: ArgumentList
+  let slots: ArgumentList
+  /// The rows whose metrics have failed in `RowProgram.run`.
+  package internal(set) var failedRows: Set<Int> = []
 
-  fileprivate init(groups: BatchGroups, slots: ArgumentList) { (self.groups, self.slots) = (groups, slots) }
+  /// Removes the failed rows from a selection, in which nil stands for all rows.
+  package func withoutFailures(_ rows: [Int]?) -> [Int]? {
+    failedRows.isEmpty ? rows : (rows ?? Array(0..<groups.rowCount)).filter { !failedRows.contains($0) }
+  }
+
+  init(groups: BatchGroups, slots: ArgumentList) { (self.groups, self.slots) = (groups, slots) }
 }

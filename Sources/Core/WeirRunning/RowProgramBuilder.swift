@@ -34,6 +34,7 @@ package final class RowProgramBuilder {
   private var read: Set<Int> = []
   /// For each slot, the columns and the running functions from which it is computed.
   private var sources: [Set<String>]
+  private var resultSamples: [Vector] = []
   private var layout = StateLayout()
 
   /// A new step, with a sample of each of its values.
@@ -73,6 +74,7 @@ package final class RowProgramBuilder {
       return try values(of: expression).map { value in
         let slot = try slot(of: value)
         results.append(slot)
+        resultSamples.append(try sample(slot))
         return try unknownSlots.contains(slot) ? Vector.empty(.void) : sample(slot)
       }
     }
@@ -91,7 +93,7 @@ package final class RowProgramBuilder {
   }
 
   package func program() -> RowProgram {
-    RowProgram(columnCount: columnCount, steps: steps, results: results, layout, session)
+    RowProgram(columnCount: columnCount, steps: steps, results: results, samples: resultSamples, layout, session)
   }
 
   /// The form of `program` for single rows, with the same states; nil where a step or a type has none.

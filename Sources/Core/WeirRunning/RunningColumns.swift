@@ -12,6 +12,7 @@ extension RunningFunction {
     let model = lists.values.slice(0, 0)
     let columns = ColumnFunctions { try function.running(over: [model], in: session) }
     return RunningFunction(
+      isAtomic: false,
       step: { try columns.step($0[0], $1) }, remove: columns.remove, encode: columns.encode, decode: columns.decode)
   }
 }

@@ -144,7 +144,7 @@ package final class ScalarProgram {
   @inline(never)
   private func failure(_ error: any Error, of step: Step) -> ScriptError {
     let placed = ScriptError(error, at: step.span)
-    if step.isStateful { program.failure = placed.text }
+    if step.isStateful, step.node == nil || !MetricFailures.isOfValues(placed) { program.failure = placed.text }
     return placed
   }
 }

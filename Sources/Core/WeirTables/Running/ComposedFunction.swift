@@ -6,7 +6,8 @@ extension RunningFunction {
     _ body: @escaping (_ columns: [Vector], _ rows: BatchGroups) throws -> Vector
   ) -> RunningFunction {
     RunningFunction(
-      partCount: partCount, step: body, isPlain: parts.allSatisfy(\.isPlain),
+      partCount: partCount, isAtomic: parts.count == 1 && parts[0].isAtomic && !parts[0].isPlain, step: body,
+      isPlain: parts.allSatisfy(\.isPlain),
       remove: { group in for part in parts { part.remove(group) } },
       encode: { try joined(try parts.map { try $0.encode() }) },
       decode: { for (part, columns) in zip(parts, try split($0, into: parts.count)) { try part.decode(columns) } })

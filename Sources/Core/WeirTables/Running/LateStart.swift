@@ -85,7 +85,7 @@ extension RunningFunction {
       (0..<columns[columns.count - 1].count).filter { columns[columns.count - 1].cell(at: $0).isTrue }
     }
     return RunningFunction(
-      partCount: partCount,
+      partCount: partCount, isAtomic: isAtomic,
       step: { [self] columns, groups in
         let (arguments, rows) = (Array(columns.dropLast()), chosen(columns))
         guard rows.count < groups.rowCount else { return try step(arguments, groups) }

@@ -50,6 +50,7 @@ extension RunningFunction {
   ) -> RunningFunction {
     let last = LastResults()
     return RunningFunction(
+      isAtomic: false,
       step: { columns, rows in
         let (firsts, seconds) = (try columns[0].doubles(), try columns[1].doubles())
         let result = try FixedVector(.double, count: rows.rowCount)

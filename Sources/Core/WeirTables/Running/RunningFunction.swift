@@ -6,7 +6,7 @@ package final class RunningFunction {
   /// Takes one row of a group, and gives its value.
   package typealias RowStep = (_ group: Int) throws -> Cell
 
-  /// Processes a batch: gives one value per row and updates the states. When it throws, the states are unchanged.
+  /// Processes a batch: gives one value per row and updates the states. When it throws, see `isAtomic`.
   package let step: (_ columns: [Vector], _ rows: BatchGroups) throws -> Vector
   /// Prepares `step` for single rows, which the caller writes in place into `columns`, of one element each. Nil for a
   /// function that takes batches only.
@@ -24,15 +24,19 @@ package final class RunningFunction {
   /// Restores the states that `encode` gave for an equal function.
   /// - Throws: `.io` for columns that are not such states.
   package let decode: (_ columns: [Vector]) throws -> Void
+  /// Whether the states are unchanged when `step` throws. A function of several parts may have updated some of them.
+  package let isAtomic: Bool
 
   package init(
-    partCount: Int? = nil, step: @escaping (_ columns: [Vector], _ rows: BatchGroups) throws -> Vector,
+    partCount: Int? = nil, isAtomic: Bool = true,
+    step: @escaping (_ columns: [Vector], _ rows: BatchGroups) throws -> Vector,
     rowStep: ((_ columns: [Vector]) throws -> RowStep)? = nil,
     check: @escaping (_ columns: [Vector], _ rows: BatchGroups) throws -> Void = { _, _ in }, isPlain: Bool = false,
     remove: @escaping (_ group: Int) -> Void, encode: @escaping () throws -> [Vector],
     decode: @escaping (_ columns: [Vector]) throws -> Void
   ) {
     self.partCount = partCount
+    self.isAtomic = isAtomic
     self.step = step
     self.rowStep = rowStep
     self.check = check

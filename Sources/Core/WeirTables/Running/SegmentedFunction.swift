@@ -7,7 +7,7 @@ extension RunningFunction {
       try columns[0].gather((0..<columns[0].count).map { $0 - 1 })
     }
     return RunningFunction(
-      partCount: function.partCount,
+      partCount: function.partCount, isAtomic: false,
       step: { columns, rows in
         let segments = columns[columns.count - 1]
         let pairs = try earlier.step([segments], rows)

@@ -1,4 +1,5 @@
 import WeirHost
+import WeirRunning
 import WeirRuntime
 import WeirTables
 
@@ -149,6 +150,7 @@ final class EngineResults {
   }
 
   func removeAll() {
+    failures.removeAll()
     guard !columns.isEmpty else { return }
     columns = []
     isOwn = false
@@ -156,4 +158,5 @@ final class EngineResults {
 
   /// Whether nobody else has the columns, so that rows can be added to them.
   private var isOwn = false
+  let failures = MetricFailures()
 }

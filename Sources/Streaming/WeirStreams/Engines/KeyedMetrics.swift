@@ -34,6 +34,7 @@ package final class KeyedMetrics {
     converted.rowCount = rows.rowCount
     let results = EngineResults()
     try core.take(converted, input: 0, at: clock, results)
+    try results.failures.throwFirst()
     return Array(results.columns.dropFirst(core.leadingColumnCount))
   }
 }

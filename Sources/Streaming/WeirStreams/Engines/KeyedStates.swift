@@ -42,7 +42,7 @@ final class KeyedStates {
     try program.prepare(rows.columns, try groups.rows(rows.columns, at: keyColumns, rowCount: rows.rowCount))
   }
 
-  func run(_ rows: PreparedRows) throws -> [Vector] { try program.run(rows) }
+  func run(_ rows: PreparedRows, _ failures: MetricFailures) throws -> [Vector] { try program.run(rows, failures) }
 
   /// The slot of the group of a row of scalars; nil for a new group.
   func slot(of row: UnsafePointer<Cell>) -> Int? { groups.slot(of: row, at: keyColumns) }

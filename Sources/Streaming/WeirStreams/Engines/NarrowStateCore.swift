@@ -75,8 +75,9 @@ final class NarrowStateCore: SavedCore {
     var values: [Vector] = []
     var kept: [Int]?
     for (part, rows) in zip(parts, prepared) {
-      values += try part.run(rows)
+      values += try part.run(rows, results.failures)
       if hasFilter, part === parts[0] { kept = try RowConditions.rows(values.removeLast()) }
+      kept = rows.withoutFailures(kept)
     }
     try results.add(try narrowed(keyColumns.map { rows.columns[$0] } + values, kept ?? Array(0..<rows.rowCount)))
   }

@@ -63,9 +63,14 @@ final class ReactiveStateCore: SavedCore {
     var values: [Vector] = []
     values.reserveCapacity(keyColumns.count + metricCount + 1)
     for key in keyColumns { values.append(rows.columns[key]) }
-    for (part, rows) in zip(parts, prepared) { for column in try part.run(rows) { values.append(column) } }
-    let kept = hasFilter ? try RowConditions.rows(values.removeLast()) : nil
-    for (part, rows) in zip(parts, prepared) { try part.purging?.take(values, rows.groups) }
+    for (part, rows) in zip(parts, prepared) {
+      for column in try part.run(rows, results.failures) { values.append(column) }
+    }
+    var kept = hasFilter ? try RowConditions.rows(values.removeLast()) : nil
+    for (part, rows) in zip(parts, prepared) {
+      kept = rows.withoutFailures(kept)
+      try part.purging?.take(values, rows.groups, without: rows.failedRows)
+    }
     try results.add(try kept.map { kept in try values.map { try $0.gather(kept) } } ?? values)
     try purge(at: clock)
   }

@@ -139,7 +139,10 @@ final class SparseStateCore: EngineCore, SavedStates {
       own.isEmpty
         ? nil : try part.program.prepare(try rows.columns.map { try $0.gather(own) }, BatchGroups(rowCount: own.count))
     }
-    let values = try zip(parts, prepared).map { part, rows in try rows.map { try part.program.run($0)[0] } }
+    let values = try zip(parts, prepared).map { part, rows in
+      try rows.map { try part.program.run($0, results.failures)[0] }
+    }
+    places.removeAll { prepared[$0.part]?.failedRows.contains($0.index) == true }
     let column = try resultColumns[resultColumns.count - 1].emptyLike(capacity: places.count)
     for place in places { if let values = values[place.part] { try column.append(values.cell(at: place.index)) } }
     let taken = places.map(\.row)

@@ -25,10 +25,11 @@ final class StatePurging {
   }
 
   /// Remembers the last row of each group.
-  func take(_ results: [Vector], _ rows: BatchGroups) throws {
+  func take(_ results: [Vector], _ rows: BatchGroups, without failed: Set<Int>) throws {
     for index in unknown where index < results.count { latest[index] = try latest[index].widened(for: results[index]) }
     for (index, slot) in rows.groups.enumerated() {
-      let row = rows.row(rows.offsets[index + 1] - 1)
+      let places = rows.offsets[index]..<rows.offsets[index + 1]
+      guard let row = places.last(where: { !failed.contains(rows.row($0)) }).map(rows.row) else { continue }
       for (own, column) in zip(latest, results) {
         while own.count <= slot { try own.append(.null(own.type, scale: own.scale)) }
         try own.set(slot, column.cell(at: row))

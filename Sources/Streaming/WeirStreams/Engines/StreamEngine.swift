@@ -354,6 +354,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       let outcome = Result {
         if rows.rowCount > 0 { try core.take(rows, input: 0, at: clock, results) }
         try core.showUnfinished(results)
+        try results.failures.throwFirst()
       }
       try checkpoint.map(restore)
       try outcome.get()

@@ -127,6 +127,7 @@ extension Call {
     plan.run = { [clock = session.host.clock] rows in
       let results = EngineResults()
       if rows.rowCount > 0 { try core.take(rows, input: 0, at: clock, results) }
+      try results.failures.throwFirst()
       return results.rowCount > 0 ? results.columns : core.resultColumns
     }
     return plan

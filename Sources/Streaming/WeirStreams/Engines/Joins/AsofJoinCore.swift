@@ -144,8 +144,8 @@ final class AsofJoinCore: SavedCore {
     let left = ChosenRows(columns: sides[0].columns, rows: due.left)
     let right = ChosenRows(columns: sides[1].columns, rows: due.right)
     let leading = (tables.sides[0].time.map { [$0] } ?? []) + tables.sides[0].keys
-    try results.add(
-      try leading.map { try left.column($0) } + (try metrics.values(left, right, count: due.left.count)))
+    try metrics.add(
+      left, right, BatchGroups(rowCount: due.left.count), after: try leading.map { try left.column($0) }, to: results)
   }
 
   private func finish(_ due: Due) {

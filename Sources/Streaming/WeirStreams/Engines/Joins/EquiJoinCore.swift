@@ -117,8 +117,8 @@ final class EquiJoinCore: SavedCore {
     let other = ChosenRows(columns: caches[1 - input].rows.columns, rows: others)
     let (left, right) = input == 0 ? (own, other) : (other, own)
     let leading = (tables.sides[0].time.map { [$0] } ?? []) + tables.sides[0].keys
-    try results.add(
-      try leading.map { try left.column($0) } + (try metrics.values(left, right, count: others.count)))
+    try metrics.add(
+      left, right, BatchGroups(rowCount: others.count), after: try leading.map { try left.column($0) }, to: results)
   }
 
   private func keep(_ waiting: [MomentIndex.Entry], of batch: JoinBatch, _ input: Int) throws {

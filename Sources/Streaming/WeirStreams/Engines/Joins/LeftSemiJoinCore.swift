@@ -96,6 +96,6 @@ final class LeftSemiJoinCore: SavedCore {
     guard !groups.isEmpty else { return }
     let right = ChosenRows(columns: sides[1].columns, rows: groups.map { sides[1].queues[$0].entries.last?.row ?? -1 })
     let pairs = BatchGroups(groups, groupCount: self.groups.count)
-    try results.add(try tables.sides[0].keys.map { try left.column($0) } + (try metrics.values(left, right, pairs)))
+    try metrics.add(left, right, pairs, after: try tables.sides[0].keys.map { try left.column($0) }, to: results)
   }
 }

@@ -98,9 +98,9 @@ final class LookupJoinCore: SavedCore {
     let arrival =
       options.showsArrival
       ? [try Vector.repeating(.integer(clock.localNanoseconds() / 1_000_000, .timestamp), count: leftRows.count)] : []
-    let values = try metrics.values(
-      left, ChosenRows(columns: right.columns, rows: rightRows), count: leftRows.count)
-    try results.add(arrival + (try tables.sides[0].keys.map { try left.column($0) }) + values)
+    try metrics.add(
+      left, ChosenRows(columns: right.columns, rows: rightRows), BatchGroups(rowCount: leftRows.count),
+      after: arrival + (try tables.sides[0].keys.map { try left.column($0) }), to: results)
   }
 
   /// Remembers right rows.

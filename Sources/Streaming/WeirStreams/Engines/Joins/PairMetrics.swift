@@ -32,18 +32,21 @@ final class PairMetrics: SavedStates {
     columnsRead = builder.columnsRead
   }
 
-  func values(_ left: ChosenRows, _ right: ChosenRows, count: Int) throws -> [Vector] {
-    try values(left, right, BatchGroups(rowCount: count))
-  }
-
-  /// - Parameter pairs: the groups of the pairs.
-  func values(_ left: ChosenRows, _ right: ChosenRows, _ pairs: BatchGroups) throws -> [Vector] {
+  /// Adds a result for each pair whose metrics do not fail.
+  /// - Parameters:
+  ///   - pairs: the groups of the pairs.
+  ///   - leading: the columns before the metrics.
+  func add(
+    _ left: ChosenRows, _ right: ChosenRows, _ pairs: BatchGroups, after leading: [Vector], to results: EngineResults
+  ) throws {
     let shift = left.columns.count
     var columns = left.columns + right.columns
     for index in columnsRead {
       columns[index] = index < shift ? try left.column(index) : try right.column(index - shift)
     }
-    return try program.run(columns, pairs)
+    let (values, kept) = try program.run(columns, pairs, results.failures)
+    let all = leading + values
+    try results.add(try kept.map { kept in try all.map { try $0.gather(kept) } } ?? all)
   }
 
   func encode() throws -> [Vector] { try program.encode() }

@@ -109,7 +109,7 @@ final class SnapshotJoinCore: SavedCore {
       try tables.sides[side].time.map { try (side == 0 ? left : right).column($0) }
         ?? FixedVector.moments(times[side], .timestamp)
     }
-    try results.add(keys + timeColumns + (try metrics.values(left, right, count: pairs.own.count)))
+    try metrics.add(left, right, BatchGroups(rowCount: pairs.own.count), after: keys + timeColumns, to: results)
   }
 
   private static func converted(_ column: Vector, like model: Vector) throws -> Vector {

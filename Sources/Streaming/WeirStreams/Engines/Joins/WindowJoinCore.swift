@@ -271,6 +271,15 @@ final class WindowJoinCore: SavedCore {
 
   private func give(_ due: Due, _ results: EngineResults) throws {
     guard !due.left.isEmpty else { return }
+    try results.failures.isolating(due.left.count) { index in
+      guard let index else { return try compute(due, results) }
+      var one = due
+      (one.left, one.groups, one.windows) = ([due.left[index]], [due.groups[index]], [due.windows[index]])
+      try compute(one, results)
+    }
+  }
+
+  private func compute(_ due: Due, _ results: EngineResults) throws {
     let (rightRows, starts, ends) = windowRows(due)
     let left = ChosenRows(columns: sides[0].columns, rows: due.left)
     let right = ChosenRows(columns: sides[1].columns, rows: rightRows)

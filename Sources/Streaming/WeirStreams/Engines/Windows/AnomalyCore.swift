@@ -115,12 +115,12 @@ final class AnomalyCore: SavedCore {
     }
     states.windows.extend(toGroup: groups.count)
     try states.change(rows) {
-      try close(&batch, states)
+      try close(&batch, states, results.failures)
       try output(batch, rows, results)
     }
   }
 
-  private func close(_ batch: inout Batch, _ states: WindowStates) throws {
+  private func close(_ batch: inout Batch, _ states: WindowStates, _ failures: MetricFailures) throws {
     var slots: [Int32] = []
     for (row, time) in batch.times.enumerated() {
       let slot = states.windows.slot(for: time, of: batch.ids[row])
@@ -132,17 +132,30 @@ final class AnomalyCore: SavedCore {
     batch.closed = states.windows.closed
     states.windows.removeClosed()
     guard batch.closed.count > 0 else { return }
-    var runs = SlotRuns()
-    runs.slots = batch.closed.slots
-    for (start, end) in zip(batch.closed.starts[0], batch.closed.ends) { runs.add(start, end) }
-    batch.values = try states.metrics[0].values(runs)
+    let (all, values) = (batch.closed, EngineResults())
+    var kept: [Int] = []
+    try failures.isolating(all.count) { index in
+      try values.add(try states.metrics[0].values(all.only(index).runs()))
+      kept += index.map { [$0] } ?? Array(0..<all.count)
+    }
+    batch.values = values.columns
+    guard kept.count < all.count else { return }
+    batch.closed.removeAll()
+    var rest = kept[...]
+    for (row, count) in batch.closedCounts.enumerated() {
+      while let index = rest.first, index < count {
+        batch.closed.add(all.groups[index], all.numbers[index])
+        rest.removeFirst()
+      }
+      batch.closedCounts[row] = batch.closed.count
+    }
   }
 
   // MARK: Conditions
 
   private func output(_ batch: Batch, _ rows: TableSnapshot, _ results: EngineResults) throws {
-    let ofWindows = try windowConditions(batch)
-    let (ofRows, hasWindow) = try rowConditions(batch, rows)
+    let ofWindows = try windowConditions(batch, results.failures)
+    let (ofRows, hasWindow) = try rowConditions(batch, rows, results.failures)
     var found = Anomalies()
     var window = 0
     var place = 0
@@ -180,13 +193,15 @@ final class AnomalyCore: SavedCore {
     return holding
   }
 
-  private func windowConditions(_ batch: Batch) throws -> [Vector] {
+  private func windowConditions(_ batch: Batch, _ failures: MetricFailures) throws -> [Vector] {
     guard let windowProgram, batch.closed.count > 0 else { return [] }
-    return try windowProgram.run(batch.values, BatchGroups(rowCount: batch.closed.count))
+    return try windowProgram.run(batch.values, BatchGroups(rowCount: batch.closed.count), failures).values
   }
 
   /// The conditions of the kept rows, and whether their groups have had a window.
-  private func rowConditions(_ batch: Batch, _ rows: TableSnapshot) throws -> ([Vector], [Bool]) {
+  private func rowConditions(
+    _ batch: Batch, _ rows: TableSnapshot, _ failures: MetricFailures
+  ) throws -> ([Vector], [Bool]) {
     try extendKnown()
     // The last window of each group that has one in the batch, after one known window for each kept row.
     var latest: [Int: Int] = [:]
@@ -208,7 +223,7 @@ final class AnomalyCore: SavedCore {
       return try all.gather(places)
     }
     let counts = zip(places, ids).map { $0 >= ids.count || hasWindow[$1] }
-    let values = try self.values(of: rows, batch, aggregates)
+    let values = try self.values(of: rows, batch, aggregates, failures)
     if batch.closed.count > 0 { try remember(batch) }
     return (values, counts)
   }
@@ -230,12 +245,14 @@ final class AnomalyCore: SavedCore {
     for group in batch.closed.groups { hasWindow[group] = true }
   }
 
-  private func values(of rows: TableSnapshot, _ batch: Batch, _ aggregates: [Vector]) throws -> [Vector] {
+  private func values(
+    of rows: TableSnapshot, _ batch: Batch, _ aggregates: [Vector], _ failures: MetricFailures
+  ) throws -> [Vector] {
     guard let rowProgram, !batch.kept.isEmpty else { return [] }
     let isWhole = batch.kept.count == rows.rowCount
     let columns = try rows.columns.map { isWhole ? $0 : try $0.gather(batch.kept) }
     let ids = batch.kept.map { batch.ids[$0] }
-    return try rowProgram.run(columns + aggregates, BatchGroups(ids, groupCount: groups.count))
+    return try rowProgram.run(columns + aggregates, BatchGroups(ids, groupCount: groups.count), failures).values
   }
 
   private func extendKnown() throws {

@@ -1,3 +1,5 @@
+import WeirTables
+
 /// Windows whose results are due, in the order of the results.
 struct ClosedWindows {
   private(set) var groups: [Int] = []
@@ -44,6 +46,24 @@ struct ClosedWindows {
       while span < longest, start < slots.count, chains.step(of: slots[start]) <= number - span { start += 1 }
       starts[length].append(start)
     }
+  }
+
+  /// One of the windows alone, or all of them for nil.
+  func only(_ index: Int?) -> ClosedWindows {
+    guard let index else { return self }
+    var one = self
+    one.groups = [groups[index]]
+    one.numbers = [numbers[index]]
+    one.starts = starts.map { [$0[index]] }
+    one.ends = [ends[index]]
+    return one
+  }
+
+  /// The slots of each window of a length.
+  func runs(ofLength length: Int = 0) -> SlotRuns {
+    var runs = SlotRuns()
+    (runs.slots, runs.starts, runs.ends) = (slots, starts[length], ends)
+    return runs
   }
 
   /// Keeps the memory: the next batch closes about as many.

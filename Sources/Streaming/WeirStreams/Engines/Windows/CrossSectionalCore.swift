@@ -115,7 +115,7 @@ final class CrossSectionalCore: SavedCore {
       if let end = state.intervalEnd, time >= end {
         try update(rows, start..<row)
         start = row
-        try output(at: end, results)
+        try results.failures.isolating(1) { _ in try output(at: end, results) }
         state.intervalEnd = nil
       }
       if state.intervalEnd == nil { state.intervalEnd = grid.end(of: grid.step(at: time)) }
@@ -189,7 +189,11 @@ final class CrossSectionalCore: SavedCore {
   ) throws {
     state.isPending = false
     wakeTime = nil
-    try output(at: state.latestTime, results)
+    do { try output(at: state.latestTime, results) } catch {
+      // Rows that complete a time are refused. An incomplete time would fail again with every later row.
+      guard state.rowCount < count else { throw error }
+      try results.failures.note(error)
+    }
     let held = state.held
     state.held = []
     for rows in held { try add(rows, count, patience, clock, results) }

@@ -103,12 +103,15 @@ final class ThresholdCore: SavedCore {
   }
 
   private func output(_ results: EngineResults) throws {
-    let closed = windows.closed
-    guard closed.count > 0 else { return }
-    var runs = SlotRuns()
-    runs.slots = closed.slots
-    for (start, end) in zip(closed.starts[0], closed.ends) { runs.add(start, end) }
-    let ends = windows.ends
+    guard windows.closed.count > 0 else { return }
+    try results.failures.isolating(windows.closed.count) { try output($0, results) }
+    windows.removeClosed()
+  }
+
+  /// - Parameter index: of one closed window; nil for all.
+  private func output(_ index: Int?, _ results: EngineResults) throws {
+    let closed = windows.closed.only(index)
+    let ends = index.map { [windows.ends[$0]] } ?? windows.ends
     var columns = try definition.times.map { [try $0.column(ends.map(\.time))] } ?? []
     columns += try groups.keys.map { try $0.gather(closed.groups) }
     if definition.showsThreshold {
@@ -116,8 +119,7 @@ final class ThresholdCore: SavedCore {
       for (row, end) in ends.enumerated() { bounds.pointer(Int64.self)[row] = Int64(end.bound) }
       columns += [bounds, try FixedVector.ofDoubles(ends.map(\.total))]
     }
-    try results.add(columns + (try metrics.values(runs)))
-    windows.removeClosed()
+    try results.add(columns + (try metrics.values(closed.runs())))
   }
 
   private func keep(_ kept: [Int]) throws {

@@ -215,7 +215,7 @@ final class WindowCore: SavedCore {
   private func compute(_ rows: Range<Int>, _ results: EngineResults) throws {
     try states.add(rows, to: slots.base + rows.lowerBound)
     guard windows.closed.count > 0 else { return }
-    try results.add(try columns(of: windows.closed))
+    try results.failures.isolating(windows.closed.count) { try results.add(try columns(of: windows.closed.only($0))) }
     windows.removeClosed()
   }
 
@@ -225,14 +225,23 @@ final class WindowCore: SavedCore {
     let shown = closed.numbers.map { windows.shownTime(of: $0) }
     columns.append(try WindowTimes.column(shown, definition.times?.type ?? .timestamp))
     for key in groups.keys { columns.append(try key.gather(closed.groups)) }
-    for index in metrics.indices { for values in try values(of: index, closed) { columns.append(values) } }
+    // Fills remember values, so they follow when no metric can fail any more.
+    for ((values, places), fills) in zip(try metrics.indices.map { try values(of: $0, closed) }, fills) {
+      guard let places else {
+        columns += values
+        continue
+      }
+      columns += try zip(values, fills).map { try $1.column($0, places, closed.groups) }
+    }
     return columns
   }
 
-  private func values(of index: Int, _ closed: ClosedWindows) throws -> [Vector] {
-    var runs = SlotRuns()
-    (runs.slots, runs.starts, runs.ends) = (closed.slots, closed.starts[lengths[index]], closed.ends)
-    if definition.fills.isEmpty, zip(runs.starts, runs.ends).allSatisfy(<) { return try metrics[index].values(runs) }
+  /// - Returns: the values of the windows that have rows, and the index of each window's value if fills apply.
+  private func values(of index: Int, _ closed: ClosedWindows) throws -> ([Vector], places: [Int]?) {
+    var runs = closed.runs(ofLength: lengths[index])
+    if definition.fills.isEmpty, zip(runs.starts, runs.ends).allSatisfy(<) {
+      return (try metrics[index].values(runs), nil)
+    }
     (runs.starts, runs.ends) = ([], [])
     var places: [Int] = []
     for (start, end) in zip(closed.starts[lengths[index]], closed.ends) {
@@ -240,7 +249,7 @@ final class WindowCore: SavedCore {
       if start < end { runs.add(start, end) }
     }
     let values = runs.count > 0 ? try metrics[index].values(runs) : metrics[index].samples
-    return try zip(values, fills[index]).map { try $1.column($0, places, closed.groups) }
+    return (values, places)
   }
 
   // MARK: Groups

@@ -1,0 +1,55 @@
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+/// The windows, pairs or rows of a batch whose metrics have failed. They are dropped, so that one of them does not stop
+/// the others, and their first error is thrown after the other results are written.
+///
+///     try failures.isolating(windows.count) { index in try compute(index.map { [windows[$0]] } ?? windows) }
+///     try failures.throwFirst()
+package final class MetricFailures {
+  private var first: ScriptError?
+  private var count: Int = 0
+
+  package init() {}
+
+  /// Whether an error comes from the values, so that a second attempt would fail too.
+  package static func isOfValues(_ error: any Error) -> Bool {
+    let error: ScriptError = ScriptError(error, at: .none)
+    return error.cause != .warning && ![.interrupted, .memory, .io].contains(error.kind)
+  }
+
+  /// Counts a dropped result.
+  /// - Throws: an error that does not come from the values.
+  package func note(_ error: any Error) throws {
+    guard Self.isOfValues(error) else { throw error }
+    if first == nil { first = ScriptError(error, at: .none) }
+    count += 1
+  }
+
+  /// Computes all items together, and one by one if that fails.
+  /// - Parameter compute: gets the index of one item, or nil for all. When it throws, it must have changed nothing.
+  @inline(never)
+  package func isolating(_ itemCount: Int, _ compute: (Int?) throws -> Void) throws {
+    do { return try compute(nil) } catch {
+      guard itemCount > 1, Self.isOfValues(error) else { return try note(error) }
+    }
+    for index in 0..<itemCount {
+      try Interruption.check()
+      do { try compute(index) } catch { try note(error) }
+    }
+  }
+
+  package func removeAll() {
+    guard count > 0 else { return }
+    first = nil
+    count = 0
+  }
+
+  package func throwFirst() throws {
+    guard count > 0, var error = first else { return }
+    let dropped: String = "the engine has dropped \(count) result\(count == 1 ? "" : "s"), and has computed the others"
+    error.hint = error.hint.map { "\($0); \(dropped)" } ?? dropped
+    throw error
+  }
+}
