@@ -42,4 +42,5 @@ package enum Warning: String, CaseIterable, Sendable {
   case sortKey = "sort-key"
   case constantRow = "constant-row"
   case outerAggregate = "outer-aggregate"
+  case joinBacklog = "join-backlog"
 }

@@ -16,6 +16,8 @@ protocol EngineCore: AnyObject {
   var groupCount: Int { get }
   /// Rows that came too late and were left out.
   var droppedRowCount: Int { get }
+  /// The warning for dropped rows, if the core has another reason than their lateness.
+  var dropWarning: DropWarning? { get }
 
   /// Takes rows in, at least one. When it throws, the rows have changed nothing.
   /// - Parameters:
@@ -48,6 +50,7 @@ protocol EngineCore: AnyObject {
 
 extension EngineCore {
   var droppedRowCount: Int { 0 }
+  var dropWarning: DropWarning? { nil }
   func takeRow(_ values: UnsafePointer<Cell>) throws -> RowOutcome { .refused }
   func takeQuietly(_ rows: TableSnapshot, at clock: any Clock) throws -> Bool { false }
   func showUnfinished(_ results: EngineResults) throws {}
@@ -56,6 +59,13 @@ extension EngineCore {
   func resumeTimers(at clock: any Clock) {}
   var wakeTime: Int64? { nil }
   func wake(at clock: any Clock, _ results: EngineResults) throws {}
+}
+
+struct DropWarning {
+  let kind: Warning
+  /// Continues "the engine drops rows".
+  let rows: String
+  let hint: String
 }
 
 /// The outcome of a row of scalars in a core.

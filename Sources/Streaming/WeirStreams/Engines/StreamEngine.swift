@@ -488,9 +488,11 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   @inline(never)
   private func warnOfDroppedRows() throws {
     let delay = engineKind == .timeSeries || engineKind == .dailyTimeSeries ? ", or raise `acceptedDelay`" : ""
-    try origin.warn(.lateRows,
-      "the engine `\(name)` drops rows that are late or have no time, and counts them as `numDropped`",
-      hint: "sort the rows by time\(delay)")
+    let drop =
+      core.dropWarning
+      ?? DropWarning(kind: .lateRows, rows: "that are late or have no time", hint: "sort the rows by time\(delay)")
+    try origin.warn(
+      drop.kind, "the engine `\(name)` drops rows \(drop.rows), and counts them as `numDropped`", hint: drop.hint)
   }
 
   private func note(_ error: any Error) { lastError.withLock { $0 = ScriptError(error, at: .none).text } }

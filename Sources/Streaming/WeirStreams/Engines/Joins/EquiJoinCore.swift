@@ -10,7 +10,7 @@ final class EquiJoinCore: SavedCore {
   struct Options {
     /// Rows may be kept up to this number, whatever their age.
     var garbageSize: Int
-    /// How much older than the newest row, in the unit of the time column, a row is kept in any case.
+    /// How much older than the newest row of the other input a row may be, in the unit of the time column.
     var maxDelayedTime: Int64
   }
 
@@ -21,6 +21,7 @@ final class EquiJoinCore: SavedCore {
     var index = MomentIndex()
     /// How many rows were left when old ones were removed last.
     var leftCount = 0
+    var newestTime = Int64.min
   }
 
   let resultColumns: [Vector]
@@ -31,7 +32,18 @@ final class EquiJoinCore: SavedCore {
   private let metrics: PairMetrics
   private var groups: JoinGroups
   private var caches: [Cache]
-  private var newestTime = Int64.min
+  /// The rows that were removed before the other input had passed their time.
+  private(set) var droppedRowCount = 0
+  /// The number of rows that can wait for an input that lags, unless `garbageSize` is larger.
+  private static let backlogRowsMax = 1_000_000
+  /// The number of keys without rows that are kept.
+  private static let spareGroupsMax = 50_000
+
+  var dropWarning: DropWarning? {
+    DropWarning(
+      kind: .joinBacklog, rows: "that wait for an input that is far behind",
+      hint: "feed both inputs at the same pace, or raise `garbageSize` above \(Self.backlogRowsMax)")
+  }
 
   /// - Parameter tables: both with a time column.
   init(_ metrics: [CodeObject], of tables: JoinTables, _ options: Options, in session: SessionContext) throws {
@@ -49,6 +61,7 @@ final class EquiJoinCore: SavedCore {
 
   func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws {
     for side in caches.indices { try removeOldRows(side) }
+    try removeSpareGroups()
     let batch = try JoinBatch(rows, groups: try groups.ids(of: rows, input: input), time: tables.sides[input].time)
     // The rows of the batch that have a match, and the entries of their matches.
     var joined: (own: [Int], entries: [Int]) = ([], [])
@@ -69,7 +82,7 @@ final class EquiJoinCore: SavedCore {
     try give(ChosenRows(columns: rows.columns, rows: joined.own), matches, input, results)
     try keep(waiting.entries, of: batch, input)
     for entry in joined.entries { caches[other].index[entry].isJoined = true }
-    newestTime = batch.times.reduce(newestTime, max)
+    caches[input].newestTime = batch.times.reduce(caches[input].newestTime, max)
   }
 
   // MARK: Snapshots
@@ -86,7 +99,7 @@ final class EquiJoinCore: SavedCore {
       try writer.add(entries.map(\.isJoined))
       try writer.add([cache.leftCount])
     }
-    try writer.add([newestTime])
+    try writer.add(caches.map(\.newestTime) + [Int64(droppedRowCount)])
     return writer.columns
   }
 
@@ -109,7 +122,12 @@ final class EquiJoinCore: SavedCore {
       }
       caches[side].leftCount = try reader.integers(1)[0]
     }
-    newestTime = try reader.numbers(1)[0]
+    // Up to release 0.6.0 there is one time for both inputs, which does not tell the progress of either.
+    let numbers = try reader.numbers()
+    guard numbers.count != 1 else { return }
+    guard numbers.count == 3 else { throw RunningFunction.damaged }
+    for side in caches.indices { caches[side].newestTime = numbers[side] }
+    droppedRowCount = Int(numbers[2])
   }
 
   private func give(_ own: ChosenRows, _ others: [Int], _ input: Int, _ results: EngineResults) throws {
@@ -139,11 +157,38 @@ final class EquiJoinCore: SavedCore {
   /// Removes rows that have met others, and rows that are too old to meet any, when there are many.
   private func removeOldRows(_ side: Int) throws {
     guard caches[side].rows.count > max(options.garbageSize, 2 * caches[side].leftCount) else { return }
-    let oldest = newestTime.subtractingReportingOverflow(options.maxDelayedTime)
-    let kept = caches[side].index.entries.filter { !$0.isJoined && (oldest.overflow || $0.time >= oldest.partialValue) }
+    let oldest = caches.map { $0.newestTime.clampedDifference(options.maxDelayedTime) }
+    var kept = caches[side].index.entries.filter { !$0.isJoined && $0.time >= oldest[1 - side] }
+    if case let excess = kept.count - max(options.garbageSize, Self.backlogRowsMax), excess > 0 {
+      let recent = kept[..<excess].filter { $0.time >= oldest[side] }
+      kept.replaceSubrange(..<excess, with: recent)
+      droppedRowCount += excess - recent.count
+    }
     try caches[side].rows.keep(kept.map(\.row))
     caches[side].leftCount = kept.count
     caches[side].index = MomentIndex()
     insert(kept, from: 0, side)
+  }
+
+  /// Forgets the keys that no kept row has, when they are the majority.
+  private func removeSpareGroups() throws {
+    guard groups.count > Self.spareGroupsMax + 2 * (caches[0].rows.count + caches[1].rows.count) else { return }
+    let entries = caches.map(\.index.entries)
+    var numbers = [Int](repeating: -1, count: groups.count)
+    var kept: [Int] = []
+    for entry in entries.joined() where numbers[entry.group] < 0 {
+      numbers[entry.group] = kept.count
+      kept.append(entry.group)
+    }
+    try groups.keep(kept)
+    for side in caches.indices {
+      caches[side].index = MomentIndex()
+      caches[side].index.reserve(entries[side].count)
+      for old in entries[side] {
+        var entry = MomentIndex.Entry(group: numbers[old.group], time: old.time, row: old.row)
+        entry.isJoined = old.isJoined
+        caches[side].index.insert(entry)
+      }
+    }
   }
 }

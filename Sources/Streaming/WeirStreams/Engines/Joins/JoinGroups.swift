@@ -34,6 +34,12 @@ struct JoinGroups {
     guard canMatch.count == (numbers.keys.first?.count ?? canMatch.count) else { throw RunningFunction.damaged }
   }
 
+  /// Forgets all groups but these, which get the numbers from 0 on.
+  mutating func keep(_ groups: [Int]) throws {
+    try numbers.keep(groups)
+    canMatch = groups.map { canMatch[$0] }
+  }
+
   /// The group of each row. New groups get the next numbers.
   mutating func ids(of rows: TableSnapshot, input: Int) throws -> [Int] {
     let columns = try zip(keys[input], models).map { key, model in
