@@ -138,7 +138,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   }
 
   /// Starts the timers of restored states. They wait at least a second, so that the script can connect the output.
-  /// - Precondition: no other task has the engine yet.
+  /// - Precondition: the lock is held, or no other task has the engine yet.
   func resumeTimers() {
     guard core.usesClock else { return }
     core.resumeTimers(at: clock)
@@ -400,6 +400,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     otherwise step: (EngineResults) throws -> Void
   ) throws {
     var hasDropped = false
+    var failure: (any Error)?
     try running {
       let checkpoint: Checkpoint? = origin.isFatal && rowCount > 0 ? try makeCheckpoint() : nil
       defer {
@@ -419,9 +420,13 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
           if let checkpoint, ErrorCause.of(error) == .warning { try restore(checkpoint) }
           throw error
         }
+        do { try results.failures.throwFirst() } catch { failure = error }
       }
     }
     if hasDropped { try warnOfDroppedRows() }
+    guard let failure else { return }
+    note(failure)
+    throw failure
   }
 
   /// The engine before a batch. Late rows and lost results show only while the core computes, so a warning that is an
