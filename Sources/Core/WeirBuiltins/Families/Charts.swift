@@ -75,6 +75,14 @@ private enum ChartArguments {
     {
       throw call.expected(0, "numbers", hint: "the data comes first, then the labels, as in `plot(price, time)`")
     }
+    if let key = columns.firstIndex(where: { $0.type.isLiteral }), let table = call[0].table?.snapshot,
+      let value = columns.firstIndex(where: { $0.type.isNumeric || $0.type.isDecimal })
+    {
+      let time: String = table.columns.firstIndex { $0.type.isTemporal }.map { table.names[$0] } ?? "…"
+      let type: String = columns[key].type.name
+      throw KernelError.type("\(call.name): the column `\(names[key])` must hold numbers, not \(type)")
+        .hinting("for one series per key, plot `select \(names[value]) from … pivot by \(time), \(names[key])`")
+    }
     let series = try zip(columns, names).map {
       Chart.Series(name: $1, values: try NumberColumn.values($0, $1, call.name))
     }

@@ -16,7 +16,11 @@ enum WindowArguments {
     guard call.has(window) else { throw KernelError.arguments("\(call.name): the argument `window` is missing") }
     if let labels = indexLabels(call, data) { return .from(try starts(call, window, labels), minPeriods: least) }
     guard call[window].isScalar, call[window].elementType != .duration else {
-      throw call.expected(window, "a number of rows (a DURATION needs an indexed series or matrix)")
+      let timed: String = call.session.function(named: "t" + call.name) == nil ? "tmoving" : "t" + call.name
+      let hint: String = "for a window of time, use `\(timed)`, which also takes the column of times"
+      throw call.expected(
+        window, "a number of rows (a DURATION needs an indexed series or matrix)",
+        hint: call[window].elementType == .duration ? hint : nil)
     }
     let length = try call.int(window)
     guard length > 0 else { throw call.invalid(window, "must be greater than 0") }

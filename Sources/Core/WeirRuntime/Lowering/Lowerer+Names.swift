@@ -146,7 +146,20 @@ extension Lowerer {
   func unknownFunction(_ name: String, _ scope: Scope, at span: SourceSpan, isCalled: Bool = false) -> Node {
     if let function = session.catalog.unbuilt.function(name) { return ConstantNode(.function(function), span: span) }
     if namesOfFailedModules.contains(name) { return ConstantNode(.void, span: span) }
-    return failed(.unknownName(name, at: span, hint: suggestion(for: name, scope, isCalled: isCalled)))
+    let hint: String? = backquoteHint(at: span) ?? suggestion(for: name, scope, isCalled: isCalled)
+    return failed(.unknownName(name, at: span, hint: hint))
+  }
+
+  /// Returns the correction for a name that continues a backquoted string, as `B` does in `` `BRK-B ``.
+  private func backquoteHint(at span: SourceSpan) -> String? {
+    guard let bytes = session.sources[span]?.bytes, Int(span.end) <= bytes.count else { return nil }
+    func isInString(_ byte: UInt8) -> Bool { byte > 0x20 && !"`'\"\\,;()[]{}<=>+".utf8.contains(byte) }
+    var start: Int = Int(span.start)
+    var end: Int = Int(span.end)
+    while start > 0, end - start < 64, isInString(bytes[start - 1]) { start -= 1 }
+    guard start > 0, start < Int(span.start), bytes[start - 1] == UInt8(ascii: "`") else { return nil }
+    while end < bytes.count, isInString(bytes[end]) { end += 1 }
+    return "a backquoted string ends at an operator: write `\"\(String(decoding: bytes[start..<end], as: UTF8.self))\"`"
   }
 
   private func suggestion(for name: String, _ scope: Scope, isCalled: Bool) -> String? {

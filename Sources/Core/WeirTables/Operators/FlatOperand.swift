@@ -34,10 +34,15 @@ extension FlatOperand {
   static func rowCount(_ operation: BinaryOperation, _ left: FlatOperand, _ right: FlatOperand) throws -> Int {
     if left.isScalar { return right.vector.count }
     guard right.isScalar || left.vector.count == right.vector.count else {
-      throw KernelError.shape(
-        "`\(operation.spelling)` needs vectors of equal length, got \(left.vector.count) and \(right.vector.count) elements"
-      )
+      throw unequalLengths(operation, left.vector.count, right.vector.count)
     }
     return left.vector.count
+  }
+
+  @inline(never)
+  private static func unequalLengths(_ operation: BinaryOperation, _ left: Int, _ right: Int) -> KernelError {
+    let test: String? = operation.base == .equal ? "in" : operation.base == .notEqual ? "not in" : nil
+    return KernelError.shape("`\(operation.spelling)` needs vectors of equal length, got \(left) and \(right) elements")
+      .hinting(test.map { "to compare each element with a list of values, write `x \($0) list`" })
   }
 }

@@ -91,8 +91,21 @@ package enum OperatorKernel {
   private static func applyToPairs(
     _ operation: BinaryOperation, _ left: borrowing Cell, _ right: borrowing Cell
   ) throws -> Cell {
-    let elements = try FlatOperators.apply(operation, try pairOperand(left), try pairOperand(right))
-    return .pair(PairObject(elements))
+    do {
+      return .pair(PairObject(try FlatOperators.apply(operation, try pairOperand(left), try pairOperand(right))))
+    } catch let error as KernelError {
+      throw error.hinting(minuteHint(left, beside: right) ?? minuteHint(right, beside: left) ?? error.hint)
+    }
+  }
+
+  /// Returns the correction for a pair such as `09:31` that stands beside times.
+  @inline(never)
+  private static func minuteHint(_ value: borrowing Cell, beside other: borrowing Cell) -> String? {
+    guard other.elementType.isTemporal, let pair = value.pair?.elements, pair.type == .int else { return nil }
+    let (hour, minute) = (pair.cell(at: 0).rawInteger, pair.cell(at: 1).rawInteger)
+    guard (0..<24).contains(hour), (0..<60).contains(minute) else { return nil }
+    let time: String = "\(hour / 10)\(hour % 10):\(minute / 10)\(minute % 10)"
+    return "`\(time)` is a pair of integers; for a time of day, write `\(time)m` or `\(time):00`"
   }
 
   private static func pairOperand(_ cell: borrowing Cell) throws -> FlatOperand {

@@ -160,7 +160,9 @@ final class InsertRun {
     } else if let whole = written.statement?.targets[index], case .file(let file) = whole.rows {
       try addFile(file, into: whole)
     } else {
-      throw ScriptError(.unsupported, "one of several tables takes `values` or `file`", at: target.span)
+      throw ScriptError(
+        .unsupported, "an insert with `using`, or into several tables, takes `values` or `file`", at: target.span,
+        hint: "run `create table … using … tags (…)` first, and then one `insert into … select` for each table")
     }
     // The conflict belongs to no line of a file, so the run of the whole statement reports it.
     if let conflict, !isOfFile { throw conflict }
