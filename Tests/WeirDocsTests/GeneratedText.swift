@@ -10,6 +10,7 @@ enum GeneratedText {
     switch name {
     case "reference": reference()
     case "own functions": ownFunctions()
+    case "own arguments": ownArguments()
     case "not built": unbuiltFunctions()
     case "time-series functions": seriesFunctions()
     case "limits of TDengine":
@@ -91,6 +92,15 @@ enum GeneratedText {
       + topics.compactMap { topic -> String? in
         let names = topic.functions.flatMap { [$0.name] + $0.aliases }.filter(LanguageCatalog.ownNames.contains)
         return names.isEmpty ? nil : "| \(topic.title) | \(names.map { "`\($0)`" }.joined(separator: " ")) |"
+      }
+  }
+
+  private static func ownArguments() -> [String] {
+    ["", "| function | added arguments |", "|---|---|"]
+      + LanguageCatalog.declarations.map(\.name).sorted().compactMap { name -> String? in
+        guard let function = LanguageCatalog.functions.function(name), let first = function.firstOwnParameter
+        else { return nil }
+        return "| `\(name)` | \(code(function.parameters.list[first...].map(\.name))) |"
       }
   }
 

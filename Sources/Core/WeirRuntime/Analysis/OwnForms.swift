@@ -58,14 +58,18 @@ extension Lowerer {
 }
 
 extension Function {
-  /// The arguments of a call that go to parameters which Weir adds to a function of DolphinDB.
-  func ownArguments(among arguments: [Argument]) -> [OwnForm] {
-    // The added parameters come last, and this is the first of them.
+  /// The index of the first parameter that Weir adds to a function of DolphinDB. The added parameters come last.
+  package var firstOwnParameter: Int? {
     let added = [
       "loadText": "encoding", "saveText": "spreadsheet", "subscribeTable": "changes", "loadTextEx": "sheet",
       "textChunkDS": "sheet", "extractTextSchema": "sheet",
     ]
-    guard self is BuiltinFunction, let first = added[name].flatMap({ parameters.index(of: $0) }) else { return [] }
+    return self is BuiltinFunction ? added[name].flatMap { parameters.index(of: $0) } : nil
+  }
+
+  /// The arguments of a call that go to parameters which Weir adds to a function of DolphinDB.
+  func ownArguments(among arguments: [Argument]) -> [OwnForm] {
+    guard let first = firstOwnParameter else { return [] }
     return arguments.enumerated().compactMap { position, argument in
       let index: Int? = if let keyword = argument.keyword { parameters.index(of: keyword.text) } else { position }
       guard let value = argument.value, let index, (first..<parameters.list.count).contains(index) else { return nil }
