@@ -24,6 +24,9 @@ static const WeirManualPage pages[] = {
   {"find-a-bug", (const unsigned char[]){
 #embed "../../../docs/find-a-bug.md" suffix(, 0)
   }},
+  {"keeping-data", (const unsigned char[]){
+#embed "../../../docs/keeping-data.md" suffix(, 0)
+  }},
   {"pandas-and-sql", (const unsigned char[]){
 #embed "../../../docs/pandas-and-sql.md" suffix(, 0)
   }},
