@@ -31,7 +31,7 @@ import WeirHost
   func aSubjectFindsItsFunctions(query: String, function: String) throws {
     // An indented line continues a summary.
     let lines = try output(".search \(query)").split(separator: "\n").filter { !$0.hasPrefix(" ") }
-    let names = lines.prefix(10).map { $0.prefix { $0 != " " } }
+    let names = lines.prefix(10).map { $0.trimmingPrefix(".help ").prefix { $0 != " " } }
     #expect(names.contains(function[...]))
   }
 
@@ -39,7 +39,7 @@ import WeirHost
     arguments: ["permission", "write-ahead log", "backpressure", "predicate pushdown", "Hive partitioning"].sampled(
       every: 3))
   func aStandardTermFindsASectionOfTheManual(term: String) throws {
-    #expect(try output(".search \(term)").contains("\n.manual "))
+    #expect(try output(".search \(term)").split(separator: "\n").contains { $0.hasPrefix(".manual ") })
   }
 
   @Test(
@@ -50,6 +50,16 @@ import WeirHost
   func anEverydayPhraseFindsItsGuideFirst(query: String, address: String) throws {
     let first: Substring? = try output(".search \(query)").split(separator: "\n").first { $0.hasPrefix(".manual ") }
     #expect(first?.hasPrefix(".manual " + address) == true)
+  }
+
+  /// No entry has all words of these phrases as they are written.
+  @Test(arguments: [
+    ("top 3 per group", ".manual queries#the-top-rows-of-each-group"), ("storing my tables", ".manual keeping-data"),
+    ("Renamed xyzzy columns?", ".help rename!"), ("rolling_max", ".help mmax"),
+  ]) func aPhraseIsRankedByItsWords(query: String, entry: String) throws {
+    let entries: [Substring] = try output(".search \(query)").split(separator: "\n").filter { $0.hasPrefix(".") }
+    #expect(entries.prefix(3).contains { $0.hasPrefix(entry) }, "\(entries)")
+    #expect(!entries.prefix(3).contains(".help restoreTable"))
   }
 
   @Test func describesParametersBeforeTheExample() throws {

@@ -6,6 +6,7 @@ import WeirTables
 // `.search` and `.manual`.
 extension Prompt {
   private static let sectionsMax = 5
+  private static let functionsMax: Int = 8
   /// Up to so many functions that are not built are listed with their advice; more are counted.
   private static let unbuiltMax = 3
 
@@ -13,14 +14,18 @@ extension Prompt {
   func search(_ text: String) {
     let search = FunctionSearch(text)
     guard !search.isEmpty else { return complain(".search needs a word") }
-    let found = search.results(in: FunctionEntry.languageTopics + engine.inspection.functions().filter(\.isBuiltIn))
+    let hits = search.hits(in: FunctionEntry.languageTopics + engine.inspection.functions().filter(\.isBuiltIn))
+    guard !hits.isEmpty else { return complain("no function and no page of the manual has to do with `\(text)`") }
+    // Most entries have some word of a phrase, so only the best are shown. A single word lists all its functions.
+    guard search.terms.count == 1 else {
+      return say(rankedText(FunctionSearch.first(hits, functions: Self.functionsMax, sections: Self.sectionsMax)))
+    }
+    let found: [FunctionEntry] = hits.compactMap { if case .function(let entry) = $0 { entry } else { nil } }
+    let sections: [FunctionSearch.Hit] = FunctionSearch.first(hits, functions: 0, sections: .max)
     let unbuiltNames = Set(LanguageCatalog.functions.unbuilt.all)
     let isUnbuilt = { (entry: FunctionEntry) in unbuiltNames.contains(entry.name) && entry.summary.hasPrefix("(") }
-    let parts = [
-      columns(found.filter { !isUnbuilt($0) }), manualText(search.sections(in: ManualSection.all)),
-      unbuiltText(found.filter(isUnbuilt)),
-    ].filter { !$0.isEmpty }
-    guard !parts.isEmpty else { return complain("no function and no page of the manual has to do with `\(text)`") }
+    let parts = [columns(found.filter { !isUnbuilt($0) }), manualText(sections), unbuiltText(found.filter(isUnbuilt))]
+      .filter { !$0.isEmpty }
     say(parts.joined(separator: "\n\n"))
   }
 
@@ -28,13 +33,22 @@ extension Prompt {
     TextColumns.text(entries.map { [$0.name, $0.summary] }, width: width)
   }
 
-  private func manualText(_ found: [(section: ManualSection, line: Substring)]) -> String {
+  /// Returns two lines for each hit: the command that shows it, and its summary or best line.
+  private func rankedText(_ hits: [FunctionSearch.Hit]) -> String {
+    hits.map { hit -> String in
+      let (command, line): (String, Substring) =
+        switch hit {
+        case .function(let entry): (".help \(entry.name)", entry.summary[...])
+        case .section(let section, let line): (".manual \(section.address)", line)
+        }
+      return command + "\n" + TextWidth.cut("  \(line.drop { $0 == " " })", to: min(width, 160))
+    }.joined(separator: "\n")
+  }
+
+  private func manualText(_ found: [FunctionSearch.Hit]) -> String {
     guard !found.isEmpty else { return "" }
-    let lines = found.prefix(Self.sectionsMax).flatMap { section, line in
-      [".manual \(section.address)", TextWidth.cut("  \(line.drop { $0 == " " })", to: min(width, 160))]
-    }
     let count = found.count > Self.sectionsMax ? " (\(Self.sectionsMax) of \(found.count) sections)" : ""
-    return (["In the manual\(count):"] + lines).joined(separator: "\n")
+    return "In the manual\(count):\n" + rankedText(Array(found.prefix(Self.sectionsMax)))
   }
 
   private func unbuiltText(_ entries: [FunctionEntry]) -> String {

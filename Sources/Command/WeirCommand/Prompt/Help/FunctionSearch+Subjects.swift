@@ -4,7 +4,7 @@ extension FunctionSearch {
     ("join", "aj ej lj wj fj rj cj lsj pwj pj"),
     ("asof", "aj asof createAsofJoinEngine"),
     (
-      "ohlc ohlcv candlestick candle kline bar minute tumbling bucket downsample resample",
+      "ohlc ohlcv candlestick candle kline bar minute hourly tumbling bucket downsample resample",
       "bar dailyAlignedBar resample interval createTimeSeriesEngine createDailyTimeSeriesEngine"
     ),
     ("chart graph draw candlestick candle kline ohlc svg", "plot saveChart"),
@@ -24,9 +24,9 @@ extension FunctionSearch {
   ]
 
   /// The words of the subjects, by the name of the function.
-  static let subjectWords: [String: [Substring]] = subjects.reduce(into: [:]) { known, subject in
+  static let subjectWords: [String: String] = subjects.reduce(into: [:]) { known, subject in
     for name in subject.functions.split(separator: " ") {
-      known[String(name), default: []] += subject.words.split(separator: " ")
+      known[String(name), default: ""] += subject.words + " "
     }
   }
 }

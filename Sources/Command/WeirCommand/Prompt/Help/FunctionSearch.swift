@@ -1,51 +1,47 @@
 import Weir
 import WeirCommandIO
 
-/// Finds functions by what they do: by the words of their names and descriptions, by the names that other languages
-/// have, and by words that mean the same.
+/// Finds functions and sections of the manual by the words of a phrase, by their synonyms, and by the names that other
+/// languages have.
 package struct FunctionSearch {
-  private let query: String
-  /// For each word of the query, the words that mean it.
-  let terms: [Term]
+  let query: String
+  /// For each word of the query, that word and then its synonyms.
+  let terms: [[String]]
+  let matching: WordMatching
 
-  struct Term {
-    let word: String
-    let synonyms: [String]
-  }
+  /// A search has no time limit, so it takes only this many words.
+  private static let termsMax: Int = 12
 
   package init(_ query: String) {
     self.query = query.lowercased()
-    var words: [String] = self.query.split(separator: " ").map(Self.withoutModule)
-    if !words.allSatisfy(Self.stopWords.contains) { words.removeAll(where: Self.stopWords.contains) }
-    terms = words.flatMap { Self.terms($0.contains(where: \.isLetter) ? $0.filter { $0 != "-" } : $0) }
+    var words: [String] = self.query.split { " ,?".contains($0) }.map(Self.withoutModule)
+    let isFiller = { (word: String) in Self.stopWords.contains(word[...]) || word.allSatisfy(\.isNumber) }
+    if !words.allSatisfy(isFiller) { words.removeAll(where: isFiller) }
+    // A name such as `rolling_max` counts as a whole and by its parts.
+    words += words.filter { $0.dropFirst().contains("_") }.flatMap { $0.split(separator: "_").map(String.init) }
+    let all = words.flatMap { Self.terms($0.contains(where: \.isLetter) ? $0.filter { $0 != "-" } : $0) }
+    terms = Array(all.prefix(Self.termsMax))
+    matching = WordMatching(terms: terms)
   }
 
   /// The words that a question such as "how do I rename a column" has beside its subject.
-  private static let stopWords: Set<String> = ["a", "an", "the", "how", "do", "can", "i", "my", "to"]
+  private static let stopWords: Set<Substring> = Set(
+    """
+    a an the this that it its i me my we you your how what which why when do does can should is are be was has have \
+    want get to of in on at by for from with into as and or so too very some one two three
+    """.split(separator: " "))
 
   /// `mean` for `np.mean`.
   private static func withoutModule(_ word: Substring) -> String { String(word.split(separator: ".").last ?? word) }
 
   package var isEmpty: Bool { terms.isEmpty }
 
-  /// Those that fit all words, the best first. An unknown name such as `rolling_max` is looked for by its words.
-  package func results(in functions: [FunctionEntry]) -> [FunctionEntry] {
-    let found = functions.compactMap { function in score(function).map { (score: $0, function: function) } }
-    if found.isEmpty, query.contains("_") {
-      return FunctionSearch(query.split(separator: "_").joined(separator: " ")).results(in: functions)
-    }
-    return found.sorted { left, right in
-      let (a, b) = (left.function.name, right.function.name)
-      return (-left.score, a.count, a) < (-right.score, b.count, b)
-    }.map(\.function)
-  }
-
   // MARK: Words
 
   /// A word, or the words of a Chinese one, which has no blanks.
-  private static func terms(_ word: String) -> [Term] {
+  private static func terms(_ word: String) -> [[String]] {
     guard word.unicodeScalars.contains(where: { $0.value >= 0x2E80 }) else { return [term(word)] }
-    var terms: [Term] = []
+    var terms: [[String]] = []
     var rest = word[...]
     while !rest.isEmpty {
       let known = synonyms.joined().filter { rest.hasPrefix($0) }.max { $0.count < $1.count }
@@ -55,50 +51,9 @@ package struct FunctionSearch {
     return terms.isEmpty ? [term(word)] : terms
   }
 
-  private static func term(_ word: String) -> Term {
-    let singular = word.count > 3 && word.hasSuffix("s") && !word.contains("_") ? String(word.dropLast()) : word
-    let group = synonyms.first { $0.contains(word) || $0.contains(singular) }
-    return Term(word: singular, synonyms: group?.filter { $0 != singular } ?? [])
-  }
-
-  // MARK: Scores
-
-  /// Nil where a word does not fit.
-  private func score(_ function: FunctionEntry) -> Int? {
-    let texts = Texts(function)
-    var sum = 0
-    for term in terms {
-      let best = max(texts.score(term.word) * 2, term.synonyms.map(texts.score).max() ?? 0)
-      if best == 0 { return nil }
-      sum += best
-    }
-    return sum
-  }
-
-  /// The texts of a function that are searched.
-  private struct Texts {
-    let name: String
-    let foreignNames: [Substring]
-    let subjects: [Substring]
-    let summary: [String]
-    /// The words of the function's own further paragraphs, which count for less than those of the summary.
-    let details: [String]
-
-    init(_ function: FunctionEntry) {
-      name = function.name.lowercased()
-      foreignNames = function.foreignNames.flatMap { [$0[...]] + $0.split(separator: "_") }
-      subjects = FunctionSearch.subjectWords[function.name] ?? []
-      summary = WordMatching.words(of: function.summary)
-      details = function.help?.paragraphs.dropFirst().flatMap(WordMatching.words) ?? []
-    }
-
-    func score(_ word: String) -> Int {
-      if name == word { return 10 }
-      if subjects.contains(word[...]) { return 7 }
-      if word.count > 2, name.contains(word) { return 5 }
-      if foreignNames.contains(word[...]) { return 4 }
-      return max(WordMatching.score(word, in: summary), WordMatching.score(word, in: details) / 2)
-    }
+  private static func term(_ word: String) -> [String] {
+    let stem: [UInt8] = WordMatching.stem(word)
+    return [word] + synonyms.filter { $0.contains { WordMatching.stem($0) == stem } }.joined().filter { $0 != word }
   }
 
   /// Synonyms in searches for a function.
@@ -126,6 +81,7 @@ package struct FunctionSearch {
     ["append", "insert", "add", "追加", "插入"],
     ["ohlc", "ohlcv", "candlestick", "candle", "kline", "k线"], ["chart", "plot", "图表", "画图"], ["failover", "高可用"],
     ["stream", "streaming", "流"], ["subscribe", "subscription", "订阅"], ["engine", "引擎"], ["cluster", "集群"],
-    ["test", "测试"],
+    ["test", "测试"], ["per", "each", "every"], ["last", "latest", "newest"], ["store", "save", "keep", "persist"],
+    ["nearest", "closest"], ["stop", "cancel", "end"],
   ]
 }
