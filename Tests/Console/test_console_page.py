@@ -564,3 +564,75 @@ def test_the_catalog_and_the_cards_follow_arriving_rows(server: Server, browser:
     expect(console.page.locator('.node[data-name="p.readings"] .counts')).to_have_text("3 rows")
     expect(console.page.locator('.node[data-name="p.readings"] .rate')).to_contain_text("rows/s")
     assert button.evaluate("button => button.isConnected")
+
+
+def choose_file(console: Console, name: str, content: bytes) -> Locator:
+    console.page.locator("#show-import").click()
+    dialog = console.page.locator("#list")
+    dialog.locator("[type=file]").set_input_files({"name": name, "mimeType": "text/csv", "buffer": content})
+    return dialog
+
+
+def test_an_import_is_stored_and_the_next_file_is_appended(server: Server, console: Console) -> None:
+    dialog = choose_file(console, "sales.csv", b"day,code,qty\n2024-05-31,A7,1\n")
+    dialog.get_by_label("Import into").select_option("a new stored table")
+    dialog.get_by_label("Partition by").select_option("day")
+    expect(dialog.locator(".script")).to_contain_text('createPartitionedTable(db, imported, "sales", "day")')
+    shown = dialog.locator(".script").text_content()
+    console.button("Make the table").click()
+    expect(console.results).to_contain_text("Inserted 1 row into sales.")
+    assert shown and shown in console.editor.input_value()
+
+    server.stop()
+    console.open(server.start())
+    expect(console.page.locator("#catalog")).to_contain_text("sales")
+    choose_file(console, "sales.csv", b"qty,code,day\nmany,600104,2024-06-01\n")
+    dialog.get_by_label("Import into").select_option("a new stored table")
+    expect(dialog).to_contain_text("has a table `sales` already")
+    expect(console.button("Make the table")).to_be_disabled()
+    dialog.get_by_label("Import into").select_option("dfs://imports/sales")
+    expect(dialog).to_contain_text("turns 1 value into null")
+    console.button("Append the rows").click()
+    expect(cells(console, "last")).to_have_text(["2", "2024.06.01", "600104", ""])
+
+
+def test_a_result_switches_to_a_chart_that_fits_its_pane(console: Console) -> None:
+    console.run("t = table(09:00m + 0..99 as time, take(`a`b, 100) as k, 0..99 as price, 100..199 as qty); t")
+    console.button("Chart").click()
+    chart = console.results.locator(".chart svg")
+    expect(chart.locator("polyline")).to_have_count(2)
+    expect(console.results.locator(".grid")).to_be_hidden()
+    console.page.get_by_label("Values of the chart").select_option("all columns")
+    expect(chart.locator("polyline")).to_have_count(4)
+    for width, height in [(1366, 768), (900, 900)]:
+        console.page.set_viewport_size({"width": width, "height": height})
+        room = console.results.evaluate("pane => pane.offsetWidth") - 32
+        expect(chart).to_have_attribute("viewBox", re.compile(f"^0 0 {room} "))
+        assert console.results.evaluate("pane => pane.scrollHeight <= pane.clientHeight")
+    drawn = chart.element_handle()
+    console.page.locator("#refresh select").select_option("every second")
+    drawn.wait_for_element_state("hidden")
+    expect(chart.locator("polyline")).to_have_count(4)
+    console.button("Grid").click()
+    expect(cells(console).last).to_be_visible()
+    console.run("plot(t.price)")
+    expect(console.results.locator(":scope > .chart svg")).to_have_attribute("viewBox", re.compile(f"^0 0 {room} "))
+
+
+def test_child_tables_fold_under_their_super_table(console: Console) -> None:
+    console.run_example("Write TDengine's SQL")
+    tables = console.page.locator("#catalog .table span")
+    expect(tables).to_have_text(["meters", "quarters"])
+    console.button("2 child tables").first.click()
+    expect(tables).to_have_text(["meters", "m1", "m2", "quarters"])
+    console.button("2 child tables").first.click()
+    console.page.get_by_label("Find a table").fill("m2")
+    expect(tables).to_have_text(["m2"])
+
+
+def test_csv_can_have_iso_dates(console: Console) -> None:
+    console.run("table([2024.03.15] as day)")
+    console.page.get_by_label("ISO 8601").check()
+    with console.page.expect_download() as download:
+        console.button("Save as CSV").click()
+    assert download.value.path().read_text() == "day\n2024-03-15\n"

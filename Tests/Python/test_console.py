@@ -170,6 +170,8 @@ def test_logins_rights_and_files_are_the_servers(server: Server, connect: Connec
         "zoom",
         "notices",
         "import",
+        "planImport",
+        "plot",
     ]:
         assert admin.refusal(action, script="1", text="1") == "Login is required."
     assert "incorrect" in admin.refusal("login", user="admin", password="123456")
@@ -193,6 +195,14 @@ def test_logins_rights_and_files_are_the_servers(server: Server, connect: Connec
     assert "closed" not in json.dumps(catalog["groups"]) and catalog["failures"] == []
     assert user.topology() == {}
     assert "NoPrivilege" in user.refusal("watch", script="select * from p.closed")
+    admin.run('deny("ann", TABLE_WRITE, "*")')
+    for target, content in [
+        ({"database": "dfs://d", "table": "closed"}, b"k\n1\n"),
+        ({"database": "p", "table": "closed"}, b"ts,a\n2024-05-01 08:00:00,1\n"),
+        ({"database": "dfs://d", "table": "other", "isNew": True}, b"k\n1\n"),
+    ]:
+        assert "NoPrivilege" in upload(user, "a.csv", content, target=target)
+        assert upload(admin, "a.csv", content, target=target)["insertedCount"] == 1
     document = {"textDocument": {"uri": (server.directory / "private.dos").as_uri()}}
     messages = [
         {"id": 1, "method": "initialize"},
@@ -454,3 +464,69 @@ def test_an_import_refuses_bad_input_and_leaves_no_file(
     assert upload(page, "../*/a.csv", b"n\n1\n")["table"]["rowCount"] == 1
     assert not list((tmp_path / "tmp").iterdir())
     assert page.run("taken")[0]["text"] == "1"
+
+
+@pytest.mark.parametrize("partition", ["", "ts"])
+def test_an_import_stores_and_appends_but_never_replaces(server: Server, connect: Connect, partition: str) -> None:
+    page, first = connect(), b"ts,a,b\n2024-05-31 08:00:00,1,2\n"
+    page.run("imported = 1; target = 2; db = 3")
+    old = {"database": "dfs://d", "table": "t"}
+    new = {**old, "isNew": True, "partitionColumn": partition}
+    shown = upload(page, "a.csv", first)["script"] + page.ask("planImport", target=new)["script"]
+    assert page.ask("catalog")["groups"] == []
+    assert upload(page, "a.csv", first, target=new)["script"] == shown
+    assert "already" in upload(page, "a.csv", first, target=new)
+    for header in [b"ts,a,c", b"ts,a,b,c"]:
+        assert "the file has" in upload(page, "a.csv", header + b"\n2024-05-31 08:00:00,1,2\n", target=old)
+    for content in [b"B,ts,a\n4,2024-06-01 08:00:00,3\n", b"2024-06-02 08:00:00,5,6\n"]:
+        assert upload(page, "a.csv", content, target=old)["insertedCount"] == 1
+    read = 'exec a * 10 + b from loadTable("dfs://d", "t")'
+    assert [output["text"] for output in page.run(f"{read}; [imported, target, db]")] == ["[12,34,56]", "[1,2,3]"]
+    (server.directory / "a.csv").write_bytes(first)
+    assert page.run(f'dropDatabase("dfs://d")\n{shown}{read}')[0]["text"] == "[12]"
+
+
+def test_a_refused_import_creates_nothing(connect: Connect) -> None:
+    page, content = connect(), b"ts,a\n2024-05-31,1\n,2\n"
+    new = {"database": "dfs://d", "table": "t", "isNew": True}
+    for change, message in [
+        ({"table": 'a"b'}, "name"),
+        ({"database": "d"}, "dfs"),
+        ({"partitionColumn": "ts"}, "row 2"),
+    ]:
+        assert message in upload(page, "a.csv", content, target={**new, **change})
+    assert "`target` needs" in upload(page, "a.csv", content, target=1)
+    assert page.run('existsDatabase("dfs://d")')[0]["text"] == "false"
+
+
+def test_an_import_into_time_series_tables_uses_the_zone_of_the_session(connect: Connect) -> None:
+    page = connect()
+    page.run("""
+        create database p; create stable p.s (ts timestamp, v int) tags (k int); create table p.c using p.s tags (1);
+        set timezone 'Asia/Tokyo';""")
+    for table, content in [("c", b"v,ts\n1,2024-05-01 08:00:00\n"), ("s", b"ts,v,tbname\n2024-05-01 09:00:00,2,c\n")]:
+        assert upload(page, "a.csv", content, target={"database": "p", "table": table})["insertedCount"] == 1
+    rows = page.run("select ts, v from p.c")[0]["rows"]
+    assert rows == [["2024.05.01T08:00:00.000", "1"], ["2024.05.01T09:00:00.000", "2"]]
+
+
+def test_a_result_is_drawn_by_the_types_of_its_columns(connect: Connect) -> None:
+    page = connect()
+
+    def drawn(script: str, **members: Any) -> tuple[list[str], list[list[str | None]]]:
+        chart = page.ask("plot", result=page.run(script)[0]["result"], **members)
+        return chart["series"], [[point["label"], *point["values"]] for point in chart["points"]]
+
+    keyed = "table(`a`b`a as k, 09:01m 09:01m 09:00m as t, 1 2 3 as v, 4 5 6 as w)"
+    assert drawn(keyed, measure=3) == (["a", "b"], [["09:00", "6", None], ["09:01", "4", "5"]])
+    assert drawn(keyed)[0] == ["a v", "a w", "b v", "b w"]
+    assert drawn("table(`b`a as k, 1 2 as v)") == (["v"], [["b", "1"], ["a", "2"]])
+    assert drawn("table(2.5 NULL 1 as x, 1 2 3 as y)", width=-1, height=1 << 40) == (["y"], [["1", "3"], ["2.5", "1"]])
+    assert drawn(f"select * from {keyed} where v > 9") == ([], [])
+    (many,) = page.run("table(string(0..12) as k, date(0..12) as t, 0..12 as v)")
+    assert "The first 8 of 13 keys" in page.ask("plot", result=many["result"])["svg"]
+    for script, message in [
+        ("table(`a`b as k)", "numeric"),
+        ("table(string(0..1000) as k, 0..1000 as v)", "group by"),
+    ]:
+        assert message in page.refusal("plot", result=page.run(script)[0]["result"])

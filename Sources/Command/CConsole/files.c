@@ -46,6 +46,12 @@ static const WeirConsoleFile files[] = {
   {"import.js", (const unsigned char[]){
 #embed "Page/import.js" suffix(, 0)
   }},
+  {"destination.js", (const unsigned char[]){
+#embed "Page/destination.js" suffix(, 0)
+  }},
+  {"table.js", (const unsigned char[]){
+#embed "Page/table.js" suffix(, 0)
+  }},
   {"grid.js", (const unsigned char[]){
 #embed "Page/grid.js" suffix(, 0)
   }},

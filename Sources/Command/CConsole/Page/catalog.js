@@ -13,6 +13,8 @@ export class Catalog {
   #isSlow = false;
   /** The sources of the tables whose columns are shown. */
   #opened = new Set();
+  /** The sources of the super tables whose child tables are shown. */
+  #unfolded = new Set();
   /** The columns and row counts that a query has found, by source. */
   #queried = new Map();
   /** By source: the elements that show a row count. */
@@ -47,6 +49,15 @@ export class Catalog {
         qualifiedName.startsWith(`${name}.`) && tables.find((one) => `${name}.${one.name}` === qualifiedName);
       if (table && table.rowCount !== undefined) return { count: table.rowCount, time: this.#time };
     }
+  }
+
+  /** The tables of databases that accept rows, as `{database, table}`. */
+  get storedTables() {
+    return (this.#content?.groups ?? [])
+      .filter(({ isDatabase }) => isDatabase)
+      .flatMap(({ name: database, tables }) =>
+        tables.filter(({ kind }) => !kind.startsWith("virtual")).map(({ name }) => ({ database, table: name })),
+      );
   }
 
   async load(isFollowing = false) {
@@ -100,9 +111,13 @@ export class Catalog {
           (table) => matches(`${name}.${table.name}`) || table.columns.some((column) => matches(column.name)),
         );
         const rest = count > tables.length && html("p", {}, `and ${counted(count - tables.length, "more table")}`);
+        // A child table stands alone if the filter or a privilege hides its super table.
+        const names = new Set(found.map((table) => table.name));
+        const children = (table) => found.filter(({ parent }) => parent === table.name);
+        const roots = found.filter(({ parent }) => !names.has(parent));
         return section(
           name,
-          found.map((table) => this.#table(table)),
+          roots.map((table) => [this.#table(table), this.#children(table, children(table), Boolean(rest))]),
           rest,
         );
       }),
@@ -129,6 +144,20 @@ export class Catalog {
     return html("button", { "data-key": key, ...attributes }, html("span", {}, name), html("small", {}, note));
   }
 
+  /** The fold with the child tables of a super table. `isPartial` is true if the catalog leaves out some tables. */
+  #children({ source }, children, isPartial) {
+    if (!children.length) return null;
+    const isOpen = this.#unfolded.has(source);
+    const click = () => {
+      if (!this.#unfolded.delete(source)) this.#unfolded.add(source);
+      this.#draw();
+    };
+    const text = `${isPartial ? "at least " : ""}${counted(children.length, "child table")}`;
+    const button = this.#entry(`children ${source}`, { class: "fold", click, "aria-expanded": String(isOpen) }, text);
+    const items = isOpen && children.map((child) => this.#table(child));
+    return html("li", { class: "children" }, button, items && html("ul", {}, items));
+  }
+
   #table(listed) {
     const { name, kind, source, rowCount, columns } = { ...listed, ...this.#queried.get(listed.source) };
     const isOpen = this.#opened.has(source);
@@ -138,7 +167,7 @@ export class Catalog {
     };
     const title = describe({ kind, rowCount });
     const attributes = {
-      class: /stream/i.test(kind) ? "table flowing" : "table",
+      class: /stream/i.test(kind) ? "table flowing" : /super/.test(kind) ? "table super" : "table",
       title,
       click,
       "aria-expanded": String(isOpen),

@@ -23,24 +23,56 @@ export class Chart {
   #whole;
   /** The drawing that is shown: `{svg, series, points}`. */
   #shown;
+  /** The points of a zoom, as `{from, to}`; null for all. */
+  #range = null;
+  /** The size for which the chart was drawn, as JSON. */
+  #size;
+  #fitTimer = 0;
   #picture;
   #marker = svg("rect", { class: "marker", y: "4%", height: "84%" });
   #tip = html("div", { class: "tip", role: "status", hidden: true });
   /** The x at which a drag has begun; null without one. */
   #start = null;
 
-  /** `onZoom` is called before each zoom. */
-  constructor(connection, output, onZoom) {
-    Object.assign(this, { connection, onZoom });
+  /** `pane` has `chartSize`, and `onZoom`, which is called before each zoom. */
+  constructor(connection, output, pane) {
+    Object.assign(this, { connection, pane });
     this.#whole = output;
+    this.#size = JSON.stringify(pane.chartSize);
     this.#draw(output);
   }
 
-  #draw(drawing) {
+  /** Draws the chart again once the size of the pane has settled. Until then, the picture is scaled. */
+  fit() {
+    clearTimeout(this.#fitTimer);
+    if (this.#size !== JSON.stringify(this.pane.chartSize)) this.#fitTimer = setTimeout(() => this.#resize(), 150);
+  }
+
+  async #resize() {
+    if (!this.element.offsetParent) return;
+    const [size, range] = [this.pane.chartSize, this.#range];
+    try {
+      const whole = await this.#request(null);
+      const shown = range ? await this.#request(range) : whole;
+      this.#whole = whole;
+      this.#size = JSON.stringify(size);
+      if (range === this.#range) this.#draw(shown, range);
+    } catch (error) {
+      // The server has dropped the chart, so the scaled picture stays.
+      if (!(error instanceof RequestError)) throw error;
+    }
+  }
+
+  #request(range) {
+    return this.connection.request("zoom", { result: this.#whole.result, ...range, ...this.pane.chartSize });
+  }
+
+  #draw(drawing, range = null) {
     const text = chartPolicy?.createHTML(drawing.svg) ?? drawing.svg;
     const root = new DOMParser().parseFromString(text, "image/svg+xml").documentElement;
     if (root.localName !== "svg") return this.element.append(html("p", { class: "bad" }, "The chart cannot be drawn."));
     this.#shown = drawing;
+    this.#range = range;
     this.#picture = shape(root);
     this.#picture.setAttribute("role", "img");
     this.#picture.setAttribute("aria-label", `Chart: ${this.#picture.querySelector("text")?.textContent ?? ""}`);
@@ -49,7 +81,7 @@ export class Chart {
       "figcaption",
       {},
       drawing.points.length > 2 && html("small", {}, "Drag to zoom"),
-      drawing !== this.#whole && button("Show all", () => this.#draw(this.#whole)),
+      range && button("Show all", () => this.#draw(this.#whole)),
       button("Save as SVG", () => download("chart.svg", [drawing.svg], "image/svg+xml")),
     );
     this.element.replaceChildren(caption, this.#picture, this.#tip);
@@ -113,9 +145,10 @@ export class Chart {
     if (start === null || Math.abs(end - start) < dragMin) return;
     const [first, last] = [Math.min(start, end), Math.max(start, end)].map((x) => this.#nearest(x).index);
     if (first === last) return;
-    this.onZoom();
+    this.pane.onZoom();
+    const range = { from: first, to: last + 1 };
     try {
-      this.#draw(await this.connection.request("zoom", { result: this.#whole.result, from: first, to: last + 1 }));
+      this.#draw(await this.#request(range), range);
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
       this.#tell(event, html("span", { class: "bad" }, error.message));

@@ -18,6 +18,7 @@ export const svg = (tag, attributes = {}, ...children) =>
   fill(document.createElementNS("http://www.w3.org/2000/svg", tag), attributes, children);
 
 export const clamp = (value, least, most) => Math.max(least, Math.min(most, value));
+export const isTemporal = (type) => /DATE|MONTH|TIME|MINUTE|SECOND/.test(type);
 export const grouped = (number) => number.toLocaleString("en-US");
 export const counted = (number, noun) => `${grouped(number)} ${noun}${number === 1 ? "" : "s"}`;
 export const compact = new Intl.NumberFormat("en-US", { notation: "compact", maximumSignificantDigits: 3 }).format;

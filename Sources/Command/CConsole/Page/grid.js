@@ -1,6 +1,6 @@
 // A table of any length. The page has only its visible rows, and fetches the pages that hold them.
 
-import { clamp, counted, download, grouped, html } from "./dom.js";
+import { clamp, counted, download, grouped, html, isTemporal, stored } from "./dom.js";
 
 const rowHeight = 26;
 /** Browsers limit the height of an element. Beyond this one, a pixel of the scroll bar stands for more of a row. */
@@ -33,7 +33,12 @@ export class Grid {
     this.scroller.addEventListener("keydown", (event) => this.#press(event));
     this.note = html("span");
     this.saving = html("button", { class: "quiet", click: () => this.#save() }, "Save as CSV");
-    this.element = html("figure", { class: "grid" }, this.scroller, html("figcaption", {}, this.note, this.saving));
+    const change = ({ target }) => stored.set("isoTimes", target.checked);
+    this.isoTimes = html("input", { type: "checkbox", checked: stored.get("isoTimes", false), change });
+    const hasTimes = output.columns.some(({ type }) => isTemporal(type));
+    const option = hasTimes && html("label", { title: "Save dates as 2024-03-15" }, this.isoTimes, "ISO 8601");
+    const caption = html("figcaption", {}, this.note, option, this.saving);
+    this.element = html("figure", { class: "grid" }, this.scroller, caption);
     this.widths = output.columns.map(({ name, type }) => Math.max(letters(name) + 2, type.length, 4));
     this.head.append(html("th", { class: "index", "aria-label": "Row" }));
     this.head.append(...output.columns.map((column, index) => this.#heading(column, index)));
@@ -184,7 +189,7 @@ export class Grid {
   }
 
   async #save() {
-    const [{ result, rowCount }, sort] = [this.output, this.#sort];
+    const [{ result, rowCount }, sort, isoTimes] = [this.output, this.#sort, this.isoTimes.checked];
     const parts = [];
     let isASCII = true;
     this.saving.disabled = true;
@@ -192,7 +197,7 @@ export class Grid {
       let offset = 0;
       do {
         this.saving.textContent = `Saving… ${Math.floor((100 * offset) / Math.max(1, rowCount))} %`;
-        const { text, end } = await this.connection.request("csv", { result, offset, sort });
+        const { text, end } = await this.connection.request("csv", { result, offset, sort, isoTimes });
         isASCII &&= !/[^\0-\x7f]/.test(text);
         parts.push(new Blob([text]));
         offset = end;

@@ -1,7 +1,8 @@
 // The dialog that makes a table from a file: it shows the guessed types and the notices, and takes corrections.
 
 import { RequestError } from "./connection.js";
-import { byId, counted, html } from "./dom.js";
+import { Destination } from "./destination.js";
+import { byId, counted, html, isTemporal } from "./dom.js";
 
 const bytesMax = 64 << 20;
 const sampleCount = 4;
@@ -11,21 +12,20 @@ const delimiters = { "": "detect", ",": "comma", ";": "semicolon", "\t": "tab", 
 const headers = { "": "detect", true: "column names", false: "data" };
 const patterns = ["M/d/yyyy", "d/M/yyyy", "MMM d yyyy", "d MMM yyyy", "yyyyMMdd", "M/d/yyyy H:mm", "d/M/yyyy H:mm:ss"];
 
-const isTemporal = (type) => /DATE|MONTH|TIME|MINUTE|SECOND/.test(type);
+const pathComment = "// To run this script, write the path at which the server can read the file.\n";
 
-/** The name of a variable for the name of a file. */
-function variableFor(fileName) {
-  const name = fileName.split(".")[0].replace(/[^\p{L}\d_]+/gu, "_");
-  return /^\p{L}/u.test(name) ? name : `t${name}`;
-}
+const noticeText = (text) => text.replace(/^weir: (import:\S+ )?/, "");
 
 export class Importer {
-  /** The imports that have made a table, by its name. They keep their files, so that they can be corrected. */
+  /** The imports that have made a variable, by its name. They keep their files, so that they can be corrected. */
   #finished = new Map();
 
-  /** `showList` opens a dialog with a title and nodes. `onTable` gets the name of the new variable and its script. */
-  constructor(connection, { showList, onTable }) {
-    Object.assign(this, { connection, showList, onTable });
+  /**
+   * `showList` opens a dialog with a title and nodes. `onTable` gets the `name` of the table, the `script` of the
+   * import, the script for its `firstRows`, and `messages`.
+   */
+  constructor(connection, { showList, storedTables, onTable }) {
+    Object.assign(this, { connection, showList, storedTables, onTable });
     byId("show-import").addEventListener("click", () => this.#offer());
     const hasFiles = (event) => event.dataTransfer.types.includes("Files");
     addEventListener("dragover", (event) => hasFiles(event) && event.preventDefault());
@@ -54,9 +54,11 @@ export class Importer {
 
   #begin(file) {
     if (file.size > bytesMax) return this.#offer(`${file.name} is too large. Use loadText on the server.`);
-    const name = html("input", { value: variableFor(file.name), required: true });
-    // `guess` is the answer without a schema, and `made` is the variable of the last import.
-    this.#open({ file, name, layout: { delimiter: "", skipRows: 0 }, schema: [], guess: null, made: undefined });
+    const destination = new Destination(this.connection, file.name, this.storedTables());
+    const layout = { delimiter: "", skipRows: 0 };
+    // `guess` is the answer without a schema, `made` is the variable of the last import, and `adopted` has the types
+    // that the schema has taken from an existing table.
+    this.#open({ file, destination, layout, schema: [], guess: null, made: undefined, adopted: "" });
   }
 
   async #open(job) {
@@ -69,6 +71,7 @@ export class Importer {
   async #preview(job) {
     const result = await this.#send(job);
     if (!job.schema.length) job.guess = result.answer;
+    job.sheets ??= result.answer?.sheets;
     return result;
   }
 
@@ -77,9 +80,9 @@ export class Importer {
   }
 
   /** Returns `{answer}` or `{failure}`. */
-  async #send({ file, schema, layout, made }, variable = undefined) {
+  async #send({ file, schema, layout, made }, destination = {}) {
     try {
-      const members = { file: file.name, schema, ...layout, variable, replaces: made };
+      const members = { file: file.name, schema, ...layout, ...destination, replaces: made };
       return { answer: await this.connection.upload("import", members, await file.arrayBuffer()) };
     } catch (error) {
       if (!(error instanceof RequestError || error instanceof DOMException)) throw error;
@@ -108,22 +111,29 @@ export class Importer {
     const submit = async (event) => {
       event.preventDefault();
       if (isBusy) return;
-      const name = job.name.value.trim();
-      const result = await whileBusy(() => this.#send(job, name));
-      alert.textContent = result.failure ?? "";
-      if (!result.answer) return;
-      this.#finished.delete(job.made);
-      this.#finished.set((job.made = name), job);
+      const { members, plan } = job.destination;
+      const result = await whileBusy(() => this.#send(job, members));
+      if (!result.answer) return this.#show(job, { answer, failure: result.failure });
       if (this.#isShown(fields)) byId("list").close();
-      this.onTable(name, result.answer.script);
+      this.#finish(job, members, plan, result.answer);
     };
+    job.destination.onTypes = (types) => {
+      if (isBusy || !job.guess?.isText || types.join() === job.adopted) return;
+      job.adopted = types.join();
+      job.schema = types.map((type, index) => {
+        const format = isTemporal(type) ? job.schema[index]?.format : "";
+        return { name: job.guess.table.columns[index].name, type, format };
+      });
+      update("Import into");
+    };
+    job.destination.update(answer);
     const { rowCount, columns = [] } = shown?.table ?? {};
     const fields = html(
       "fieldset",
       {},
-      (shown?.isText ?? true) && layoutFields(job, shown?.isWorkbook ?? /\.xls.$/i.test(job.file.name), update),
+      (shown?.isText ?? true) && layoutFields(job, update),
       shown && html("p", {}, `${counted(rowCount, "row")} × ${counted(columns.length, "column")}`),
-      answer?.notices.map((text) => html("pre", { class: "notice" }, text.replace(/^weir: (import:\S+ )?/, ""))),
+      answer?.notices.map((text) => html("pre", { class: "notice" }, noticeText(text))),
       answer?.rejects.rowCount > 0 && rejectsNote(answer.rejects),
       html(
         "ul",
@@ -136,53 +146,71 @@ export class Importer {
         patterns.map((value) => html("option", { value })),
       ),
       alert,
-      html(
-        "div",
-        {},
-        html("label", {}, "Variable ", job.name),
-        html("button", { class: "primary", disabled: !answer }, "Make the table"),
-      ),
+      job.destination.element,
     );
     // Enter in a field of the preview applies it, and does not make the table.
     const keydown = (event) => {
-      if (event.key !== "Enter" || event.target.tagName !== "INPUT" || event.target === job.name) return;
+      if (event.key !== "Enter" || event.target.tagName !== "INPUT" || event.target.closest(".destination")) return;
       event.preventDefault();
       event.target.blur();
     };
     this.showList(`Import ${job.file.name}`, html("form", { class: "import", submit, keydown }, fields));
+    if (failure) alert.scrollIntoView({ block: "nearest" });
+  }
+
+  #finish(job, { variable, target }, plan, { script, table, rejects, insertedCount, notices }) {
+    this.#finished.delete(job.made);
+    if (!target) {
+      this.#finished.set((job.made = variable), job);
+      const comments = `// To correct this import, click "Import".\n${pathComment}`;
+      return this.onTable({ name: variable, script: comments + script, firstRows: variable, messages: [] });
+    }
+    const total = table.rowCount + rejects.rowCount;
+    const text = `Inserted ${counted(insertedCount, "row")} into ${target.table}.`;
+    const messages = [
+      ...notices.map((notice) => ({ kind: "notice", text: noticeText(notice) })),
+      insertedCount < total
+        ? { kind: "notice", text: `${text} The file has ${counted(total, "row")}.` }
+        : { kind: "done", text },
+    ];
+    const comments = `// This import has run already.\n${pathComment}`;
+    this.onTable({ name: target.table, script: comments + script, firstRows: plan.firstRows, messages });
   }
 }
 
 /** The options of `loadText`. A change of one that determines the columns discards the chosen types. */
-function layoutFields(job, isWorkbook, update) {
-  const { layout } = job;
+function layoutFields(job, update) {
+  const { layout, sheets } = job;
+  const isWorkbook = sheets ? sheets.length > 0 : /\.xls.$/i.test(job.file.name);
   const field = (label, key, read, tag, attributes, options = []) => {
     const change = ({ target }) => {
       layout[key] = read(target.type === "checkbox" ? target.checked : target.value);
-      if (target.type !== "checkbox") job.schema = [];
+      if (target.type !== "checkbox") Object.assign(job, { schema: [], adopted: "" });
       update(label);
     };
     return html("label", {}, `${label} `, html(tag, { "aria-label": label, ...attributes, change }, options));
   };
   const choice = (label, key, read, texts) => {
     const option = ([value, text]) => html("option", { value, selected: value === String(layout[key] ?? "") }, text);
-    return field(label, key, read, "select", {}, Object.entries(texts).map(option));
+    return field(label, key, read, "select", {}, texts.map(option));
   };
   const flag = (label, key) =>
     field(label, key, (isOn) => isOn || undefined, "input", { type: "checkbox", checked: layout[key] === true });
+  // The names are unknown until a sheet has been read.
+  const sheet = sheets
+    ? choice("Sheet", "sheet", String, [["", "the first"], ...sheets.map((name) => [name, name])])
+    : field("Sheet", "sheet", String, "input", { placeholder: "the first", value: layout.sheet ?? "" });
   return [
     html(
       "div",
       {},
-      isWorkbook
-        ? field("Sheet", "sheet", String, "input", { placeholder: "the first", value: layout.sheet ?? "" })
-        : choice("Delimiter", "delimiter", String, delimiters),
+      isWorkbook ? sheet : choice("Delimiter", "delimiter", String, Object.entries(delimiters)),
       field("Lines to skip", "skipRows", Number, "input", { type: "number", min: 0, max: 1024, value: layout.skipRows }),
     ),
     html(
       "div",
       {},
-      choice("First line", "containHeader", (value) => (value ? value === "true" : undefined), headers),
+      choice("First line", "containHeader", (value) => (value ? value === "true" : undefined), Object.entries(headers)),
       !isWorkbook && flag("Pad short rows", "nullPadding"),
       flag("Skip bad rows", "rejects"),
     ),
@@ -208,7 +236,7 @@ function columnFields(job, { table, nullCounts, isText }, index, update) {
   const changeType = ({ target }) =>
     choose({ type: target.value, format: isTemporal(target.value) ? format : "" }, target.ariaLabel);
   const changeFormat = ({ target }) => choose({ type, format: target.value.trim() }, formatLabel);
-  const options = [...new Set([detected, ...types])].map((option) =>
+  const options = [...new Set([detected, type, ...types])].map((option) =>
     html("option", { selected: option === type }, option),
   );
   const pattern = { list: "date-patterns", placeholder: "such as M/d/yyyy", value: format, change: changeFormat };

@@ -69,9 +69,11 @@ const streams = new Streams(connection, byId("streams"), {
 const cluster = new Cluster(connection, byId("cluster"), { isReady: () => state.isReady, offer: offer("cluster") });
 new Importer(connection, {
   showList,
-  onTable: (name, script) => {
+  storedTables: () => catalog.storedTables,
+  onTable: async ({ name, script, firstRows, messages }) => {
     tabs.add(`import of ${name}`, script);
-    run(name);
+    await run(firstRows);
+    for (const message of messages) results.addMessage(message);
   },
 });
 const refresh = byId("refresh").querySelector("select");
@@ -188,7 +190,7 @@ async function execute(script, linesBefore, isRefresh) {
       if (output.kind !== "notice" && output.kind !== "background") last = output;
       results.add(output);
     };
-    noteUser(await connection.request("run", { script, linesBefore }, add));
+    noteUser(await connection.request("run", { script, linesBefore, ...results.chartSize }, add));
     results.end();
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;

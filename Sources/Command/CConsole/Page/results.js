@@ -2,7 +2,7 @@
 
 import { Chart } from "./chart.js";
 import { counted, html } from "./dom.js";
-import { Grid } from "./grid.js";
+import { TableView } from "./table.js";
 
 /** The notices, and prints of handlers, that the view keeps. */
 const messagesMax = 500;
@@ -48,7 +48,8 @@ function plan(steps) {
 }
 
 export class Results {
-  #grids = [];
+  /** The tables and charts, which follow the size of the view. */
+  #views = [];
   /** Whether the view still shows an earlier script. */
   #isOld = false;
   #isRefresh = false;
@@ -60,13 +61,19 @@ export class Results {
   }
 
   get isSaving() {
-    return this.#grids.some((grid) => grid.isSaving);
+    return this.#views.some(({ grid }) => grid?.isSaving);
+  }
+
+  /** The size in pixels at which a chart fills the view, below a line of buttons. */
+  get chartSize() {
+    const { offsetWidth, offsetHeight } = this.element;
+    return { width: offsetWidth - 32, height: Math.min(offsetHeight - 64, offsetWidth) };
   }
 
   #fit() {
     if (this.element.hidden) return;
     this.element.style.setProperty("--view-height", `${this.element.clientHeight}px`);
-    for (const grid of this.#grids) grid.fit(this.element.clientHeight);
+    for (const view of this.#views) view.fit(this.element.clientHeight);
   }
 
   /** The old outputs stay until the first new one comes. A refresh keeps the position and order of its grid. */
@@ -80,7 +87,7 @@ export class Results {
     // A notice comes only once, so a refresh leaves it there.
     const messages = this.#isOld && this.#isRefresh ? this.#messages : [];
     if (this.#isOld) this.element.replaceChildren();
-    if (this.#isOld) this.#grids = [];
+    if (this.#isOld) this.#views = [];
     this.#isOld = false;
     this.element.classList.remove("old");
     this.element.append(node, ...messages);
@@ -112,7 +119,7 @@ export class Results {
     if (output.kind === "notice" || output.kind === "background") return this.addMessage(output);
     const last = this.#isOld ? null : this.element.lastElementChild;
     if (output.kind === "grid") return this.#addGrid(output);
-    if (output.kind === "chart") return this.#append(new Chart(this.connection, output, this.onZoom).element);
+    if (output.kind === "chart") return this.#addView(new Chart(this.connection, output, this));
     if (output.kind === "omitted") {
       return this.#append(html("p", { class: "warn" }, `Not shown: ${counted(output.count, "more output")}.`));
     }
@@ -125,18 +132,21 @@ export class Results {
   }
 
   #addGrid(output) {
-    const old = this.#grids.at(-1);
-    if (this.#isOld && this.#isRefresh && old && old.element === this.#lastOutput && old.hasColumnsOf(output)) {
+    const old = this.#views.at(-1);
+    if (this.#isOld && this.#isRefresh && old?.grid?.hasColumnsOf(output) && old.element === this.#lastOutput) {
       for (const node of this.element.querySelectorAll(":scope > :not(.message)"))
         if (node !== old.element) node.remove();
       this.#isOld = false;
-      this.#grids = [old];
+      this.#views = [old];
       return old.update(output);
     }
-    const grid = new Grid(this.connection, output);
-    this.#append(grid.element);
-    this.#grids.push(grid);
-    grid.fit(this.element.clientHeight);
+    this.#addView(new TableView(this.connection, output, this));
+  }
+
+  #addView(view) {
+    this.#append(view.element);
+    this.#views.push(view);
+    view.fit(this.element.clientHeight);
   }
 
   /** `locate` selects the error in the editor; it is null for an error that is elsewhere. */
@@ -152,6 +162,6 @@ export class Results {
   }
 
   get endsWithValue() {
-    return this.#lastOutput?.matches(".grid, .chart, .text") ?? false;
+    return this.#lastOutput?.matches(".rows, .chart, .text") ?? false;
   }
 }

@@ -24,6 +24,7 @@ struct ConsoleCatalog {
   struct Group {
     let name: String
     let entries: [Entry]
+    var isDatabase: Bool = false
   }
 
   let inspection: SessionInspection
@@ -81,7 +82,7 @@ struct ConsoleCatalog {
   private static func group(of database: DatabaseEntry) -> Group {
     let prefix = isPlain(database.name) ? database.name : "`\(database.name)`"
     // A super table has many children, which come last.
-    let isChild = { (table: TableEntry) in table.kind.hasSuffix("child table") }
+    let isChild = { (table: TableEntry) in table.parent != nil }
     let entries = (database.tables.filter { !isChild($0) } + database.tables.filter(isChild)).map { table in
       let source =
         database.name.contains("/")
@@ -89,7 +90,7 @@ struct ConsoleCatalog {
         : "\(prefix).\(isPlain(table.name) ? table.name : literal(table.name))"
       return Entry(table: table, source: source)
     }
-    return Group(name: database.name, entries: entries)
+    return Group(name: database.name, entries: entries, isDatabase: true)
   }
 
   private static func wideTables(in session: SessionContext) throws -> Group {
@@ -126,7 +127,7 @@ struct ConsoleCatalog {
     }
     let groups = groups.map { group -> JSONValue in
       [
-        "name": .string(group.name), "count": .whole(group.entries.count),
+        "name": .string(group.name), "count": .whole(group.entries.count), "isDatabase": .bool(group.isDatabase),
         "tables": .array(group.entries.prefix(Self.entriesMax).map(Self.json)),
       ]
     }
@@ -145,7 +146,7 @@ struct ConsoleCatalog {
     return [
       "name": .string(entry.table.name), "kind": .string(entry.table.kind), "source": .string(entry.source),
       "rowCount": entry.isDescribed ? .whole(entry.table.rowCount) : nil, "columns": .array(columns),
-      "firstRows": .string(entry.query("*", " limit 1000")),
+      "firstRows": .string(entry.query("*", " limit 1000")), "parent": entry.table.parent.map(JSONValue.string),
       "counting": entry.isDescribed ? nil : .string(entry.query("count(*) as n")),
     ]
   }

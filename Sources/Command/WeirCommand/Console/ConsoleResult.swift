@@ -35,6 +35,8 @@ final class ConsoleResult: @unchecked Sendable {
     rowCount = columns.first?.count ?? 0
   }
 
+  var chart: ResultChart { ResultChart(names: names, columns: columns) }
+
   private var pageRows: Int { min(100, max(1, Self.pageCellsMax / max(1, columns.count))) }
 
   /// The columns, the size and the first page.
@@ -49,6 +51,7 @@ final class ConsoleResult: @unchecked Sendable {
     return [
       "kind": "grid", "result": .whole(id), "columns": .array(headings), "rowCount": .whole(rowCount),
       "pageRows": .whole(pageRows), "rows": Self.texts(try part(from: 0, count: pageRows, order: nil)),
+      "measures": .array(chart.measures.map(JSONValue.whole)),
     ]
   }
 
@@ -62,7 +65,9 @@ final class ConsoleResult: @unchecked Sendable {
     let offset = try offset(request)
     let count = max(1, Self.recordCellsMax / max(1, columns.count))
     let part = try part(from: offset, count: count, order: try order(request, threads))
-    let writer = TextWriter(try TextFormat(delimiter: ","), escapesFormulas: true)
+    var format = try TextFormat(delimiter: ",")
+    format.hasISOTimes = request.member("isoTimes")?.isTrue == true
+    let writer = TextWriter(format, escapesFormulas: true)
     let text = try writer.text(names: offset == 0 ? names : nil, part.map(ConsoleDisplay.flat))
     return ["text": .string(text + "\n"), "end": .whole(min(rowCount, offset + count))]
   }

@@ -15,6 +15,8 @@ final class ConsoleResults: OutputSink, Sendable {
     var results: [Int: ConsoleResult] = [:]
     var charts: [Int: Chart] = [:]
     var lastID = 0
+    /// The size at which the charts of a script are first drawn.
+    var layout: ChartLayout = .standard
     var valueCount = 0
     var printCount = 0
     var printedBytes = 0
@@ -38,9 +40,10 @@ final class ConsoleResults: OutputSink, Sendable {
 
   /// Drops the results of the last script, and runs the next one. Its last outputs are the waiting notices.
   func collect(
-    with notices: NoticeChannel, sendingTo send: @escaping @Sendable (JSONValue) -> Void, _ body: () throws -> Void
+    with notices: NoticeChannel, layout: ChartLayout, sendingTo send: @escaping @Sendable (JSONValue) -> Void,
+    _ body: () throws -> Void
   ) rethrows {
-    state.withLock { $0 = State(send: send, lastID: $0.lastID) }
+    state.withLock { $0 = State(send: send, lastID: $0.lastID, layout: layout) }
     defer {
       for message in notices.take() { send(Self.output(message)) }
       let omittedCount = state.withLock { state in
@@ -61,12 +64,23 @@ final class ConsoleResults: OutputSink, Sendable {
     return result
   }
 
+  /// Draws the rows of a result, and keeps the chart under the result's id.
+  func plot(_ id: Int?, measure: Int?, layout: ChartLayout) throws -> JSONValue {
+    guard let id else { throw Self.gone }
+    let content: Chart = try result(id).chart.chart(of: measure)
+    state.withLock { $0.charts[id] = content }
+    return try chart(id, range: nil, layout: layout)
+  }
+
   /// Draws a chart.
   /// - Parameter range: its points; nil for all.
   /// - Throws: `.value` for a chart of an earlier script.
-  func chart(_ id: Int?, range: Range<Int>? = nil) throws -> JSONValue {
+  func chart(_ id: Int?, range: Range<Int>?, layout: ChartLayout) throws -> JSONValue {
     guard let id, let chart = state.withLock({ $0.charts[id] }) else { throw Self.gone }
-    let drawing = try ChartDrawing(chart, range: range)
+    var layout: ChartLayout = layout
+    // The lines of a result's keys may have their values at different times.
+    layout.bridgesGaps = state.withLock { $0.results[id] != nil }
+    let drawing = try ChartDrawing(chart, range: range, layout: layout)
     let points = drawing.points.map { point -> JSONValue in
       let values = point.values.map { $0.map(JSONValue.string) ?? .null }
       return [
@@ -93,7 +107,7 @@ final class ConsoleResults: OutputSink, Sendable {
     guard let (send, id) = turn else { return }
     if let content = value.chartContent {
       state.withLock { $0.charts[id] = content }
-      return send(try chart(id))
+      return send(try chart(id, range: nil, layout: state.withLock { $0.layout }))
     }
     guard let result = try ConsoleResult(value) else {
       let text = ConsoleDisplay.text(value, options: DisplayOptions(columnsWidth: 200))

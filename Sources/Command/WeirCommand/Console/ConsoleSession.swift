@@ -27,7 +27,7 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
   // `@unchecked`: only the language lane uses `language` and `languageOutput`.
   private enum Action: String {
     /// The lane of the page's own session.
-    case hello, login, run, choose, statements, page, csv, zoom, catalog, `import`
+    case hello, login, run, choose, statements, page, csv, plot, zoom, catalog, `import`, planImport
     /// The lane of a second session of the same user.
     case watch
     case language
@@ -101,7 +101,8 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
     case .cancel, .notices: work()
     case .watch: add(to: watchLane, work)
     case .language: add(to: languageLane, work)
-    case .hello, .login, .run, .choose, .statements, .page, .csv, .zoom, .catalog, .import: add(to: sessionLane, work)
+    case .hello, .login, .run, .choose, .statements, .page, .csv, .plot, .zoom, .catalog, .import, .planImport:
+      add(to: sessionLane, work)
     }
   }
 
@@ -130,6 +131,12 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
     case .page: return try remote.perform { try result(of: request).page(request, on: $0.host.threads) }
     case .csv: return try remote.perform { try result(of: request).records(request, on: $0.host.threads) }
     case .zoom: return try remote.perform { _ in try zoom(request) }
+    case .plot:
+      let (result, measure) = (request.member("result")?.wholeNumber, request.member("measure")?.wholeNumber)
+      return try remote.perform { _ in try results.plot(result, measure: measure, layout: layout(of: request)) }
+    case .planImport:
+      let columns: [String] = (request.member("columns")?.elements ?? []).compactMap(\.text)
+      return try remote.perform { try ImportTarget(request.member("target"), columns: columns, in: $0).json }
     case .import:
       return try recording(.import, nil, in: remote) { try FileImport(request, bytes: file).run(in: remote) }
     case .catalog: return try remote.perform { ConsoleCatalog($0).json }
@@ -151,11 +158,21 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
     try results.result(request.member("result")?.wholeNumber)
   }
 
+  private func layout(of request: JSONValue) -> ChartLayout {
+    guard let width = request.member("width")?.wholeNumber, let height = request.member("height")?.wholeNumber else {
+      return .standard
+    }
+    return ChartLayout(width: width, height: height)
+  }
+
+  /// Draws a chart again, with the points from `from` to `to`, or with all.
   private func zoom(_ request: JSONValue) throws -> JSONValue {
+    let id: Int? = request.member("result")?.wholeNumber
+    guard request.member("from") != nil else { return try results.chart(id, range: nil, layout: layout(of: request)) }
     guard let from = request.member("from")?.wholeNumber, let to = request.member("to")?.wholeNumber, from < to else {
       throw KernelError.value("`from` and `to` must be a range of points")
     }
-    return try results.chart(request.member("result")?.wholeNumber, range: from..<to)
+    return try results.chart(id, range: from..<to, layout: layout(of: request))
   }
 
   // MARK: The page's session
@@ -183,7 +200,7 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
     }
     defer { user.withLock { $0 = remote.context.user } }
     do {
-      try results.collect(with: remote.context.notices, sendingTo: send) {
+      try results.collect(with: remote.context.notices, layout: layout(of: request), sendingTo: send) {
         try recording(.run, script, in: remote) {
           try remote.perform { session in
             if let command = ConsoleCommand(script) {

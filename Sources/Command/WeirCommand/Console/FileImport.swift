@@ -6,7 +6,7 @@ import WeirServer
 import WeirSyntax
 import WeirTables
 
-/// Reads a file that the page has sent, for a preview or into a variable.
+/// Reads a file that the page has sent, for a preview, into a variable or into a stored table.
 ///
 /// The file lies in a temporary directory for one request. The client's session may not read there, so a local session
 /// runs one fixed call. The client's strings reach that session only as values.
@@ -25,10 +25,12 @@ struct FileImport {
   private let flags: [String]
   /// Whether bad rows are skipped into a second table.
   private let skipsBadRows: Bool
-  /// The variable to make; nil for a preview.
+  /// The variable to make; nil for none.
   private let variable: String?
   /// Whether the variable may exist, because an earlier import of this file has made it.
   private let replaces: Bool
+  /// The stored table to write to, as `ImportTarget` reads it; nil for none.
+  private let target: JSONValue?
 
   static let bytesMax = 64 << 20
   private static let emptyRejects: String = "table(1:0, `line`column`reason`text, [LONG, STRING, STRING, STRING])"
@@ -41,6 +43,7 @@ struct FileImport {
     self.bytes = bytes
     variable = request.member("variable")?.text
     replaces = variable != nil && request.member("replaces")?.text == variable
+    target = request.member("target")
     delimiter = request.member("delimiter")?.text ?? ""
     guard let skippedRows = request.member("skipRows").map(\.wholeNumber) ?? 0 else {
       throw KernelError.value("`skipRows` must be a whole number")
@@ -79,7 +82,7 @@ struct FileImport {
       + (formats.allSatisfy(\.isEmpty) ? [] : [("format", formats)])
   }
 
-  /// - Returns: the columns and first rows, the nulls of each column, the notices, and the script for a variable.
+  /// - Returns: the columns and first rows, the nulls of each column, the notices, and the script.
   func run(in remote: RemoteSession) throws -> JSONValue {
     let notices = NoticeChannel(hasClient: true)
     return try notices.actingByDefault {
@@ -90,17 +93,21 @@ struct FileImport {
         guard let rows = table.cell.table?.snapshot, let result = try ConsoleResult(table.cell) else {
           throw KernelError.value("'\(fileName)' has no table")
         }
+        let sheets: [String] = try bytes.withUnsafeBytes { try SheetChoice.names(in: $0, path: fileName) }
         let nullCounts = rows.columns.map { column in
           column.storage == .array ? 0 : (0..<column.count).count { column.isNull(at: $0) }
         }
+        let stored: ImportTarget? = try target.map { try ImportTarget($0, columns: rows.names, in: session) }
+        let insertedCount: Int? = try stored?.store(table.cell)
         if let variable { session.globals.set(variable, table.cell.copy()) }
         if let rejectsVariable { session.globals.set(rejectsVariable, rejects.cell.copy()) }
         return [
           "rejects": try ConsoleResult(rejects.cell)?.description(id: 0),
-          "isWorkbook": .bool(bytes.withUnsafeBytes(ZipArchive.begins)),
+          "insertedCount": insertedCount.map(JSONValue.whole), "sheets": .array(sheets.map(JSONValue.string)),
           "table": try result.description(id: 0), "nullCounts": .array(nullCounts.map(JSONValue.whole)),
           "notices": .array(notices.take().map { .string(namingFile(in: $0.text, insteadOf: path)) }),
-          "isText": .bool(isText), "script": variable.map { .string(script(making: $0)) },
+          "isText": .bool(isText),
+          "script": .string(script(making: variable ?? ImportTarget.variable) + (stored?.script ?? "")),
         ]
       }
     }
@@ -166,12 +173,11 @@ struct FileImport {
     let lists = schemaColumns.map { "[\($0.texts.map(ConsoleCatalog.literal).joined(separator: ", "))] as \($0.name)" }
     let types = schema.isEmpty ? "" : "columnTypes = table(\(lists.joined(separator: ",\n    ")))\n"
     let quoted = delimiter == "\t" ? #""\t""# : ConsoleCatalog.literal(delimiter)
-    let rejects: String = rejectsVariable.map { "\($0) = \(Self.emptyRejects)\n" } ?? ""
+    let rejects: String = isText && skipsBadRows ? "\(variable)Rejects = \(Self.emptyRejects)\n" : ""
     let load: String = call(
       path: ConsoleCatalog.literal(fileName), delimiter: quoted, sheet: ConsoleCatalog.literal(sheet),
-      rejects: rejectsVariable ?? "")
-    return "// To correct this import, click \"Import\". To run this script, write the path at which the server can\n"
-      + "// read the file.\n\(types)\(rejects)\(variable) = \(load)\n"
+      rejects: variable + "Rejects")
+    return "\(types)\(rejects)\(variable) = \(load)\n"
   }
 
   /// A message with the user's name of the file.

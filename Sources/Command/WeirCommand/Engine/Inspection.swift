@@ -98,16 +98,21 @@ package struct TableEntry: Equatable, Sendable {
   package var kind: String
   package var rowCount: Int
   package var columns: [(name: String, type: String)]
+  /// The super table of a child table.
+  package var parent: String?
 
-  package init(name: String, kind: String, rowCount: Int, columns: [(name: String, type: String)]) {
+  package init(
+    name: String, kind: String, rowCount: Int, columns: [(name: String, type: String)], parent: String? = nil
+  ) {
     self.name = name
     self.kind = kind
     self.rowCount = rowCount
     self.columns = columns
+    self.parent = parent
   }
 
   package static func == (left: TableEntry, right: TableEntry) -> Bool {
-    left.name == right.name && left.kind == right.kind && left.rowCount == right.rowCount
+    left.name == right.name && left.kind == right.kind && left.rowCount == right.rowCount && left.parent == right.parent
       && left.columns.elementsEqual(right.columns, by: ==)
   }
 }

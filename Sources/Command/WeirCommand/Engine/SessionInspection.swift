@@ -138,7 +138,7 @@ struct SessionInspection: Inspection {
       DatabaseEntry(
         name: database.name,
         tables: database.tables.map {
-          TableEntry(name: $0.name, kind: $0.kind, rowCount: $0.rowCount, columns: $0.columns)
+          TableEntry(name: $0.name, kind: $0.kind, rowCount: $0.rowCount, columns: $0.columns, parent: $0.parent)
         })
     }
   }

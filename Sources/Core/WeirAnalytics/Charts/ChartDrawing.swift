@@ -21,12 +21,12 @@ package struct ChartDrawing {
 
   /// - Parameter range: the points to draw; nil for all.
   /// - Throws: `.value` for a range outside of the chart.
-  package init(_ whole: Chart, range: Range<Int>? = nil) throws {
+  package init(_ whole: Chart, range: Range<Int>?, layout: ChartLayout) throws {
     let chart = try range.map(whole.part) ?? whole
     let series = chart.series.prefix(Self.seriesMax)
-    svg = SVGChart.text(chart)
+    svg = SVGChart.text(chart, layout: layout)
     seriesNames = series.map(\.name)
-    let positions = SVGChart.positions(of: chart)
+    let positions = SVGChart.positions(of: chart, layout: layout)
     guard positions.allSatisfy(\.isFinite), zip(positions, positions.dropFirst()).allSatisfy({ $0 <= $1 }) else {
       return
     }

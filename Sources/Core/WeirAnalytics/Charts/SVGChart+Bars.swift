@@ -80,7 +80,7 @@ extension SVGChart {
   // MARK: Pies
 
   mutating func drawPie() {
-    let (middle, radius) = ((x: 290.0, y: (top + SVGChart.height - 20) / 2), (SVGChart.height - 20 - top) / 2)
+    let (middle, radius) = ((x: 290.0, y: (top + height - 20) / 2), (height - 20 - top) / 2)
     let slices = chart.slices
     var start = -Double.pi / 2
     for (index, slice) in slices.enumerated() {

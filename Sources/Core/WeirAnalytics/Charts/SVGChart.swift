@@ -9,20 +9,22 @@ package struct SVGChart {
   let right: Double
   var top: Double
   var bottom: Double
+  private let layout: ChartLayout
 
-  static let (width, height) = (800.0, 480.0)
+  var width: Double { layout.width }
+  var height: Double { layout.height }
   /// Beside an axis.
   static let axisWidth = 62.0
 
-  package static func text(_ chart: Chart) -> String {
-    var drawing = SVGChart(chart)
+  package static func text(_ chart: Chart, layout: ChartLayout = .standard) -> String {
+    var drawing = SVGChart(chart, layout)
     drawing.draw()
-    return drawing.canvas.document(width: width, height: height)
+    return drawing.canvas.document(width: drawing.width, height: drawing.height)
   }
 
   /// The x coordinate of each point of a line, or of columns or candles; empty for other kinds.
-  static func positions(of chart: Chart) -> [Double] {
-    let drawing = SVGChart(chart)
+  static func positions(of chart: Chart, layout: ChartLayout) -> [Double] {
+    let drawing = SVGChart(chart, layout)
     switch chart.kind {
     case .line, .trend, .area:
       guard chart.series.contains(where: { $0.values.contains { !$0.isNaN } }) else { return [] }
@@ -34,22 +36,24 @@ package struct SVGChart {
     }
   }
 
-  private init(_ chart: Chart) {
+  private init(_ chart: Chart, _ wanted: ChartLayout) {
+    // These kinds have fixed proportions.
+    layout = chart.kind == .pie || chart.kind == .surface ? .standard : wanted
     self.chart = chart
     let axes = chart.hasOwnAxes ? chart.series.count : 1
     left = SVGChart.axisWidth + 14
-    right = SVGChart.width - 24 - SVGChart.axisWidth * Double(min(max(axes - 1, 0), SVGChart.axesMax - 1))
+    right = layout.width - 24 - SVGChart.axisWidth * Double(min(max(axes - 1, 0), SVGChart.axesMax - 1))
     top = chart.titles[0].isEmpty ? 24 : 48
-    bottom = SVGChart.height - 62 - (chart.series.count > 1 ? 20 : 0)
+    bottom = layout.height - 62 - (chart.series.count > 1 ? 20 : 0)
   }
 
   /// More series with axes of their own share the last one's place.
   static let axesMax = 5
 
   private mutating func draw() {
-    canvas.text(chart.titles[0], SVGChart.width / 2, 28, .middle, size: 17, colour: "#222222")
+    canvas.text(chart.titles[0], width / 2, 28, .middle, size: 17, colour: "#222222")
     guard chart.series.contains(where: { series in series.values.contains { !$0.isNaN } }) else {
-      canvas.text("no data", SVGChart.width / 2, SVGChart.height / 2, .middle, size: 14)
+      canvas.text("no data", width / 2, height / 2, .middle, size: 14)
       return
     }
     switch chart.kind {
@@ -98,7 +102,7 @@ package struct SVGChart {
       let place = x(axis.share(tick.value))
       let half = Double(TextWidth.of(tick.text)) * SVGChart.characterWidth / 2
       canvas.line(place, bottom, place, bottom + 4, colour: "#888888")
-      canvas.text(tick.text, min(max(place, half), SVGChart.width - half), bottom + 17, .middle, size: 11)
+      canvas.text(tick.text, min(max(place, half), width - half), bottom + 17, .middle, size: 11)
     }
     canvas.text(chart.titles[1], (left + right) / 2, bottom + 38, .middle)
   }
@@ -110,11 +114,11 @@ package struct SVGChart {
 
   mutating func drawLegend(_ entries: [(name: String, colour: String)]) {
     let shown = entries.count > 8 ? entries.prefix(7) + [("\(entries.count - 7) more", "none")] : entries[...]
-    let room = min((SVGChart.width - 40) / Double(max(shown.count, 1)), 250)
+    let room = min((width - 40) / Double(max(shown.count, 1)), 250)
     for (index, entry) in shown.enumerated() {
       let place = 20 + room * Double(index)
-      canvas.rectangle(place, SVGChart.height - 21, 10, 10, fill: entry.colour)
-      canvas.text(SVGChart.cut(entry.name, to: Int(room / 7) - 2), place + 15, SVGChart.height - 12, size: 11)
+      canvas.rectangle(place, height - 21, 10, 10, fill: entry.colour)
+      canvas.text(SVGChart.cut(entry.name, to: Int(room / 7) - 2), place + 15, height - 12, size: 11)
     }
   }
 
@@ -151,7 +155,8 @@ package struct SVGChart {
   }
 
   mutating func drawLine(_ places: [Place], _ colour: String) {
-    for run in SVGChart.runs(places) { drawRun(SVGChart.thinned(run), colour) }
+    let places: [Place] = layout.bridgesGaps ? places.filter { $0.high.isFinite } : places
+    for run in SVGChart.runs(places) { drawRun(thinned(run), colour) }
   }
 
   private mutating func drawRun(_ run: [(x: Double, low: Double, high: Double)], _ colour: String) {
@@ -185,7 +190,7 @@ package struct SVGChart {
   }
 
   /// Of many points per pixel the first, the highest, the lowest and the last.
-  private static func thinned(_ run: [Place]) -> [Place] {
+  private func thinned(_ run: [Place]) -> [Place] {
     guard run.count > 8 * Int(width) else { return run }
     var result: [Place] = []
     var start = 0

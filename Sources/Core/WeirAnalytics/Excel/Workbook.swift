@@ -5,6 +5,11 @@ import WeirTables
 package enum SheetChoice: Sendable {
   case named(String)
   case index(Int)
+
+  /// Returns the names of the sheets of a workbook, and none for a file that is not an archive.
+  package static func names(in bytes: UnsafeRawBufferPointer, path: String) throws -> [String] {
+    ZipArchive.begins(bytes) ? try Workbook(MappedFile(copying: bytes), path: path).sheets.map(\.name) : []
+  }
 }
 
 /// An Excel workbook (`.xlsx`): its list of sheets, and the strings and styles that they share.

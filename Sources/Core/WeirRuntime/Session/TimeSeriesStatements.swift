@@ -98,6 +98,8 @@ package struct TimeSeriesTableOutline: Sendable {
   package var rowCount: Int
   /// With the tags.
   package var columns: [(name: String, type: String)]
+  /// The super table of a child table.
+  package var parent: String?
 
   package init(name: String, kind: String, rowCount: Int, columns: [(name: String, type: String)]) {
     (self.name, self.kind, self.rowCount, self.columns) = (name, kind, rowCount, columns)

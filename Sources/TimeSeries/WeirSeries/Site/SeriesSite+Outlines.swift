@@ -24,9 +24,11 @@ extension SeriesSite {
     }
     switch member {
     case .table(let one):
-      return table(
+      var outline: TimeSeriesTableOutline = table(
         one.family == nil ? "table" : "child table", try rowCount(SeriesSource(one, name: nil)),
         one.columns + one.tagColumns)
+      outline.parent = one.family?.name
+      return outline
     case .family(let family):
       return table(
         "super table", try rowCount(SeriesSource(family, name: nil)), family.columns + family.tags)
