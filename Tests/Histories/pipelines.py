@@ -42,6 +42,11 @@ JOINS: list[Stage] = [
 WITHOUT_DIRECTORY = ("createWindowJoinEngine", "createSparseReactiveStateEngine")
 
 
+def can_lead(function: str) -> bool:
+    """Whether it has the parameters `snapshotDir` and `raftGroup`, which one engine of each pipeline needs."""
+    return not any(word in function for word in ("Join", "Sparse", "Bucket"))
+
+
 def schema(columns: str) -> str:
     names = columns.split()
     return f"1:0, `{'`'.join(names)}, [{', '.join(TYPES.get(name, 'LONG') for name in names)}]"
@@ -56,9 +61,12 @@ def rows(first: int, end: int) -> str:
 class Pipeline:
     """A seed gives the same engines with and without snapshots. `sources` and `sinks` are the names of tables."""
 
-    def __init__(self, seed: int, is_saved: bool):
+    def __init__(self, seed: int, is_saved: bool, is_replicated: bool = False):
         self._chance = random.Random(seed)
         self._is_saved = is_saved
+        self._group = ", raftGroup=2" if is_replicated else ""
+        # The statements that create replicated tables.
+        self.replicas: list[str] = []
         self._lines = [
             'mkdir(getHomeDir() + "/s0"); mkdir(getHomeDir() + "/s1")',
             "def forward(name, rows) { getStreamEngine(name).append!(rows) }",
@@ -69,9 +77,9 @@ class Pipeline:
         self.sinks: list[str] = []
         if self._chance.random() < 0.2:
             self._lines.append('setStreamingMode("sync")')
-        self.sources = [self._persisted(f"streamTable({schema(TIME_FIRST)})")]
+        self.sources = [self._persisted(TIME_FIRST)]
         if self._chance.random() < 0.35:
-            self.sources.append(self._persisted(f"streamTable({schema('time sym w')})"))
+            self.sources.append(self._persisted("time sym w"))
             stage = self._chance.choice(JOINS)
             inputs = f"leftTable={self.sources[0]}, rightTable={self.sources[1]}"
             join = self._create(stage, inputs, self._target(stage[2], 1))
@@ -81,20 +89,30 @@ class Pipeline:
             self._feed(self.sources[0], self._engine(TIME_FIRST, self._chance.randint(0, 3)))
 
     def script(self) -> str:
-        return "\n".join(self._lines + self._subscriptions)
+        return f"{self.engines()}\n{self.subscriptions()}"
+
+    def engines(self) -> str:
+        return "\n".join(self._lines)
+
+    def subscriptions(self) -> str:
+        return "\n".join(self._subscriptions)
 
     def _name(self, prefix: str) -> str:
         self._count += 1
         return f"{prefix}{self._count}x"
 
-    def _persisted(self, table: str) -> str:
+    def _persisted(self, columns: str, key: str = "") -> str:
         name = self._name("t")
         is_queued = self._chance.choice(["true", "false"])
+        if self._group:
+            self.replicas.append(f"haStreamTable(2, table({schema(columns)}), `{name}, 100000{key and ', ' + key})")
+            return name
+        table = f"keyedStreamTable({key}, {schema(columns)})" if key else f"streamTable({schema(columns)})"
         self._lines.append(f"enableTableShareAndPersistence({table}, `{name}, asynWrite={is_queued})")
         return name
 
     def _keyed(self, columns: str) -> str:
-        self.sinks.append(self._persisted(f"keyedStreamTable(`time`sym, {schema(columns)})"))
+        self.sinks.append(self._persisted(columns, "`time`sym"))
         return self.sinks[-1]
 
     def _create(self, stage: Stage, inputs: str, output: str) -> str:
@@ -102,6 +120,8 @@ class Pipeline:
         directory, interval = self._chance.randrange(2), self._chance.choice([1, 4, 9, 25, 1000])
         if self._is_saved and function not in WITHOUT_DIRECTORY:
             arguments += f', snapshotDir=getHomeDir() + "/s{directory}", snapshotIntervalInMsgCount={interval}'
+        if can_lead(function):
+            arguments += self._group
         self._lines.append(f"{name} = {function}(name=`{name}, {inputs}, outputTable={output}, {arguments})")
         if function == "streamEngineParser":
             self._lines.append(f"{name}0 = {name}")
@@ -115,7 +135,7 @@ class Pipeline:
             return self._create(TOTAL, f"dummyTable={dummy}", self._keyed(KEY_FIRST))
         if self._chance.random() < 0.7:
             stage = self._chance.choice(STAGES)
-            output = self._target(stage[2], depth - 1, may_end=stage[0] not in WITHOUT_DIRECTORY)
+            output = self._target(stage[2], depth - 1, may_end=can_lead(stage[0]))
             return self._create(stage, f"dummyTable={dummy}", output)
         name, one, other = self._name("e"), self._target(columns, depth - 1), self._target(columns, 0)
         wanted = [f"dict(`condition`handler, [<v % 2 == {i}>, {target}])" for i, target in enumerate([one, other])]
@@ -148,7 +168,7 @@ class Pipeline:
         return f"topic = subscribeTable(tableName=`{table}, handler={handler}, {start}, {options})"
 
     def _resume(self, table: str, handler: str, start: str = "offset=-2, persistOffset=true") -> None:
-        self._subscriptions.append(self._subscription(table, handler, start))
+        self._subscriptions.append(self._subscription(table, handler, f"{start}, reconnect=true{self._group}"))
 
     def _feed(self, table: str, engine: str) -> None:
         way, start = self._chance.randrange(4), f"offset=getSnapshotMsgId({engine}) + 1"

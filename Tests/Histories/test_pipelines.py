@@ -1,4 +1,4 @@
-"""Pipelines that meet restarts, kills, full disks and power cuts must have the results of an undisturbed run."""
+"""After kills, full disks, power cuts and changes of leader, a pipeline has the results of an undisturbed run."""
 
 import json
 import os
@@ -73,8 +73,8 @@ def test_kills_and_full_disks(seed: int) -> None:
         compare(seed, weir, [run(weir, text) for text in ending(pipeline)])
 
 
-def on_node(text: str) -> str:
-    return f"runScriptOnNode(`NODE1, {json.dumps(text)})"
+def on_node(text: str, node: str = "`NODE1") -> str:
+    return f"runScriptOnNode({node}, {json.dumps(text)})"
 
 
 @pytest.mark.parametrize("seed", SEEDS)
@@ -87,3 +87,31 @@ def test_power_cuts(seed: int) -> None:
             run(weir, on_node(f"{writes(pipeline, chance)}\n{writes(pipeline, chance)}"))
             run(weir, f"crashDataNode(`NODE1, `power)\nstartDataNode(`NODE1)\n{on_node(start(pipeline))}")
         compare(seed, weir, [run(weir, on_node(text)) for text in ending(pipeline)])
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_changes_of_leader(seed: int) -> None:
+    """Each node creates the engines when it starts. The leader fails while rows are on their way."""
+    chance, pipeline = random.Random(f"leaders {seed}"), Pipeline(seed, is_saved=True, is_replicated=True)
+    engines = on_node(f"share {rows(0, ROW_COUNT)} as input\n{pipeline.engines()}", "node")
+    leader = "getStreamingLeader(2)"
+    settings = '{streamingHAMode: "raft", streamingRaftGroups: "2:NODE1:NODE2:NODE3"}'
+    with Process() as weir:
+        run(weir, f"cluster = createSimCluster(3, {settings}, seed={seed})\nadvanceSimTime(5s)")
+        run(weir, on_node("\n".join(pipeline.replicas), leader))
+        run(weir, f"for (node in `NODE1`NODE2`NODE3) {engines}\n{on_node(pipeline.subscriptions(), leader)}")
+        for _ in range(5):
+            run(weir, f"node = {leader}\n{on_node(writes(pipeline, chance), 'node')}")
+            run(weir, f"advanceSimTime({chance.choice([1, 5, 20, 60, 2000])}ms)")
+            if chance.random() < 0.4:
+                run(weir, on_node("checkpointStreamingRaft(2)", "node"))
+            others = "(`NODE1`NODE2`NODE3)[`NODE1`NODE2`NODE3 != node]"
+            faults = [
+                f"crashDataNode(node); advanceSimTime(8s); startDataNode(node); advanceSimTime(3s)\n{engines}",
+                f"partitionNetwork([[node], {others}]); advanceSimTime(8s); healNetwork()",
+                f"transferStreamingLeader(2, {others}[{chance.randrange(2)}])",
+            ]
+            run(weir, f"{chance.choice(faults)}\nadvanceSimTime(3s)")
+        results = [run(weir, f"advanceSimTime(5s)\n{on_node(text, leader)}") for text in ending(pipeline)]
+        run(weir, "checkSimInvariants()")
+        compare(seed, weir, results)

@@ -1,6 +1,7 @@
 """Checkpoints of pipelines: interrupted commits, resets, warnings and failures. The histories cover random faults."""
 
 import json
+import resource
 import shutil
 import subprocess
 from pathlib import Path
@@ -124,3 +125,37 @@ def test_an_offset_waits_for_the_receivers_of_a_dispatch_engine(tmp_path: Path) 
 def test_a_failed_receiver_fails_the_script(tmp_path: Path) -> None:
     messages = run(tmp_path, DISPATCH.replace("ACTION", 'throw "no"'), 1)[1]
     assert "a receiver of the engine router failed once" in messages
+
+
+def test_an_engine_without_its_group_runs_locally(tmp_path: Path) -> None:
+    script = START.replace("Count=3", "Count=3, raftGroup=2") + "feed(3)" + TOTALS
+    assert "[local-engine]" in run(tmp_path, script)[1]
+    assert run(tmp_path, script)[0] == SIX
+
+
+@pytest.mark.parametrize("is_killed", [False, True])
+@pytest.mark.parametrize("output", ["kept", "queue", "createStreamDispatchEngine(`lane, ticks, `v, [kept])"])
+def test_a_full_disk_loses_no_result(tmp_path: Path, output: str, is_killed: bool) -> None:
+    """The limit on the size of files stops the output, whose file is long, but neither source nor snapshots."""
+    start = """enableTableShareAndPersistence(keyedStreamTable(`id, 1:0, `id`v, [INT, LONG]), `kept, asynWrite=false)
+        tableInsert(kept, -(1..50000), long(rand(1e15, 50000)))
+        share streamTable(1:0, `id`v, [INT, LONG]) as queue
+        topic = subscribeTable(tableName=`queue, handler=append!{kept}, msgAsTable=true)
+    """ + START.replace("ticks, totals,", f"ticks, {output},")
+    ending = "feed(1); exec v from kept where id >= 0"
+    steps = f"""def pause(name) {{ print(name); do {{ sleep(5) }} while (!exists(getHomeDir() + "/" + name)) }}
+        feed(1); pause("full"); feed(4); print(getTopicProcessedOffset(topic)); pause("free"); {ending}"""
+    with subprocess.Popen(
+        [BINARY, "--home", tmp_path, "-c", start + steps], stdout=subprocess.PIPE, text=True
+    ) as child:
+        lines = []
+        for line in map(str.strip, child.stdout):
+            lines.append(line)
+            if line == "free" and is_killed:
+                child.kill()
+            elif line in ("full", "free"):
+                limit = 200_000 if line == "full" else resource.RLIM_INFINITY
+                resource.prlimit(child.pid, resource.RLIMIT_FSIZE, (limit, resource.RLIM_INFINITY))
+                (tmp_path / line).touch()
+    assert lines[lines.index("full") + 1] == "-1"
+    assert (run(tmp_path, start + ending)[0] if is_killed else lines[-1]) == SIX

@@ -535,6 +535,56 @@ def test_a_subscription_of_the_group_keeps_its_user_and_its_offset(cluster: Clus
     assert set(cluster.on_leader("exec who from notes")) == {f"{user} closed"}
 
 
+def serve_with_files(cluster: Cluster) -> None:
+    (cluster.directory / "saved").mkdir(exist_ok=True)
+    cluster.configuration.write_text(GROUP + SLOW_DISK)
+    cluster.start("--home", cluster.home, "--allow-files", cluster.directory / "saved")
+
+
+def start_engine(cluster: Cluster) -> str:
+    """Returns the name of the user."""
+    return cluster.on_leader(f"""
+        def note(rows) {{ objByName(`notes).append!(select *, getCurrentSessionAndUser()[1] as who from rows) }}
+        factor = 2
+        engine = createReactiveStateEngine(`sums, <[id, cumsum(id * factor)]>, trades, table(1:0, `id`v, [INT, LONG]),
+            snapshotDir="{cluster.directory}/saved", snapshotIntervalInMsgCount=2, raftGroup=11,
+            outputHandler=note, msgAsTable=true)
+        subscribeTable(, `trades, `a, 0, engine, true, reconnect=true, raftGroup=11)
+        getCurrentSessionAndUser()[1]""")
+
+
+def feed_engine(cluster: Cluster, *numbers: int) -> None:
+    for number in numbers:
+        cluster.on_leader(f"insert into trades values ({number})")
+        eventually(lambda number=number: number in cluster.on_leader("flushStreaming(); exec id from notes"))
+    # The output has no key, so it shows which rows were replayed.
+    totals = cluster.on_leader("flushStreaming(); exec v from notes")
+    assert set(totals) == {n * (n + 1) for n in range(1, numbers[-1] + 1)} and totals.count(2) == 1
+
+
+def test_an_engine_of_the_group_keeps_its_user_and_its_state(cluster: Cluster) -> None:
+    serve_with_files(cluster)
+    cluster.on_leader(TABLE)
+    cluster.on_leader("haStreamTable(11, table(1:0, `id`v`who, [INT, LONG, STRING]), `notes, 100000); 0")
+    user = start_engine(cluster)
+    feed_engine(cluster, 1, 2, 3)
+    cluster.controller.run(f"checkpointStreamingRaft(11); crashDataNode(`{cluster.leader()})")
+    feed_engine(cluster, 4, 5)
+    cluster.stop(signal.SIGKILL)
+    serve_with_files(cluster)
+    start_engine(cluster)
+    feed_engine(cluster, 6)
+    assert set(cluster.on_leader("exec who from notes")) == {user}
+
+
+def test_the_sample_with_an_engine_resumes(cluster: Cluster) -> None:
+    with tarfile.open(SAMPLE / "engine.tar.gz") as archive:
+        archive.extractall(cluster.home, filter="data")
+    serve_with_files(cluster)
+    start_engine(cluster)
+    feed_engine(cluster, 7)
+
+
 def test_bad_input(cluster: Cluster) -> None:
     with socket.create_server((HOST, 0)) as taken:
         port = taken.getsockname()[1]

@@ -205,3 +205,16 @@ def test_running_requests_are_listed_and_killed(server: Server) -> None:
         assert "interrupted" in str(native.exception())
     assert session.run("1 + 1") == 2
     assert "ids of jobs" in server.sql("kill query 'nothing'")["desc"]
+
+
+def test_metrics_of_checkpoints(server: Server) -> None:
+    (server.directory / "saved").mkdir()
+    server.start("--allow-files", "saved").rows(
+        "t = table(1 2 as v)\n"
+        'e = createReactiveStateEngine(`sums, <cummax(v)>, t, t, snapshotDir="saved", snapshotIntervalInMsgCount=2)\n'
+        "tableInsert(e, 3 4)"
+    )
+    found = metrics(server)
+    assert found['weir_checkpoint_bytes{engine="sums"}'] > 0
+    assert 0 <= found['weir_checkpoint_age_seconds{engine="sums"}'] < 60
+    assert found['weir_checkpoint_failures_total{engine="sums"}'] == 0

@@ -19,6 +19,7 @@ enum GroupCommand {
   case unsubscribe(String)
   /// Its handler has taken the rows up to an offset.
   case setOffset(String, Int)
+  case checkpoint(CheckpointCommand)
   /// Of MVCC tables.
   case versions(VersionCommand)
   /// A write of a request that its client may send again. It takes effect once.
@@ -26,7 +27,7 @@ enum GroupCommand {
 
   private enum Kind: UInt8 {
     case createTable = 1, dropTable, append, setFilterColumn, setTimestampColumn, subscribe, unsubscribe, setOffset
-    case versions, once
+    case versions, once, checkpoint
   }
 
   var name: String {
@@ -39,6 +40,7 @@ enum GroupCommand {
     case .subscribe: "subscribe"
     case .unsubscribe: "unsubscribe"
     case .setOffset: "setOffset"
+    case .checkpoint: "checkpoint"
     case .versions(let command): command.name
     case .once(_, let command): command.name
     }
@@ -93,6 +95,9 @@ enum GroupCommand {
     case .subscribe(let name): encoder.add(Kind.subscribe.rawValue, 0, name)
     case .unsubscribe(let name): encoder.add(Kind.unsubscribe.rawValue, 0, name)
     case .setOffset(let name, let offset): encoder.add(Kind.setOffset.rawValue, offset, name)
+    case .checkpoint(let command):
+      encoder.add(Kind.checkpoint.rawValue)
+      command.encode(into: &encoder)
     case .versions(let command):
       encoder.add(Kind.versions.rawValue)
       try command.encode(into: &encoder)
@@ -118,6 +123,7 @@ enum GroupCommand {
       case .setFilterColumn: return .setFilterColumn(table: try decoder.count(), name: try decoder.text())
       case .setTimestampColumn: return .setTimestampColumn(table: try decoder.count(), name: try decoder.text())
       case .subscribe, .unsubscribe, .setOffset: return try Self.subscriptionCommand(bytes, at: place)
+      case .checkpoint: return .checkpoint(try CheckpointCommand(from: &decoder))
       case .versions: return .versions(try VersionCommand(from: &decoder))
       case .once: return .once(try WriteID(from: &decoder), try GroupCommand(Array(try decoder.rest()), at: place))
       case nil: throw place.damaged("there is no such command")

@@ -63,6 +63,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   private var listeners: [[(ticket: Int, action: () -> Void)]]
   /// What the subscriptions of the group do, by name. The log has their names: functions are not written down.
   var subscriptions: [String: GroupSubscription] = [:]
+  var engines = GroupEngines()
   /// The nodes whose subscriptions run because they lead.
   private(set) var leading: NodeSet = []
   private var lastTicket = 0
@@ -467,9 +468,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
     if leads { leading.insert(id) } else { leading.remove(id) }
     if !leads { withdrawPublications { $0.node == id } }
     if isServed { loop.announce() }
-    for subscription in machine(of: id).subscriptions.compactMap({ subscriptions[$0.name] }) {
-      if leads { subscription.begin(on: nodes[id]) } else { subscription.end(on: nodes[id]) }
-    }
+    didChangeRole(of: id)
     return true
   }
 

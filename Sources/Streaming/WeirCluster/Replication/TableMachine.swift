@@ -27,6 +27,7 @@ struct TableMachine: StateMachine {
   private(set) var subscriptions: [(name: String, offset: Int)] = []
 
   private(set) var versions: VersionMachine
+  private(set) var checkpoints = GroupCheckpoints()
   private var writes = AppliedWrites()
 
   init(_ group: ReplicationGroup, on node: NodeID) {
@@ -112,6 +113,10 @@ struct TableMachine: StateMachine {
       if let place = subscriptions.firstIndex(where: { $0.name == name }) {
         subscriptions[place].offset = max(subscriptions[place].offset, offset)
       }
+      return .done
+    case .checkpoint(let command):
+      try checkpoints.apply(command, subscriptions: subscriptions.map(\.name))
+      for (name, offset) in command.offsets { _ = try apply(.setOffset(name, offset), at: index) }
       return .done
     case .setFilterColumn(let id, let name): return try change(id) { $0.definition.filterColumn = name }
     case .setTimestampColumn(let id, let name):
@@ -205,7 +210,8 @@ struct TableMachine: StateMachine {
       for column in rows.columns { try encoder.add(column) }
     }
     try versions.encode(into: &encoder)
-    if !writes.isEmpty { writes.encode(into: &encoder) }
+    if !writes.isEmpty || checkpoints.term > 0 { writes.encode(into: &encoder) }
+    if checkpoints.term > 0 { checkpoints.encode(into: &encoder) }
   }
 
   mutating func restore(from decoder: inout ByteDecoder) throws {
@@ -224,5 +230,7 @@ struct TableMachine: StateMachine {
     }
     try versions.restore(from: &decoder)
     writes = decoder.isAtEnd ? AppliedWrites() : try AppliedWrites(from: &decoder)
+    checkpoints = GroupCheckpoints()
+    while !decoder.isAtEnd { try checkpoints.apply(try CheckpointCommand(from: &decoder), subscriptions: []) }
   }
 }

@@ -94,6 +94,7 @@ extension ClusterLink {
     guard call[Place.handler].table == nil || call.session.shared.name(of: call[Place.handler]) != nil else {
       throw call.invalid(Place.handler, "must be shared, because the next leader takes its own table of that name")
     }
+    let action = try call.string(2, default: "")
     let subscription = try GroupSubscription(
       first: Self.portable("subscribeTable", call, without: index) { $0[Place.persistOffset] = .bool(true) },
       later: Self.portable("subscribeTable", call, without: index) {
@@ -101,6 +102,7 @@ extension ClusterLink {
         $0[Place.offset] = .int(-2)
       },
       last: Self.portable("unsubscribeTable", call, without: 3) { $0[3] = .bool(false) },
+      exists: Self.portable("existsSubscriptionTopic", call, without: 2) { $0[2] = .string(action) },
       of: call.session)
     // After a restart of the process the log has the name and the offset of a subscription, but not its handler.
     let stored = group.loop.perform { () -> Int? in
@@ -109,7 +111,10 @@ extension ClusterLink {
     }
     if stored == nil { _ = try group.commit(.subscribe(name), on: node.id) } else { try group.requireLead(on: node.id) }
     group.loop.perform { group.subscriptions[name] = subscription }
-    do { return try subscription.begin(in: call.session, isNew: stored ?? -1 < 0) } catch {
+    do {
+      try group.resumeEngines(on: node.id, in: call.session)
+      return try subscription.begin(in: call.session, isNew: stored ?? -1 < 0)
+    } catch {
       guard stored == nil else {
         group.loop.perform { group.subscriptions[name] = nil }
         throw error

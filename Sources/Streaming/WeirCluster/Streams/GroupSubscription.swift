@@ -10,16 +10,18 @@ final class GroupSubscription: @unchecked Sendable {
   private let first: PortableCall
   private let later: PortableCall
   private let last: PortableCall
+  private let exists: PortableCall
   /// Later leaders run the handler with the rights and the file rules of the user who has subscribed.
-  private let author: SessionFactory
+  let author: SessionFactory
   private let notify: @Sendable (String) -> Void
 
   /// - Parameters:
   ///   - first: subscribes when the handler has taken no rows yet.
   ///   - later: subscribes behind the rows that it has taken.
   ///   - last: unsubscribes.
-  init(first: PortableCall, later: PortableCall, last: PortableCall, of session: SessionContext) {
-    (self.first, self.later, self.last) = (first, later, last)
+  ///   - exists: tells whether a node has the subscription.
+  init(first: PortableCall, later: PortableCall, last: PortableCall, exists: PortableCall, of session: SessionContext) {
+    (self.first, self.later, self.last, self.exists) = (first, later, last, exists)
     author = SessionFactory(inheriting: session)
     notify = session.site.settings.notify
   }
@@ -28,16 +30,17 @@ final class GroupSubscription: @unchecked Sendable {
   /// - Returns: the topic.
   func begin(in session: SessionContext, isNew: Bool) throws -> Cell { try (isNew ? first : later).run(in: session) }
 
-  // Called by events: what waits does so on a thread of its own.
+  /// A node that has led only for a moment may not have subscribed.
+  func end(in session: SessionContext) throws {
+    if try exists.run(in: session).asInt64() != 0 { _ = try last.run(in: session) }
+  }
 
-  func begin(on node: ClusterNode) { perform(later, on: node) }
-  func end(on node: ClusterNode) { perform(last, on: node) }
-
-  private func perform(_ call: PortableCall, on node: ClusterNode) {
+  /// Called under the monitor of the event loop, so it unsubscribes on a thread of its own.
+  func end(on node: ClusterNode) {
     guard let life = node.life else { return }
     do {
-      _ = try node.host.threads.start(name: "weir subscribe", stackBytes: sessionStackBytes) { [author, notify] in
-        do { try node.run(life, as: author) { _ = try call.run(in: $0) } } catch {
+      _ = try node.host.threads.start(name: "weir subscribe", stackBytes: sessionStackBytes) { [self] in
+        do { try node.run(life, as: author) { try end(in: $0) } } catch {
           if life.site.incomingCalls.isOver { return }
           notify("weir: a subscription of a raft group on \(node.alias): \(ScriptError(error, at: .none).text)")
         }
@@ -50,7 +53,8 @@ final class GroupSubscription: @unchecked Sendable {
 final class GroupOffsetStore: OffsetStore {
   private let group: ReplicationGroup
   private let node: Int
-  private let name: String
+  let name: String
+  var groupID: Int? { group.id }
 
   init(_ group: ReplicationGroup, _ node: Int, _ name: String) {
     (self.group, self.node, self.name) = (group, node, name)

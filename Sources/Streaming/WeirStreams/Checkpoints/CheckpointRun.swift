@@ -1,4 +1,5 @@
 import WeirHost
+import WeirLog
 import WeirRuntime
 import WeirTables
 
@@ -19,6 +20,7 @@ final class CheckpointRun: @unchecked Sendable {
   let origin: RowOrigin?
 
   private let hub: StreamHub
+  private let lease: (any GroupLease)?
   private let engines: [StreamEngine]
   private let subscriptions: [Subscription]
   private var record = CheckpointRecord()
@@ -41,6 +43,7 @@ final class CheckpointRun: @unchecked Sendable {
     let all: [StreamEngine] = pipeline.nodes.compactMap { $0.engine }
     engines = all.filter { $0.snapshots != nil } + all.filter { $0.snapshots == nil }
     subscriptions = pipeline.nodes.compactMap { $0.subscription }
+    lease = pipeline.lease
     start = hub.now
     deadline = start + Self.patienceNanoseconds << Int64(min(pipeline.stallCount, 6))
     isLarge = pipeline.nodes.reduce(0) { $0 + $1.status.bytes } >= Self.largeBytes
@@ -119,6 +122,8 @@ final class CheckpointRun: @unchecked Sendable {
       for node in pipeline.nodes {
         assert(node.visitorCount == 0 && !node.isSaving, "a checkpoint has copied a pipeline that is at work")
         node.isSaving = true
+        node.isSavingFiles = lease == nil
+        if node.engine?.isSaved == true { node.lease = node.lease ?? lease }
         node.isDue.store(false, ordering: .relaxed)
         written += node.outputs.takeWritten()
       }
@@ -129,13 +134,23 @@ final class CheckpointRun: @unchecked Sendable {
 
   private func write() throws {
     for table in subscriptions.map({ $0.table }) + written.map({ $0.table }) {
-      try (table.sink as? TablePersistence)?.makeDurable()
+      try (table.sink as? TablePersistence)?.makeDurable(isLarge: isLarge)
     }
     for (index, source) in sources.enumerated() {
       if let stored = try source.progress.durableOffset() { record.offsets[index].stored = stored }
     }
     record.members = copies.map { $0.snapshots.file.member }
-    try SnapshotFile.commit(record, copies.map { ($0.snapshots.file, $0.states) })
+    if let lease {
+      var header = ByteEncoder()
+      record.encode(into: &header)
+      try lease.commit(
+        copies.map { ($0.snapshots.file.member.name, header.bytes + $0.states) },
+        offsets: zip(sources, record.offsets).compactMap { source, offset in
+          source.progress.store.map { ($0, offset.handled) }
+        })
+    } else {
+      try SnapshotFile.commit(record, copies.map { ($0.snapshots.file, $0.states) })
+    }
     for (source, offset) in zip(sources, record.offsets) { try source.progress.didCommit(offset.handled) }
   }
 
@@ -147,7 +162,7 @@ final class CheckpointRun: @unchecked Sendable {
       if pipeline.hold === self { setHold(nil) }
       hub.pipelines.runs.removeAll { $0 === self }
       hub.monitor.wakeAll()
-      for node in pipeline.nodes where isCopied { node.isSaving = false }
+      for node in pipeline.nodes where isCopied { (node.isSaving, node.isSavingFiles) = (false, false) }
       // A write that fails may have committed, so its generation is used up too.
       for copy in copies where isCopied && !record.members.isEmpty { copy.node.record = record }
       guard let failure else {
@@ -160,7 +175,8 @@ final class CheckpointRun: @unchecked Sendable {
       for (table, offset) in written { first.outputs.noteWrite(to: table, at: offset) }
       guard failure.kind != .interrupted else { return [] }
       let text = "the checkpoint of the engine \(engines[0].name) failed: \(failure.text)"
-      if first.status.error.isEmpty { notice = "weir: " + text }
+      // A change of the leader is counted, but needs no notice.
+      if first.status.error.isEmpty, lease == nil || failure.kind == .io { notice = "weir: " + text }
       for engine in engines {
         engine.pipelineNode.status.failureCount += 1
         engine.pipelineNode.status.error = failure.text

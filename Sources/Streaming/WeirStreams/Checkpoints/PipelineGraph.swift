@@ -26,11 +26,15 @@ final class PipelineGraph {
     nodesByNumber[node.number] = node
     let isFirst: Bool = node.engine?.snapshots != nil && !isInUse.exchange(true, ordering: .relaxed)
     guard isInUse.load(ordering: .relaxed) else { return }
+    connectByDefinition(isFirst ? nodes.filter { $0.subscription == nil } : [node])
+  }
+
+  func connectByDefinition(_ changed: [PipelineNode]) {
     let all: [PipelineNode] = nodes
-    for new in isFirst ? all.filter({ $0.subscription == nil }) : [node] {
+    for new in changed where new.isInGraph {
       for other in all where Self.feeds(new, other) || Self.feeds(other, new) { connect(new, other) }
     }
-    regroup([node])
+    regroup(changed)
   }
 
   private static func feeds(_ node: PipelineNode, _ other: PipelineNode) -> Bool {
@@ -92,6 +96,7 @@ final class PipelineGraph {
     node.engine = nil
     node.subscription = nil
     node.lane = nil
+    node.lease = nil
     node.hub.monitor.wakeAll()
   }
 

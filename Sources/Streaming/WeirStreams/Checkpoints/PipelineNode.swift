@@ -34,8 +34,12 @@ final class PipelineNode: @unchecked Sendable {
   var lastInnerArrival: Int?
   /// Whether a checkpoint with this node is being written.
   var isSaving = false
+  /// Whether that checkpoint writes files. A site may end within an event of its cluster, and cannot wait for the log.
+  var isSavingFiles = false
   /// The last checkpoint that the engine has restored or written.
   var record: CheckpointRecord?
+  /// The last term in which the engine has run for a Raft group.
+  var lease: (any GroupLease)?
   var status = CheckpointStatus()
   /// The error by which its pipeline has lost results. No checkpoint follows, so that a restart computes them again.
   var loss: String?

@@ -45,7 +45,11 @@ final class PipelineOutputs: @unchecked Sendable {
         try outputs.retry(only: target)
         try append()
       } catch  where isPassing(error, of: target) {
-        outputs.postpone(ScriptError(error, at: .none))
+        // The pipeline's own group refuses rows while its leader changes, which is no failure.
+        let lease: (any GroupLease)? = node.hub.monitor.withLock { node.pipeline?.lease }
+        if target.cell.table.flatMap({ lease?.replicates($0) }) != true {
+          outputs.postpone(ScriptError(error, at: .none))
+        }
         guard outputs.refused.reduce(0, { $0 + $1.columns[0].count }) < refusedRowsMax else {
           return node.hub.noteLoss(error, at: node)
         }
@@ -79,6 +83,11 @@ final class PipelineOutputs: @unchecked Sendable {
         refused.remove(at: index)
       }
     }
+  }
+
+  func discard() throws {
+    try lock.hold { refused = [] }
+    _ = takeWritten()
   }
 
   func postpone(_ error: ScriptError) { failure.withLock { $0 = error } }

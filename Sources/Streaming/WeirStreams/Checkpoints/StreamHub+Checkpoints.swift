@@ -17,7 +17,8 @@ extension StreamHub {
   @discardableResult
   func perform(_ run: CheckpointRun, isShared: Bool) -> ScriptError? {
     let isHere: Bool = monitor.withLock {
-      run.pipeline.isAtRest ? !(isShared && run.isLarge) : isSynchronous && !isShared && !Self.isInsideNode
+      guard run.pipeline.lease == nil else { return false }
+      return run.pipeline.isAtRest ? !(isShared && run.isLarge) : isSynchronous && !isShared && !Self.isInsideNode
     }
     do { if isHere { try run.perform() } else { performInBackground(run) } } catch {
       return ScriptError(error, at: .none)
@@ -143,7 +144,7 @@ extension StreamHub {
     monitor.withLock {
       pipelines.remove(engine.pipelineNode)
       for lane in engine.lanes { pipelines.remove(lane.pipelineNode) }
-      while engine.pipelineNode.isSaving { monitor.wait() }
+      while engine.pipelineNode.isSavingFiles { monitor.wait() }
     }
     removeEndedSubscriptions { $0.pipelineNode.pipeline == nil }
   }
@@ -169,7 +170,7 @@ extension StreamHub {
     _ = monitor.withLock { () -> [AnyObject?] in
       let saving: [PipelineNode] = pipelines.nodes
       let released: [AnyObject?] = pipelines.removeAll()
-      while saving.contains(where: { $0.isSaving }) { monitor.wait() }
+      while saving.contains(where: { $0.isSavingFiles }) { monitor.wait() }
       return released
     }
   }

@@ -21,8 +21,17 @@ extension StreamHub {
       for offset in node.record?.offsets ?? [] where engine.snapshots != nil {
         guard let source = topics[offset.topic], source.hasDurableSource else { continue }
         guard let first = source.progress.first, first != offset.handled + 1 else { continue }
+        // The rows in between have reached no engine, as when a filter has removed them.
+        if source.options.persistsOffset && first > offset.handled { continue }
+        if first > 0, nodes.contains(where: { $0.status.message == first - 1 }) { continue }
         findings.append("resumes at offset \(offset.handled + 1), but \(offset.topic) began at \(first)")
       }
+    }
+    if let group = engine.groupID, monitor.withLock({ engine.pipelineNode.pipeline?.hasSource(outside: group) }) == true
+    {
+      engine.warn(
+        .localEngine, "keeps its state on this node, because a subscription that feeds it is not in its raft group",
+        hint: "pass `raftGroup=\(group)` to `subscribeTable`")
     }
     for finding in findings {
       engine.warn(

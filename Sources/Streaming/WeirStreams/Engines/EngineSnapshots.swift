@@ -17,7 +17,7 @@ final class EngineSnapshots {
   var valuesChecksum: UInt64 = 0
   let file: SnapshotFile
   /// The snapshot that `restore` has yet to decode.
-  private var contents: SnapshotFile.Contents?
+  var contents: SnapshotFile.Contents?
   private let host: Host
   private var rowsSinceLast = 0
   /// The id of the last message that the engine took; -1 when it got rows without one.

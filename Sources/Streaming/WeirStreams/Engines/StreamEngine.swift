@@ -1,5 +1,6 @@
 import Synchronization
 import WeirHost
+import WeirLog
 import WeirRuntime
 import WeirTables
 
@@ -26,6 +27,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     var statesBehind: [any SavedStates] = []
     /// What tells engines apart whose states do not fit each other.
     var signature: [String] = []
+    /// The Raft group whose leader it follows.
+    var groupID: Int?
   }
 
   /// What `getStreamEngineStat` shows.
@@ -65,6 +68,13 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// The snapshots of an engine that is saved with its pipeline, in the directory of another member.
   private var borrowedSnapshots: EngineSnapshots?
   private var hasJoined = false
+  let groupID: Int?
+  /// Whether a new leader of that group has created it, and no script has claimed it since.
+  private let isInherited = Atomic(EngineRecipe.running.value != nil)
+  /// On a node of a cluster, the engine before its first rows. A leader returns to it if its group has no checkpoint.
+  private var initial: (states: [UInt8], rowCounts: [Int])?
+  /// The reason why it could not resume the checkpoint of its group. It then takes no rows.
+  private var refusal: (any Error)?
   /// Nil where the core's states cannot be saved.
   private let states: (any SavedStates)?
   private let signature: [String]
@@ -101,6 +111,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     settings = definition.settings
     self.core = core
     pipelineNode = PipelineNode(try StreamHub.of(session))
+    groupID = definition.groupID
     graph = pipelineNode.hub.pipelines
     let outputs = (core as? any RoutingCore)?.outputs ?? [definition.output]
     destinations = outputs.compactMap(\.target)
@@ -127,6 +138,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     nextWake.store(core.wakeTime ?? .max, ordering: .relaxed)
     try output.check(core)
     if let snapshots { try resume(from: snapshots, notify: session.notify) }
+    guard isSaved, let states, session.site.network != nil else { return }
+    initial = (try SnapshotFile.encoded(states.encode()), rowCounts)
   }
 
   private func resume(from snapshots: EngineSnapshots, notify: (String) -> Void) throws {
@@ -180,10 +193,13 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
 
   /// Restores an engine without `snapshotDir`, once it is known to belong to a pipeline. Called under the lock.
   private func joinPipeline() throws {
+    if let refusal { throw refusal }
     guard !hasJoined, pipelineNode.isMember.load(ordering: .relaxed) else { return }
     let hub = pipelineNode.hub
     let saved = hub.monitor.withLock { () -> EngineSnapshots? in
-      guard isSaved, snapshots == nil, rowCounts.allSatisfy({ $0 == 0 }) else { return nil }
+      guard isSaved, snapshots == nil, pipelineNode.lease == nil, !rowCounts.contains(where: { $0 > 0 }) else {
+        return nil
+      }
       for node in pipelineNode.pipeline?.nodes ?? [] {
         if let other = node.engine?.snapshots, let member = node.record?.members.first(where: { $0.name == name }) {
           return EngineSnapshots(member, beside: other)
@@ -201,10 +217,57 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
         throw error
       }
       borrowedSnapshots = saved
-      if core.usesClock { plan(core.wakeTime) }
+      resumeClock()
     }
     hasJoined = true
     hub.checkMembers(around: self)
+  }
+
+  /// Replaces the states by a snapshot of its Raft group.
+  /// - Parameter restarts: whether it returns to its first states when there is no snapshot.
+  func resume(_ contents: SnapshotFile.Contents?, orRestarts restarts: Bool) throws {
+    let hub = pipelineNode.hub
+    let other = hub.monitor.withLock { graph.nodes.compactMap { $0.engine?.snapshots }.first }
+    try hold {
+      do {
+        if let contents, let other {
+          let own = ownSnapshots(beside: other)
+          own.contents = contents
+          try resume(from: own, notify: hub.notify)
+        } else if restarts, let initial {
+          try initial.states.withUnsafeBytes { bytes in
+            var decoder = ByteDecoder(bytes, at: FilePlace(name))
+            try states?.decode(try SnapshotFile.columns(from: &decoder))
+          }
+          rowCounts = initial.rowCounts
+          hub.monitor.withLock { pipelineNode.record = nil }
+        }
+        refusal = nil
+      } catch {
+        refusal = error
+        throw error
+      }
+      resumeClock()
+    }
+  }
+
+  /// Whether a script that creates such an engine gets this one, which the group has created before it.
+  func isClaimed(by signature: [String]) -> Bool {
+    signature == self.signature && isInherited.exchange(false, ordering: .relaxed)
+  }
+
+  /// Sets the alarm of an engine that is restored after its creation.
+  private func resumeClock() {
+    guard core.usesClock else { return }
+    nextWake.store(core.wakeTime ?? .max, ordering: .relaxed)
+    board.wakeTimeChanged(of: self)
+  }
+
+  private func ownSnapshots(beside other: EngineSnapshots) -> EngineSnapshots {
+    let member = CheckpointRecord.Member(name: name, directory: other.file.member.directory)
+    let own = snapshots ?? borrowedSnapshots ?? EngineSnapshots(member, beside: other)
+    if snapshots == nil { borrowedSnapshots = own }
+    return own
   }
 
   /// - Parameter first: a member with snapshots.
@@ -213,10 +276,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     try hold {
       try joinPipeline()
       guard isSaved, let states, let other = first.snapshots else { return nil }
-      let member = CheckpointRecord.Member(name: name, directory: other.file.member.directory)
-      let own = snapshots ?? borrowedSnapshots ?? EngineSnapshots(member, beside: other)
-      if snapshots == nil { borrowedSnapshots = own }
-      return try own.copy(
+      return try ownSnapshots(beside: other).copy(
         states, of: pipelineNode, signature: signature, rowCounts: rowCounts, sourceOffset: sourceOffset)
     }
   }

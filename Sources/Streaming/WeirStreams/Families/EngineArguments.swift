@@ -15,12 +15,20 @@ extension Call {
   ) throws -> Cell {
     let (name, span, origin) = (try engineName(), self.span, WarningOrigin(self))
     let board = EngineBoard.of(session)
+    let texts = ["metrics", "metrics1", "metrics2"].filter { hasParameter($0) && isGiven($0) }
+    let metrics = texts.map { codeText(self[index(of: $0)]) }.joined(separator: ", ")
+    let recipe = try EngineRecipe.of(self, name: name, inputs: inputs)
+    if recipe != nil, let engine = board.own(name) as? StreamEngine,
+      engine.isClaimed(by: signature(kind, inputs, metrics: metrics))
+    {
+      return .engine(engine)
+    }
     try session.requireFree(engineName: name)
     let isTimed = timing != .none ? try flag("outputElapsedMicroseconds") : false
     let output = handsOn ? EngineOutput() : try output(isTimed ? timing : .none)
     var definition = StreamEngine.Definition(name: name, kind: kind, inputs: inputs, output: output, origin: origin)
-    let texts = ["metrics", "metrics1", "metrics2"].filter { hasParameter($0) && isGiven($0) }
-    definition.metrics = texts.map { codeText(self[index(of: $0)]) }.joined(separator: ", ")
+    definition.metrics = metrics
+    definition.groupID = recipe?.groupID
     for setting in kind.settings where hasParameter(setting.parameter) {
       var shown = value(of: setting)
       if ["windowSize", "step", "sessionGap"].contains(setting.parameter), shown.durationValue != nil {
@@ -38,6 +46,7 @@ extension Call {
     let engine = try StreamEngine(definition, made, in: session)
     if !handsOn { try checkOutputOrder(of: engine.core, metrics: texts, timing: isTimed ? timing : .none, at: span) }
     try board.add(engine)
+    try recipe?.register(as: name, in: session)
     try (session.output as? any EngineObserver)?.didCreate(outline(of: engine, core), in: session)
     return .engine(engine)
   }

@@ -189,6 +189,11 @@ struct EnginePipeline {
   /// - Parameter snapshots: of the first engine, which saves the states of all.
   func make(_ call: borrowing Call, snapshots: EngineSnapshots?) throws -> Cell {
     let board = EngineBoard.of(call.session)
+    let recipe = try EngineRecipe.of(call, name: name + "0", inputs: [parts[0].input])
+    let signature = parts.flatMap { call.signature($0.kind, [$0.input], metrics: $0.metrics) }
+    if let recipe, let first = board.own(recipe.name) as? StreamEngine, first.isClaimed(by: signature) {
+      return .engine(first)
+    }
     for index in parts.indices { try call.session.requireFree(engineName: "\(name)\(index)") }
     var output = try call.output(.none)
     let (origin, names) = (WarningOrigin(call), try call.shape("outputTable").names)
@@ -201,7 +206,7 @@ struct EnginePipeline {
       if index == 0 {
         definition.snapshots = snapshots
         snapshots?.valuesChecksum = try MetricValues(of: call, over: [part.input]).checksum
-        definition.signature = parts.flatMap { call.signature($0.kind, [$0.input], metrics: $0.metrics) }
+        (definition.signature, definition.groupID) = (signature, recipe?.groupID)
         definition.statesBehind = parts.dropFirst().map(\.core)
       }
       let engine = try StreamEngine(definition, part.core, in: call.session)
@@ -210,6 +215,7 @@ struct EnginePipeline {
     }
     if snapshots != nil { for engine in engines { engine.resumeTimers() } }
     for engine in engines { try board.add(engine) }
+    try recipe?.register(as: name, in: call.session)
     return .engine(engines[engines.count - 1])
   }
 }

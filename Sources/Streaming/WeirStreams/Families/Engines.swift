@@ -84,7 +84,11 @@ extension StreamCatalog {
       try EngineBoard.of(call.session).named(try call.string(0)).copiedForAssignment()
     },
     Builtin("dropStreamEngine(name)", aliases: ["dropAggregator"]) { call in
-      try EngineBoard.of(call.session).remove(try call.string(0))
+      let (board, name) = (EngineBoard.of(call.session), try call.string(0))
+      let engine = (board.own(name) ?? board.own(name + "0")) as? StreamEngine
+      let lease = engine.flatMap { engine in engine.pipelineNode.hub.monitor.withLock { engine.pipelineNode.lease } }
+      try board.remove(name)
+      if let engine { try lease?.forget(engine.name) }
       return .missing
     },
     Builtin("getStreamEngineList()") { call in

@@ -8,6 +8,8 @@ import WeirTables
 final class MetricValues {
   /// FNV-1a.
   private(set) var checksum: UInt64 = 0xcbf2_9ce4_8422_2325
+  /// The variables of the session that the metrics name.
+  private(set) var globalNames: [String] = []
   private let session: SessionContext
   private let columns: Set<String>
 
@@ -44,6 +46,7 @@ final class MetricValues {
     words.visit(expression)
     for name in words.allNames.sorted() where !columns.contains(name.lowercased()) {
       let value: Cell = variables[name]?.cell.copy() ?? session.globals.value(name) ?? .missing
+      if !value.isMissing, variables[name] == nil { globalNames.append(name) }
       if !value.isMissing, value.code == nil { try add(value) }
     }
     try expression.forEachPart { part in

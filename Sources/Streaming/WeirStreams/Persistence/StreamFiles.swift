@@ -126,7 +126,12 @@ final class StreamFiles: @unchecked Sendable {
     }
   }
 
-  func sync() throws { try monitor.withLock { if lock != nil { try log.sync() } } }
+  /// - Parameter isLarge: whether the sync may take long. Appends then go on during most of it.
+  func sync(isLarge: Bool) throws {
+    // Retention may remove a file meanwhile. The second sync reports the errors of the disk.
+    if isLarge { try? host.disk.sync(host.disk.paths(in: directory, of: .file).filter { $0.hasSuffix(".log") }) }
+    try monitor.withLock { if lock != nil { try log.sync() } }
+  }
 
   /// Syncs the rows and records their end, so that a check notices a file that was cut.
   /// - Throws: `.io`

@@ -29,9 +29,9 @@ final class TablePersistence: ChangeSink {
 
   /// Returns when the rows that were appended so far would outlive a power failure.
   /// - Throws: `.io`, `.interrupted`
-  func makeDurable() throws {
+  func makeDurable(isLarge: Bool) throws {
     try queue?.writeQueuedRows()
-    if !options.syncsWrites { try files.sync() }
+    if !options.syncsWrites { try files.sync(isLarge: isLarge) }
   }
 
   func deferredChange(of table: Table, before: TableSnapshot) throws -> any DeferredChange {

@@ -23,6 +23,12 @@ package protocol PublishingNetwork: SiteNetwork {
   /// - Parameter call: of `unsubscribeTable`.
   func unsubscribe(_ call: borrowing Call, byGroupAt index: Int) throws
 
+  /// The id of the Raft group that an argument names.
+  /// - Throws: `.value` unless the caller's site is a member of such a group.
+  func groupID(_ call: borrowing Call, at index: Int) throws -> Int
+  /// Lets a new engine follow the leader of its group. On the leader, it gets the states of its last checkpoint.
+  func add(_ recipe: EngineRecipe, in session: SessionContext) throws
+
   /// How a replicated table of a site is kept there; nil for any other table.
   /// - Throws: `.io` when its last rows cannot be written.
   func describeReplica(_ table: Table, at site: Site) throws -> ReplicaDescription?

@@ -125,7 +125,8 @@ package final class StreamHub: SiteService, @unchecked Sendable {
       let worker = request.options.readerRowsMax == nil ? worker(for: request.options.hash) : StreamWorker(number: -1)
       // The engines of a live pipeline have got the rows of a former subscription, whatever offset is stored.
       former = endedSubscriptions.first { $0.topic == topic }
-      let progress = (store == nil ? nil : former?.progress) ?? SubscriptionProgress(store)
+      let progress = (store is TopicOffset && former?.progress.hasFile == true ? former?.progress : nil)
+        ?? SubscriptionProgress(store)
       let subscription = Subscription(topic, request, runner, worker, self, progress, hasDurableSource: isDurable)
       register(subscription)
       return subscription
@@ -309,7 +310,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
     }
     guard let subscription = found else { return false }
     defer { announceEnd(of: subscription) }
-    defer { removeEndedSubscriptions { $0 === subscription && !$0.progress.followsCheckpoints } }
+    defer { removeEndedSubscriptions { $0 === subscription && !$0.progress.hasFile } }
     subscription.table.remove(subscription)
     subscription.remote?.end()
     let deadline = now + StreamHub.patienceNanoseconds

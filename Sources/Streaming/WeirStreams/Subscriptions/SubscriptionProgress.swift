@@ -32,8 +32,11 @@ final class SubscriptionProgress: @unchecked Sendable {
   }
 
   /// Nil without `persistOffset`.
-  private let store: (any OffsetStore)?
-  let followsCheckpoints: Bool
+  let store: (any OffsetStore)?
+  let hasFile: Bool
+  /// Whether the checkpoints of its Raft group have taken over the offset.
+  private let isLeased = Atomic<Bool>(false)
+  private var followsCheckpoints: Bool { hasFile || isLeased.load(ordering: .relaxed) }
   private let monitor = Monitor()
   private var receipts: [Receipt] = []
   private let receiptCount = Atomic<Int>(0)
@@ -43,7 +46,7 @@ final class SubscriptionProgress: @unchecked Sendable {
 
   init(_ store: (any OffsetStore)?) {
     self.store = store
-    followsCheckpoints = store is TopicOffset
+    hasFile = store is TopicOffset
   }
 
   /// The offset of the first row of the subscription; nil before it has begun.
@@ -77,9 +80,13 @@ final class SubscriptionProgress: @unchecked Sendable {
     let outcome: Result<Void, any Error> = Result { try Receipt.current.withValue(receipt, body) }
     // The engines may have taken the rows of a call that fails, so a checkpoint passes them too.
     if case .failure(let error) = outcome { isHandled = ScriptError(error, at: .none).kind != .interrupted }
+    if !followsCheckpoints, node.isMember.load(ordering: .relaxed) {
+      // A member has no pipeline once its site has ended.
+      isLeased.store(node.hub.monitor.withLock { node.pipeline.map { $0.lease != nil } ?? true }, ordering: .relaxed)
+    }
     if followsCheckpoints, node.isMember.load(ordering: .relaxed) {
       // A restart before the first checkpoint has to begin at the same row.
-      if first == handled + 1, !awaitsCheckpoint { receipt.offset.store(handled, ordering: .relaxed) }
+      if hasFile, first == handled + 1, !awaitsCheckpoint { receipt.offset.store(handled, ordering: .relaxed) }
     } else if case .success = outcome {
       receipt.offset.store(offset, ordering: .relaxed)
     }
@@ -110,7 +117,7 @@ final class SubscriptionProgress: @unchecked Sendable {
   }
 
   func didCommit(_ offset: Int) throws {
-    guard followsCheckpoints else { return }
+    guard hasFile else { return storedOffset.store(offset, ordering: .relaxed) }
     try monitor.withLock {
       if let file = store as? TopicOffset, file.offset ?? -1 != offset { try file.store(offset) }
       storedOffset.store(offset, ordering: .relaxed)

@@ -6,6 +6,8 @@ import WeirTables
 package protocol OffsetStore: AnyObject, Sendable {
   /// Nil before there is one.
   var offset: Int? { get }
+  /// The Raft group whose log has the offset; nil for a file.
+  var groupID: Int? { get }
   /// - Throws: when the offset may not be kept.
   func store(_ offset: Int) throws
   /// Called when a subscription has begun.
@@ -15,6 +17,7 @@ package protocol OffsetStore: AnyObject, Sendable {
 }
 
 extension OffsetStore {
+  package var groupID: Int? { nil }
   package func begin(at offset: Int) {}
 }
 
