@@ -23,7 +23,11 @@ extension StandardCatalog {
       }
       return call[0].copy()
     },
-    Builtin("join(X, Y)") { call in try Joining.joined(call[0], call[1]) },
+    Builtin("join(X, Y)") { call in
+      let joined = try Joining.joined(call[0], call[1])
+      if let vector = joined.vector { try Loss.check(call[1], joinedTo: vector, by: "join") }
+      return joined
+    },
     Builtin("join!(mutable X, Y)") { call in
       if let vector = call[0].vector {
         try Loss.check(call[1], for: vector)
@@ -189,6 +193,13 @@ try Joining.append(call[1], to: vector)
         hint: "`strReplace(text, old, new)` replaces parts of a string")
     }
     let vector = try call.vectorOrScalar(0)
+    guard let lists = vector as? ArrayVector, call[1].isScalar, call[2].isScalar else {
+      return try replaced(in: vector, call)
+    }
+    return ArrayVector(offsets: lists.offsets, values: try replaced(in: lists.values, call))
+  }
+
+  private static func replaced(in vector: Vector, _ call: borrowing Call) throws -> Vector {
     let both = try Vector.empty(vector.type, capacity: 2, scale: vector.scale)
     try both.append(call[1])
     try both.append(call[2])

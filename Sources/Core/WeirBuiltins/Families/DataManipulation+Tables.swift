@@ -198,6 +198,7 @@ enum Layout {
           if rows == 0, !column.isEmpty, try givesWay(columns[place], to: Array(all)) {
             columns[place] = column.sharingHeader()
           } else if !column.isEmpty {
+            try Loss.check(.vector(column), joinedTo: columns[place], by: "unionAll")
             try columns[place].append(contentsOf: column)
           }
         } else {

@@ -53,6 +53,7 @@ extension StandardCatalog {
           "unpivot: the columns `\(names[0])` and `\(name)` are of different types, \(columns[0].type.name) and \(column.type.name)"
         )
       }
+      try Loss.check(.vector(column), joinedTo: values, by: "unpivot")
       try values.append(contentsOf: column)
     }
     return .table(

@@ -28,7 +28,7 @@ extension Resampling {
         try results.add(end > start ? try value(function, values.slice(start, end - start), call.session) : .void)
         start = end
       }
-      columns.append(try results.finish())
+      columns.append(try results.finishColumn())
     }
     let made = try MatrixAssembly.matrix(ofColumns: columns)
     made.rowLabels = windows.labels

@@ -29,7 +29,7 @@ extension GroupEvaluation {
     if let values, values.isSame, values.isColumnOrScalar { return try values.column(groupCount: groupCount) }
     let scalars = AnyVector(capacity: groupCount)
     try forEachGroup(step, values) { scalars.push(try single($0, $1)) }
-    return try ResultAssembly.collapsed(scalars)
+    return try Vector.assembled(scalars: scalars)
   }
 
   /// - Precondition: there is a group.

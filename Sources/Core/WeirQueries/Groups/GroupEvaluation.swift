@@ -58,7 +58,7 @@ final class GroupEvaluation {
 
   /// The values of an item; nil when `forEachGroup` has to interpret it. The `scalars` of a kernel keep its type, such
   /// as SYMBOL.
-  /// - Parameter widens: whether the caller converts scalars of several types as `ResultAssembly.collapsed` does, and
+  /// - Parameter widens: whether the caller converts scalars of several types as `Vector.assembled` does, and
   ///   takes a vector of one element as a scalar.
   /// - Throws: the first error that binding finds, and the errors of kernels and of a combination.
   func values(of step: GroupStep, widens: Bool = true) throws -> ValuesByGroup? {

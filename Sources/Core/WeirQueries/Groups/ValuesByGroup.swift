@@ -36,7 +36,7 @@ enum ValuesByGroup {
       cells.push(value)
     }
     if types.count == 1, areScalars {
-      self = .scalars(try ResultAssembly.collapsed(cells))
+      self = .scalars(try Vector.assembled(scalars: cells))
     } else {
       self = .cells(cells)
     }

@@ -148,14 +148,6 @@ indirect enum SpilledColumn {
 }
 
 extension Vector {
-  /// An empty vector of the same type. Symbols keep their dictionary, so that their codes keep their meaning.
-  func emptySharingSymbols(capacity: Int = 0) throws -> Vector {
-    guard let symbols = self as? SymbolVector else { return try emptyLike(capacity: capacity) }
-    let empty = SymbolVector(codes: try symbols.codes.emptyLike(capacity: capacity), dictionary: symbols.dictionary)
-    empty.keepsDictionary = true
-    return empty
-  }
-
   /// The memory of the elements, with the bytes of strings and the values of lists.
   package var byteCount: Int {
     if let lists = self as? ArrayVector { return count * MemoryLayout<Int>.stride + lists.values.byteCount }

@@ -1,3 +1,4 @@
+import WeirRuntime
 import WeirTables
 
 /// The rows of a `SpilledResult` without its session. Any thread may read ranges of them.

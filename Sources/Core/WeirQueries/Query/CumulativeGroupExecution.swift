@@ -91,6 +91,6 @@ final class CumulativeGroupExecution {
       }
       values.push(value)
     }
-    return try ResultAssembly.collapsed(values)
+    return try Vector.assembled(scalars: values)
   }
 }

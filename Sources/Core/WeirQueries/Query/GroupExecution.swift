@@ -256,7 +256,7 @@ final class GroupExecution {
         if group == 0, own.vector?.type == .symbol { symbols = try Vector.empty(.symbol) }
         values.push(try Self.single(own))
       }
-      let column = try ResultAssembly.collapsed(values)
+      let column = try Vector.assembled(scalars: values)
       guard let symbols, column.type == .string else { return column }
       try symbols.append(contentsOf: column)
       return symbols
@@ -327,6 +327,6 @@ final class GroupExecution {
         }
       }
     }
-    return try columns.map { try ResultAssembly.collapsed($0) }
+    return try columns.map { try Vector.assembled(scalars: $0) }
   }
 }

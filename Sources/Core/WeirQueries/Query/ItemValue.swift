@@ -72,7 +72,7 @@ struct ItemValue {
       for row in 0..<tuple.count {
         column.push(isList[row] ? tuple.cell(at: row).vector?.cell(at: place) ?? .void : .void)
       }
-      return .vector(try ResultAssembly.collapsed(column))
+      return .vector(try Vector.assembled(scalars: column))
     }
   }
 
@@ -107,74 +107,12 @@ struct ItemValue {
         }
         column.push(vector.cell(at: place))
       }
-      return .vector(try ResultAssembly.collapsed(column))
+      return .vector(try Vector.assembled(scalars: column))
     }
   }
 }
 
-/// A column that is put together from the results of one group after the other.
-package struct ColumnBuilder {
-  private let capacity: Int
-  private var vector: Vector?
-
-  /// They copy many strings; nil for the caller alone.
-  private var threads: (any Threads)?
-
-  package init(capacity: Int, threads: (any Threads)? = nil) {
-    self.capacity = capacity
-    self.threads = threads
-  }
-
-  /// Begins with the type of `shape`, and with its dictionary of symbols.
-  init(like shape: Vector, capacity: Int) throws {
-    self.capacity = capacity
-    vector = try shape.emptySharingSymbols(capacity: capacity)
-  }
-
-  /// - Parameter count: the rows of the group; a scalar is repeated for each.
-  /// - Throws: `.shape` when a vector has another number of rows.
-  package mutating func add(_ value: borrowing Cell, count: Int) throws {
-    if let rows = value.vector {
-      guard rows.count == count || rows.count == 1 else {
-        throw KernelError.shape("a group of \(count) rows gave \(rows.count) values")
-      }
-      return try add(rows.count == count ? rows : Vector.repeating(rows.cell(at: 0), count: count))
-    }
-    if let matrix = value.matrix, matrix.columns == 1, matrix.rows == count { return try add(matrix.values) }
-    guard value.isScalar else { throw KernelError.type("a column cannot be made of \(ValueDescription.short(value))") }
-    try add(value.isVoid ? Vector.nulls(.void, count: count) : Vector.repeating(value, count: count))
-  }
-
-  private mutating func add(_ part: Vector) throws {
-    guard let present = vector else { return try start(part) }
-    if let threads, present.type == part.type, let all = present as? StringVector, let strings = part as? StringVector {
-      return try all.copy(strings, on: threads)
-    }
-    if present.type == part.type, present.scale == part.scale { return try present.append(contentsOf: part) }
-    if part.type == .void {
-      return try present.append(contentsOf: Vector.nulls(present.type, count: part.count, scale: present.scale))
-    }
-    try widen(present, part)
-  }
-
-  private mutating func start(_ part: Vector) throws {
-    let first = try part.emptyLike(capacity: capacity)
-    try first.append(contentsOf: part)
-    vector = first
-  }
-
-  /// A later group may give a wider type, such as DOUBLE after groups of nulls.
-  private mutating func widen(_ present: Vector, _ part: Vector) throws {
-    let wider =
-      present.type == .void
-      || (present.type.isNumeric && part.type.isNumeric && part.type.rawValue > present.type.rawValue)
-    guard wider else { return try present.append(contentsOf: part) }
-    let widened = try Vector.empty(part.type, capacity: capacity, scale: part.scale)
-    try widened.append(
-      contentsOf: present.type == .void ? Vector.nulls(part.type, count: present.count, scale: part.scale) : present)
-    try widened.append(contentsOf: part)
-    vector = widened
-  }
-
-  package func finish() throws -> Vector { try vector ?? GuessedColumn.make() }
+extension ColumnBuilder {
+  /// The column; one of a guessed type if nothing was added.
+  package func finish() throws -> Vector { try column() ?? GuessedColumn.make() }
 }

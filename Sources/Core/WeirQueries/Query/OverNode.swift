@@ -157,7 +157,7 @@ final class OverNode: Node {
     let fallback = try arguments[2].eval(frame)
     let values = AnyVector(capacity: count)
     for place in places { values.push(place < 0 ? fallback.copy() : source.cell(at: place)) }
-    return try ResultAssembly.collapsed(values)
+    return try Vector.assembled(scalars: values)
   }
 
   private func picked(_ rows: WindowPartitions, _ frame: Frame, _ count: Int) throws -> Vector {
@@ -190,7 +190,7 @@ final class OverNode: Node {
     if let column = try kernelValues(function, columns, rows, frame, count) { return column }
     return try frame.session.step("\(name) over a window") {
       frame.session.profile?.note("a call for each frame: no kernel for windows takes this call")
-      return try ResultAssembly.collapsed(try calledValues(function, columns, rows, frame, count))
+      return try Vector.assembled(scalars: try calledValues(function, columns, rows, frame, count))
     }
   }
 

@@ -153,7 +153,7 @@ final class PivotExecution {
         values.push(value.copy())
       }
     }
-    return try ResultAssembly.collapsed(values)
+    return try Vector.assembled(scalars: values)
   }
 
   private func lastRows(_ groups: QueryGroups) -> [Int] {

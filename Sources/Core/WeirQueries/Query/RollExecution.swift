@@ -174,7 +174,7 @@ final class RollExecution {
       }
     }
     guard values.count > 0 else { return try Vector.nulls(.double, count: windows.count) }
-    return try ResultAssembly.collapsed(values).gather(shown.map { $0 < 0 ? -1 : numbers[$0] })
+    return try Vector.assembled(scalars: values).gather(shown.map { $0 < 0 ? -1 : numbers[$0] })
   }
 }
 

@@ -7,7 +7,7 @@ package enum WindowValues {
   package static func column(_ values: AnyVector) throws -> Vector {
     guard values.count > 0 else { return try Vector.empty(.double) }
     guard (0..<values.count).contains(where: { values.cell(at: $0).vector != nil }) else {
-      return try ResultAssembly.collapsed(values)
+      return try Vector.assembled(scalars: values)
     }
     var all: Vector?
     var offsets = [0]

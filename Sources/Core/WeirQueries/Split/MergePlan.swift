@@ -307,6 +307,6 @@ extension Aggregate {
       let slices = arranged.map { $0.slice(offsets[group], offsets[group + 1] - offsets[group]) }
       values.push(try whole(slices, grouping.threads))
     }
-    return try ResultAssembly.collapsed(values)
+    return try Vector.assembled(scalars: values)
   }
 }

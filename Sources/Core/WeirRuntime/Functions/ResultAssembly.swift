@@ -28,27 +28,21 @@ package enum ResultAssembly {
       if present.type == own.type, present.scale == own.scale { continue }
       // Decimals of different scales are values of different types.
       if present.type.isDecimal, own.type.isDecimal { return nil }
-      guard let promoted = promote(present.type, own.type) else { return nil }
+      guard let promoted = VectorBuilder.common(present.type, own.type) else { return nil }
       common = (promoted, max(present.scale, own.scale))
     }
     return common
   }
 
-  private static func promote(_ left: ElementType, _ right: ElementType) -> ElementType? {
-    if left == right { return left }
-    if left.isNumeric, right.isNumeric { return left.rawValue > right.rawValue ? left : right }
-    if left.isLiteral, right.isLiteral { return .string }
-    return nil
-  }
-
   /// Combines columns into a matrix, with the labels of `template` when their number fits.
   package static func matrix(ofColumns columns: AnyVector, like template: MatrixObject) throws -> Cell {
     guard columns.count > 0, let first = columns.cell(at: 0).vector else { return .vector(columns) }
-    let values = try first.emptyLike(capacity: first.count * columns.count)
+    var parts: [Vector] = []
     for index in 0..<columns.count {
       guard let column = columns.cell(at: index).vector, column.count == first.count else { return .vector(columns) }
-      try values.append(contentsOf: column)
+      parts.append(column)
     }
+    let values = try ColumnBuilder.concatenated(parts)
     let result = try MatrixObject(values: values, rows: first.count, columns: columns.count)
     result.columnLabels = template.columnLabels
     if first.count == template.rows {

@@ -79,7 +79,7 @@ extension HigherOrder {
       let all = [try Elements(.vector(AnyVector(vectors: parts)))] + (other.map { [$0] } ?? [])
       if let calls = try ConcurrentCalls.make(function, all, count: parts.count, session) {
         for place in parts.indices { try results.add(calls.take(place)) }
-        return try results.finish()
+        return try results.finishColumn()
       }
     }
     let slab = ArgumentSlab(count: count)
@@ -88,6 +88,6 @@ extension HigherOrder {
       if let other { slab[1] = try other.cell(at: other.count == 1 ? 0 : place) }
       try results.add(try session.call(function, slab.cells, count: count))
     }
-    return try results.finish()
+    return try results.finishColumn()
   }
 }

@@ -139,8 +139,7 @@ extension HigherOrder {
       (names, columns) = (table.columns[0], columns + [table.columns[1]])
     }
     guard let first = columns.first else { return .matrix(matrix) }
-    let values = try first.emptyLike(capacity: first.count * columns.count)
-    for column in columns { try values.append(contentsOf: column) }
+    let values = try ColumnBuilder.concatenated(columns)
     let result = try MatrixObject(
       values: values, rows: first.count, columns: columns.count, rowLabels: names, columnLabels: lines.columnLabels)
     return .matrix(byRow ? result : try MatrixAssembly.transposed(result))
@@ -158,7 +157,7 @@ extension HigherOrder {
       columns += table.columns
       return
     }
-    let values = try ResultAssembly.collapsed(results)
+    let values = try Vector.assembled(scalars: results)
     if let tuple = values as? AnyVector { tuple.isColumnar = true }
     names.append(name)
     columns.append(values)
@@ -262,7 +261,7 @@ extension HigherOrder {
       }
       try collected.add(contentsOf: values)
     }
-    let results = try collected.finish()
+    let results = try collected.finishColumn()
     guard let rows = groups.rows else { return results }
     var places = [Int](repeating: 0, count: rows.count)
     for (place, row) in rows.enumerated() { places[row] = place }

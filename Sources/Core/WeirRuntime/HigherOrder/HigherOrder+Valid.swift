@@ -42,7 +42,7 @@ extension HigherOrder {
       }
       try results.add(try session.call(function, slab.cells, count: slab.count))
     }
-    return .vector(try results.finish())
+    return .vector(try results.finishColumn())
   }
 
   /// A column whose rows may be lists, one behind the other.

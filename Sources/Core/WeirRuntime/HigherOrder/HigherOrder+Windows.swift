@@ -112,7 +112,7 @@ extension HigherOrder {
         try source.fill(slab, from: window.lowerBound, count: window.count)
         try results.add(try session.call(function, slab.cells, count: slab.count))
       }
-      return try results.finish()
+      return try results.finishColumn()
     }
   }
 
@@ -146,7 +146,7 @@ extension HigherOrder {
         }
         start += step
       }
-      return try results.finish()
+      return try results.finishColumn()
     }
   }
 

@@ -84,7 +84,7 @@ struct TwoDimensional {
     return try (0..<length).map { place in
       var values = VectorBuilder(capacity: vectors.count)
       for vector in vectors { try values.add(vector.cell(at: vector.count == 1 ? 0 : place)) }
-      return try values.finish()
+      return try values.finishColumn()
     }
   }
 

@@ -63,7 +63,7 @@ package final class BatchResults {
     if let column = try scalars(widens: true) { return column }
     var results = VectorBuilder()
     try visit { try results.add($1) }
-    return try results.finish()
+    return try results.finishColumn()
   }
 
   private func joined(_ columns: [Vector]) throws -> Vector {

@@ -203,19 +203,9 @@ enum CommonType {
   private static func common(_ left: Vector, _ right: Vector) -> (ElementType, Int) {
     let scale = max(left.scale, right.scale)
     if left.storage == .array || right.storage == .array { return (.any, 0) }
-    if left.type == right.type { return (left.type, scale) }
-    if left.type == .void || right.type == .void { return (left.type == .void ? right.type : left.type, scale) }
-    if left.type.isNumeric, right.type.isNumeric { return (NumericOperators.promoted(left.type, right.type), 0) }
-    if left.type.isLiteral || left.type == .char, right.type.isLiteral || right.type == .char { return (.string, 0) }
-    if left.type.isDecimal, right.type.isDecimal {
-      return (left.type.rawValue >= right.type.rawValue ? left.type : right.type, scale)
-    }
-    if left.type.isDecimal, right.type.isNumeric { return right.type.isFloating ? (.double, 0) : (left.type, scale) }
-    if right.type.isDecimal, left.type.isNumeric { return left.type.isFloating ? (.double, 0) : (right.type, scale) }
-    if left.type.isTemporal, right.type.isTemporal, let type = TemporalOperators.commonType(left.type, right.type) {
-      return (type, 0)
-    }
-    return (.any, 0)
+    let areTexts = [left.type, right.type].allSatisfy { $0.isLiteral || $0 == .char }
+    let type = ElementType.promoted(left.type, right.type) ?? (areTexts ? .string : .any)
+    return (type, type.isDecimal ? scale : 0)
   }
 
   private static func converted(_ vector: Vector, _ type: ElementType, _ scale: Int) throws -> Vector {

@@ -7,6 +7,8 @@ package struct VectorBuilder: ~Copyable {
   /// counted.
   private var fixed: Unmanaged<FixedVector>?
   private var leadingNulls = 0
+  /// Whether values of different types have made it a tuple.
+  private var isMixed = false
   private let capacity: Int
 
   package init(capacity: Int = 0) { self.capacity = capacity }
@@ -23,6 +25,12 @@ package struct VectorBuilder: ~Copyable {
   package consuming func finish() throws -> Vector {
     if let vector { return vector }
     return leadingNulls == 0 ? AnyVector(capacity: 0) : try Vector.repeating(.void, count: leadingNulls)
+  }
+
+  /// As `finish`, for a column of results, in which decimals and times also take their common type.
+  package consuming func finishColumn() throws -> Vector {
+    guard isMixed, let tuple = vector as? AnyVector else { return try finish() }
+    return try Vector.assembled(scalars: tuple)
   }
 
   /// Appends all elements of a vector.
@@ -67,6 +75,7 @@ package struct VectorBuilder: ~Copyable {
     let tuple = AnyVector(capacity: max(capacity, present.count + 1))
     try tuple.append(contentsOf: present)
     tuple.push(value.copy())
+    isMixed = true
     adopt(tuple)
   }
 
@@ -75,13 +84,10 @@ package struct VectorBuilder: ~Copyable {
     fixed = (vector as? FixedVector).map { .passUnretained($0) }
   }
 
-  /// The common type of two types: the wider number, STRING for different string types; nil when there is none.
+  /// The common type of two members of a list. Unlike in a column, decimals and times of different types have none.
   package static func common(_ left: ElementType, _ right: ElementType) -> ElementType? {
     if left == right { return left.category == .other ? nil : left }
-    if left == .void { return right }
-    if right == .void { return left }
-    if left.isNumeric, right.isNumeric { return left.rawValue > right.rawValue ? left : right }
-    if left.isLiteral, right.isLiteral { return .string }
-    return nil
+    let isConverted = left != .void && right != .void && [left, right].contains { $0.isDecimal || $0.isTemporal }
+    return isConverted ? nil : ElementType.promoted(left, right)
   }
 }

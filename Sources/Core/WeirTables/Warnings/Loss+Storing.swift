@@ -6,7 +6,8 @@ extension Loss {
   /// - Parameter place: follows the name of the type in the message.
   @inline(never)
   package static func check(
-    _ value: borrowing Cell, as type: ElementType, scale: Int, in place: @autoclosure () -> String
+    _ value: borrowing Cell, as type: ElementType, scale: Int, in place: @autoclosure () -> String,
+    renamed: ((Loss) -> Loss)? = nil
   ) throws {
     guard type.storage.isFixedWidth else { return }
     var count: LossCount = LossCount(to: type, scale: scale, isCast: false)
@@ -22,7 +23,19 @@ extension Loss {
       // The store rejects this value with its own message.
       return
     }
-    for loss in count.losses(in: place()) { try loss.report() }
+    for loss in count.losses(in: place()) { try (renamed?(loss) ?? loss).report() }
+  }
+
+  /// Checks the later values of a function whose result has the type of its first ones.
+  package static func check(_ value: borrowing Cell, joinedTo first: Vector, by function: String) throws {
+    guard value.isScalar || value.vector != nil, value.elementType != first.type || value.scale != first.scale else {
+      return
+    }
+    try check(value, as: first.type, scale: first.scale, in: "result of `\(function)`") {
+      Loss(
+        .firstType, count: $0.count, target: $0.target, example: $0.example,
+        hint: "convert the first values to a wider type")
+    }
   }
 
   /// Checks a value for some elements of a vector.

@@ -26,6 +26,8 @@ package struct Loss: Sendable {
     let (one, many): (String, String) =
       switch kind {
       case .cutString: ("string is read only in part for", "strings are read only in part for")
+      case .roundedMatch: ("value is found only after rounding in", "values are found only after rounding in")
+      case .firstType: ("value is changed for", "values are changed for")
       case .lostFraction: ("value is rounded for", "values are rounded for")
       case .lostTime: ("time is truncated for", "times are truncated for")
       case .lostRows: ("row is discarded by", "rows are discarded by")

@@ -43,4 +43,7 @@ package enum Warning: String, CaseIterable, Sendable {
   case constantRow = "constant-row"
   case outerAggregate = "outer-aggregate"
   case joinBacklog = "join-backlog"
+  case roundedMatch = "rounded-match"
+  case dateUnit = "date-unit"
+  case firstType = "first-type"
 }
