@@ -120,7 +120,11 @@ INLINE bool combine_rows(
   const bool divides = operation == WEIR_DIVIDE || operation == WEIR_MODULO;
   for (size_t row = start; row < end; row++) {
     int128 x, y, result = ~largest;
-    if (load(left, row, &x) && load(right, row, &y) && !(divides && y == 0)) {
+    const bool has_x = load(left, row, &x), has_y = load(right, row, &y);
+    if (has_x != has_y && (operation == WEIR_MINIMUM || operation == WEIR_MAXIMUM)) {
+      if (!multiply(has_x ? x : y, has_x ? x_factor : y_factor, &result)) return false;
+      if (result > largest || result < -largest) return false;
+    } else if (has_x && has_y && !(divides && y == 0)) {
       if (scales && !(multiply(x, x_factor, &x) && multiply(y, y_factor, &y))) return false;
       if (!combine(operation, x, y, &result) || result > largest || result < -largest) return false;
     }

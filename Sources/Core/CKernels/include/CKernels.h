@@ -348,7 +348,8 @@ bool weir_rescale_decimals(
     weir_decimals column, size_t start, size_t end, int dropped_digits, weir_rounding rounding, weir_overflow overflow,
     void *results, size_t width);
 
-/// The operations from `WEIR_ADD` to `WEIR_MAXIMUM`. Quotients are truncated. A null, or a divisor of zero, gives null.
+/// The operations from `WEIR_ADD` to `WEIR_MAXIMUM`. Quotients are truncated. The minimum and the maximum skip a null.
+/// Otherwise a null, or a divisor of zero, gives null.
 bool weir_combine_decimals(
     weir_operation operation, weir_decimals left, weir_decimals right, size_t start, size_t end, void *results,
     size_t width);

@@ -14,6 +14,8 @@ enum ScalarRule {
   case selection
   /// A scalar on the left may decide alone, also where the right operand is null: `and`, `or`.
   case logical
+  /// A null scalar after the first operand is no limit: `clip`.
+  case limits
   /// Scalars give other forms or types than columns do.
   case never
 
@@ -48,6 +50,7 @@ enum ScalarRule {
       case .condition where call.arguments.count == 3: self = .choice(among: [1, 2], nullCondition: .typedNull)
       case .firstValid: self = .firstValid
       case .selection: self = .selection
+      case .limits: self = .limits
       case .parameters where !call.arguments.dropFirst().contains(where: \.isOperand): return nil
       case .condition, .parameters, .own: self = .never
       }
@@ -59,7 +62,7 @@ enum ScalarRule {
 
   /// Whether a column that was computed for all groups has the value of each group.
   /// - Parameters:
-  ///   - widens: whether the caller converts scalars of several types as `ResultAssembly.collapsed` does.
+  ///   - widens: whether the caller converts scalars of several types as `Vector.assembled` does.
   ///   - choose: evaluates the operation with its index in place of each of these operands.
   func holds(
     for column: Vector, _ operands: [ValuesByGroup], widens: Bool, choose: ([Int]) throws -> Vector?
@@ -68,6 +71,7 @@ enum ScalarRule {
     var (possible, certain): ([Int?], [Int?]) = ([], [])
     switch self {
     case .never: return operands.allSatisfy(\.isRows)
+    case .limits: return operands.dropFirst().allSatisfy { $0.isRows || !$0.hasNull }
     case .selection: return operands[0].isRows || operands.allSatisfy { $0.type == operands[0].type }
     case .logical: return operands[0].isRows || !operands[1].hasNull && operands[0].type == (.bool, 0)
     case .firstValid:

@@ -61,6 +61,7 @@ open class Node {
           : value.vector != nil ? "write `any(…)` or `all(…)`, or `iif(condition, X, Y)` for each element" : nil)
     }
     if value.isNull { return false }
+    if value.elementType.isDecimal { return value.unscaledDecimal != 0 }
     return value.elementType.isFloating ? value.rawDouble != 0 : value.rawInteger != 0
   }
 

@@ -68,6 +68,8 @@ package enum ScalarUse: Sendable {
   case parameters
   /// Scalars give one of the arguments as it is, and rows have the type of the first: `ifNull`.
   case selection
+  /// The arguments after the first are limits. A null scalar is no limit, and a null in a row gives null: `clip`.
+  case limits
   /// Scalars give other forms, types or values than rows do: `boxcox`.
   case own
 }

@@ -47,7 +47,7 @@ extension BatchOperation {
   /// One evaluation on the rows of all calls. The scalar of a call is repeated for the rows of its lists.
   func rowwise(_ values: [BatchValue], _ scope: BatchScope) throws -> BatchValue? {
     let segments = values.lazy.compactMap(\.lists).first?.segments
-    guard let rows = try rowOperands(values, hasLists: segments != nil) else { return nil }
+    guard let rows = try rowOperands(values, hasLists: segments != nil, count: scope.count) else { return nil }
     let arguments = ArgumentSlab(count: values.count)
     for (index, value) in values.enumerated() {
       switch value {
@@ -66,7 +66,7 @@ extension BatchOperation {
   }
 
   /// The operands that may be columns, because a row gives what a scalar gives.
-  private func rowOperands(_ values: [BatchValue], hasLists: Bool) throws -> Range<Int>? {
+  private func rowOperands(_ values: [BatchValue], hasLists: Bool, count: Int) throws -> Range<Int>? {
     let isLedByList = values[0].lists != nil
     switch kind {
     case .elementwise: return values.indices
@@ -79,9 +79,13 @@ extension BatchOperation {
         !declaration.isAnchored(try values.map { try $0.held.map { try KnownArgument($0.cell) } ?? .unknown })
       else { return nil }
       let hasOneType = values.allSatisfy { $0.scalarTag == values[0].scalarTag }
+      let hasNullLimit =
+        try declaration.scalarUse == .limits
+        && values.dropFirst().contains { try $0.held == nil && $0.lists == nil && $0.column(count: count).hasNull }
       let isAlike =
         switch declaration.scalarUse {
         case .asRows: !hasLists || isLedByList || declaration.operation != nil
+        case .limits: !hasNullLimit && (!hasLists || isLedByList)
         case .parameters: values.dropFirst().allSatisfy { $0.held != nil }
         case .firstValid, .selection: hasOneType || isLedByList && values.count == 2 && values[1].held != nil
         case .condition, .own: false

@@ -155,7 +155,11 @@ enum ModuloOperation: ScalarOperation {
   @inline(__always)
   static func doubles(_ left: Double, _ right: Double) -> RawCell {
     if isNull(left, right) || right == 0 { return .double(nullDouble) }
-    if abs(left) < 0x1p53 { return .double(left - (left / right).rounded(.down) * right) }
+    if abs(left) < 0x1p53 {
+      // The product may be rounded beyond the dividend, as in 1.7 % 0.1.
+      let rest = left - (left / right).rounded(.down) * right
+      return .double(rest != 0 && (rest < 0) != (right < 0) ? 0 : rest)
+    }
     // From here on the product above would lose whole units.
     let remainder = left.truncatingRemainder(dividingBy: right)
     return .double(remainder != 0 && (remainder < 0) != (right < 0) ? remainder + right : remainder)
