@@ -84,7 +84,7 @@ struct WalkTests {
 
   /// A new field of a query fails here until `clauseSet` reports it.
   @Test func everyFieldOfAQueryIsAClause() throws {
-    let others: Set<String?> = ["items", "_source", "clauses", "span"]
+    let others: Set<String?> = ["items", "_source", "clauses", "span", "form"]
     func isSet(_ value: Any) -> Bool { value as? Bool ?? !Mirror(reflecting: value).children.isEmpty }
     var seen: ClauseSet = []
     for text in [

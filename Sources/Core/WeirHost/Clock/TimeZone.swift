@@ -28,6 +28,11 @@ package final class TimeZone: Sendable, Equatable {
     self.rule = rule
   }
 
+  /// Whether its clocks have changed since the year 2000, or will.
+  package var changesClocks: Bool {
+    transitions.last ?? 0 > 946_684_800 || offsetSeconds(atUTC: 1_735_689_600) != offsetSeconds(atUTC: 1_751_328_000)
+  }
+
   /// The offset from UTC in seconds at a UTC time.
   package func offsetSeconds(atUTC seconds: Int64) -> Int {
     guard let first = transitions.first, seconds >= first else {

@@ -165,6 +165,10 @@ extension ItemAnalysis {
   private static func replacingOperands(
     of expression: Expression, _ binder: QueryBinder, by replace: (Expression) throws -> Expression
   ) throws -> Expression? {
+    // A correlated list has its own members for each row, so it is no column of values.
+    for operand in expression.children where operand.isListQuery {
+      guard try binder.bind(operand).columns.isEmpty else { return nil }
+    }
     switch expression.kind {
     case .filtered(let call, let condition):
       return try replacingOperands(of: call, binder, by: replace).map {
@@ -181,7 +185,7 @@ extension ItemAnalysis {
     case .binary(.and, let left, let right):
       return try (left.outsideRange(to: right) ?? expression).replacingOperands(by: replace)
     case .unary, .binary, .comparisons, .pair, .conditional, .index, .cast, .caseWhen, .isNull, .between, .vector,
-      .tuple:
+      .tuple, .quantifiedComparison:
       return try expression.replacingOperands(by: replace)
     default: return nil
     }

@@ -227,7 +227,6 @@ extension QueryBinder {
     switch expression.kind {
     case .unary: return true
     case .binary(let operation, let left, let right):
-      if case .quantified = right.kind { return false }
       return operation.isElementwise && (operation != .and || left.outsideRange(to: right) == nil)
     default:
       if expression.seriesCall?.isElementwise == true { return true }
@@ -238,7 +237,7 @@ extension QueryBinder {
   }
 
   /// The indices of the operands that an operation takes row by row. `in` takes its list as a whole.
-  fileprivate func rowOperands(of expression: Expression) -> Range<Int> {
+  func rowOperands(of expression: Expression) -> Range<Int> {
     guard let call = WrittenCall(expression) else { return 0..<(expression.rowOperands?.rows.count ?? 0) }
     return (function(calledBy: call) as? BuiltinFunction)?.declaration.rowArguments(of: call.arguments.count) ?? 0..<0
   }

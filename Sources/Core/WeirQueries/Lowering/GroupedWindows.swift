@@ -40,8 +40,14 @@ struct GroupedWindows {
     naming = ColumnNaming(text: { TreePrinter.metacode.text($0) }, isColumn: { lowerer.function(named: $0) == nil })
   }
 
+  /// Whether an expression has a window function of this query, and not only of a subquery.
   private static func hasWindow(_ expression: Expression) -> Bool {
-    expression.hasPart { if case .over = $0.kind { true } else { false } }
+    var isFound: Bool = false
+    expression.forEachPart { part in
+      if case .over = part.kind { isFound = true }
+      return !part.hasOwnRows
+    }
+    return isFound
   }
 
   private static func words(in expressions: [Expression?]) -> Set<String> {
@@ -161,7 +167,7 @@ struct GroupedWindows {
     case .over: return try overGroups(windowCall: expression)
     case .tuple, .vector, .pair: return try expression.mapChildren { try overGroups($0) }
     case .quantified: return whole(expression)
-    case .select, .exists: return Self.hasWindow(expression) ? whole(expression) : column(expression)
+    case .select, .exists: return column(expression)
     default: break
     }
     guard Self.hasWindow(expression) || namesResult(expression) else {
@@ -225,10 +231,8 @@ struct GroupedWindows {
 
   /// Whether the second operand is one list for all groups, as in `x in (select …)` and `x > all(limits)`.
   private func hasWholeList(_ expression: Expression) -> Bool {
-    if case .binary(let operation, _, let right) = expression.kind {
-      guard operation.level == .comparison, let call = PlainCall(right), call.name == "any" || call.name == "all"
-      else { return false }
-      return call.arguments.allSatisfy { rowOperands(of: $0) == nil && isWholeList($0) }
+    if case .binary = expression.kind {
+      return QuantifiedComparison(expression).map { rowOperands(of: $0.list) == nil && isWholeList($0.list) } ?? false
     }
     guard let call = WrittenCall(expression), builtin(of: call)?.tests != nil else { return false }
     return call.arguments.last?.value.map(isWholeList) ?? false

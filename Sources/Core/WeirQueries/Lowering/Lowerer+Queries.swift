@@ -9,7 +9,9 @@ extension Lowerer {
     switch expression.kind {
     case .select(let statement):
       guard scope.columns != nil else { return lowerSelect(statement, scope, outer: rowAround, at: span) }
-      return SubqueryValueNode(lowerSubquery(statement, isValue: true, scope, at: span))
+      let subquery = lowerSubquery(statement, isValue: statement.form != .list, scope, at: span)
+      return SubqueryValueNode(subquery, as: statement.form)
+    case .quantifiedComparison(let test): return lowerQuantified(test, scope, at: span)
     case .exists(let statement): return ExistsNode(lowerSubquery(statement.askingForRows, scope, at: span))
     case .inlineTable:
       var query = SelectStatement(span: span)
@@ -85,12 +87,8 @@ extension Lowerer {
 
   /// Whether `=` takes an expression by its value, unlike `any(…)`, `all(…)` and the name of a type.
   private func isPlainValue(_ expression: Expression) -> Bool {
-    switch expression.kind {
-    case .quantified: false
-    case .call(let callee, _): callee.plainName.flatMap { Lowerer.quantifier($0) } == nil
-    case .name(let name): ElementType(named: name.text) == nil
-    default: true
-    }
+    if case .name(let name) = expression.kind { return ElementType(named: name.text) == nil }
+    return QuantifiedComparison(Expression(.star), .equal, expression) == nil
   }
 
   /// Rejects a nest of `case x when` that would grow exponentially, because each branch gets a copy of `x`.
@@ -110,26 +108,32 @@ extension Lowerer {
     }
   }
 
-  /// `x < any(…)`; nil when the right side is no list of that kind.
+  /// `x < any(…)` that `ConditionRewrite` has not seen: of a subquery anywhere, and of a written list among columns.
   package func lowerQuantified(
     _ operation: BinaryOperator, _ left: Expression, _ right: Expression, _ scope: Scope, at span: SourceSpan
   ) -> Node? {
-    guard operation.level == .comparison, let kernel = OperatorFunctions.kernel(operation).map(session.configured)
+    guard let test = QuantifiedComparison(left, operation, right), !test.mayBeFunction,
+      scope.columns != nil || test.list.isSubquery
     else { return nil }
-    switch right.kind {
-    case .quantified(let quantifier, let statement):
-      let list = lowerSubquery(statement, scope, at: right.span)
-      return SubqueryTestNode(lower(left, scope), list, span: span) { _, values, list in
-        try QuantifiedNode.compare(kernel, quantifier, values, list)
-      }
-    case .call(let callee, let arguments):
-      guard scope.columns != nil, case .name(let name) = callee.kind, let quantifier = Lowerer.quantifier(name.text),
-        arguments.count == 1,
-        let list = arguments[0].value, list.isListLiteral
-      else { return nil }
-      return QuantifiedNode(kernel, quantifier, operand: lower(left, scope), list: lower(list, scope), span: span)
-    default: return nil
+    return lowerQuantified(test, scope, at: span)
+  }
+
+  private func lowerQuantified(_ written: QuantifiedComparison, _ scope: Scope, at span: SourceSpan) -> Node {
+    guard let kernel = OperatorFunctions.kernel(written.comparison).map(session.configured) else {
+      return notYet("this comparison", at: span)
     }
+    let operands: [Node] = written.operands.map { lower($0, scope) }
+    let operand: Node = operands.count == 1 ? operands[0] : TupleNode(operands, span: span)
+    let query: SelectStatement? = if case .select(let query) = written.list.kind { query } else { nil }
+    let test = ListTest(
+      comparison: kernel, quantifier: written.quantifier, width: operands.count,
+      hasAddedKeys: query?.groupedItemCount == operands.count)
+    guard let query else {
+      let function: Function? = written.mayBeFunction ? languageFunction("\(written.quantifier)") : nil
+      return QuantifiedNode(test, operand: operand, list: lower(written.list, scope), function: function, span: span)
+    }
+    let list = lowerSubquery(query, scope, at: written.list.span)
+    return SubqueryTestNode(operand, list, isRow: test.width > 1, span: span) { try test.apply($1, $2) }
   }
 
   /// `any(exec …)` that is not compared with anything: the function of that name.
@@ -159,14 +163,6 @@ extension Lowerer {
     }
     return SubqueryTestNode(values, list, membership: name == "in", span: span) { frame, values, list in
       try FunctionCall.apply(function, frame.session, values, list)
-    }
-  }
-
-  private static func quantifier(_ name: String) -> Quantifier? {
-    switch name {
-    case "any": .any
-    case "all": .all
-    default: nil
     }
   }
 
@@ -359,8 +355,12 @@ extension Lowerer {
     capture(collector, scope, at: span)
     switch statement.kind {
     case .insert(let insert): return lowerInsert(insert, scope, collector, at: span)
-    case .update(let update): return lowerUpdate(update, scope, collector, at: span)
-    case .delete(let delete): return lowerDelete(delete, scope, collector, at: span)
+    case .update(let update):
+      checkDays(in: update.conditions)
+      return lowerUpdate(update, scope, collector, at: span)
+    case .delete(let delete):
+      checkDays(in: delete.conditions)
+      return lowerDelete(delete, scope, collector, at: span)
     default: return failedAction(.unsupported, "this statement cannot be run yet", at: span)
     }
   }

@@ -393,6 +393,7 @@ final class TimeSeriesQueryNode: Node, SpillingNode {
 
   /// Tells the query that its rows go straight into a text file.
   func noteExport() { query.hints.append(SelectStatement.exportHint) }
+  func noteInstants() { if !query.hints.contains(InstantColumn.hint) { query.hints.append(InstantColumn.hint) } }
   func noteISOTimes() { query.hints.append(SelectStatement.isoTimesHint) }
 
   override func eval(_ frame: Frame) throws -> Cell {
@@ -444,6 +445,16 @@ final class TimeSeriesTableNode: Node {
   let series: any TimeSeriesStatements
   /// Whether it is the argument for one of the `TableParameters`.
   var mayStayUnread = false
+  /// Whether it is a table of a statement with `with`: see `InstantColumn`.
+  var keepsInstants = false
+
+  /// Nil if the plain rows are enough.
+  private func queryOfInstants(_ frame: Frame) -> TimeSeriesQueryNode? {
+    guard keepsInstants, InstantColumn.isNeeded(in: frame.session) else { return nil }
+    let query = TimeSeriesQueryNode(series.query(of: name), series, CapturedNodes(nodes: []), span: span)
+    query.noteInstants()
+    return query
+  }
 
   init(_ name: QualifiedName, _ series: any TimeSeriesStatements, span: SourceSpan) {
     self.name = name
@@ -452,6 +463,7 @@ final class TimeSeriesTableNode: Node {
   }
 
   func unreadRows(_ frame: Frame) throws -> (any UnreadRows)? {
+    if let query = queryOfInstants(frame) { return try frame.inStatement { try query.unreadRows(frame) { $0 } } }
     do { return try frame.inStatement { try series.unreadRows(of: name, in: frame.session) } } catch {
       throw placed(error)
     }
@@ -459,6 +471,7 @@ final class TimeSeriesTableNode: Node {
 
   override func eval(_ frame: Frame) throws -> Cell {
     if mayStayUnread, let rows = try unreadRows(frame) { return Cell(object: rows, kind: .resource) }
+    if let query = queryOfInstants(frame) { return try query.eval(frame) }
     do { return .table(try frame.inStatement { try series.table(name, in: frame.session) }) } catch {
       throw placed(error)
     }

@@ -113,6 +113,8 @@ final class PropertyDerivation {
     case .caseWhen(let cases): return choice(expression, cases.expressions.map(form(ofBranch:)), after: before)
     case .conditional(let condition, let then, let otherwise):
       return choice(expression, [condition, then, otherwise].map(form(_:)), after: before)
+    case .quantifiedComparison(let test) where test.list.isSubquery && body == nil:
+      return rowwise(expression, expression.children.map(form(_:)), after: before)
     case .index(let target, let indices): return form(of: target, at: indices.compactMap(\.self), expression)
     default: break
     }
@@ -328,6 +330,7 @@ extension Expression {
     case .binary(.cast, let operand, let type): ([operand], [type])
     case .binary(let operation, let left, let right): operation.isElementwise ? ([left, right], []) : nil
     case .comparisons(let first, let links): ([first] + links.map(\.operand), [])
+    case .quantifiedComparison(let test): (test.operands, [test.list])
     case .conditional(let condition, let then, let otherwise): ([condition, then, otherwise], [])
     case .caseWhen(let cases): (cases.expressions, [])
     default: nil

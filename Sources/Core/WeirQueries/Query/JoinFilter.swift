@@ -18,7 +18,9 @@ final class JoinFilter {
     words.visit(expression)
     self.words = words
     sides =
-      if case .binary(.equal, let first, let second) = expression.kind {
+      if case .binary(.equal, let first, let second) = expression.kind, first.rowMembers == nil,
+        QuantifiedComparison(expression) == nil
+      {
         (JoinFilter(first, scope, in: source, outer: outer), JoinFilter(second, scope, in: source, outer: outer))
       } else { nil }
     var query = SelectStatement(span: expression.span)

@@ -25,6 +25,7 @@ package struct JoinTerms {
     case .none: return
     case .on(let conditions):
       for condition in conditions { add(condition, leftRows, rightRows) }
+      addInstants(leftRows, rightRows)
       return
     case .using(let names): try join.match(names ?? JoinTerms.sharedNames(leftRows, rightRows), nil)
     case .columns(let names, let rightNames, let leftFilter, let rightFilter):
@@ -36,6 +37,14 @@ package struct JoinTerms {
       right = rightFilter.map { [$0] } ?? []
     }
     keys = join.keys
+    if source.window == nil, source.method != .asof, source.method != .prefix { addInstants(leftRows, rightRows) }
+  }
+
+  /// Two timestamps of time-series tables are equal only if their instants are.
+  private mutating func addInstants(_ left: SourceRows, _ right: SourceRows) {
+    for key in keys {
+      if let first = left.instants[key.left], let second = right.instants[key.right] { keys.append((first, second)) }
+    }
   }
 
   var isEmpty: Bool { keys.isEmpty && computedKeys.isEmpty && left.isEmpty && right.isEmpty && pairs.isEmpty }

@@ -142,6 +142,7 @@ package final class QueryNode: Node {
     var (result, plan) = try result(frame, from: table)
     if statement.isDistinct, !frame.session.legacy.hasDistinctScalars { result.isScalar = false }
     try frame.session.checkCancellation()
+    if plans.operators != nil, !plans.keepsInstants, result.spilled == nil { result.removeInstants() }
     result.names = plan.uniqueNames(result.names)
     if let rows = result.spilled { return Cell(object: SpilledResult(names: result.names, rows), kind: .resource) }
     if !others.isEmpty { try combine(&result, frame) }
@@ -168,7 +169,9 @@ package final class QueryNode: Node {
   private func resultAtOnce(_ frame: Frame, from table: borrowing Cell) throws -> (QueryResult, QueryPlan) {
     if needsPlanner, let source {
       let query = try OpenQuery(self, source, frame)
-      return (try query.result(for: reader), query.shape.plan)
+      // The instants are removed in memory.
+      let addsColumns = !query.source.layout.instants.isEmpty && (statement.isDistinct || !statement.grouping.isEmpty)
+      return (try query.result(for: addsColumns ? .script : reader), query.shape.plan)
     }
     switch try source?.open(plans, frame, from: table) ?? .rows(.none) {
     case .segments(let segments, let plan):
@@ -296,6 +299,15 @@ package final class CommonTableNode: Node {
   /// The names of the columns, given those of the query.
   package func names(for own: [String]) throws -> [String] {
     guard !columns.isEmpty else { return own }
+    if own.contains(where: InstantColumn.isName) {
+      let shown = own.indices.filter { !InstantColumn.isName(own[$0]) }
+      var renamed = own
+      for (index, name) in zip(shown, try names(for: shown.map { own[$0] })) { renamed[index] = name }
+      for (column, instants) in InstantColumn.pairs(among: own) {
+        renamed[instants] = InstantColumn.name(for: renamed[column])
+      }
+      return renamed
+    }
     guard columns.count == own.count else {
       throw ScriptError(.shape, "\(columns.count) names for the \(own.count) columns of `\(name)`", at: span)
     }
@@ -316,6 +328,15 @@ package final class CommonTableNode: Node {
   }
 
   package override func eval(_ frame: Frame) throws -> Cell {
+    let value = try withInstants(frame)
+    guard let rows = value.table?.snapshot, rows.names.contains(where: InstantColumn.isName) else { return value }
+    var shown = QueryResult(names: rows.names, columns: rows.columns)
+    shown.removeInstants()
+    return .table(shown.table(shown.names))
+  }
+
+  /// The table as the source of a query, which hides each `InstantColumn`.
+  func withInstants(_ frame: Frame) throws -> Cell {
     if let rows = try unread?.readableRows() { return .table(Table(rows)) }
     if isInline { return .table(Table(try rows(frame))) }
     guard let table else { throw ScriptError(.name, "the table `\(name)` is not there yet", at: span) }

@@ -229,9 +229,12 @@ package final class QueryPlans {
   var use: ResultUse = .script
   /// Nil unless the statement reads time-series tables through `with`.
   var operators: SeriesOperators?
+  /// Whether the result is a table of such a statement, and gets an `InstantColumn` for each of its timestamps.
+  var keepsInstants = false
 
   /// A function that is called with tables of several shapes in turn keeps a plan for each.
   private static let countMax = 4
+  private lazy var needsRewrite: Bool = ConditionRewrite.isNeeded(for: statement)
 
   init(_ statement: SelectStatement, _ scope: Scope, names: Set<String>, outer: OuterRow? = nil) {
     self.statement = statement
@@ -269,8 +272,19 @@ package final class QueryPlans {
       let binder = QueryBinder(session: session, scope: scope, columns: source.queryColumns)
       statement = try ResultNames(binder, outer: outer).resolveMatrixColumns(statement)
     }
+    if needsRewrite {
+      let binder = QueryBinder(session: session, scope: scope, columns: source.queryColumns)
+      binder.columns.outer = outer
+      binder.columns.results = statement.items.flatMap { $0.aliases.map(\.text) }
+      statement = try ConditionRewrite.apply(to: statement, binder, keepsNames: namesResults)
+    }
     if let operators {
       let binder = QueryBinder(session: session, scope: scope, columns: source.queryColumns)
+      if !source.instants.isEmpty {
+        let mayAddColumns = namesResults && statement.setOperations.isEmpty && (keepsInstants || use == .script)
+        statement = try InstantRewrite(operators: operators, binder: binder, source: source)
+          .apply(to: statement, mayAddColumns: mayAddColumns, passesOn: keepsInstants)
+      }
       statement = try SeriesOperatorRewrite.apply(
         operators, to: statement.withFinerParameters(for: source, scope), binder, isCorrelated: outer != nil)
     }

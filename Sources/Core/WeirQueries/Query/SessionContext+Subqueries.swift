@@ -10,6 +10,9 @@ extension SessionContext {
   ) throws -> Cell {
     try run(code, lowered: { $0.lowerContent(code.content, $1) }) { runnable, frame, _ in
       func run() throws -> Cell {
+        if case .value(let node) = runnable, let query = node as? QueryNode, query.statement.hasOneItemOfGroups {
+          query.read(as: .values)
+        }
         guard case .value(let node) = runnable, let series = node as? TimeSeriesQueryNode else {
           return try runnable.run(frame)
         }

@@ -134,6 +134,8 @@ package struct SourceRows {
   package var rowCount: Int
   /// Columns that `*` leaves out: keys that a join shows once.
   var hidden: Set<Int> = []
+  /// The index of the `InstantColumn` of each column that has one. Those columns are hidden.
+  var instants: [Int: Int] = [:]
   var qualifiers = TableQualifiers()
   /// The table with a key that these are all rows of.
   var keyed: KeyedRows?
@@ -153,6 +155,9 @@ package struct SourceRows {
     self.columns = columns
     self.parts = parts
     self.rowCount = rowCount
+    guard names.contains(where: InstantColumn.isName) else { return }
+    instants = InstantColumn.pairs(among: names)
+    hidden = Set(names.indices.filter { InstantColumn.isName(names[$0]) })
   }
 
   /// All rows of a table.
@@ -235,13 +240,16 @@ extension SourceRows {
     var taken = Set(left.names.indices.filter { !result.hidden.contains($0) }.map { left.names[$0] })
     for (index, name) in right.names.enumerated() {
       guard !result.hidden.contains(index + shift), taken.contains(name) else {
-        result.names.append(name)
+        // Expressions find such a column by its name alone.
+        result.names.append(InstantColumn.isName(name) ? "\(name) \(index + shift)" : name)
         continue
       }
       let prefixed = "\(right.name ?? "right")_\(name)"
       taken.insert(prefixed)
       result.names.append(prefixed)
     }
+    result.instants = left.instants
+    for (column, own) in right.instants { result.instants[column + shift] = own + shift }
     result.qualifiers = left.qualifiers
     result.qualifiers.add(right.qualifiers, shiftedBy: shift)
     return result
@@ -257,7 +265,7 @@ extension SourceRows {
       let merged = try JoinKeys.stacked(left, right).gather(rows)
       moved[key.left] = columns.count
       hidden.formUnion([key.right, columns.count])
-      hidden.remove(key.left)
+      if !InstantColumn.isName(names[key.left]) { hidden.remove(key.left) }
       names.append(names[key.left])
       columns.append(columns[key.left])
       parts.append(nil)

@@ -47,74 +47,27 @@ final class ExistsNode: Node {
   }
 }
 
-/// `x >= all(1 2 3)`: a comparison with every value of a list.
-final class QuantifiedNode: Node {
-  let operation: BinaryOperation
-  let quantifier: Quantifier
-  let operand: Node
-  let list: Node
-
-  init(_ operation: BinaryOperation, _ quantifier: Quantifier, operand: Node, list: Node, span: SourceSpan) {
-    self.operation = operation
-    self.quantifier = quantifier
-    self.operand = operand
-    self.list = list
-    super.init(span: span)
-  }
-
-  override func eval(_ frame: Frame) throws -> Cell {
-    let left = try operand.eval(frame)
-    let right = try list.eval(frame)
-    do { return try QuantifiedNode.compare(operation, quantifier, left, right) } catch { throw placed(error) }
-  }
-
-  static func compare(
-    _ operation: BinaryOperation, _ quantifier: Quantifier, _ left: borrowing Cell, _ right: borrowing Cell
-  ) throws -> Cell {
-    var result = Cell.bool(quantifier == .all)
-    let values = try QuantifiedNode.values(right)
-    for index in 0..<values.count {
-      let comparison = try OperatorKernel.apply(operation, left, values.cell(at: index))
-      result = try OperatorKernel.apply(quantifier == .all ? .and : .or, result, comparison)
-    }
-    return result
-  }
-
-  /// The values without repetitions.
-  private static func values(_ value: borrowing Cell) throws -> Vector {
-    let vector: Vector
-    if let column = value.vector {
-      vector = column
-    } else if let snapshot = value.table?.snapshot, snapshot.columns.count == 1 {
-      vector = snapshot.columns[0]
-    } else {
-      guard value.isScalar else {
-        throw KernelError.type("a list of values is expected, got \(ValueDescription.short(value))")
-      }
-      return try Vector.repeating(value, count: 1)
-    }
-    return try vector.gather(try RowGrouping.make(keys: [vector], threads: SerialThreads()).firstRows)
-  }
-}
-
 /// `x in (select …)`, `x < any(select …)`. With a correlated subquery each row is compared with a list of its own.
 final class SubqueryTestNode: Node {
   private let operand: Node
   private let subquery: Subquery
   private let membership: Bool?
+  private let isRow: Bool
   private let test: (Frame, borrowing Cell, borrowing Cell) throws -> Cell
 
   /// - Parameters:
   ///   - membership: true for `in`, false for `not in`, nil for other tests.
+  ///   - isRow: whether the operand is a tuple of columns, as in `(a, b) in (select …)`.
   ///   - test: compares values with one list.
   init(
-    _ operand: Node, _ subquery: Subquery, membership: Bool? = nil, span: SourceSpan,
+    _ operand: Node, _ subquery: Subquery, membership: Bool? = nil, isRow: Bool = false, span: SourceSpan,
     test: @escaping (Frame, borrowing Cell, borrowing Cell) throws -> Cell
   ) {
     self.operand = operand
     self.subquery = subquery
     subquery.query.read(as: .values)
     self.membership = membership
+    self.isRow = isRow
     self.test = test
     super.init(span: span)
   }
@@ -125,7 +78,7 @@ final class SubqueryTestNode: Node {
       return try subquery.evaluate(frame) { result in
         try test(frame, left.cell, Subquery.value(result, as: .list))
       } correlated: { run in
-        try run.tests(of: left.cell, membership: membership) { try test(frame, $0, $1) }
+        try run.tests(of: left.cell, membership: membership, isRow: isRow) { try test(frame, $0, $1) }
       }
     } catch { throw placed(error) }
   }

@@ -42,6 +42,7 @@ extension Lowerer {
     else { return }
     let operators = SeriesOperators(of: origin, series)
     query.plans.operators = operators
+    source.keepInstants()
     source.filters.forEach { $0.use(operators) }
   }
 

@@ -78,6 +78,11 @@ struct SeriesOperatorRewrite {
       return try binary(operation, left, right, for: written)
     case .infix(let left, let function, let right):
       return try test(left, function, right, for: part) ?? call(part)
+    case .quantifiedComparison(var test):
+      test.operands = try test.operands.map(compared)
+      test.list = try compared(test.list)
+      let plain = Expression(.quantifiedComparison(test), span: part.span)
+      return test.operands.reduce(plain) { operators.call(.nullWhereNull, $0, $1, for: written) }
     case .call, .methodCall, .prefix: return try call(part)
     case .index(let target, let indices):
       let places: [Expression?] = try indices.map { try $0.map(keepingDivision(if: true).value) }
@@ -103,7 +108,7 @@ struct SeriesOperatorRewrite {
     switch written.kind {
     case .constant, .constants, .name, .select: return
     case _ where sharedComparisons(written) != nil: break
-    case .between, .comparisons: factor = 2
+    case .between, .comparisons, .quantifiedComparison: factor = 2
     case .infix(_, let function, let right):
       if right.isSubquery || ["between", "notBetween", "like", "notLike"].contains(function.plainName) { factor = 2 }
     case .caseWhen(var cases):
@@ -330,8 +335,6 @@ extension Expression {
     words.visit(self)
     return words
   }
-
-  fileprivate var isSubquery: Bool { if case .select = kind { true } else { false } }
 
   /// `any(…)`, `all(…)`
   fileprivate var isQuantified: Bool {

@@ -42,7 +42,7 @@ extension Frame {
   package func unreadTable(_ node: Node) throws -> Cell {
     let rows: (any UnreadRows)? =
       try (node as? CommonTableNode)?.unread ?? (node as? TimeSeriesTableNode)?.unreadRows(self)
-    guard let rows else { return try table(node) }
+    guard let rows else { return try (node as? CommonTableNode)?.withInstants(self) ?? table(node) }
     return Cell(object: rows, kind: .resource)
   }
 

@@ -65,6 +65,7 @@ extension KeyWriter {
   @inline(never)
   private func add(_ query: SelectStatement) {
     for flag in [query.isExec, query.isDistinct, query.readsTags, query.isMap] { add(flag) }
+    add(option: query.form)
     add(query.hints)
     add(query.commonTables.count)
     for table in query.commonTables {

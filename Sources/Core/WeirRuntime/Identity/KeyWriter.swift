@@ -12,7 +12,7 @@ final class KeyWriter {
     case name, quotedColumn, macroColumn, vector, named, tuple, dictionary, defaultValue, operatorFunction
     case unary, binary, comparisons, pair, conditional, call, methodCall, partial, member, index, template, lambda
     case arrayType, cast, select, inlineTable, metacode, caseWhen, exists, quantified, isNull, between, filtered, over
-    case columnRange, star, starOf, members, set
+    case columnRange, star, starOf, members, set, quantifiedComparison
   }
 
   private(set) var bytes: [UInt8] = []
@@ -173,6 +173,12 @@ final class KeyWriter {
     case .quantified(let quantifier, let query):
       add(.quantified, query)
       add(option: quantifier)
+    case .quantifiedComparison(let test):
+      add(.quantifiedComparison, test.list)
+      add(test.operands)
+      add(option: test.comparison)
+      add(option: test.quantifier)
+      add(test.mayBeFunction)
     case .inlineTable(let table): add(table)
     case .metacode(let metacode): closed { add(metacode) }
     case .caseWhen(let cases):

@@ -78,14 +78,7 @@ package final class Subquery {
     return Subquery.value(value.cell, as: .single).isScalar
   }
 
-  package enum Form {
-    /// One value as a scalar.
-    case plain
-    /// As `plain`, and no rows as a null: the operand of an operator.
-    case single
-    /// Always a vector, also for one value.
-    case list
-  }
+  package typealias Form = SubqueryForm
 
   /// The values of the only column of a result. A result of several columns stays a table.
   package static func value(_ result: borrowing Cell, as form: Form) -> Cell {

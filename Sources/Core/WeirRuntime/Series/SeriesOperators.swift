@@ -10,6 +10,8 @@ package enum SeriesOperation: Hashable, Sendable {
   case nullWhereNull
   /// Nulls in the form and the type of the first operand.
   case nulls
+  /// The times that the clocks show at the instants of the first operand.
+  case localTime
 }
 
 /// The operators of time-series tables as functions, for one query of the script language. See `SeriesOperatorRewrite`.
@@ -56,6 +58,7 @@ package final class SeriesOperators {
       case .binary(let own): own.functionName
       case .membership: "in"
       case .nullWhereNull, .nulls: "mask"
+      case .localTime: "localtime"
       }
     let declaration = Builtin("\(name)(X, Y)") { [series, origin] call in
       try series.compute(operation, call[0], call[1], from: origin, in: call.session)
@@ -81,7 +84,7 @@ package final class SeriesCall {
   /// Whether the call consists of binary operators, so a query may apply it to the results of all groups at once.
   package var isElementwise: Bool {
     switch operation {
-    case .binary?, nil: true
+    case .binary?, .localTime?, nil: true
     case .membership?, .nullWhereNull?, .nulls?: false
     }
   }
@@ -100,7 +103,7 @@ extension Expression {
     case .binary(let own): return Expression(.binary(own, operands[0], operands[1]), span: span)
     case .membership:
       return Expression(.infix(operands[0], function: Expression(.name(Name("in"))), operands[1]), span: span)
-    case .nullWhereNull, .nulls: return nil
+    case .nullWhereNull, .nulls, .localTime: return nil
     }
   }
 }

@@ -83,6 +83,20 @@ extension Lowerer {
     }
   }
 
+  /// Warns of `now() - 30` in the conditions of an `update` or `delete` of an ordinary table.
+  package func checkDays(in conditions: [Expression]) {
+    for condition in conditions {
+      condition.forEachOperand { part in
+        guard case .binary(let operation, let left, let right) = part.kind, operation.level == .additive,
+          let clock = PlainCall(left), clock.name == "now", let count = right.integerLiteral, (1..<500).contains(count)
+        else { return }
+        warn(
+          .dateUnit, at: right.span, "a number beside `now()` counts milliseconds, and not days",
+          hint: "write its unit, as in `\(count)d` or `\(count)ms`")
+      }
+    }
+  }
+
   /// Checks a statement on time-series tables. TDengine's clients and `.sql` files mean its units.
   package func checkMonths(in statement: Statement) {
     let conditions: [Expression]

@@ -52,7 +52,15 @@ extension Parser {
       let query = try parseQueryExpression()
       return Expression(.infix(left, function: function, query), span: left.span.through(query.span))
     }
-    return try finishInfix(left, function, level(of: .predicate))
+    let inner: Token = peek(1)
+    let isDoubled: Bool = isAt(.leftParenthesis) && inner.kind == .leftParenthesis
+    let test: Expression = try finishInfix(left, function, level(of: .predicate))
+    // Parentheses have no node, so `(a, b) in ((1, 2))` would lose its list of one row.
+    guard isDoubled, case .tuple = left.kind, case .infix(_, _, let row) = test.kind,
+      case .tuple(let members) = row.kind,
+      let first = members.first ?? nil, first.span.start > inner.start
+    else { return test }
+    return Expression(.infix(left, function: function, Expression(.vector([row]), span: row.span)), span: test.span)
   }
 
   /// `x not in y`, `x not like p`, `x not between a and b`.

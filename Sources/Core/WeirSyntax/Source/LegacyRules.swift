@@ -170,6 +170,8 @@ extension LegacyRules {
   /// A column beside an aggregate shows the first row of its group, also where the other rows differ.
   package var takesBareColumnsUnchecked: Bool { isUpTo6 }
 
+  /// In a stream, `any` and `all` of a vector are the functions of these names, and `(a, b)` is a tuple of columns.
+  package var streamsCallQuantifiers: Bool { isUpTo7 }
   /// An integer that is added to a DATE or DATETIME of the script counts ticks, and not days or seconds.
   package var shiftsDatesByTicks: Bool { isUpTo7 }
 }
@@ -228,6 +230,9 @@ extension LegacyRules {
 
   /// A query that reads time-series tables through `with` compares and divides as the script language does.
   package var readsCommonTablesAsOrdinary: Bool { isUpTo6 }
+
+  /// A window of days that begins in a skipped hour ends an hour late, and so do those that follow from it.
+  package var shiftsWindowsAfterSkippedHour: Bool { isUpTo7 }
 }
 
 // MARK: Streams

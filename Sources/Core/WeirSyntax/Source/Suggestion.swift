@@ -26,6 +26,8 @@ package enum Suggestion {
 
   /// The hint for an unknown column: the most similar name, or else the first columns.
   package static func hint(forColumn name: String, among columns: [String]) -> String? {
+    // The name of an internal column begins with a control character.
+    let columns: [String] = columns.filter { $0.utf8.first ?? 32 >= 32 }
     if let similar = nearest(to: name, among: columns) { return "did you mean `\(similar)`?" }
     var names: [String] = []
     for column in columns where names.count <= 12 && !names.contains(column) { names.append(column) }

@@ -81,6 +81,7 @@ package struct Expression: Sendable {
     case exists(SelectStatement)
     /// `any(select …)`, `all(select …)`.
     case quantified(Quantifier, SelectStatement)
+    case quantifiedComparison(QuantifiedComparison)
     /// `x is null`, `x is not null`.
     case isNull(Expression, isNegated: Bool)
     /// `x between a and b`; (`x between a:b` is `infix`).

@@ -5,6 +5,8 @@ package struct SelectStatement: Sendable {
   package var isExec = false
   /// Whether `>> 'file'` follows it.
   package var isExported = false
+  /// The form that its place in a query around it asks for. It follows from the text, and is set before planning.
+  package var form: SubqueryForm = .plain
   /// `with n as (select …), …` before it.
   package var commonTables: [CommonTable] = []
   /// `[HINT_KEEPORDER]`, `[128]`: the words and numbers as written.

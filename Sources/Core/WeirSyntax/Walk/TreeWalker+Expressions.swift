@@ -91,6 +91,10 @@ extension TreeWalker {
       try walk(&operand)
       if rewrites { node.kind = .cast(operand, type) }
     case .select, .exists, .quantified: try walkSubquery(of: &node)
+    case .quantifiedComparison(var test):
+      try walkAll(&test.operands)
+      try walk(&test.list)
+      if rewrites { node.kind = .quantifiedComparison(test) }
     case .inlineTable(var table):
       try walkAll(&table)
       if rewrites { node.kind = .inlineTable(table) }

@@ -17,9 +17,33 @@ package enum InOperator {
     if keys.isScalar, keys.isNull {
       return try OperatorKernel.mapElements(values, "in") { try Vector.repeating(.bool(false), count: $0.count) }
     }
+    let isScalar: Bool = keys.isScalar
     let keys = try keyVector(keys)
     if let tuple = keys as? AnyVector { return try contains(values, inTuple: tuple) }
-    return try OperatorKernel.mapElements(try plain(values), "in") { try contains($0, in: keys) }
+    return try OperatorKernel.mapElements(try plain(values), "in") { own in
+      // `x in (0)` is a list of one member.
+      if isScalar { return try contains(own, inAnyOf: [keys]) }
+      let found: Vector = try contains(own, in: keys)
+      if own.type.isFloating, keys.type.isIntegerLike { try reportRounding(of: own, found: found) }
+      return found
+    }
+  }
+
+  /// Reports the fractions that were found among integers.
+  private static func reportRounding(of values: Vector, found: Vector) throws {
+    let numbers: Vector = try values.cast(to: .double)
+    let (source, flags) = (numbers.pointer(Double.self), found.pointer(Int8.self))
+    var (count, first): (Int, Int) = (0, 0)
+    for row in (0..<found.count).reversed() where flags[row] == 1 && source[row] != source[row].rounded() {
+      count += 1
+      first = row
+    }
+    withExtendedLifetime(numbers) {}
+    guard count > 0, LossReceiver.ofTask.value?.isDue() == true else { return }
+    try Loss(
+      .roundedMatch, count: count, target: "the integers after `in`", example: Loss.example(values.cell(at: first)),
+      hint: "convert the integers with `double`, or round the values"
+    ).report()
   }
 
   private static func keyVector(_ keys: borrowing Cell) throws -> Vector {

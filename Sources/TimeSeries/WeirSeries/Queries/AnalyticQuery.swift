@@ -105,6 +105,10 @@ final class AnalyticQuery {
     var isFound = false
     expression.forEachPart { part in
       if part.isQuery { return false }
+      if case .binary = part.kind, let test = QuantifiedComparison(part) {
+        isFound = isFound || self.isOfSecondStep(test.operands[0])
+        return false
+      }
       if case .name(let name) = part.kind, self.context.variables[name.text]?.cell.vector != nil, !self.isColumn(part) {
         isFound = true
       }

@@ -192,7 +192,9 @@ extension QueryBinding {
       do {
         let step = try sliding.map { try TickSpan($0, precision) }
         return .interval(
-          try IntervalRule(length: whole, offset: shift, step: step, allowsGaps: context.findsEvents, context.clock))
+          try IntervalRule(
+            length: whole, offset: shift, step: step, allowsGaps: context.findsEvents, context.clock,
+            legacy: context.owner.legacy))
       } catch { throw ScriptError(error, at: (sliding ?? offset ?? length).span) }
     case .session(let column, let tolerance):
       let span = try TickSpan(tolerance, precision)

@@ -186,6 +186,9 @@ struct CallCollector: TreeWalker {
     case .constant(.string(let literal)):
       if literal.style == .closedWord || literal.style == .word { hasQuotedWord = true }
     case .constant, .name, .quotedColumn, .member, .star, .starOf: break
+    case .conditional, .prefix, .methodCall, .computedMethodCall, .index, .vector, .tuple:
+      names.insert("")
+      return true
     default: names.insert("")
     }
     return false

@@ -89,7 +89,9 @@ struct QueryContext {
 
   /// The value of an expression without columns, as a timestamp; nil for null.
   func tick(_ expression: Expression) throws -> Int64? {
-    let bound = try constants.bind(expression)
+    var bound = try constants.bind(expression)
+    // A DATE that a script function returns counts days.
+    if bound.type.sessionElement != nil, bound.type.hasDate { bound = try constants.moment(bound) }
     if let tick = bound.farTick { return tick }
     switch try bound.scalar(now: now) {
     case .integer(let tick): return tick

@@ -35,7 +35,7 @@ struct TableProjection {
   private static let clauses: ClauseSet = [.conditions, .order]
 
   static func hasForm(_ query: SelectStatement) -> Bool {
-    query.hasOnly(Self.clauses)
+    query.hasOnly(query.hints == [InstantColumn.hint] ? Self.clauses.union(.hints) : Self.clauses)
       && query.source?.expression?.tableName != nil && query.rowExpressions.allSatisfy(isOfOneRow)
   }
 

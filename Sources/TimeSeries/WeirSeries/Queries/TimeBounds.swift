@@ -35,7 +35,7 @@ struct TimeBounds {
       return source.columns.contains { $0.name == name } || (name.hasPrefix("_") && placeholders[name] == nil)
     }
     guard !readsRows, let bound = try? context.constants.bind(expression), bound.type.form != .real,
-      !bound.type.form.isWide
+      !bound.type.form.isWide, bound.type.sessionElement == nil || bound.type.hasDate
     else { return nil }
     // No row lies further away, and the windows around a moment can still be counted. The tick before the lower
     // limit still has a stored time.

@@ -34,6 +34,10 @@ extension SeriesSite {
       }
       return try Self.masking(try session.contains(left, in: right), by: [first])
     case .nullWhereNull: return try Self.masking(left, by: [second])
+    case .localTime:
+      guard let first, first.values.type.hasDate else { return left.copy() }
+      let times = try ZoneConversion.convert(first.values, from: .utc, to: clock.zone)
+      return first.isScalar ? times.cell(at: 0) : .vector(times)
     case .nulls:
       guard let first else { return left.copy() }
       let nulls = try first.values.gather([Int](repeating: -1, count: first.values.count))

@@ -112,6 +112,9 @@ extension SeriesSite: TimeSeriesStatements {
     if result.spilled != nil { return try result.shownInParts(clock, PartBudget(session)) }
     let table = try result.table(clock)
     try result.reportOrigins(of: table, clock, in: session)
+    if query.hints.contains(InstantColumn.hint) {
+      return .table(Table(try result.addingInstants(to: table.snapshot, clock)))
+    }
     guard query.isExec, table.snapshot.columns.count == 1 else { return .table(table) }
     let column = table.snapshot.columns[0]
     guard result.isSingle, column.count < 2 else { return .vector(column) }

@@ -29,12 +29,12 @@ struct PeriodRule {
       throw KernelError.value("the offset of a period is shorter than the period, or than a day")
     }
     if length.isCalendar {
-      grid = try IntervalRule(length: length, offset: offset, step: nil, clock)
+      grid = try IntervalRule(length: length, offset: offset, step: nil, clock, legacy: legacy)
     } else if length.ticks >= PeriodRule.day, !legacy.countsPeriodsFromCreation {
       // 1 January 1970 was a Thursday.
       let monday = length.ticks % (7 * PeriodRule.day) == 0 ? 4 * PeriodRule.day : 0
       grid = try IntervalRule(
-        length: length, offset: TickSpan(ticks: (shift + monday) % length.ticks), step: nil, clock)
+        length: length, offset: TickSpan(ticks: (shift + monday) % length.ticks), step: nil, clock, legacy: legacy)
     }
     (self.length, self.offset) = (length.ticks, shift)
     origin = clock.midnight(before: created) + shift

@@ -55,7 +55,7 @@ package struct ColumnReads {
   /// - Parameter name: the name there, which a join may have prefixed.
   package func mayName(_ column: Int, _ name: String) -> Bool {
     let name = name.lowercased()
-    return columns.contains(column)
+    return columns.contains(column) || InstantColumn.isName(name)
       || words.contains { $0 == name || $0.hasSuffix("_" + name) || name.hasSuffix("_" + $0) }
   }
 
@@ -63,7 +63,7 @@ package struct ColumnReads {
   func contains(_ column: Int, _ name: String) -> Bool {
     let name = name.lowercased()
     // `count(*)` and `over` count the rows of the first column.
-    return column == 0 || columns.contains(column) || words.contains(name)
+    return column == 0 || columns.contains(column) || words.contains(name) || InstantColumn.isName(name)
       || words.contains { $0.hasSuffix("_" + name) }
   }
 }

@@ -83,7 +83,7 @@ extension CorrelatedRun {
         for index in 0..<values.count { cells.push(values.cell(at: index)) }
       }
     }
-    return try whole ?? ResultAssembly.collapsed(cells)
+    return try whole ?? Vector.assembled(scalars: cells)
   }
 
   private func onlyValue(_ result: borrowing Cell) throws -> Cell {
@@ -149,7 +149,7 @@ extension CorrelatedRun {
     let cells = AnyVector(capacity: values.count + 1)
     for index in 0..<values.count { cells.push(values.cell(at: index)) }
     cells.push(last.copy())
-    return try ResultAssembly.collapsed(cells)
+    return try Vector.assembled(scalars: cells)
   }
 
   // MARK: Lists
@@ -157,15 +157,25 @@ extension CorrelatedRun {
   /// Compares each row's value with the list of its group.
   /// - Parameters:
   ///   - membership: true for `in` and false for `not in`, which can be joins; nil for other tests.
+  ///   - isRow: whether the operand is a tuple of columns.
   ///   - test: compares values with one list.
   func tests(
-    of operand: borrowing Cell, membership: Bool?, _ test: (borrowing Cell, borrowing Cell) throws -> Cell
+    of operand: borrowing Cell, membership: Bool?, isRow: Bool, _ test: (borrowing Cell, borrowing Cell) throws -> Cell
   ) throws -> Vector {
     let answers = try Vector.repeating(.bool(false), count: groups.rowCount)
     let flags = answers.pointer(Int8.self)
     let (rows, offsets) = try groups.sortedRows()
     let column = operand.vector
-    let scalar = EmbeddedValue(operand.copy())
+    let whole = EmbeddedValue(operand.copy())
+    func part(of value: borrowing Cell, _ rows: [Int]) throws -> Cell {
+      try value.vector.map { .vector(try $0.gather(rows)) } ?? value.copy()
+    }
+    func operands(at rows: [Int]) throws -> Cell {
+      guard isRow, let column else { return try part(of: whole.cell, rows) }
+      let parts = AnyVector(capacity: column.count)
+      for index in 0..<column.count { parts.push(try part(of: column.cell(at: index), rows)) }
+      return .vector(parts)
+    }
     try forEachBatch { batch in
       if let membership, let column, let matches = batch.matches {
         let members = Array(rows[offsets[batch.groups.lowerBound]..<offsets[batch.groups.upperBound]])
@@ -177,7 +187,7 @@ extension CorrelatedRun {
       try forEachResult(in: batch) { group, result in
         let members = Array(rows[offsets[group]..<offsets[group + 1]])
         let list = Subquery.value(result, as: .list)
-        let answer = try column.map { try test(.vector($0.gather(members)), list) } ?? test(scalar.cell, list)
+        let answer = try test(operands(at: members), list)
         let values = try (answer.vector ?? Vector.repeating(answer, count: members.count)).cast(to: .bool)
         guard values.count == members.count else {
           throw KernelError.shape("a comparison with a subquery gave \(values.count) values for \(members.count) rows")

@@ -31,15 +31,15 @@ extension Node {
 }
 
 /// `(a, b)`.
-final class TupleNode: Node {
+package final class TupleNode: Node {
   let elements: [Node?]
 
-  init(_ elements: [Node?], span: SourceSpan) {
+  package init(_ elements: [Node?], span: SourceSpan) {
     self.elements = elements
     super.init(span: span)
   }
 
-  override func eval(_ frame: Frame) throws -> Cell {
+  package override func eval(_ frame: Frame) throws -> Cell {
     let tuple = AnyVector(capacity: elements.count)
     for element in elements { tuple.push(try element?.member(frame) ?? .void) }
     do { try NestingLimit.check(tuple.nesting) } catch { throw placed(error) }

@@ -1,9 +1,20 @@
+import WeirQueries
 import WeirRuntime
 import WeirSyntax
 import WeirTables
 
 // `x in (…)`
 extension ExpressionBinder {
+  /// The members of the list after `in`, `any` or `all`. Beside other members, a subquery without rows is a null.
+  func members(ofList list: Expression) throws -> [VectorExpression] {
+    let listed: [Expression] = list.listed
+    return try listed.flatMap { member -> [VectorExpression] in
+      guard listed.count > 1, member.isSubquery else { return try members(member) }
+      let values: [VectorExpression] = try isCorrelated(member) ? [] : members(ofQuery: member)
+      return values.isEmpty ? [try bind(member)] : values
+    }
+  }
+
   /// What a value behind `in` stands for: those of a vector, set or query, else itself.
   func members(_ expression: Expression) throws -> [VectorExpression] {
     if expression.isQuery { return try members(ofQuery: expression) }

@@ -203,7 +203,7 @@ struct ExpressionBinder {
   /// The words between operands.
   static let words: Set<String> = ["in", "like", "match", "nmatch", "regexp", "contains"]
 
-  private func bindUnary(_ operation: UnaryOperator, _ operand: VectorExpression) throws -> VectorExpression {
+  func bindUnary(_ operation: UnaryOperator, _ operand: VectorExpression) throws -> VectorExpression {
     switch operation {
     case .not:
       let holds = condition(operand)
@@ -232,6 +232,7 @@ struct ExpressionBinder {
     if operation == .add, !joins, storesString, let sum = try storedSum(left, right) { return sum }
     if operation == .subtract { try refuseSubtraction(from: left.lastOperand) }
     if let shifted = try shiftedByMonths(operation, left, right) { return shifted }
+    if let shifted = try shiftedInOwnUnit(operation, left, right) { return shifted }
     var first = try bindTerm(left, isJoining: joins)
     let second = try bindTerm(right, isJoining: joins)
     if operation == .add, !joins, case .binary(.add, _, _) = left.kind, first.type.form != .text,
@@ -308,7 +309,7 @@ struct ExpressionBinder {
     }
   }
 
-  private func isColumn(_ word: Expression) throws -> Bool {
+  func isColumn(_ word: Expression) throws -> Bool {
     try scope.whole(word) != nil || word.seriesName.flatMap { try scope.column($0, of: nil) } != nil
   }
 
@@ -353,9 +354,10 @@ struct ExpressionBinder {
   private func bindInfix(_ left: Expression, _ function: String, _ right: Expression) throws -> VectorExpression {
     switch function {
     case "in":
+      if let rows = try rowMembership(QuantifiedComparison([left], .equal, .any, right)) { return rows }
       let listed = right.listed
       if listed.count == 1, listed[0].isQuery { return try isMember(bind(left), ofQuery: listed[0]) }
-      return try isMember(try bindKeepingKind(left), of: try listed.flatMap { try members($0) })
+      return try isMember(try bindKeepingKind(left), of: try members(ofList: right))
     case "like", "match", "nmatch", "regexp":
       let pattern = try bind(right).constantText("`\(function)` needs a string as its pattern")
       let texts = try bindKeepingKind(left).onlyStrings.converted(to: .text, clock)

@@ -1,3 +1,4 @@
+import WeirQueries
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -61,8 +62,10 @@ extension QueryContext {
     if expression.hasAggregate { return true }
     guard let caller, !expression.isOwn else { return false }
     let session = try caller.session
-    let outer = try TreeRewriter(replace: { $0.isQuery ? Expression(.constant(.null), span: $0.span) : nil })
-      .rewrite(expression)
+    let outer = try TreeRewriter(replace: { part in
+      if case .binary = part.kind, let test = QuantifiedComparison(part) { return test.operands[0] }
+      return part.isQuery ? Expression(.constant(.null), span: part.span) : nil
+    }).rewrite(expression)
     return outer.calledNames.contains { session.function(named: $0)?.isAggregate == true }
   }
 }
@@ -121,7 +124,8 @@ private final class ScriptParts {
   }
 
   private func replacement(_ part: Expression) throws -> Expression? {
-    if let whole = try binder.scope.whole(part) { return operand(whole, at: part.span) }
+    let isFunction: Bool = if case .lambda(let function) = part.kind { function.jsonMember == nil } else { false }
+    if !isFunction, let whole = try binder.scope.whole(part) { return operand(whole, at: part.span) }
     switch part.kind {
     case .name(let name):
       return try named(Identifier(name.text, span: part.span), part)
@@ -189,7 +193,13 @@ private final class ScriptParts {
     guard isRoot || !part.isOwnOperation else { return nil }
     let kind: Expression.Kind
     switch part.kind {
-    case .call(let function, let arguments): kind = .call(try self.function(function), try self.arguments(arguments))
+    case .call(let function, let arguments):
+      var operands = try self.arguments(arguments)
+      for (index, argument) in arguments.enumerated() {
+        operands[index].value =
+          try argument.value.flatMap { try singleValue($0, at: index, of: part) } ?? operands[index].value
+      }
+      kind = .call(try self.function(function), operands)
     case .partial(let function, let arguments):
       kind = .partial(try self.function(function), try self.arguments(arguments))
     case .prefix(let function, let operand):
@@ -201,11 +211,25 @@ private final class ScriptParts {
       }
       kind = .prefix(function: try self.function(function), try rewritten(operand))
     case .infix(let left, let function, let right):
-      kind = .infix(try rewritten(left), function: try self.function(function), try rewritten(right))
+      kind = .infix(
+        try singleValue(left, at: 0, of: part) ?? rewritten(left), function: try self.function(function),
+        try singleValue(right, at: 1, of: part) ?? rewritten(right))
+    case .computedMethodCall(let target, let method, let arguments):
+      kind = .computedMethodCall(try rewritten(target), method: try rewritten(method), try self.arguments(arguments))
     case .template(let function, let template): kind = .template(try self.function(function), template)
     default: return nil
     }
     return Expression(kind, span: part.span)
+  }
+
+  /// The value of an uncorrelated subquery that a built-in takes row by row; nil for any other argument.
+  private func singleValue(_ argument: Expression, at index: Int, of call: Expression) throws -> Expression? {
+    guard case .select(let query) = argument.kind, !query.isExec, let plain = PlainCall(call),
+      let builtin = try binder.caller?.session.function(named: plain.name) as? BuiltinFunction,
+      builtin.declaration.rowArguments(of: plain.arguments.count)?.contains(index) == true,
+      try !binder.isCorrelated(argument)
+    else { return nil }
+    return operand(try binder.bind(argument), at: argument.span)
   }
 
   private func function(_ expression: Expression) throws -> Expression {

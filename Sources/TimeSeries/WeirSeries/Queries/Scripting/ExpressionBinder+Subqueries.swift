@@ -38,19 +38,50 @@ extension ExpressionBinder {
     }
   }
 
-  /// `x > all (select …)`: nil where the right side is no such query.
+  /// `x > all (select …)`, `x > all(limits)`, `(a, b) = (1, 2)`; nil for any other operation.
   func quantified(_ operation: BinaryOperator, _ left: Expression, _ right: Expression) throws -> VectorExpression? {
-    guard case .quantified(let quantifier, let query) = right.kind else { return nil }
-    guard operation.level == .comparison else {
+    if let row = left.rowMembers, right.rowMembers != nil, operation.level == .comparison, comparesLists {
+      return try bind(.comparing(row, operation, right, at: left.span.through(right.span)))
+    }
+    guard let test = QuantifiedComparison(left, operation, right) else {
+      guard case .quantified(let quantifier, _) = right.kind else { return nil }
       throw KernelError.unsupported("`\(quantifier)` with a query stands behind a comparison")
     }
-    let list = Expression(.select(query), span: right.span)
-    return try correlated(list, with: bind(left)) { binder, list, value in
+    guard test.list.isSubquery || comparesLists else { return nil }
+    if let rows = try rowMembership(test) { return rows }
+    func compared(
+      _ binder: ExpressionBinder, _ value: VectorExpression, _ members: [VectorExpression]
+    ) throws -> VectorExpression {
+      if test.isMembership {
+        let isMember: VectorExpression = try binder.isMember(value, of: members)
+        return test.quantifier == .any ? isMember : try binder.bindUnary(.not, isMember)
+      }
       var known: Set<Scalar> = []
-      let members = try binder.members(ofQuery: list).filter { $0.known.map { known.insert($0).inserted } ?? true }
+      let distinct = members.filter { $0.known.map { known.insert($0).inserted } ?? true }
       return binder.joined(
-        try members.map { try binder.comparison(operation, value, $0) }, by: quantifier == .all ? .and : .or)
+        try distinct.map { try binder.comparison(operation, value, $0) }, by: test.quantifier == .all ? .and : .or)
     }
+    let value: VectorExpression = try bind(left)
+    if test.list.isSubquery {
+      return try correlated(test.list, with: value) { try compared($0, $2, $0.members(ofQuery: $1)) }
+    }
+    let members: [VectorExpression] = try members(ofList: test.list)
+    if test.mayBeFunction, value.type == .bool || members.first?.type == .bool { return nil }
+    return try compared(self, value, members)
+  }
+
+  /// The saved state of a stream belongs to the reading that its query had.
+  private var comparesLists: Bool { !legacy.streamsCallQuantifiers || caller?.isLasting != true }
+
+  /// `(a, b) in ((1, 2), (3, 4))`; nil unless the operand is such a row.
+  func rowMembership(_ test: QuantifiedComparison) throws -> VectorExpression? {
+    guard test.operands[0].rowMembers != nil, comparesLists else { return nil }
+    guard let rows = test.list.writtenRows else {
+      throw KernelError(
+        .unsupported, "on a time-series table, several values are only compared with a list that is written out",
+        hint: "write `exists (select … where a = t.a and b = t.b)`")
+    }
+    return try bind(test.expanded(rows, at: test.operands[0].span.through(test.list.span)))
   }
 
   /// The values of a query with one column.

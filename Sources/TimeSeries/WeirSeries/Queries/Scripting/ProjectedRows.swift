@@ -43,7 +43,9 @@ final class ProjectedRows: HeapObject, UnreadRows, @unchecked Sendable {
     if let rows = whole.withLock({ $0 }) { return rows }
     var conditions = BoundConditions(projection.source, try context.counting(in: projection.source.precision))
     for bound in bounds {
-      if let column = projection.columns[bound.bound.column].index { try conditions.add(bound, on: column) }
+      if let column = projection.columns.dropFirst(bound.bound.column).first?.index {
+        try conditions.add(bound, on: column)
+      }
     }
     var narrowed = query
     narrowed.conditions += conditions.expressions
@@ -65,8 +67,22 @@ final class ProjectedRows: HeapObject, UnreadRows, @unchecked Sendable {
     let clock = SeriesClock(precision: result.precision, zone: context.clock.zone)
     let table = try result.table(clock)
     if let session = context.caller?.statementSession { try result.reportOrigins(of: table, clock, in: session) }
-    var rows = table.snapshot
+    var rows =
+      try query.hints.contains(InstantColumn.hint) ? result.addingInstants(to: table.snapshot, clock) : table.snapshot
     rows.names = names ?? rows.names
+    return rows
+  }
+}
+
+extension SeriesResult {
+  /// The shown rows with an `InstantColumn` for each column of timestamps, if the zone needs them.
+  func addingInstants(to shown: TableSnapshot, _ clock: SeriesClock) throws -> TableSnapshot {
+    guard clock.zone.changesClocks else { return shown }
+    var rows: TableSnapshot = shown
+    for index in shown.names.indices where columns[index].type.form == .time {
+      rows.names.append(InstantColumn.name(for: shown.names[index]))
+      rows.columns.append(try clock.precision.stored(values[index]))
+    }
     return rows
   }
 }

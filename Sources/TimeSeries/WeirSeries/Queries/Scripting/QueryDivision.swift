@@ -36,9 +36,15 @@ final class QueryDivision {
       }
       return item
     }
+    // The first key of a pivot is a column of its result.
+    for (place, clause) in query.grouping.enumerated() where clause.kind == .pivot {
+      for (index, key) in clause.keys.enumerated().dropLast() where key.aliases.isEmpty && isOfRows(key.expression) {
+        outer.grouping[place].keys[index].aliases = [Identifier(name(key), span: key.span, isQuoted: true)]
+      }
+    }
     outer.source = nil
     outer = try rewritten(outer)
-    outer.source = TableSource(.table(Expression(.select(inner(source)), span: source.span)), span: source.span)
+    outer.source = replacing(source, by: .select(inner(source)))
     return outer
   }
 
@@ -67,12 +73,19 @@ final class QueryDivision {
     guard let source = query.source else { return try select(query) }
     let table = TimeSeriesRows.computedPrefix + "rows"
     variables[table] = EmbeddedValue(try select(inner(source)))
-    outer.source = TableSource(.table(Expression(.name(Name(table)), span: source.span)), span: source.span)
+    outer.source = replacing(source, by: .name(Name(table)))
     let value = try session.evaluate(
       CodeObject(.expression(Expression(.select(outer), span: query.span)), variables: variables))
     guard let rows = value.table?.snapshot else { return value }
     let kept = rows.names.indices.filter { !rows.names[$0].hasPrefix(TimeSeriesRows.computedPrefix) }
     return .table(try Table(names: kept.map { rows.names[$0] }, columns: kept.map { rows.columns[$0] }))
+  }
+
+  /// The rows keep the name of their table, by which a correlated subquery finds its columns.
+  private func replacing(_ source: TableSource, by rows: Expression.Kind) -> TableSource {
+    var alias: Identifier? = source.alias
+    if alias == nil, case .table(let table) = source.kind { alias = table.tableName?.last }
+    return TableSource(.table(Expression(rows, span: source.span)), alias: alias, span: source.span)
   }
 
   private func inner(_ source: TableSource) -> SelectStatement {
@@ -98,6 +111,8 @@ final class QueryDivision {
     let rewriter = TreeRewriter(replace: replacement)
     switch part.kind {
     case .select, .exists, .quantified: return part
+    // Its parameters are no columns.
+    case .lambda(let function) where function.jsonMember == nil && !function.parameters.isEmpty: return part
     // The script language computes this division, and its `/` cuts integers.
     case .binary(.divide, let left, let right):
       return Expression(.binary(.ratio, try rewriter.rewrite(left), try rewriter.rewrite(right)), span: part.span)

@@ -15,7 +15,11 @@ struct IntervalRule {
 
   /// - Parameter allowsGaps: whether the step may be longer than the windows, as in the trigger of a stream.
   /// - Throws: `.value` for lengths that do not go together.
-  init(length: TickSpan, offset: TickSpan?, step: TickSpan?, allowsGaps: Bool = false, _ clock: SeriesClock) throws {
+  init(
+    length: TickSpan, offset: TickSpan?, step: TickSpan?, allowsGaps: Bool = false, _ clock: SeriesClock,
+    legacy: LegacyRules = .current
+  ) throws {
+    shiftsAfterSkippedHour = legacy.shiftsWindowsAfterSkippedHour
     let step = step ?? length
     let isCalendar = length.isCalendar
     guard isCalendar ? length.months > 0 : length.ticks > 0 else {
@@ -53,6 +57,7 @@ struct IntervalRule {
 
   private let monthOffset: Int64
   private let hasLocalTime: Bool
+  private let shiftsAfterSkippedHour: Bool
 
   /// These windows one tick later: each includes its end and excludes its start.
   var includingEnds: IntervalRule {
@@ -69,6 +74,7 @@ struct IntervalRule {
     length.months = greatestDivisor(rule.length.months, rule.step.months)
     if rule.length.isCalendar, !rule.step.isCalendar { length = TickSpan(ticks: rule.clock.precision.ticksPerDay) }
     (self.length, step, offset, clock) = (length, length, rule.offset, rule.clock)
+    shiftsAfterSkippedHour = rule.shiftsAfterSkippedHour
     (isLocal, monthOffset, hasLocalTime) = (rule.isLocal, rule.monthOffset, rule.hasLocalTime)
   }
 
@@ -83,7 +89,11 @@ struct IntervalRule {
   @inline(__always)
   func start(before tick: Int64) -> Int64 {
     if !hasLocalTime, !step.isCalendar { return grid.start(before: tick) }
-    return start(beforeLocal: tick &+ clock.offset(atTick: tick))
+    let local = tick &+ clock.offset(atTick: tick)
+    let start = start(beforeLocal: local)
+    // A start within a skipped hour is delayed by that hour.
+    guard start > tick, !step.isCalendar, !shiftsAfterSkippedHour else { return start }
+    return self.start(beforeLocal: grid.start(before: local) &- 1)
   }
 
   /// The starts of the windows in UTC or in local time, where the step is no number of months.
@@ -118,7 +128,13 @@ struct IntervalRule {
       let (moved, isOver) = start.addingReportingOverflow(span.ticks)
       return isOver ? .max : moved
     }
-    let local = start &+ clock.offset(atTick: start)
+    var local = start &+ clock.offset(atTick: start)
+    // A start that the clocks have skipped is shown later than it lies on the grid.
+    if !step.isCalendar, !shiftsAfterSkippedHour, case let planned = grid.start(before: local), planned != local,
+      clock.tick(ofLocal: planned) == start
+    {
+      local = planned
+    }
     guard span.isCalendar else { return clock.tick(ofLocal: local &+ span.ticks) }
     guard step.isCalendar else {
       let perDay = clock.precision.ticksPerDay

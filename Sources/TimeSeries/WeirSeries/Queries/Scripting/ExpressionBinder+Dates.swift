@@ -1,0 +1,75 @@
+import WeirRuntime
+import WeirSyntax
+import WeirTables
+
+// A small integer beside a time. TDengine counts it in ticks, and the script language in the unit of the time's type.
+extension ExpressionBinder {
+  /// From here on an integer is taken for ticks, as in `day - 86400000`.
+  private static let countsMax: Int64 = 10_000
+
+  /// `day - 30` for a DATE or DATETIME of the script, which counts days or seconds; nil for any other operation.
+  func shiftedInOwnUnit(
+    _ operation: BinaryOperator, _ left: Expression, _ right: Expression
+  ) throws -> VectorExpression? {
+    guard operation.level == .additive, !legacy.shiftsDatesByTicks, let caller else { return nil }
+    let whole: Expression = Expression(.binary(operation, left, right), span: left.span.through(right.span))
+    guard let time = try scriptTime(whole) else {
+      try warnOfTicks(after: left, right, in: caller.statementSession)
+      return nil
+    }
+    let unit: String = time.elementType == .date ? "days" : "seconds"
+    try caller.statementSession?.reportHabit(
+      .dateUnit, at: whole.span,
+      "this integer counts \(unit), and not the ticks of the table, as it did up to release 0.6.0",
+      hint: "write its unit, as in `30\(unit.prefix(1))`, or `30a` for milliseconds")
+    return try constant(time)
+  }
+
+  /// The value of a DATE or DATETIME that a literal or variable gives, and that small integers may shift.
+  @inline(never)
+  private func scriptTime(_ expression: Expression) throws -> Cell? {
+    try NestingLimit.checkStack()
+    guard case .binary(let operation, let left, let right) = expression.kind else {
+      guard let value = try scriptScalar(expression), value.elementType == .date || value.elementType == .datetime
+      else { return nil }
+      return value
+    }
+    guard operation.level == .additive else { return nil }
+    let (time, count): (Expression, Expression) =
+      try operation == .add && smallCount(right) == nil ? (right, left) : (left, right)
+    guard let number = try smallCount(count), let value = try scriptTime(time) else { return nil }
+    return try OperatorKernel.apply(operation.kernel, value, .long(number))
+  }
+
+  private func scriptScalar(_ expression: Expression) throws -> Cell? {
+    switch expression.kind {
+    case .constant(.temporal(let literal)) where literal.kind == .date || literal.kind == .datetime:
+      return literal.value.map { .integer($0, literal.kind == .date ? .date : .datetime) }
+    case .constant(.number(let literal)) where literal.duration == nil: return literal.bigint.map { .long($0) }
+    case .embedded(let value as EmbeddedValue) where value.cell.isScalar: return value.cell.copy()
+    case .name(let name):
+      guard let value = variables[name.text], value.cell.isScalar, try !isColumn(expression) else { return nil }
+      return value.cell.copy()
+    default: return nil
+    }
+  }
+
+  private func smallCount(_ expression: Expression) throws -> Int64? {
+    if case .unary(.negate, let operand) = expression.kind { return try smallCount(operand).map { -$0 } }
+    guard let value = try scriptScalar(expression), value.elementType.category == .integral, !value.isNull else {
+      return nil
+    }
+    return value.rawInteger != 0 && abs(value.rawInteger) < Self.countsMax ? value.rawInteger : nil
+  }
+
+  /// Warns of `today() - 30`, and in a change of `now() - 30`. TDengine's own clients mean its units.
+  private func warnOfTicks(after clock: Expression, _ count: Expression, in session: SessionContext?) throws {
+    guard let session, !session.prefersTimeSeries, let number = try smallCount(count),
+      let name = (PlainCall(clock)?.name ?? clock.plainName)?.lowercased(),
+      name == "today" || name == "now" && session.changesRows, try !isColumn(clock), variables[name] == nil
+    else { return }
+    try session.reportHabit(
+      .dateUnit, at: count.span, "on a time-series table, a number beside `\(name)` counts ticks, and not days",
+      hint: "write its unit, as in `\(number)d`, or `\(number)a` for milliseconds")
+  }
+}
