@@ -131,8 +131,7 @@ struct ParseTests {
     #expect(Self.parsed(text, showsShape: false) == printed)
   }
 
-  /// What it prints parses to what it prints.
-  @Test func printedTextParsesToItself() {
+  @Test func printedStatementsParseWithoutAnError() {
     for file in RepositoryFiles.texts(in: "Tests/Scripts", suffix: ".dos").sampled(every: 5)
       + RepositoryFiles.texts(in: "examples", suffix: ".dos")
     {

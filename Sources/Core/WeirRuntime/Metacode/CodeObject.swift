@@ -33,11 +33,11 @@ package final class CodeObject: HeapObject, TextRepresentable, @unchecked Sendab
 
   package func copiedForAssignment() -> Cell { .code(self) }
 
-  package var displayText: String { TreePrinter.metacode.text(content) }
+  package var displayText: String { TreePrinter.metacode(.display).text(content) }
 
   /// The items without the brackets around them: `sum(price), avg(price)`.
   package var plainText: String {
-    if case .statement = content { return displayText }
+    if case .statement = content { return TreePrinter.metacode.text(content) }
     if case .expression(let expression) = content { return TreePrinter.metacode.text(expression) }
     return items.map { TreePrinter.metacode.text($0.expression) }.joined(separator: ", ")
   }
@@ -116,8 +116,13 @@ extension Expression {
 }
 
 extension TreePrinter {
-  /// As metacode shows itself.
-  package static var metacode: TreePrinter { TreePrinter(embedded: { ($0 as? EmbeddedValue)?.text ?? "<value>" }) }
+  /// For labels and messages.
+  package static var metacode: TreePrinter { metacode(.label) }
+
+  /// A printer that writes an embedded value as its name or its text.
+  package static func metacode(_ fidelity: Fidelity) -> TreePrinter {
+    TreePrinter(fidelity) { ($0 as? EmbeddedValue)?.text ?? "<value>" }
+  }
 }
 
 extension Cell {

@@ -57,9 +57,10 @@ extension SessionContext {
   ///   - variables: those that the code will have beside the session's.
   /// - Throws: `ScriptError` for other text.
   package func parseMetacode(
-    _ text: String, of function: String, variables: CapturedVariables = [:]
+    _ text: String, of function: String, variables: CapturedVariables = [:], in unit: StoredUnit? = nil
   ) throws -> Metacode {
-    let source = SourceText(name: function, text: text, file: SourceLibrary.noFile)
+    let source =
+      unit.map { self.source(of: $0, text: text) } ?? SourceText(name: function, text: text, file: SourceLibrary.noFile)
     let (lowerer, scope) = (Lowerer(session: self), Scope(enclosing: nil, isTopLevel: true))
     for (name, value) in variables where value.cell.function == nil { _ = scope.makeSlot(name) }
     let content: Metacode
@@ -69,7 +70,8 @@ extension SessionContext {
       // An interrupted parser fails like a wrong text, and each further attempt would copy the text first.
       try Interruption.check()
       do throws(SyntaxError) {
-        let (item, ambiguity) = try parseExpressionText(source, options: parserOptions())
+        let (item, ambiguity) = try parseExpressionText(
+          source, options: parserOptions(knowing: Set(variables.filter { $1.cell.function != nil }.keys)))
         content = Metacode(lowerer.resolved(item, ambiguity, scope))
       } catch {
         try Interruption.check()

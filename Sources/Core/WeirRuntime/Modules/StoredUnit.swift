@@ -31,6 +31,9 @@ package final class StoredUnit: Sendable {
     self.links = links
   }
 
+  /// The former meanings that the text keeps.
+  package var legacy: LegacyRules { header.legacy }
+
   /// The name of the text in errors.
   var sourceName: String {
     if !header.view.isEmpty { return "function view " + header.view }

@@ -110,7 +110,7 @@ struct ServerCall {
       // A value that has a name prints as that name.
       return Expression(.embedded(EmbeddedValue(.void, name: try call.text(value.cell))))
     }
-    let printed = TreePrinter.metacode.text(try rewriter.rewrite(code.content))
+    let printed = TreePrinter.metacode(.exact).text(try rewriter.rewrite(code.content))
     self = call
     try sources.addFunctions(namedIn: printed)
     let captured = code.variables.sorted { $0.key < $1.key }

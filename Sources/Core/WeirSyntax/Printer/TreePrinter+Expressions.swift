@@ -3,12 +3,13 @@ extension TreePrinter {
   func plainText(_ expression: Expression) -> String {
     switch expression.kind {
     case .constant(let constant): text(constant)
+    case .constants(let constants) where isExact: row(constants)
     case .constants(let constants): "[" + constants.map(text).joined(separator: ",") + "]"
     case .name(let name): text(name)
     case .quotedColumn(let column): "_\(quoted(column))"
     case .macroColumn(let name, let isList): (isList ? "_$$" : "_$") + name
     case .vector(let elements): "[" + list(elements, separator: ",") + "]"
-    case .named(let element, let name): "\(text(element)) as \(name.text)"
+    case .named(let element, let name): "\(text(element)) as \(word(name))"
     case .tuple(let elements): "(" + list(elements, separator: ", ") + ")"
     case .dictionary(let entries): "{" + entries.map(text).joined(separator: ", ") + "}"
     case .defaultValue: "DFLT"
@@ -31,6 +32,7 @@ extension TreePrinter {
     case .conditional(let condition, let then, let otherwise):
       "\(text(condition, above: .or)) ? \(text(then, above: .or)) : \(text(otherwise, above: .or))"
     case .infix(let left, let function, let right): infix(left, function, right)
+    case .prefix(let function, let operand) where isExact: "\(functionText(function))(\(text(operand)))"
     case .prefix(let function, let operand): "\(functionText(function)) \(text(operand, above: .prefixCall))"
     case .lambda(let definition): qualifiedMemberText(definition) ?? text(definition)
     default: callText(expression)
@@ -47,11 +49,14 @@ extension TreePrinter {
 
   private func binary(_ operation: BinaryOperator, _ left: Expression, _ right: Expression) -> String {
     let sign = operation == .and ? "and" : operation.rawValue
-    return "\(text(left, above: operation.level)) \(sign) \(text(right, above: level(after: operation.level)))"
+    let tight = level(after: operation.level)
+    // Two comparisons in a row are a chain.
+    let isChained = operation.level == .comparison && fidelity > .label && (isExact || left.isComparison)
+    return "\(text(left, above: isChained ? tight : operation.level)) \(sign) \(text(right, above: tight))"
   }
 
   private func infix(_ left: Expression, _ function: Expression, _ right: Expression) -> String {
-    let level = infixLevel(function)
+    let level = isExact ? .unary : infixLevel(function)
     return "\(text(left, above: level)) \(functionText(function)) \(text(right, above: self.level(after: level)))"
   }
 
@@ -67,8 +72,10 @@ extension TreePrinter {
 
   /// A pair with both ends prints as the call of its function, as the product does.
   private func pair(_ low: Expression?, _ high: Expression?) -> String {
-    guard let low, let high else {
-      return (low.map { text($0, above: .pair) } ?? "") + ":" + (high.map { text($0, above: .pair) } ?? "")
+    guard let low, let high, !isExact else {
+      // A letter directly after the colon may be a template.
+      let (level, sign): (OperatorLevel, String) = isExact ? (.unary, " : ") : (.pair, ":")
+      return (low.map { text($0, above: level) } ?? "") + sign + (high.map { text($0, above: level) } ?? "")
     }
     return "pair(\(text(low)), \(text(high)))"
   }
@@ -76,6 +83,7 @@ extension TreePrinter {
   private func functionText(_ function: Expression) -> String {
     switch function.kind {
     case .lambda: "{\(plainText(function))}"
+    case .operatorFunction(let operation): operation.spelling
     case .template(let base, let template):
       functionText(base) + ":" + String(template.kind.rawValue) + (template.assembly.map { String($0.rawValue) } ?? "")
     default: text(function, above: .postfix)
@@ -113,7 +121,11 @@ extension TreePrinter {
     case .caseWhen(let branches): text(branches)
     case .exists(let query): "exists(\(text(query)))"
     case .quantified(let quantifier, let query): "\(quantifier)(\(text(query)))"
+    case .quantifiedComparison(let test): text(test)
     case .isNull(let operand, let isNegated): "\(text(operand, above: .bitOr)) is \(isNegated ? "not " : "")NULL"
+    case .between(let operand, let low, let high)
+    where isExact || fidelity == .display && !(low.isConstant && high.isConstant):
+      "\(text(operand, above: .multiplicative)) between \(text(low, above: .pair)) and \(text(high, above: .pair))"
     case .between(let operand, let low, let high):
       "\(text(operand, above: .multiplicative)) between pair(\(text(low)), \(text(high)))"
     case .filtered(let call, let condition): "\(text(call)) filter (where \(text(condition)))"
@@ -121,6 +133,11 @@ extension TreePrinter {
     case .cast(let operand, let type): "cast(\(text(operand)) as \(text(type)))"
     default: ""
     }
+  }
+
+  private func text(_ test: QuantifiedComparison) -> String {
+    let row: Expression = test.operands.count == 1 ? test.operands[0] : Expression(.tuple(test.operands))
+    return "\(text(row, above: .bitOr)) \(test.comparison.rawValue) \(test.quantifier)(\(text(test.list)))"
   }
 
   private func text(_ member: Member) -> String {
@@ -132,7 +149,9 @@ extension TreePrinter {
     }
   }
 
-  private func text(_ entry: DictionaryEntry) -> String { "\(text(entry.key)): \(text(entry.value))" }
+  private func text(_ entry: DictionaryEntry) -> String {
+    "\(text(entry.key, above: isExact ? .or : .prefixCall)): \(text(entry.value))"
+  }
 
   func text(_ name: Name) -> String {
     let path = name.modulePath.map { $0 + "::" }.joined()
@@ -142,14 +161,29 @@ extension TreePrinter {
   func text(_ arguments: [Argument]) -> String { arguments.map(text).joined(separator: ", ") }
 
   private func text(_ argument: Argument) -> String {
-    let value = argument.value.map(text) ?? ""
+    let value = argument.value.map(isExact ? argumentText : text) ?? ""
     let plain = argument.keyword.map { "\($0.text)=\(value)" } ?? value
     return plain + aliasText(argument.aliases)
   }
 
+  private func argumentText(_ value: Expression) -> String {
+    if case .metacode = value.kind { plainText(value) } else { text(value) }
+  }
+
+  /// A name that keeps its quotes, and thus its case on time-series tables.
+  func word(_ name: Identifier) -> String {
+    guard isExact else { return name.text }
+    return name.isQuoted ? quoted(name.text) : columnName(name.text)
+  }
+
   func aliasText(_ aliases: [Identifier]) -> String {
     guard let first = aliases.first else { return "" }
-    if aliases.count == 1 { return " as \(columnName(first.text))" }
+    if aliases.count == 1 { return " as \(isExact ? word(first) : columnName(first.text))" }
+    if isExact, !aliases.allSatisfy(\.isQuoted) { return " as (" + aliases.map(word).joined(separator: ", ") + ")" }
+    if isExact {
+      return " as "
+        + aliases.map { $0.text.utf8.allSatisfy(isNamePart) ? "`\($0.text)" : "`\($0.text)`" }.joined(separator: " ")
+    }
     return " as " + aliases.map { "`\($0.text)" }.joined()
   }
 
@@ -158,5 +192,17 @@ extension TreePrinter {
     let bytes = Array(name.utf8)
     guard let first = bytes.first, isNameStart(first), bytes.allSatisfy(isNamePart) else { return "_\(quoted(name))" }
     return name
+  }
+}
+
+extension Expression {
+  fileprivate var isConstant: Bool { if case .constant = kind { true } else { false } }
+
+  fileprivate var isComparison: Bool {
+    switch kind {
+    case .binary(let operation, _, _): operation.level == .comparison
+    case .comparisons: true
+    default: false
+    }
   }
 }

@@ -1,6 +1,8 @@
 extension TreePrinter {
   /// A function as the console shows it: `def f(x, mutable y, z=3)->x + y`, or with its block.
   package func text(_ function: FunctionDefinition) -> String {
+    // No pass rewrites the statements of a function.
+    if isExact, case .block = function.body, function.span != .none { return function.source.text(function.span) }
     let word = function.isAggregate ? "defg" : "def"
     let name = function.name.map { " \($0.text)" } ?? " "
     let head = "\(word)\(name)(" + function.parameters.map(text).joined(separator: ", ") + ")"

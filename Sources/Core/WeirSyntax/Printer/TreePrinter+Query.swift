@@ -35,6 +35,7 @@ extension TreePrinter {
     parts.append(query.isExec ? "exec" : "select")
     if !query.hints.isEmpty { parts.append("[\(query.hints.joined(separator: ","))]") }
     if query.isDistinct { parts.append("distinct") }
+    if query.readsTags, fidelity > .label { parts.append("tags") }
     if let top = query.top { parts.append("top \(topText(top.count))") }
     parts.append(query.items.map(text).joined(separator: ","))
     if let source = query.source { parts.append("from \(text(source))") }
@@ -50,8 +51,8 @@ extension TreePrinter {
   private func commonTables(_ query: SelectStatement) -> [String] {
     guard !query.commonTables.isEmpty else { return [] }
     let tables = query.commonTables.map { table in
-      let columns = table.columns.isEmpty ? "" : "(" + table.columns.map(\.text).joined(separator: ",") + ")"
-      return "\(table.name.text)\(columns) as (\(text(table.query)))"
+      let columns = table.columns.isEmpty ? "" : "(" + table.columns.map(word).joined(separator: ",") + ")"
+      return "\(word(table.name))\(columns) as (\(text(table.query)))"
     }
     return ["with \(tables.joined(separator: ", "))"]
   }
@@ -134,6 +135,7 @@ extension TreePrinter {
       case .last: " nulls last"
       case nil: ""
       }
+    if isExact, !item.hasDirection, !item.isDescending { return text(item.expression) + nulls }
     return "\(text(item.expression)) \(item.isDescending ? "desc" : "asc")\(nulls)"
   }
 
@@ -172,13 +174,13 @@ extension TreePrinter {
       case .join(let kind, let left, let right, let condition, let columns):
         "\(text(left)) \(source.isNatural ? "natural " : "")\(text(kind)) join \(operandText(right))"
           + (condition.map { " on \(text($0))" } ?? "")
-          + (columns.isEmpty ? "" : " using (" + columns.map(\.text).joined(separator: ",") + ")")
+          + (columns.isEmpty ? "" : " using (" + columns.map(word).joined(separator: ",") + ")")
           + (source.reach.offsets.isEmpty ? "" : " window_offset(\(list(source.reach.offsets, separator: ", ")))")
           + (source.reach.limit.map { " jlimit \(text($0))" } ?? "")
       }
-    let names = source.columnNames.isEmpty ? "" : " (" + source.columnNames.map(\.text).joined(separator: ",") + ")"
+    let names = source.columnNames.isEmpty ? "" : " (" + source.columnNames.map(word).joined(separator: ",") + ")"
     let isEnclosed = source.alias != nil && source.isJoin
-    return (isEnclosed ? "(\(plain))" : plain) + (source.alias.map { " as \($0.text)" } ?? "") + names
+    return (isEnclosed ? "(\(plain))" : plain) + (source.alias.map { " as \(word($0))" } ?? "") + names
   }
 
   private func operandText(_ source: TableSource) -> String {

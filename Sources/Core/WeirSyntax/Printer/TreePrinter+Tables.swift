@@ -28,7 +28,8 @@ extension TreePrinter {
 
   private func text(_ target: InsertStatement.Target) -> String {
     let columns =
-      target.columns.isEmpty ? "" : " (" + target.columns.map { columnName($0.text) }.joined(separator: ",") + ")"
+      target.columns.isEmpty
+      ? "" : " (" + target.columns.map { isExact ? word($0) : columnName($0.text) }.joined(separator: ",") + ")"
     let rows =
       switch target.rows {
       case .values(let groups): "values " + groups.map { "(" + list($0, separator: ", ") + ")" }.joined(separator: ", ")
@@ -36,13 +37,16 @@ extension TreePrinter {
       case .table(let table): text(table)
       case .file(let name): "file \(text(name))"
       }
-    return text(target.table) + (target.subtable.map { " " + text($0) } ?? "") + columns + " " + rows
+    // The arguments of a call would be a list of columns.
+    let isCall: Bool = if case .call = target.table.kind { isExact } else { false }
+    return (isCall ? "(\(text(target.table)))" : text(target.table)) + (target.subtable.map { " " + text($0) } ?? "")
+      + columns + " " + rows
   }
 
   private func text(_ clause: SubtableClause) -> String { text(clause, sources: [:]) }
 
   private func text(_ clause: SubtableClause, sources: [Int: SourceDefinition]) -> String {
-    let names = clause.tagNames.isEmpty ? "" : " (" + clause.tagNames.map(\.text).joined(separator: ",") + ")"
+    let names = clause.tagNames.isEmpty ? "" : " (" + clause.tagNames.map(word).joined(separator: ",") + ")"
     let values: [String] = clause.tagValues.enumerated().map { index, value in
       sources[index].map { ($0.name == nil ? "from " : "") + sourceText($0) } ?? text(value)
     }
@@ -65,7 +69,7 @@ extension TreePrinter {
   }
 
   private func text(_ update: UpdateStatement) -> String {
-    let table = text(update.table) + (update.alias.map { " as \($0.text)" } ?? "")
+    let table = text(update.table) + (update.alias.map { " as \(word($0))" } ?? "")
     let head = update.setsTags ? "alter table using \(table) set tag " : "update \(table) set "
     var parts = [head + update.settings.map(text).joined(separator: ",")]
     if let source = update.source { parts.append("from \(text(source))") }
@@ -81,7 +85,7 @@ extension TreePrinter {
     var parts = [
       delete.source.map { "delete \(text(delete.table)) from \(text($0))" } ?? "delete from \(text(delete.table))"
     ]
-    if let alias = delete.alias { parts.append("as \(alias.text)") }
+    if let alias = delete.alias { parts.append("as \(word(alias))") }
     if !delete.conditions.isEmpty { parts.append("where \(list(delete.conditions))") }
     if let grouping = delete.grouping { parts.append(text(grouping)) }
     if let having = delete.having { parts.append("having \(text(having))") }

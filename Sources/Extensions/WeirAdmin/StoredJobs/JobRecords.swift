@@ -168,6 +168,6 @@ private final class StoredJobResult: NamedObject {
     guard !run.value.isEmpty else {
       throw KernelError.value("the result of the job [\(run.header.id)] was not stored: \(run.reason)")
     }
-    return try JobValue(run.value, in: path).counterpart(in: session)
+    return try JobValue(run.value, in: path, isJob: false).counterpart(in: session)
   }
 }

@@ -21,8 +21,11 @@ final class JobValue: NamedObject {
 
   private let bytes: [UInt8]
   private let path: String
+  /// False for the result of a run.
+  private let isJob: Bool
 
-  init(_ bytes: [UInt8], in path: String) {
+  init(_ bytes: [UInt8], in path: String, isJob: Bool = true) {
+    self.isJob = isJob
     self.bytes = bytes
     self.path = path
   }
@@ -122,7 +125,7 @@ final class JobValue: NamedObject {
       variables[name] = value
       return Expression(.name(Name(name)))
     })
-    let text: String = String(TreePrinter.metacode.text(try rewriter.rewrite(code.content)).dropFirst().dropLast())
+    let text: String = TreePrinter.metacode(.exact).text(try rewriter.rewrite(code.content))
     let names: [String] = variables.keys.sorted()
     return (.code, [try session.storedUnit(for: text).archive, text] + names, names.compactMap { variables[$0] })
   }
@@ -183,8 +186,15 @@ final class JobValue: NamedObject {
     case .code:
       var variables: CapturedVariables = try session.open(unit()).functions.mapValues { EmbeddedValue(.function($0)) }
       for (name, value) in zip(node.words.dropFirst(2), node.parts) { variables[name] = value }
-      return .code(
-        CodeObject(try session.parseMetacode(word(1), of: "scheduleJob", variables: variables), variables: variables))
+      var content: Metacode = try session.parseMetacode(word(1), of: "scheduleJob", variables: variables, in: unit())
+      if try unit().legacy.storesDisplayedMetacode {
+        let former: DisplayedMetacode = DisplayedMetacode(content, variables: variables, session: session)
+        if isJob { try former.check(of: JobFolder.owner(of: path)) }
+        content = try former.restored()
+      } else if case .expression(let quoted) = content, case .metacode(let inner) = quoted.kind {
+        content = inner
+      }
+      return .code(CodeObject(content, variables: variables))
     case .builtin: return .function(try known(session.catalog.function(word(0))))
     case .named: return .function(try known(session.open(unit()).functions[word(1)]))
     case .closure:
