@@ -6,12 +6,12 @@ Example:
 
 All rows have the columns `time`, `sym` and `v`, in an order that depends on the engine that wrote them. Each branch
 ends with a running total, so that one lost or repeated row changes all later results of its key. No result depends on
-the clock, on batches or on the order between the sources.
+the clock, on batches or on the order between the sources: engines whose results would get their rows one by one.
 """
 
 import random
 
-TYPES = {"time": "TIMESTAMP", "sym": "SYMBOL", "v": "LONG", "label": "STRING"}
+TYPES = {"time": "TIMESTAMP", "at": "TIMESTAMP", "sym": "SYMBOL", "v": "LONG", "label": "STRING"}
 TIME_FIRST, KEY_FIRST = "time sym v", "sym time v"
 KEYED = "keyColumn=`sym"
 TIMED = f"timeColumn=`time, {KEYED}"
@@ -31,7 +31,30 @@ STAGES: list[Stage] = [
     ("createNarrowReactiveStateEngine", f"metrics=<[time, cumsum(v)]>, metricNames=`n, {KEYED}", "sym time label v"),
     ("createSparseReactiveStateEngine", f"metrics={RULES}, extraColumn=`time, {KEYED}", "sym time label v"),
     ("streamEngineParser", f"metrics=<cumsum(v)>, {TIMED}", KEY_FIRST),
+    ("createThresholdEngine", f"threshold=12, metrics=<max(v)>, thresholdColumn=`v, {TIMED}", TIME_FIRST),
+    ("createRuleEngine", 'ruleSets=dict([""], [[<v != 3>]]), outputColumns=`time`sym`v', "time sym v rule"),
+    (
+        "createDualOwnershipReactiveStateEngine",
+        "metrics1=<time>, metrics2=<cumcount(v)>, keyColumn1=`sym, keyColumn2=`sym`v",
+        "sym key time v",
+    ),
 ]
+FORMULA = 'dict(`outputName`formula`a`b, ("C", <a + b>, "A", "B"))'
+SECTION = f"metrics=<[sym, v + sum(v)]>, useSystemTime=false, {TIMED}"
+# The first two depend on the order between their sides, and the others on the order between the keys.
+ROW_BY_ROW: list[Stage] = [
+    ("createLookupJoinEngine", "metrics=<[time, v + w]>, matchingColumn=`sym", KEY_FIRST),
+    ("createSnapshotJoinEngine", "metrics=<v + w>, matchingColumn=`sym, timeColumn=`time`at", "sym time at v"),
+    ("createReactiveStatelessEngine", f"metrics=[{FORMULA}], {TIMED}", KEY_FIRST),
+    ("createCrossSectionalEngine", f'triggeringPattern="dataInterval", triggeringInterval=1000, {SECTION}', TIME_FIRST),
+    ("createCrossSectionalEngine", f'triggeringPattern="keyCount", triggeringInterval=1, {SECTION}', TIME_FIRST),
+]
+FEED = """def feed(engine, isJoin, rows) {
+  for (i in 0:size(rows)) {
+    row = select time, sym, v from rows[i:(i + 1)]
+    if (isJoin) appendForJoin(engine, nullFill(row.v[0], 0) % 3 > 0, row) else engine.append!(row)
+  }
+}"""
 JOINS: list[Stage] = [
     ("createAsofJoinEngine", f"metrics=<v + w>, {MATCHED}", TIME_FIRST),
     ("createEquiJoinEngine", f"metrics=<v + w>, {MATCHED}", TIME_FIRST),
@@ -44,7 +67,7 @@ WITHOUT_DIRECTORY = ("createWindowJoinEngine", "createSparseReactiveStateEngine"
 
 def can_lead(function: str) -> bool:
     """Whether it has the parameters `snapshotDir` and `raftGroup`, which one engine of each pipeline needs."""
-    return not any(word in function for word in ("Join", "Sparse", "Bucket"))
+    return not any(word in function for word in ("Join", "Sparse", "Bucket", "Threshold", "Rule", "Stateless"))
 
 
 def schema(columns: str) -> str:
@@ -70,6 +93,7 @@ class Pipeline:
         self._lines = [
             'mkdir(getHomeDir() + "/s0"); mkdir(getHomeDir() + "/s1")',
             "def forward(name, rows) { getStreamEngine(name).append!(rows) }",
+            FEED,
         ]
         # Those of persisted tables, which replay rows at once, and so come last.
         self._subscriptions: list[str] = []
@@ -151,6 +175,8 @@ class Pipeline:
 
     def _target(self, columns: str, depth: int, may_end: bool = False) -> str:
         """An engine, or a table whose subscription feeds one."""
+        if depth > 0 and self._chance.random() < 0.25:
+            return self._row_by_row(columns, depth)
         engine, way = self._engine(columns, depth), self._chance.random()
         if way < 0.55:
             return engine
@@ -158,9 +184,19 @@ class Pipeline:
             table = self._keyed(columns)
             self._feed(table, engine)
             return table
+        return self._inner(columns, self._chance.choice([engine, f"append!{{{engine}}}"]))
+
+    def _row_by_row(self, columns: str, depth: int) -> str:
+        stage = self._chance.choice(ROW_BY_ROW[:2] if len(self.sources) > 1 else ROW_BY_ROW)
+        is_join, left = "Join" in stage[0], f"table({schema(TIME_FIRST)})"
+        inputs = f"leftTable={left}, rightTable=table({schema('at sym w')})" if is_join else f"dummyTable={left}"
+        engine = self._create(stage, inputs, self._target(stage[2], depth - 1))
+        return self._inner(columns, f"feed{{{engine}, {str(is_join).lower()}}}")
+
+    def _inner(self, columns: str, handler: str) -> str:
         table = self._name("t")
         self._lines.append(f"share streamTable({schema(columns)}) as {table}")
-        self._lines.append(self._subscription(table, self._chance.choice([engine, f"append!{{{engine}}}"]), "offset=0"))
+        self._lines.append(self._subscription(table, handler, "offset=0"))
         return table
 
     def _subscription(self, table: str, handler: str, start: str) -> str:

@@ -115,3 +115,15 @@ def test_changes_of_leader(seed: int) -> None:
         results = [run(weir, f"advanceSimTime(5s)\n{on_node(text, leader)}") for text in ending(pipeline)]
         run(weir, "checkSimInvariants()")
         compare(seed, weir, results)
+
+
+def test_every_kind_of_engine_takes_part() -> None:
+    with Process() as weir:
+        names = set(run(weir, 'exec name from defs("create%Engine")'))
+    scripts = "".join(Pipeline(seed, is_saved=True).script() for seed in range(300))
+    # Event processing and data views have no snapshots, and the third is a former name.
+    assert {name for name in names if f"{name}(" not in scripts} == {
+        "createCEPEngine",
+        "createDataViewEngine",
+        "createEqualJoinEngine",
+    }
