@@ -16,15 +16,16 @@ struct DisplayedMetacode {
   }
 
   /// Gives a notice, or holds a job that may change other rows than its author meant.
+  /// - Parameter buildsChange: whether the job calls `sqlDelete` or `sqlUpdate`, which may get this code.
   /// - Throws: `.value` for such a job.
-  func check(of job: String) throws {
-    if let doubt = try doubt() {
+  func check(of job: String, buildsChange: Bool) throws {
+    if let doubt = try doubt(buildsChange) {
       throw KernelError(
         .value, "it is held, because release 0.6.0 may have changed its statement when it stored it: \(doubt)",
         hint: "delete the job, and schedule it again")
     }
     session.site.notifyOnce([
-      "weir: \(job) has metacode that release 0.6.0 has stored, which may differ from what was written: "
+      "\(job) has metacode that release 0.6.0 has stored, which may differ from what was written: "
         + "\(TreePrinter.metacode(.display).text(content)); schedule it again"
     ])
   }
@@ -42,13 +43,18 @@ struct DisplayedMetacode {
   }
 
   /// The reason why an `update` or `delete` may have changed; nil for other code.
-  private func doubt() throws -> String? {
-    guard case .statement(let statement) = content else { return nil }
-    var tables: [Expression]
+  private func doubt(_ buildsChange: Bool) throws -> String? {
+    let statement: Statement
+    var tables: [Expression] = []
+    switch content {
+    case .statement(let own): statement = own
+    case .expression(let part): statement = Statement(.expression(part), span: part.span)
+    default: return nil
+    }
     switch statement.kind {
     case .update(let update): tables = [update.table]
     case .delete(let delete): tables = [delete.table]
-    default: return nil
+    default: if !buildsChange { return nil }
     }
     if statement.hasPart(where: { if case .comparisons = $0.kind { true } else { false } }) {
       return "it chains comparisons"
@@ -69,12 +75,25 @@ struct DisplayedMetacode {
   /// The columns and tags of a time-series table. Backquotes make a string on other tables, so those have none.
   private func columns(of table: Expression) throws -> [String] {
     if case .call = table.kind { return [] }
+    do {
+      guard let shape = try select(.star, from: table, where: false), shape.isTimeSeries else { return [] }
+      return shape.names + ["tbname"]
+    } catch let error as ScriptError where ![.interrupted, .memory, .io].contains(error.kind) {
+      // The job may create the table, or choose its database.
+      return try [("col_name", "ins_columns"), ("tag_name", "ins_tags")].flatMap { column, list in
+        let schema: Expression = Expression(.name(Name("information_schema")))
+        let source: Expression = Expression(.member(schema, .name(Identifier(list, span: table.span))))
+        return try select(.name(Name(column)), from: source, where: true)?.columns[0].literals() ?? []
+      } + ["tbname"]
+    }
+  }
+
+  private func select(_ item: Expression.Kind, from table: Expression, where holds: Bool) throws -> TableSnapshot? {
     var query: SelectStatement = SelectStatement()
-    query.items = [SelectItem(expression: Expression(.star))]
+    query.items = [SelectItem(expression: Expression(item))]
     query.source = TableSource(.table(table), span: table.span)
-    query.conditions = [Expression(.constant(.bool(false)))]
-    let rows: Cell = try session.evaluate(CodeObject(.expression(Expression(.select(query))), variables: variables))
-    guard let shape = rows.table?.snapshot, shape.isTimeSeries else { return [] }
-    return shape.names + ["tbname"]
+    query.conditions = [Expression(.constant(.bool(holds)))]
+    return try session.evaluate(CodeObject(.expression(Expression(.select(query))), variables: variables)).table?
+      .snapshot
   }
 }

@@ -189,7 +189,9 @@ final class JobValue: NamedObject {
       var content: Metacode = try session.parseMetacode(word(1), of: "scheduleJob", variables: variables, in: unit())
       if try unit().legacy.storesDisplayedMetacode {
         let former: DisplayedMetacode = DisplayedMetacode(content, variables: variables, session: session)
-        if isJob { try former.check(of: JobFolder.owner(of: path)) }
+        let text: String = String(decoding: bytes, as: UTF8.self)
+        let buildsChange: Bool = text.contains("sqlDelete") || text.contains("sqlUpdate")
+        if isJob { try former.check(of: JobFolder.owner(of: path), buildsChange: buildsChange) }
         content = try former.restored()
       } else if case .expression(let quoted) = content, case .metacode(let inner) = quoted.kind {
         content = inner
