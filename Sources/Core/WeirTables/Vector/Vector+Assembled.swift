@@ -1,7 +1,7 @@
 // The one rule for the type of results that are put together from groups, windows, columns or partitions. It does not
 // depend on their order.
 extension Vector {
-  /// Concatenates results in their common type. A decimal type is widened until every value fits.
+  /// Concatenates results in their common type. A decimal type or DATETIME is widened until every value fits.
   ///
   /// Without a common type, strings make the result STRING, and times keep their type beside numbers.
   /// - Precondition: there is a part.
@@ -28,7 +28,8 @@ extension Vector {
       ?? (types.contains(where: \.isLiteral)
         ? .string : types.filter { !$0.isNumeric }.max { $0.rawValue < $1.rawValue })
       ?? first.type
-    return try widening(type, scale: typed.map(\.scale).max() ?? 0) { type, scale in
+    let isMixed: Bool = types.allSatisfy(\.hasDate) && types.contains { $0 != type }
+    return try widening(type, scale: typed.map(\.scale).max() ?? 0, isMixed: isMixed) { type, scale in
       try concatenated(areLists ? ArrayVector(type, scale: scale) : Vector.empty(type, scale: scale))
     }
   }
@@ -37,16 +38,18 @@ extension Vector {
   package static func assembled(scalars: AnyVector) throws -> Vector {
     var type: ElementType = .void
     var scale: Int = 0
+    var isMixed: Bool = false
     for index in 0..<scalars.count {
       let (own, digits): (ElementType, Int) = scalars.withCell(index) {
         ($0.isScalar ? $0.elementType : .any, $0.scale)
       }
       guard own == .void || own.category != .other, let common = ElementType.promoted(type, own) else { return scalars }
+      if type != .void, own != .void, own != type { isMixed = true }
       type = common
       scale = Swift.max(scale, digits)
     }
     guard type != .void else { return scalars }
-    return try widening(type, scale: scale) { type, scale in
+    return try widening(type, scale: scale, isMixed: isMixed) { type, scale in
       let result: Vector = try Vector.empty(type, capacity: scalars.count, scale: scale)
       for index in 0..<scalars.count { try scalars.withCell(index) { try result.append($0) } }
       return result
@@ -54,8 +57,17 @@ extension Vector {
   }
 
   private static func widening(
-    _ type: ElementType, scale: Int, _ make: (ElementType, _ scale: Int) throws -> Vector
+    _ type: ElementType, scale: Int, isMixed: Bool, _ make: (ElementType, _ scale: Int) throws -> Vector
   ) throws -> Vector {
-    try type.isDecimal ? DecimalElements.widening(from: type) { try make($0, scale) } : make(type, 0)
+    if type.isDecimal { return try DecimalElements.widening(from: type) { try make($0, scale) } }
+    guard type == .datetime, isMixed else { return try make(type, 0) }
+    // A DATE may lie beyond the year 2038.
+    let wide: Vector = try make(.timestamp, 0)
+    let times: Vector = (wide as? ArrayVector)?.values ?? wide
+    let limit: Int64 = Int64(Int32.max) * 1000
+    let fits: Bool = (0..<times.count).allSatisfy {
+      times.isNull(at: $0) || abs(times.pointer(Int64.self)[$0]) <= limit
+    }
+    return fits ? try make(type, 0) : wide
   }
 }
