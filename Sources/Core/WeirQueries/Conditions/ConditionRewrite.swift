@@ -24,6 +24,8 @@ struct ConditionRewrite {
   }
 
   private let binder: QueryBinder
+  /// Whether a comparison with null is null, as on time-series tables.
+  private let propagatesNulls: Bool
 
   /// Whether a statement has any of the forms. Most have none, and are not copied.
   static func isNeeded(for statement: SelectStatement) -> Bool {
@@ -37,9 +39,15 @@ struct ConditionRewrite {
     }
   }
 
+  static func value(_ written: Expression, _ binder: QueryBinder) throws -> Expression {
+    try ConditionRewrite(binder: binder, propagatesNulls: false).rewritten(written, as: .value)
+  }
+
   /// - Parameter keepsNames: whether the items give their names to the columns of a result.
-  static func apply(to written: SelectStatement, _ binder: QueryBinder, keepsNames: Bool) throws -> SelectStatement {
-    let rewrite: ConditionRewrite = ConditionRewrite(binder: binder)
+  static func apply(
+    to written: SelectStatement, _ binder: QueryBinder, keepsNames: Bool, propagatesNulls: Bool
+  ) throws -> SelectStatement {
+    let rewrite: ConditionRewrite = ConditionRewrite(binder: binder, propagatesNulls: propagatesNulls)
     func item(_ written: SelectItem) throws -> SelectItem {
       var item: SelectItem = written
       item.expression = try rewrite.rewritten(written.expression, as: .value)
@@ -102,18 +110,20 @@ struct ConditionRewrite {
   /// The positions of the first operands; further ones are taken as a whole.
   private func operandPositions(of part: Expression, as position: Position) -> [Position] {
     let logical: Position = position == .condition ? .condition : .operand
+    // Unlike `case`, these choose for each column of a tuple.
+    let choice: [Position] = [position == .condition ? .condition : .value, .value, .value]
     switch part.kind {
     case .unary(.not, _): return [position == .condition ? .condition : .value]
     case .binary(let operation, _, _) where operation.level <= .and: return [logical, logical]
     case .binary(let operation, _, _) where operation.isElementwise: return [.operand, .operand]
-    case .conditional: return [.condition, .value, .value]
+    case .conditional: return choice
     case .filtered: return [.whole, .condition]
     case .pair: return [.value, .value]
     case .caseWhen(let cases):
       let branch: [Position] = [cases.subject == nil ? .condition : .value, .value]
       return (cases.subject == nil ? [] : [.value]) + cases.branches.flatMap { _ in branch } + [.value]
     default:
-      if PlainCall(part)?.name == "iif" { return [.condition, .value, .value] }
+      if PlainCall(part)?.name == "iif" { return choice }
       let rows: Range<Int> = binder.rowOperands(of: part)
       return (0..<rows.upperBound).map { rows.contains($0) ? .value : .whole }
     }
@@ -130,14 +140,15 @@ struct ConditionRewrite {
     if let row = test.operands[0].rowMembers {
       let listsRows: Bool =
         test.list.isSubquery || test.list.writtenMembers?.allSatisfy { $0.rowMembers != nil } == true
-      // Elsewhere a tuple of columns gives a result for each column.
-      guard position == .condition || listsRows && test.isMembership else { return nil }
+      // Elsewhere a tuple of columns gives a result for each column. Only its value tells what a variable lists.
+      let mayListRows: Bool = isCall && test.list.plainName != nil && !varies(test.list)
+      guard position == .condition || listsRows && test.isMembership || mayListRows else { return nil }
       guard test.isMembership else { throw Expression.unorderedRows(test.comparison, at: part.span) }
       if let rows = test.list.writtenRows, varies(test.list) {
         return try rewritten(test.expanded(rows, at: part.span), as: position)
       }
       test.operands = row
-      test.mayBeFunction = false
+      test.mayBeFunction = position != .condition && mayListRows
     } else if let members = test.list.writtenMembers, varies(test.list) {
       return try expanded(test, members, at: part.span)
     } else if isCall, !test.list.isSubquery {
@@ -172,10 +183,13 @@ struct ConditionRewrite {
     }
     // The other members stay one list, which is searched at once, and may have values of other types.
     let fixed: [Expression] = test.isMembership ? members.filter { !varies($0) } : []
-    let compared: [Expression] = try members.filter { fixed.isEmpty || varies($0) }.map {
-      try rewritten($0, as: .value)
+    var tests: [Expression] = try members.filter { fixed.isEmpty || varies($0) }.map { member in
+      // The null of a subquery without rows would equal a null operand.
+      guard test.isMembership, member.isSubquery, !propagatesNulls else {
+        return try test.expanded([try rewritten(member, as: .value)], at: span)
+      }
+      return membership(test, in: member.withForm(.list), at: span)
     }
-    var tests: [Expression] = [try test.expanded(compared, at: span)]
     if !fixed.isEmpty { tests.append(membership(test, in: Expression(.tuple(fixed), span: span), at: span)) }
     return .joining(tests[...], by: test.quantifier == .any ? .or : .and, at: span)
   }

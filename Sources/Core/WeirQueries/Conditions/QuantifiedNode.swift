@@ -8,7 +8,7 @@ final class QuantifiedNode: Node {
   private let test: ListTest
   private let operand: Node
   private let list: Node
-  /// The function `any` or `all`, if the text may mean it.
+  /// The function `any` or `all`, or for rows `in` or `notIn`, if the text may mean it.
   private let function: Function?
 
   init(_ test: ListTest, operand: Node, list: Node, function: Function?, span: SourceSpan) {
@@ -23,11 +23,28 @@ final class QuantifiedNode: Node {
     let left = try operand.eval(frame)
     let right = try list.eval(frame)
     do {
-      guard let function, left.elementType == .bool || right.elementType == .bool || right.matrix != nil else {
-        return try test.apply(left, right)
+      guard test.width == 1, right.vector?.storage == .array, let lists = right.vector, let values = left.vector,
+        values.count == lists.count
+      else { return try compare(left, right, frame.session) }
+      // Each row has a list of its own.
+      let result: Vector = try Vector.empty(.bool, capacity: lists.count)
+      for row in 0..<lists.count {
+        try result.append(compare(values.cell(at: row), lists.cell(at: row), frame.session))
       }
-      return try OperatorKernel.apply(test.comparison, left, FunctionCall.apply(function, frame.session, right))
+      return .vector(result)
     } catch { throw placed(error) }
+  }
+
+  private func compare(_ left: borrowing Cell, _ right: borrowing Cell, _ session: SessionContext) throws -> Cell {
+    guard let function else { return try test.apply(left, right) }
+    if test.width > 1 {
+      if test.hasRows(right) { return try test.apply(left, right) }
+      return try FunctionCall.apply(function, session, left, right)
+    }
+    guard left.elementType == .bool || right.elementType == .bool || right.matrix != nil else {
+      return try test.apply(left, right)
+    }
+    return try OperatorKernel.apply(test.comparison, left, FunctionCall.apply(function, session, right.copy()))
   }
 }
 
@@ -42,6 +59,12 @@ struct ListTest {
 
   /// Below this length, comparing with each member is as quick as an index.
   private static let indexedMembersMin: Int = 8
+
+  /// Whether a value is a tuple of rows.
+  func hasRows(_ list: borrowing Cell) -> Bool {
+    guard let rows = list.tuple else { return false }
+    return rows.count > 0 && (0..<rows.count).allSatisfy { rows.cell(at: $0).vector?.count == width }
+  }
 
   /// - Parameter left: for rows, a tuple of `width` columns or scalars.
   func apply(_ left: borrowing Cell, _ list: borrowing Cell) throws -> Cell {

@@ -173,6 +173,15 @@ struct GroupedWindows {
     guard Self.hasWindow(expression) || namesResult(expression) else {
       return isFixed(expression) ? expression : column(expression)
     }
+    if case .binary(let comparison, let left, let right) = expression.kind,
+      let list = QuantifiedComparison(expression)?.list, list.plainName != nil, !isFixed(list), !namesResult(list)
+    {
+      // `all(x)` has the values of the group.
+      let collect: Expression = Expression(.name(Name("toArray")), span: list.span)
+      let lists: Expression = column(Expression(.call(collect, [Argument(value: list)]), span: list.span))
+      let test: Expression.Kind = .binary(comparison, try overGroups(left), try right.replacingOperands { _ in lists })
+      return Expression(test, span: expression.span)
+    }
     let listIndex: Int? = hasWholeList(expression) ? 1 : nil
     var index: Int = -1
     return try expression.replacingOperands { operand in

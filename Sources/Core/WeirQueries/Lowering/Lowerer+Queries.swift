@@ -129,7 +129,8 @@ extension Lowerer {
       comparison: kernel, quantifier: written.quantifier, width: operands.count,
       hasAddedKeys: query?.groupedItemCount == operands.count)
     guard let query else {
-      let function: Function? = written.mayBeFunction ? languageFunction("\(written.quantifier)") : nil
+      let name: String = test.width == 1 ? "\(written.quantifier)" : written.quantifier == .any ? "in" : "notIn"
+      let function: Function? = written.mayBeFunction ? languageFunction(name) : nil
       return QuantifiedNode(test, operand: operand, list: lower(written.list, scope), function: function, span: span)
     }
     let list = lowerSubquery(query, scope, at: written.list.span)

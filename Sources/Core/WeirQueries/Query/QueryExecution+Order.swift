@@ -68,8 +68,10 @@ extension QueryExecution {
 
   /// The number of added keys that the positions of `order by` skip. It is 0 if a position exceeds the items, because
   /// the clause then counts the columns of the result.
-  /// - Parameter itemCount: the number of columns that the written items make, which are the last of `names`.
-  func positionOffset(in names: [String], itemCount: Int) throws -> Int {
+  /// - Parameter itemCount: the number of columns that the written items make, which are the last of `columns`.
+  func positionOffset(in columns: [String], itemCount columnCount: Int) throws -> Int {
+    let names: [String] = columns.filter { !InstantColumn.isName($0) }
+    let itemCount: Int = columns.suffix(columnCount).count { !InstantColumn.isName($0) }
     let offset: Int = names.count - itemCount
     let positions: [Int] = statement.order.compactMap(\.expression.integerLiteral)
     guard offset > 0, let key = statement.order.first(where: { $0.expression.integerLiteral != nil })?.expression,
@@ -94,10 +96,12 @@ extension QueryExecution {
           at: key.span,
           hint: QueryExecution.quotedColumnHint)
       }
-      guard (1...max(names.count, 1)).contains(number) else {
+      let shown: [Int] = names.indices.filter { !InstantColumn.isName(names[$0]) }
+      guard number >= 1, offset + number <= shown.count else {
         throw ScriptError(.range, "the result has no column \(number)", at: key.span)
       }
-      return offset + number - 1
+      let column: Int = shown[offset + number - 1]
+      return InstantColumn.pairs(among: names)[column] ?? column
     default: return resultColumn(key, in: names)
     }
   }

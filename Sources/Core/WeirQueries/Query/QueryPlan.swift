@@ -276,7 +276,8 @@ package final class QueryPlans {
       let binder = QueryBinder(session: session, scope: scope, columns: source.queryColumns)
       binder.columns.outer = outer
       binder.columns.results = statement.items.flatMap { $0.aliases.map(\.text) }
-      statement = try ConditionRewrite.apply(to: statement, binder, keepsNames: namesResults)
+      statement = try ConditionRewrite.apply(
+        to: statement, binder, keepsNames: namesResults, propagatesNulls: operators != nil)
     }
     if let operators {
       let binder = QueryBinder(session: session, scope: scope, columns: source.queryColumns)

@@ -169,8 +169,10 @@ try frame.running(at: span) { try frame.inStatement(if: isCompound) { try change
     let rows = SourceRows(shape, name: qualifier)
     let binder = QueryBinder(session: frame.session, scope: scope, columns: rows.queryColumns)
     for setting in statement.settings where ExpressionProperties(setting.value, binder).blocker != nil {
+      let value = try ConditionRewrite.value(setting.value, binder)
+      guard ExpressionProperties(value, binder).blocker != nil else { continue }
       // An unknown name has its own error.
-      _ = try binder.bind(setting.value)
+      _ = try binder.bind(value)
       throw ScriptError(
         .unsupported,
         "Aggregate or order-sensitive functions are not allowed without context by clause when updating a partitioned table.",

@@ -15,8 +15,7 @@ struct InstantRewrite {
   /// The functions that choose among the values of their first argument.
   private static let choosing: Set<String> = [
     "min", "max", "first", "last", "firstNot", "lastNot", "first_value", "last_value", "nth_value", "lag", "lead",
-    "prev",
-    "next", "move", "cummin", "cummax",
+    "prev", "next", "move", "cummin", "cummax",
   ]
   /// The functions whose result is no time, and depends only on the order and the distances of the times.
   private static let measuring: Set<String> = ["deltas", "nunique", "rank", "denseRank", "isort", "imin", "imax"]
@@ -103,13 +102,19 @@ struct InstantRewrite {
     if case .over(let call, let clause) = expression.kind {
       return try instants(of: call).map { Expression(.over($0, try window(clause)), span: expression.span) }
     }
+    if case .filtered(let call, let condition) = expression.kind {
+      return try instants(of: call).map {
+        Expression(.filtered($0, where: try value(condition)), span: expression.span)
+      }
+    }
     return try onInstants(expression, if: Self.choosing)
   }
 
   /// The call of one of these functions with instants as its first argument.
   private func onInstants(_ expression: Expression, if names: Set<String>) throws -> Expression? {
     guard let call = PlainCall(expression), names.contains(call.name), let first = call.arguments.first,
-      call.arguments.dropFirst().allSatisfy({ $0.integerLiteral != nil }), let own = try instants(of: first)
+      call.arguments.count <= 2, call.arguments.dropFirst().allSatisfy({ $0.integerLiteral != nil }),
+      let own = try instants(of: first)
     else { return nil }
     let arguments: [Argument] = ([own] + call.arguments.dropFirst()).map { Argument(value: $0) }
     return Expression(
@@ -123,20 +128,36 @@ struct InstantRewrite {
     return clause
   }
 
+  private func converted(_ times: Expression, to form: SeriesOperation, for written: Expression? = nil) -> Expression {
+    operators.call(form, times, Expression(.constant(.null)), for: written ?? times)
+  }
+
+  /// The call before `filter` or `over` has to stay a call of its function.
+  @inline(never)
+  private func callWithValues(_ part: Expression) throws -> Expression {
+    switch part.kind {
+    case .over(let call, let clause): Expression(.over(try callWithValues(call), try window(clause)), span: part.span)
+    case .filtered(let call, let condition):
+      Expression(.filtered(try callWithValues(call), where: try value(condition)), span: part.span)
+    default: try part.replacingOperands(by: value)
+    }
+  }
+
   @inline(never)
   private func value(_ part: Expression) throws -> Expression {
     guard binder.column(part) == nil else { return part }
-    if let own = try instants(of: part) {
-      return operators.call(.localTime, own, Expression(.constant(.null)), for: part)
-    }
+    if let own = try instants(of: part) { return converted(own, to: .localTime, for: part) }
     if let measure = try onInstants(part, if: Self.measuring) { return measure }
     switch part.kind {
     case .select, .exists, .quantified, .lambda, .metacode: return part
     case .binary(let operation, let left, let right) where operation.level == .comparison || operation == .subtract:
-      guard let first = try instants(of: left), let second = try instants(of: right) else { break }
-      return Expression(.binary(operation, first, second), span: part.span)
-    case .over(let call, let clause):
-      return Expression(.over(try call.replacingOperands(by: value), try window(clause)), span: part.span)
+      let (first, second): (Expression?, Expression?) = (try instants(of: left), try instants(of: right))
+      if let first, let second { return Expression(.binary(operation, first, second), span: part.span) }
+      guard operation == .subtract, first != nil && right.isSubquery || second != nil && left.isSubquery else { break }
+      let difference: Expression.Kind = .binary(
+        operation, first ?? converted(left, to: .instant), second ?? converted(right, to: .instant))
+      return converted(Expression(difference, span: part.span), to: .localTime, for: part)
+    case .over, .filtered: return try callWithValues(part)
     default:
       guard let call = PlainCall(part), call.name == "count", call.arguments.count == 1,
         let distinct = try onInstants(call.arguments[0], if: ["distinct"])

@@ -12,6 +12,8 @@ package enum SeriesOperation: Hashable, Sendable {
   case nulls
   /// The times that the clocks show at the instants of the first operand.
   case localTime
+  /// The reverse. Both leave values that are no timestamps as they are.
+  case instant
 }
 
 /// The operators of time-series tables as functions, for one query of the script language. See `SeriesOperatorRewrite`.
@@ -59,6 +61,7 @@ package final class SeriesOperators {
       case .membership: "in"
       case .nullWhereNull, .nulls: "mask"
       case .localTime: "localtime"
+      case .instant: "gmtime"
       }
     let declaration = Builtin("\(name)(X, Y)") { [series, origin] call in
       try series.compute(operation, call[0], call[1], from: origin, in: call.session)
@@ -84,7 +87,7 @@ package final class SeriesCall {
   /// Whether the call consists of binary operators, so a query may apply it to the results of all groups at once.
   package var isElementwise: Bool {
     switch operation {
-    case .binary?, .localTime?, nil: true
+    case .binary?, .localTime?, .instant?, nil: true
     case .membership?, .nullWhereNull?, .nulls?: false
     }
   }
@@ -103,7 +106,7 @@ extension Expression {
     case .binary(let own): return Expression(.binary(own, operands[0], operands[1]), span: span)
     case .membership:
       return Expression(.infix(operands[0], function: Expression(.name(Name("in"))), operands[1]), span: span)
-    case .nullWhereNull, .nulls, .localTime: return nil
+    case .nullWhereNull, .nulls, .localTime, .instant: return nil
     }
   }
 }

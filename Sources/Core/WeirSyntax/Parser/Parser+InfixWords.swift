@@ -53,7 +53,7 @@ extension Parser {
       return Expression(.infix(left, function: function, query), span: left.span.through(query.span))
     }
     let inner: Token = peek(1)
-    let isDoubled: Bool = isAt(.leftParenthesis) && inner.kind == .leftParenthesis
+    let isDoubled: Bool = mode.equalsCompares && isAt(.leftParenthesis) && inner.kind == .leftParenthesis
     let test: Expression = try finishInfix(left, function, level(of: .predicate))
     // Parentheses have no node, so `(a, b) in ((1, 2))` would lose its list of one row.
     guard isDoubled, case .tuple = left.kind, case .infix(_, _, let row) = test.kind,

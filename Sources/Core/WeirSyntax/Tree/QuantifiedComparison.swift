@@ -10,6 +10,7 @@ package struct QuantifiedComparison: Sendable {
   /// A subquery or any other expression, which is taken as a whole.
   package var list: Expression
   /// Whether the quantifier means the function of its name if the operand or the list is BOOL: `done = all(flags)`.
+  /// For a row, whether the function `in` is meant if the list has no rows: `(a, b) in values`.
   package var mayBeFunction: Bool
 
   package init(

@@ -236,6 +236,10 @@ extension SelectStatement {
       var found: [Expression] = []
       expression.forEachPart { (part: Expression) -> Bool in
         if part.isQuery { return false }
+        if case .binary = part.kind, let test = QuantifiedComparison(part), !test.mayBeFunction {
+          pending += test.operands + [test.list]
+          return false
+        }
         found.append(part)
         if case .over = part.kind { return false }
         return true

@@ -1,3 +1,4 @@
+import WeirQueries
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -77,7 +78,7 @@ struct TimeBounds {
       (low, high) = (max(low, min(first.low, second.low)), min(high, max(first.high, second.high)))
     case .tuple(let members) where members.count == 1:
       if let condition = members[0] { try narrow(by: condition, source, context) }
-    case .binary(let operation, let left, let right):
+    case .binary(let operation, let left, let right) where QuantifiedComparison(condition) == nil:
       if isTime(left), let tick = try value(right) {
         narrow(operation.kernel, tick)
       } else if isTime(right), let tick = try value(left) {
@@ -107,9 +108,9 @@ struct TimeBounds {
 }
 
 extension Expression {
-  /// The parts of a comparison other than `!=`.
+  /// The parts of a comparison of two values other than `!=`.
   var ordering: (operation: BinaryOperation, left: Expression, right: Expression)? {
     guard case .binary(let operation, let left, let right) = kind, operation != .notEqual else { return nil }
-    return operation.kernel.isComparison ? (operation.kernel, left, right) : nil
+    return operation.kernel.isComparison && QuantifiedComparison(self) == nil ? (operation.kernel, left, right) : nil
   }
 }

@@ -51,6 +51,7 @@ final class WindowScope: ExpressionScope {
 
   private let names: SeriesNames
   private let rows: ExpressionBinder
+  var groupRows: ExpressionBinder? { rows }
   let keys: [Key]
   let hasWindow: Bool
   var inputs: RowInputs

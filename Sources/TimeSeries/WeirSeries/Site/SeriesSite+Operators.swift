@@ -34,9 +34,10 @@ extension SeriesSite {
       }
       return try Self.masking(try session.contains(left, in: right), by: [first])
     case .nullWhereNull: return try Self.masking(left, by: [second])
-    case .localTime:
+    case .localTime, .instant:
       guard let first, first.values.type.hasDate else { return left.copy() }
-      let times = try ZoneConversion.convert(first.values, from: .utc, to: clock.zone)
+      let (from, to) = operation == .instant ? (clock.zone, .utc) : (.utc, clock.zone)
+      let times = try ZoneConversion.convert(first.values, from: from, to: to)
       return first.isScalar ? times.cell(at: 0) : .vector(times)
     case .nulls:
       guard let first else { return left.copy() }

@@ -49,13 +49,18 @@ extension ExpressionBinder {
 
   /// Whether the value of an expression depends on the row, the window or the moment.
   private func readsRows(_ expression: Expression) -> Bool {
+    readsColumn(expression)
+      || expression.contains { part in
+        if case .star = part.kind { return true }
+        guard let name = part.seriesName, !name.isQuoted, case let word = name.text.lowercased() else { return false }
+        return placeholders[word] != nil || WindowWord(word) != nil || ["now", "today"].contains(word)
+      }
+  }
+
+  func readsColumn(_ expression: Expression) -> Bool {
     expression.contains { part in
-      if case .star = part.kind { return true }
       if let name = part.tableName, let table = name.qualifiers.first { return isColumn(name.last, of: table.text) }
-      guard let name = part.seriesName else { return false }
-      let word = name.text.lowercased()
-      let isWord = placeholders[word] != nil || WindowWord(word) != nil || ["now", "today"].contains(word)
-      return isColumn(name, of: nil) || (!name.isQuoted && isWord)
+      return part.seriesName.map { isColumn($0, of: nil) } ?? false
     }
   }
 

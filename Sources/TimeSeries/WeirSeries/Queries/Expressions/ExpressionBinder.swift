@@ -25,12 +25,15 @@ protocol ExpressionScope: AnyObject {
 
   /// Nil unless an item of a query with groups or windows is being bound.
   var bareColumns: BareColumns? { get }
+  /// Binds expressions to the rows within groups or windows; nil for a scope of single rows.
+  var groupRows: ExpressionBinder? { get }
 }
 
 extension ExpressionScope {
   var columnNames: [String] { [] }
   var forTrial: any ExpressionScope { self }
   var bareColumns: BareColumns? { nil }
+  var groupRows: ExpressionBinder? { nil }
   func whole(_ expression: Expression) -> VectorExpression? { nil }
   func column(ofVariable values: Vector) -> VectorExpression? { nil }
 }

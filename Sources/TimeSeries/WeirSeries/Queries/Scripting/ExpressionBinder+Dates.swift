@@ -15,6 +15,7 @@ extension ExpressionBinder {
     let whole: Expression = Expression(.binary(operation, left, right), span: left.span.through(right.span))
     guard let time = try scriptTime(whole) else {
       try warnOfTicks(after: left, right, in: caller.statementSession)
+      if operation == .add { try warnOfTicks(after: right, left, in: caller.statementSession) }
       return nil
     }
     let unit: String = time.elementType == .date ? "days" : "seconds"
@@ -50,26 +51,45 @@ extension ExpressionBinder {
     case .name(let name):
       guard let value = variables[name.text], value.cell.isScalar, try !isColumn(expression) else { return nil }
       return value.cell.copy()
-    default: return nil
+    // TDengine's `date` gives a text, which would count as its year.
+    default: return PlainCall(expression)?.name == "date" ? computed(expression) : nil
     }
+  }
+
+  /// The value that the script language gives to built-ins of variables and literals; nil for any other expression.
+  private func computed(_ expression: Expression) -> Cell? {
+    guard let caller, !caller.isLasting, let session = caller.statementSession, !session.prefersTimeSeries,
+      !(scope.groupRows ?? self).readsColumn(expression), !expression.hasPart(where: \.isQuery),
+      expression.calledNames.allSatisfy({ name in
+        (session.function(named: name) as? BuiltinFunction).map { $0.declaration.stability != .volatile } ?? false
+          || name == "now" || name == "today"
+      })
+    else { return nil }
+    // What fails here is bound, and reported, as an expression of this dialect.
+    return try? caller.session.evaluate(CodeObject(.expression(expression), variables: variables))
   }
 
   private func smallCount(_ expression: Expression) throws -> Int64? {
     if case .unary(.negate, let operand) = expression.kind { return try smallCount(operand).map { -$0 } }
-    guard let value = try scriptScalar(expression), value.elementType.category == .integral, !value.isNull else {
-      return nil
-    }
+    return Self.smallCount(try scriptScalar(expression) ?? .void)
+  }
+
+  private static func smallCount(_ value: borrowing Cell) -> Int64? {
+    guard value.isScalar, value.elementType.category == .integral, !value.isNull else { return nil }
     return value.rawInteger != 0 && abs(value.rawInteger) < Self.countsMax ? value.rawInteger : nil
   }
 
-  /// Warns of `today() - 30`, and in a change of `now() - 30`. TDengine's own clients mean its units.
-  private func warnOfTicks(after clock: Expression, _ count: Expression, in session: SessionContext?) throws {
-    guard let session, !session.prefersTimeSeries, let number = try smallCount(count),
-      let name = (PlainCall(clock)?.name ?? clock.plainName)?.lowercased(),
-      name == "today" || name == "now" && session.changesRows, try !isColumn(clock), variables[name] == nil
+  /// Warns of `today() - 30` and `day - 4 * 7`, and in a change of `now() - 30`. TDengine's own clients mean its units.
+  private func warnOfTicks(after time: Expression, _ count: Expression, in session: SessionContext?) throws {
+    guard let session, !session.prefersTimeSeries else { return }
+    let name: String = (PlainCall(time)?.name ?? time.plainName)?.lowercased() ?? ""
+    let isClock: Bool =
+      try (name == "today" || name == "now" && session.changesRows) && !isColumn(time) && variables[name] == nil
+    guard try isClock || scriptTime(time) != nil,
+      let number = try smallCount(count) ?? Self.smallCount(computed(count) ?? .void)
     else { return }
     try session.reportHabit(
-      .dateUnit, at: count.span, "on a time-series table, a number beside `\(name)` counts ticks, and not days",
+      .dateUnit, at: count.span, "on a time-series table, this number counts ticks, and not days",
       hint: "write its unit, as in `\(number)d`, or `\(number)a` for milliseconds")
   }
 }

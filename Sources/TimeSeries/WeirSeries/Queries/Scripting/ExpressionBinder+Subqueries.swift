@@ -49,6 +49,9 @@ extension ExpressionBinder {
     }
     guard test.list.isSubquery || comparesLists else { return nil }
     if let rows = try rowMembership(test) { return rows }
+    if test.mayBeFunction, (scope.groupRows ?? self).readsColumn(test.list) {
+      return try comparedWithColumn(test, call: right)
+    }
     func compared(
       _ binder: ExpressionBinder, _ value: VectorExpression, _ members: [VectorExpression]
     ) throws -> VectorExpression {
@@ -68,6 +71,24 @@ extension ExpressionBinder {
     let members: [VectorExpression] = try members(ofList: test.list)
     if test.mayBeFunction, value.type == .bool || members.first?.type == .bool { return nil }
     return try compared(self, value, members)
+  }
+
+  /// `3 = any(v)` compares with the values of a group. Nil beside a BOOL, where `any` is the function.
+  private func comparedWithColumn(_ test: QuantifiedComparison, call: Expression) throws -> VectorExpression? {
+    var trial: ExpressionBinder = self
+    trial.scope = scope.forTrial
+    // What cannot be bound is reported with the function.
+    let list: VectorExpression? = try? (scope.groupRows ?? trial).bind(test.list)
+    guard let list, list.type != .bool, let value = try? trial.bind(test.operands[0]), value.type != .bool else {
+      return nil
+    }
+    guard scope.groupRows != nil else {
+      throw ScriptError(
+        .unsupported, "on a time-series table, `\(test.quantifier)` of a column needs a group", at: call.span,
+        hint: "write `\(test.quantifier) (select … from …)`")
+    }
+    let each: Expression = Expression(.binary(test.comparison, test.operands[0], test.list), span: call.span)
+    return try bind(call.replacingOperands { _ in each })
   }
 
   /// The saved state of a stream belongs to the reading that its query had.

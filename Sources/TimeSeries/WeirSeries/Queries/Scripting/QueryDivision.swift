@@ -131,10 +131,21 @@ final class QueryDivision {
   /// Whether an expression is computed from single rows, by operations of this dialect.
   private func isOfRows(_ expression: Expression) -> Bool {
     if case .member(let table, _) = expression.kind { return table.seriesName.map { !isVariable($0.text) } ?? false }
-    guard expression.isOwnOperation, expression.calledFunctions.allSatisfy(SeriesFunctions.knows) else { return false }
+    guard expression.isOwnOperation, let own = try? TreeRewriter(replace: withoutLists).rewrite(expression),
+      own.calledFunctions.allSatisfy(SeriesFunctions.knows)
+    else { return false }
     var names = NameCollector()
-    names.visit(expression)
+    names.visit(own)
     return names.names.contains { !isVariable($0) && !SeriesFunctions.knows($0.lowercased()) }
+  }
+
+  /// A plain comparison for one with a written list or a variable.
+  private func withoutLists(_ part: Expression) throws -> Expression? {
+    guard case .binary = part.kind, let test = QuantifiedComparison(part), !test.list.hasPart(where: \.isQuery),
+      !test.mayBeFunction || test.list.plainName.map(isVariable) == true
+    else { return nil }
+    let plain: Expression = Expression(.binary(test.comparison, test.operands[0], test.list), span: part.span)
+    return try plain.replacingOperands { try TreeRewriter(replace: withoutLists).rewrite($0) }
   }
 }
 
