@@ -4,6 +4,7 @@ import Synchronization
 ///
 /// Use it, or a `TaskLock`, when a task waits while it holds the lock. A `Mutex` has no condition, and a task that
 /// waits for a `Mutex` blocks the whole simulation.
+@usableFromInline
 package final class Monitor: Sendable {
   private let lock = SystemLock()
   /// Tasks of simulations that wait for `wakeAll`, in the order in which they came.
@@ -21,9 +22,9 @@ package final class Monitor: Sendable {
 
   deinit { lock.deallocate() }
 
+  @inlinable @inline(__always)
   package func withLock<Value, Failure: Error>(_ body: () throws(Failure) -> Value) throws(Failure) -> Value {
-    Simulation.offerTurn()
-    take()
+    enter()
     defer { release() }
     return try body()
   }
@@ -37,6 +38,12 @@ package final class Monitor: Sendable {
     return try body()
   }
 
+  @usableFromInline
+  func enter() {
+    Simulation.offerTurn()
+    take()
+  }
+
   private func take() {
     if !lock.tryLock() { waitForLock() }
     noteHolder()
@@ -44,7 +51,8 @@ package final class Monitor: Sendable {
 
   private func noteHolder() { holder.store(TaskID.current.address, ordering: .relaxed) }
 
-  private func release() {
+  @usableFromInline
+  func release() {
     holder.store(0, ordering: .relaxed)
     lock.unlock()
   }
@@ -52,7 +60,7 @@ package final class Monitor: Sendable {
   /// A task of a simulation gives its turn away only to another task. For a thread from outside it waits in real time,
   /// so that the speed of that thread does not decide the run.
   private func waitForLock() {
-    guard let task = SimulatedTask.current else { return lock.lock() }
+    guard let task = SimulatedTask.current else { return lock.lockSoon() }
     var attempts = 0
     while !lock.tryLock() {
       attempts += 1
@@ -81,9 +89,6 @@ package final class Monitor: Sendable {
     sleep(task, Wait(until: Deadline(milliseconds: milliseconds).nanoseconds))
   }
 
-  private static let quickAttempts = 1_000
-  private static let hasSeveralProcessors = SystemThreads.defaultParallelism() > 1
-
   /// The same for what may come within microseconds: looks for `wakeAll` for a moment before the thread sleeps, because
   /// waking it holds up both threads for longer.
   /// - Parameters:
@@ -98,20 +103,13 @@ package final class Monitor: Sendable {
   /// Leaves the lock and looks for `wakeAll`, without sleeping. Does nothing in a simulation or on one processor.
   /// - Returns: whether it came in time.
   package func spin(nanoseconds: Int64) -> Bool {
-    guard SimulatedTask.current == nil, Monitor.hasSeveralProcessors else { return false }
+    guard SimulatedTask.current == nil, SystemLock.hasSeveralProcessors else { return false }
     let seen = wakeCount.load(ordering: .relaxed)
     lock.unlock()
     let end = SystemClock.monotonicNanoseconds() + nanoseconds
     while wakeCount.load(ordering: .relaxed) == seen, SystemClock.monotonicNanoseconds() < end {}
     // The thread that calls `wakeAll` is about to leave the lock: to sleep for that would take longest of all.
-    var attempts = 0
-    while !lock.tryLock() {
-      attempts += 1
-      guard attempts < Monitor.quickAttempts else {
-        lock.lock()
-        break
-      }
-    }
+    lock.lockSoon()
     return wakeCount.load(ordering: .relaxed) != seen
   }
 

@@ -52,7 +52,7 @@ package struct ReaderGate: ~Copyable, @unchecked Sendable {
       return mine
     }
     if pthread_mutex_trylock(lock) == 0 { return lock }
-    pthread_mutex_lock(lock)
+    SystemLock.lockSoon(lock)
     if mayWiden.load(ordering: .relaxed), lanes.load(ordering: .relaxed) == nil { widen() }
     return lock
   }
@@ -99,7 +99,7 @@ package struct ReaderGate: ~Copyable, @unchecked Sendable {
 
   @usableFromInline
   func lockForWriting() {
-    pthread_mutex_lock(lock)
+    if pthread_mutex_trylock(lock) != 0 { SystemLock.lockSoon(lock) }
     guard let lanes = lanes.load(ordering: .relaxed) else { return }
     for lane in 0..<ReaderGate.laneCount { pthread_mutex_lock(ReaderGate.lane(lanes, lane)) }
   }

@@ -22,6 +22,18 @@ struct SystemLock: @unchecked Sendable {
   }
 
   func lock() { pthread_mutex_lock(mutex) }
+  func lockSoon() { Self.lockSoon(mutex) }
+
+  static let hasSeveralProcessors = SystemThreads.defaultParallelism() > 1
+
+  /// Tries for two microseconds before the thread sleeps: most holders leave sooner, and waking costs ten.
+  @inline(never)
+  static func lockSoon(_ mutex: UnsafeMutablePointer<pthread_mutex_t>) {
+    let end = hasSeveralProcessors ? SystemClock.monotonicNanoseconds() + 2_000 : 0
+    repeat { if pthread_mutex_trylock(mutex) == 0 { return } } while SystemClock.monotonicNanoseconds() < end
+    pthread_mutex_lock(mutex)
+  }
+
   func tryLock() -> Bool { pthread_mutex_trylock(mutex) == 0 }
   func unlock() { pthread_mutex_unlock(mutex) }
 
