@@ -17,6 +17,7 @@ package enum InOperator {
     if keys.isScalar, keys.isNull {
       return try OperatorKernel.mapElements(values, "in") { try Vector.repeating(.bool(false), count: $0.count) }
     }
+    if let found: Cell = try probe(keys, for: values) { return found }
     let isScalar: Bool = keys.isScalar
     let keys = try keyVector(keys)
     if let tuple = keys as? AnyVector { return try contains(values, inTuple: tuple) }
@@ -25,6 +26,28 @@ package enum InOperator {
       if isScalar { return try contains(own, inAnyOf: [keys]) }
       let found: Vector = try contains(own, in: keys)
       if own.type.isFloating, keys.type.isIntegerLike { try reportRounding(of: own, found: found) }
+      return found
+    }
+  }
+
+  /// Looks a few values up in the index of a set or dictionary; nil where its keys have to be converted or compared.
+  private static func probe(_ keys: borrowing Cell, for values: borrowing Cell) throws -> Cell? {
+    let (set, dictionary): (SetObject?, DictionaryObject?) = (keys.set, keys.dictionary)
+    guard let type: ElementType = set?.elements.type ?? dictionary?.keyType,
+      let count: Int = values.isScalar ? 1 : values.vector.flatMap({ $0.storage.isNested ? nil : $0.count }),
+      Shortcut.keyLookups.pays(set?.count ?? dictionary?.count ?? 0, from: 8 * count, eager: 0)
+    else { return nil }
+    let texts: [ElementType] = [.string, .symbol]
+    let own: ElementType = values.elementType
+    guard own == type && (type.isIntegerLike || type.isTemporal) || texts.contains(own) && texts.contains(type) else {
+      return nil
+    }
+    return try OperatorKernel.mapElements(values, "in") { values in
+      let found = try FixedVector(.bool, count: values.count)
+      for row in 0..<values.count {
+        let value: Cell = values.cell(at: row)
+        found.pointer(Int8.self)[row] = try set?.contains(value) ?? dictionary?.contains(value) == true ? 1 : 0
+      }
       return found
     }
   }
@@ -192,10 +215,16 @@ package enum InOperator {
 
   private static func searchSymbols(_ values: Vector, _ keys: Vector, _ result: UnsafeMutablePointer<Int8>) {
     guard let symbols = values as? SymbolVector else { return }
-    var members: Set<ByteKey> = []
-    for row in 0..<keys.count { members.insert(ByteKey(keys.text(at: row))) }
-    let answers = symbols.dictionary.strings.map { members.contains(ByteKey($0)) ? Int8(1) : 0 }
+    // A string that the dictionary lacks is in no row.
+    let known: [Int32] = (0..<keys.count).compactMap { symbols.dictionary.code(of: keys.text(at: $0)) }
     let codes = symbols.pointer(Int32.self)
+    guard symbols.dictionary.count <= 8 * symbols.count else {
+      let members = IntegerMembers(known.count) { Int64(known[$0]) }
+      for row in 0..<symbols.count { result[row] = members.contains(Int64(codes[row])) ? 1 : 0 }
+      return
+    }
+    var answers = [Int8](repeating: 0, count: symbols.dictionary.count)
+    for code in known { answers[Int(code)] = 1 }
     for row in 0..<symbols.count { result[row] = answers[Int(codes[row])] }
   }
 

@@ -75,23 +75,13 @@ enum LiteralOperators {
     return try StringVector.joining(try strings(left), try strings(right), count: count)
   }
 
-  /// One comparison per entry of the dictionary, then one look-up per row.
   private static func compare(_ operation: BinaryOperation, _ symbols: SymbolVector, _ scalar: Vector) throws -> Vector
   {
     let result = try FixedVector(.bool, count: symbols.count)
     let reader = TextReader(FlatOperand(scalar, isScalar: true))
-    let answers = symbols.dictionary.strings.map { entry -> Int8 in
+    symbols.flags(into: result.pointer(Int8.self)) { entry in
       var entry = entry
-      return entry.withUTF8 { bytes in reader.withBytes(0) { operation.holds(order(bytes, $0)) ? 1 : 0 } }
-    }
-    let codes = symbols.pointer(Int32.self)
-    let target = result.pointer(Int8.self)
-    answers.withUnsafeBufferPointer { answers in
-      var row = 0
-      while row < symbols.count {
-        target[row] = answers[Int(codes[row])]
-        row &+= 1
-      }
+      return entry.withUTF8 { bytes in reader.withBytes(0) { operation.holds(order(bytes, $0)) } }
     }
     return result
   }

@@ -33,6 +33,8 @@ package enum Shortcut: Int, CaseIterable, Sendable {
   case pruning
   /// Long vectors have their own kernels, many of which use threads.
   case largeKernels
+  /// Queries and engines compute a single row as scalars, and small messages reuse their buffers.
+  case singleRows
 
   package var name: String { "\(self)" }
 

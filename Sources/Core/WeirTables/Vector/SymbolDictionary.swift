@@ -13,6 +13,9 @@ package final class SymbolDictionary: @unchecked Sendable {
   private let adding = Mutex(())
   private let filled = Atomic(1)
   private let lastTranslation = Mutex(Translation())
+  /// Names it as the source of a translation. A weak reference would slow down all others.
+  private let number = SymbolDictionary.lastNumber.wrappingAdd(1, ordering: .relaxed).newValue
+  private static let lastNumber = Atomic(0)
 
   /// Chunk `c` holds the codes from `smallest << c - smallest` on, `smallest << c` of them.
   private static let smallest = 16
@@ -93,20 +96,27 @@ package final class SymbolDictionary: @unchecked Sendable {
   /// The codes of the strings of another dictionary, by their codes there. Adds strings that are new.
   ///
   /// Keeps the last answer and extends it by new strings: a table gets most of its rows from one source.
-  func codes(of other: SymbolDictionary) -> [Int32] {
-    var codes = lastTranslation.withLock { $0.source === other ? $0.codes : [] }
+  /// - Returns: nil until that source has sent enough rows to pay for the new strings.
+  func codes(of other: SymbolDictionary, forRows rowCount: Int) -> [Int32]? {
     let count = other.count
-    guard codes.count < count else { return codes }
+    let known: [Int32]? = lastTranslation.withLock { last in
+      if last.source != other.number { last = Translation(source: other.number) }
+      last.rowCount += rowCount
+      return count - last.codes.count <= 4 * last.rowCount ? last.codes : nil
+    }
+    guard var codes = known, codes.count < count else { return known }
+    lastTranslation.withLock { $0 = Translation() }
     for code in codes.count..<count { codes.append(self.code(adding: other.text(of: Int32(code)))) }
-    let translation = Translation(source: other, codes: codes)
+    let translation = Translation(source: other.number, codes: codes)
     lastTranslation.withLock { $0 = translation }
     return codes
   }
 
-  private struct Translation: @unchecked Sendable {
-    // Unchecked: it does not change, but that a weak reference becomes nil.
-    weak var source: SymbolDictionary?
+  private struct Translation {
+    var source = 0
     var codes: [Int32] = []
+    /// The rows of the source since the codes were extended.
+    var rowCount = 0
   }
 
   /// The code of `text`; nil when it is missing.

@@ -84,7 +84,11 @@ package final class SymbolVector: Vector, @unchecked Sendable {
   }
 
   package override func append(_ value: borrowing Cell) throws {
-    let code = code(adding: try value.literalForStorage(.symbol))
+    try append(code: code(adding: try value.literalForStorage(.symbol)))
+  }
+
+  @inline(__always)
+  private func append(code: Int32) throws {
     try Unmanaged.passUnretained(codes)._withUnsafeGuaranteedRef { codes in
       _ = try codes.append(scalar: RawCell(tag: codes.scalarTag, bits: UInt64(truncatingIfNeeded: code)))
       count = codes.count
@@ -94,12 +98,14 @@ package final class SymbolVector: Vector, @unchecked Sendable {
 
   package override func append(contentsOf other: Vector) throws {
     let added = other.count
-    let symbols = other as? SymbolVector
+    let symbols = other.storage == .symbol ? unsafeDowncast(other, to: SymbolVector.self) : nil
     // A few symbols of many: to translate the whole dictionary would take longer than all else.
     if let symbols, dictionary.count == 1, symbols.dictionary.count / 4 > added { dictionary = symbols.dictionary }
     if symbols?.dictionary !== dictionary, isOversized(dictionary.count, forRows: count + added) { compact() }
-    if let symbols, takesAllStrings(of: symbols) {
-      let translated = translation(from: symbols.dictionary)
+    let isShared = symbols?.dictionary === dictionary
+    if added == 1, !isShared, let symbols { return try append(code: code(adding: symbols.symbol(at: 0))) }
+    let translated = isShared ? nil : symbols.flatMap(translation)
+    if let symbols, isShared || translated != nil {
       let target = try codes.extend(added).assumingMemoryBound(to: Int32.self)
       let source = symbols === self ? codes.pointer(Int32.self) : symbols.pointer(Int32.self)
       if let translated {
@@ -120,10 +126,39 @@ package final class SymbolVector: Vector, @unchecked Sendable {
     adopt()
   }
 
-  /// Whether the dictionary of appended symbols is translated as a whole. That must not make a compacted one oversized.
-  private func takesAllStrings(of other: SymbolVector) -> Bool {
-    other.dictionary === dictionary || keepsDictionary
-      || other.dictionary.count <= count + other.count + SymbolVector.spareStringCount / 2
+  /// The code here of every code of appended symbols; nil to translate row by row. Adding all their strings must not
+  /// make a compacted dictionary oversized.
+  private func translation(of other: SymbolVector) -> [Int32]? {
+    guard keepsDictionary || other.dictionary.count <= count + other.count + SymbolVector.spareStringCount / 2 else {
+      return nil
+    }
+    return dictionary.codes(of: other.dictionary, forRows: other.count)
+  }
+
+  /// Takes some elements of `other` in the place of its own.
+  /// - Returns: false, with nothing done, unless they fit into memory that only this vector has.
+  func fill(from other: SymbolVector, _ elements: Range<Int>) -> Bool {
+    guard codes.fill(from: other, elements) else { return false }
+    if dictionary !== other.dictionary { dictionary = other.dictionary }
+    adopt()
+    return true
+  }
+
+  /// Calls `test` once for each string of the dictionary, or for each row if those are fewer.
+  func flags(into result: UnsafeMutablePointer<Int8>, _ test: (String) -> Bool) {
+    let (codes, dictionary) = (pointer(Int32.self), dictionary)
+    guard dictionary.count <= count else {
+      for row in 0..<count { result[row] = test(dictionary.text(of: codes[row])) ? 1 : 0 }
+      return
+    }
+    let answers: [Int8] = (0..<dictionary.count).map { test(dictionary.text(of: Int32($0))) ? 1 : 0 }
+    answers.withUnsafeBufferPointer { [count] answers in
+      var row = 0
+      while row < count {
+        result[row] = answers[Int(codes[row])]
+        row &+= 1
+      }
+    }
   }
 
   @inline(__always)
@@ -151,11 +186,6 @@ package final class SymbolVector: Vector, @unchecked Sendable {
     codes = compacted
     dictionary = used
     adopt()
-  }
-
-  /// The code here of every code there; nil when the dictionary is the same one.
-  private func translation(from other: SymbolDictionary) -> [Int32]? {
-    other === dictionary ? nil : dictionary.codes(of: other)
   }
 
   package override func set(_ index: Int, _ value: borrowing Cell) throws {
