@@ -2,6 +2,7 @@
 #include "CKernels.h"
 #include <stdint.h>
 #include <sys/mman.h>
+#include <unistd.h>
 #if defined(__GLIBC__)
 #include <malloc.h>
 #endif
@@ -56,6 +57,17 @@ void *weir_map_huge_pages(size_t bytes) {
   if (base) madvise(base, bytes, MADV_HUGEPAGE);
 #endif
   return base;
+}
+
+void weir_populate_pages(void *start, size_t bytes) {
+#if defined(MADV_POPULATE_WRITE)
+  const uintptr_t page = (uintptr_t)getpagesize(), first = ((uintptr_t)start + page - 1) & ~(page - 1);
+  const uintptr_t end = ((uintptr_t)start + bytes) & ~(page - 1);
+  // A failure, as on an older system, leaves the pages to their faults.
+  if (end > first) madvise((void *)first, end - first, MADV_POPULATE_WRITE);
+#else
+  (void)start, (void)bytes;
+#endif
 }
 
 void weir_unmap_pages(void *base, size_t bytes) { munmap(base, bytes); }

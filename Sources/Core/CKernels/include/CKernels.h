@@ -102,6 +102,9 @@ void weir_give_back_freed_memory(void);
 /// - Parameter bytes: a multiple of the size of a page.
 void *weir_map_huge_pages(size_t bytes);
 
+/// Asks the system for the pages of memory that is about to be written, unless it has them.
+void weir_populate_pages(void *start, size_t bytes);
+
 /// Gives a block of `weir_map_huge_pages` back to the system.
 void weir_unmap_pages(void *base, size_t bytes);
 

@@ -27,6 +27,10 @@ package final class CachePurge: Sendable {
     if added > 0 { snapshot.keepLast(snapshot.rowCount - count) }
   }
 
+  func isDue(in snapshot: TableSnapshot, adding rows: [Vector]) throws -> Bool {
+    try surplus(snapshot.rowCount, adding: rows.first?.count ?? 0) > 0 || outdated(snapshot, adding: rows) > 0
+  }
+
   /// The documented bounds: never more than 2.5 times `rowsMax` rows, or 1.2 times those that are added and `rowsMax`.
   private func surplus(_ rowCount: Int, adding added: Int) -> Int {
     guard let rowsMax, rowCount >= rowsMax else { return 0 }

@@ -33,6 +33,9 @@ package protocol ChangeSink: AnyObject, Sendable {
   /// - Throws: to refuse the changes. The tables then stay unchanged.
   static func commit(_ steps: [TableStep]) throws
 
+  /// Takes rows that are appended to a stream table outside a transaction; nil for a sink that needs a `TableStep`.
+  var rowLog: (any RowLog)? { get }
+
   /// Collects the changes that a transaction makes to a table.
   /// - Parameter before: the table before the first of them.
   /// - Throws: when it takes no changes of the table.
@@ -41,6 +44,14 @@ package protocol ChangeSink: AnyObject, Sendable {
 
 extension ChangeSink {
   package var publishesChanges: Bool { false }
+  package var rowLog: (any RowLog)? { nil }
+}
+
+/// The sink of a stream table, which needs only the new rows.
+package protocol RowLog: AnyObject {
+  /// - Parameter offset: that of the first row that stays in memory.
+  /// - Throws: to refuse the rows.
+  func commit(_ rows: RowChanges, of table: Table, keeping offset: Int) throws
 }
 
 /// The pending changes of one table within a transaction. The sink writes them when the transaction ends.

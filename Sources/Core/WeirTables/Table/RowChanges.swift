@@ -68,6 +68,11 @@ package struct RowChanges: Sendable {
     firstAdded = snapshot.firstOffset + snapshot.rowCount
   }
 
+  init(appending columns: [Vector], to snapshot: borrowing TableSnapshot) {
+    (operation, names, added) = (.insert, snapshot.names, columns)
+    firstAdded = snapshot.firstOffset + snapshot.rowCount
+  }
+
   init(removing rows: [Int], from snapshot: TableSnapshot) throws {
     (operation, names) = (.delete, snapshot.names)
     removed = try snapshot.columns.map { try $0.gather(rows) }

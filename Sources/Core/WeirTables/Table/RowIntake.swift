@@ -39,7 +39,12 @@ extension TableSnapshot {
   /// Whether rows with `count` columns are complete, and make no others go.
   mutating func takesCompleteRows(of count: Int) -> Bool {
     guard hasRareTraits else { return count == columns.count }
-    guard cachePurge == nil, intake.isComplete(count, of: columns.count) else { return false }
+    return cachePurge == nil && takesRows(of: count)
+  }
+
+  /// Whether rows with `count` columns are complete.
+  mutating func takesRows(of count: Int) -> Bool {
+    guard intake.isComplete(count, of: columns.count) else { return false }
     meet(count)
     return true
   }

@@ -1,16 +1,18 @@
 /// Rows of a batch that are written over rows of a table, where its columns lie.
-struct RowOverwrite {
+package struct RowOverwrite {
   /// In this order: of several rows for one place the last one stays.
-  var pairs: [(place: Int, row: Int)] = []
+  package var pairs: [(place: Int, row: Int)]
+
+  package init(pairs: [(place: Int, row: Int)] = []) { self.pairs = pairs }
 
   /// Makes sure that a column has memory of its own. Afterwards writing rows of its type cannot fail.
-  static func prepare(_ column: inout Vector) throws {
+  package static func prepare(_ column: inout Vector) throws {
     if !isKnownUniquelyReferenced(&column) { column = column.sharingHeader() }
     if let fixed = column as? FixedVector { try fixed.makeUnique() }
   }
 
   /// - Precondition: `column` is prepared.
-  func write(_ values: Vector, to column: Vector, ignoresNull: Bool = false) throws {
+  package func write(_ values: Vector, to column: Vector, ignoresNull: Bool = false) throws {
     guard column.storage.isFixedWidth, values.storage == column.storage, values.scale == column.scale,
       !ignoresNull
     else {

@@ -15,6 +15,7 @@ extension Table {
     if let replicator = participants.replicator { return try replicate(columns, by: replicator) }
     if let added = try appendInPlace(columns, threads) { return added }
     if let waiting = sink?.waiting, TableTransaction.ofThisTask == nil { return try appendTogether(columns, waiting) }
+    if kind == .stream, let added = try appendLists(columns) { return added }
     return try update(.insert) { snapshot in try addRows(columns, to: &snapshot) }
   }
 

@@ -27,6 +27,37 @@ extension Table {
     return found
   }
 
+  /// For each row of `values` the row with that whole key, or -1, as for a key with a null.
+  /// - Parameter places: the indices of the key columns.
+  /// - Returns: nil for values of types that the index does not compare as a join does.
+  package func row(ofEach values: [Vector], at places: [Int], in snapshot: TableSnapshot) throws -> [Int]? {
+    let columns = places.map { snapshot.columns[$0] }
+    guard zip(values, columns).allSatisfy(Table.isKey) else { return nil }
+    let keys = try zip(values, columns).map { try Table.key($0, as: $1, named: "") }
+    let index = try indexes(of: snapshot).unique
+    let (wanted, known, count) = (RowKeys(keys), RowKeys(columns), snapshot.rowCount)
+    var found = [Int](repeating: -1, count: wanted.count)
+    if index.holdsIntegers {
+      wanted.withIntegers { integers in
+        for row in found.indices { found[row] = index.lastRow(withInteger: integers[row], rowCount: count) ?? -1 }
+      }
+    } else {
+      try wanted.withHashes(of: found.indices) { row, hash in
+        found[row] = index.lastRow(hash, in: known, rowCount: count, equal: wanted, row) ?? -1
+      }
+    }
+    for key in keys where key.hasNull { for row in found.indices where key.isNull(at: row) { found[row] = -1 } }
+    return found
+  }
+
+  private static func isKey(_ values: Vector, of column: Vector) -> Bool {
+    guard !values.storage.isNested, !column.storage.isNested, !column.type.isFloating else { return false }
+    if values.scalarTag == column.scalarTag { return column.type != .void }
+    let types = [values.type, column.type]
+    return types.allSatisfy { $0 == .string || $0 == .symbol }
+      || types.allSatisfy { $0.category == .integral } && values.storage.width < column.storage.width
+  }
+
   /// Values of a key column in its type.
   /// - Throws: `.type` that names the column, when they are of another category.
   static func key(_ values: Vector, as column: Vector, named name: String) throws -> Vector {

@@ -292,7 +292,7 @@ package final class Table: HeapObject, Sendable {
 
   /// Calls `body` with the present rows, without a copy of the snapshot; nil when `snapshot` has to give them.
   @inline(__always)
-  func readInPlace<Result>(_ body: (borrowing TableSnapshot) -> Result?) -> Result? {
+  package func readInPlace<Result>(_ body: (borrowing TableSnapshot) -> Result?) -> Result? {
     gate.read { isPlainToRead ? body(present) : nil }
   }
 
@@ -325,6 +325,30 @@ package final class Table: HeapObject, Sendable {
       return TableSnapshot(
         differentNames: present.names, columns: present.columns.map { $0.slice(rows.lowerBound, rows.count) })
     }
+  }
+
+  /// The rows that a stream table has announced, with the columns that it had then.
+  package func rows(_ added: AddedRows) -> (names: [String], columns: [Vector]) {
+    func part(_ all: borrowing TableSnapshot) -> ([String], [Vector]) {
+      let (first, count) = (added.offsets.lowerBound - all.firstOffset, added.offsets.count)
+      let names = all.names.count == added.columnCount ? all.names : Array(all.names.prefix(added.columnCount))
+      return (names, all.columns.prefix(added.columnCount).map { $0.slice(first, count) })
+    }
+    return readInPlace(part) ?? part(snapshot)
+  }
+
+  /// Writes the values of the first of these rows.
+  package func read(_ added: AddedRows, into values: UnsafeMutablePointer<Cell>) {
+    func read(_ all: borrowing TableSnapshot) -> Bool {
+      let row = added.offsets.lowerBound - all.firstOffset
+      all.columns.withUnsafeBufferPointer { columns in
+        for index in 0..<added.columnCount {
+          Unmanaged.passUnretained(columns[index])._withUnsafeGuaranteedRef { values[index] = $0.cell(at: row) }
+        }
+      }
+      return true
+    }
+    _ = readInPlace(read) ?? read(snapshot)
   }
 
   /// Takes these rows of another table in the place of its own, if they fit into the memory that it has.

@@ -30,13 +30,22 @@ package struct TableSliceCache {
     return source.part(rows).map { Table($0) }
   }
 
-  /// The same rows in memory of their own with room for others; nil for columns of texts and the like.
+  /// The same for rows that a stream table has announced; nil also when it has got further columns since.
+  package mutating func rows(_ added: AddedRows, of source: Table) -> Table? {
+    let first = source.readInPlace { $0.columns.count == added.columnCount ? $0.firstOffset : nil }
+    return first.flatMap { rows(added.offsets.lowerBound - $0..<added.offsets.upperBound - $0, of: source) }
+  }
+
+  /// The same rows in memory of their own with room for others; nil for columns of strings and lists.
   private static func ownTable(_ part: TableSnapshot) -> Table? {
-    guard part.columns.allSatisfy(\.storage.isFixedWidth) else { return nil }
+    guard part.columns.allSatisfy({ $0.storage.isFixedWidth || $0.storage == .symbol }) else { return nil }
     var own = part
     do {
       own.columns = try part.columns.map { column in
-        let copy = try column.emptyLike(capacity: rowsMax)
+        var copy = try column.emptyLike(capacity: rowsMax)
+        if let symbols = column as? SymbolVector, let codes = (copy as? SymbolVector)?.codes {
+          copy = SymbolVector(codes: codes.sharingHeader(), dictionary: symbols.dictionary)
+        }
         try copy.append(contentsOf: column)
         return copy
       }
@@ -47,7 +56,7 @@ package struct TableSliceCache {
 
 extension Table {
   /// Whether it is as `init` makes it, but for its rows.
-  fileprivate var isPlain: Bool {
+  package var isPlain: Bool {
     kind == .regular && participants.isEmpty && !waitsForWriters && !isReadOnly
       && writerLock.present?.isFree != false
   }
@@ -62,15 +71,17 @@ extension FixedVector {
     _ elements: Range<Int>, of columns: UnsafeBufferPointer<Vector>, into own: UnsafeMutableBufferPointer<Vector>
   ) -> Bool {
     for place in own.indices {
-      guard isKnownUniquelyReferenced(&own[place]), own[place].storage.isFixedWidth,
-        own[place].storage == columns[place].storage, own[place].type == columns[place].type,
-        own[place].scale == columns[place].scale
+      guard isKnownUniquelyReferenced(&own[place]), own[place].storage == columns[place].storage,
+        own[place].scalarTag == columns[place].scalarTag, own[place].label == nil
       else { return false }
-      let vector = unsafeDowncast(own[place], to: FixedVector.self)
-      guard vector.isBufferUnique, elements.count * vector.storage.width <= vector.buffer.byteCapacity else {
-        return false
+      if own[place].storage == .symbol {
+        let symbols = unsafeDowncast(own[place], to: SymbolVector.self)
+        guard symbols.fill(from: unsafeDowncast(columns[place], to: SymbolVector.self), elements) else { return false }
+      } else {
+        guard own[place].storage.isFixedWidth,
+          unsafeDowncast(own[place], to: FixedVector.self).fill(from: columns[place], elements)
+        else { return false }
       }
-      vector.fill(from: columns[place].raw + elements.lowerBound * vector.storage.width, elements.count)
     }
     return true
   }

@@ -98,15 +98,23 @@ package final class ArrayVector: Vector, @unchecked Sendable {
     // Converted first: when a row does not fit, the vector stays unchanged.
     let rows: ArrayVector = try converted(rows: other)
     try checkGrowth(by: rows.count)
-    let before = values.count
     try values.append(contentsOf: rows.values)
-    offsets += rows.offsets.dropFirst().map { $0 + before }
-    count += rows.count
-    raw = values.raw
+    append(lengthsOf: rows, values: values)
+  }
+
+  /// - Parameter longer: its own values, followed by those of `rows`.
+  func append(lengthsOf rows: ArrayVector, values longer: Vector) {
+    let (before, added) = (longer.count - rows.offsets[rows.count], rows.offsets)
+    offsets.append(contentsOf: added.dropFirst().lazy.map { $0 &+ before })
+    count += added.count - 1
+    values = longer
+    raw = longer.raw
   }
 
   private func converted(rows other: Vector) throws -> ArrayVector {
     if let lists = other as? ArrayVector {
+      let isWhole: Bool = lists.values.count == lists.offsets[lists.count]
+      if isWhole, lists !== self, lists.scalarTag == scalarTag { return lists }
       let own: Vector = lists.values.slice(0, lists.offsets[lists.count])
       return ArrayVector(offsets: lists.offsets, values: try own.converted(to: type, scale: scale))
     }

@@ -1,3 +1,4 @@
+import CKernels
 import WeirHost
 
 /// A vector of fixed-width elements in one buffer.
@@ -6,6 +7,9 @@ import WeirHost
 /// works on plain pointers, and no generic function crosses a module border.
 package final class FixedVector: Vector, @unchecked Sendable {
   package private(set) var buffer: Buffer
+
+  /// From this size on, one call for all fresh pages costs less than a fault for each.
+  private static var populatedBytesMin: Int { 1 << 15 }
 
   /// `count` uninitialised elements, which the caller has to write.
   package init(_ type: ElementType, count: Int, capacity: Int = 0, scale: Int = 0) throws {
@@ -71,6 +75,15 @@ package final class FixedVector: Vector, @unchecked Sendable {
     raw.copyMemory(from: elements, byteCount: count * storage.width)
     self.count = count
     buffer.used = count
+  }
+
+  /// The same for some elements of a vector whose elements have this width.
+  /// - Returns: false, with nothing done, unless they fit into memory that only this vector has.
+  @inline(__always)
+  func fill(from other: Vector, _ elements: Range<Int>) -> Bool {
+    guard isBufferUnique, elements.count * storage.width <= buffer.byteCapacity else { return false }
+    fill(from: other.raw + elements.lowerBound * storage.width, elements.count)
+    return true
   }
 
   /// - Precondition: this is the only header over its buffer.
@@ -213,6 +226,7 @@ package final class FixedVector: Vector, @unchecked Sendable {
     } else if !buffer.claim(count..<count + other.count) {
       return false
     }
+    if bytes >= FixedVector.populatedBytesMin { weir_populate_pages(end, bytes) }
     end.copyMemory(from: other.raw, byteCount: bytes)
     count += other.count
     return true

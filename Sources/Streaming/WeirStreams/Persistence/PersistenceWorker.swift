@@ -60,6 +60,10 @@ final class PersistenceWorker: @unchecked Sendable {
   /// The one whose last turn is the longest ago comes first.
   private var entries: [Entry] = []
   private var isStarted = false
+  /// Whether the thread lets rows gather. New rows do not wake it then, but a task that waits for them does.
+  private var isLingering = false
+  /// Whether a task has waited since the thread took its last rows.
+  private var isAwaited = false
 
   init(number: Int, on host: Host, queueRowsMax: Int, notify: @escaping @Sendable (String) -> Void) {
     (self.number, self.host, self.queueRowsMax, self.notify) = (number, host, queueRowsMax, notify)
@@ -107,7 +111,7 @@ final class PersistenceWorker: @unchecked Sendable {
         entries[place].blocks.append(rows)
         entries[place].origins.add(RowOrigin.current, at: rows.offsets.lowerBound)
       }
-      monitor.wakeAll()
+      if !isLingering { monitor.wakeAll() }
     }
   }
 
@@ -131,6 +135,7 @@ final class PersistenceWorker: @unchecked Sendable {
     guard let owner = RowOrigin.current else { return }
     try monitor.withLock {
       while entries.contains(where: { $0.failure == nil && $0.origins.positions(of: owner) != nil }), !deadline.isOver {
+        endLingering()
         try Interruption.explaining { () throws(WaitFailure) in
           try monitor.waitInterruptibly(for: "the disk", until: deadline)
         }
@@ -150,9 +155,15 @@ final class PersistenceWorker: @unchecked Sendable {
       if let failure = entries[place].failure { throw failure }
       let isRetrying = retried != nil && entries[place].blocks.waiting.first?.offsets == retried
       if !isRetrying, isOver(entries[place]) { return }
+      endLingering()
       try Interruption.explaining { () throws(WaitFailure) in try monitor.waitInterruptibly(for: "the disk") }
     }
     throw KernelError.value("the table \(queue.name) is not persisted any more")
+  }
+
+  private func endLingering() {
+    isAwaited = true
+    if isLingering { monitor.wakeAll() }
   }
 
   private func place(of queue: WriteQueue) -> Int? { entries.firstIndex { $0.queue === queue } }
@@ -161,6 +172,7 @@ final class PersistenceWorker: @unchecked Sendable {
     monitor.withLock {
       // What was refused before gets one more chance.
       if let place = place(of: queue) { entries[place].failure = nil }
+      isAwaited = true
       monitor.wakeAll()
       while let place = place(of: queue), !entries[place].blocks.isEmpty, entries[place].failure == nil {
         monitor.wait()
@@ -173,7 +185,9 @@ final class PersistenceWorker: @unchecked Sendable {
   // MARK: The thread
 
   private func work() {
-    while let (queue, blocks) = nextBlocks() {
+    var lingers = false
+    while let (queue, blocks) = nextBlocks(lingers: lingers) {
+      lingers = !host.isSimulated && blocks.reduce(0) { $0 + $1.rowCount } < PersistenceWorker.fewRows
       var failure: KernelError?
       do { try queue.files.append(try MessageBlock.joined(blocks)) } catch {
         failure = KernelError(converting: error)
@@ -182,14 +196,23 @@ final class PersistenceWorker: @unchecked Sendable {
     }
   }
 
+  /// After a write of fewer rows, the next ones gather for a millisecond: a write for each would dominate.
+  private static let fewRows = 1024
+
   /// Waits for rows.
   /// - Returns: nil when there is no table any more, which ends the thread.
-  private func nextBlocks() -> (WriteQueue, [MessageBlock])? {
+  private func nextBlocks(lingers: Bool) -> (WriteQueue, [MessageBlock])? {
     monitor.withLock {
+      if lingers, !isAwaited, entries.allSatisfy({ $0.blocks.rowCount < PersistenceWorker.fewRows }) {
+        isLingering = true
+        monitor.wait(milliseconds: 1)
+        isLingering = false
+      }
       while !entries.isEmpty {
         if let place = entries.firstIndex(where: { !$0.blocks.isEmpty && $0.failure == nil }) {
           let entry = entries.remove(at: place)
           entries.append(entry)
+          isAwaited = false
           return (entry.queue, PersistenceWorker.together(entry.blocks.waiting))
         }
         monitor.wait()

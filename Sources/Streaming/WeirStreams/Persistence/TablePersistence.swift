@@ -1,7 +1,7 @@
 import WeirTables
 
 /// Keeps the rows of a stream table on disk: the sink of its changes.
-final class TablePersistence: ChangeSink {
+final class TablePersistence: ChangeSink, RowLog {
   let name: String
   let options: PersistenceOptions
   let files: StreamFiles
@@ -25,6 +25,13 @@ final class TablePersistence: ChangeSink {
       if case .addColumn = step.operation { try persistence.files.widen(to: step.next) }
       if let rows = MessageBlock(addedBy: step) { try persistence.write(rows, keeping: step.next.firstOffset) }
     }
+  }
+
+  var rowLog: (any RowLog)? { self }
+
+  func commit(_ rows: RowChanges, of table: Table, keeping offset: Int) throws {
+    PipelineOutputs.member?.outputs.noteWrite(to: table, at: rows.firstAdded)
+    try write(MessageBlock(rows), keeping: offset)
   }
 
   /// Returns when the rows that were appended so far would outlive a power failure.
