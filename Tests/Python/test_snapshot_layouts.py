@@ -33,6 +33,19 @@ def test_joins_resume_as_if_undisturbed(tmp_path, archive):
     assert resumed.stdout == whole.stdout and len(whole.stdout.splitlines()) == 7 and "[]" not in whole.stdout
 
 
+def test_kept_rows_become_states(tmp_path):
+    engines, clear = (SAMPLE / "../scans/engines.dos").read_text(), "for (t in (states, windows)) t.clear!()\n"
+    rest = "feed(45:60); for (column in states.values() join [windows.a, windows.b]) print(column)"
+    whole = run(tmp_path / "whole", f"{engines}feed(0:45); {clear}{rest}")
+    assert len(whole.stdout.splitlines()) == 16 and "[]" not in whole.stdout
+    unpack("../scans/home7.tar.gz", tmp_path)
+    # The second process resumes from the snapshots that the first one has written.
+    first = run(tmp_path, engines + "feed(30:45); states.values()")
+    assert first.stdout == run(tmp_path / "other", f"{engines}feed(0:30); {clear}feed(30:45); states.values()").stdout
+    resumed = run(tmp_path, engines + rest)
+    assert (resumed.stdout, first.stderr, resumed.stderr) == (whole.stdout, "", "")
+
+
 @pytest.mark.parametrize(
     ("archive", "edit"),
     [("home7.tar.gz", edit) for edit in SHAPES] + [("home8.tar.gz", edit) for edit in SHAPES + MEANINGS],

@@ -3,20 +3,28 @@ import WeirTables
 /// Functions of the set of distinct values so far. The incremental form keeps the first row of each value.
 package enum DistinctSoFar {
   package static func count(ignoresNull: Bool) -> WindowFunction {
-    function(ignoresNull: ignoresNull) { try count($0, ignoresNull: ignoresNull) }
+    function(DistinctValues.Measure(ignoresNull: ignoresNull)) { try count($0, ignoresNull: ignoresNull) }
   }
 
   package static func denseRank(isAscending: Bool, ignoresNull: Bool, share: RankShare?) -> WindowFunction {
-    function(ignoresNull: ignoresNull) {
+    function(DistinctValues.Measure(ignoresNull: ignoresNull, isAscending: isAscending, share: share)) {
       try denseRank($0, isAscending: isAscending, ignoresNull: ignoresNull, share: share)
     }
   }
 
   private static func function(
-    ignoresNull: Bool, _ whole: @escaping @Sendable (Vector) throws -> Vector
+    _ measure: DistinctValues.Measure, _ whole: @escaping @Sendable (Vector) throws -> Vector
   ) -> WindowFunction {
-    WindowFunction(whole: { values, _ in try whole(values) }) { _, _ in
-      .replaying(kept: { try firstRows($0[0], ignoresNull: ignoresNull) }) { try whole($0[0]) }
+    WindowFunction(whole: { values, _ in try whole(values) }) { columns, _ in
+      // A DOUBLE does not tell all LONG values apart, which only a count does.
+      let type = columns[0].rowType
+      guard type.isNumeric, !type.isDecimal, type != .long || measure.isAscending != nil else {
+        return .replaying(kept: { try firstRows($0[0], ignoresNull: measure.ignoresNull) }) { try whole($0[0]) }
+      }
+      return try RunningFunction.states(
+        of: DistinctValues(), common: measure, like: columns, type: .double, convert: WindowDoubles.converted,
+        rows: { WindowDoubles($0) }, finish: { measure.share == nil ? try $0.cast(to: .int) : $0 }
+      ).replacingReplay(like: columns)
     }
   }
 
@@ -51,27 +59,46 @@ package enum DistinctSoFar {
     let input = numbers.pointer(Double.self)
     let result = try FixedVector(.double, count: numbers.count)
     let output = result.pointer(Double.self)
-    var seen = OrderedWindow()
-    for row in 0..<numbers.count {
-      guard input[row].hasValue || !ignoresNull else {
-        output[row] = .null
-        continue
-      }
-      let value = input[row].comparable
-      if seen.countBelow(value) == seen.countUpTo(value) { seen.insert(value) }
-      let rank = Double(isAscending ? seen.countBelow(value) : seen.count - seen.countUpTo(value))
-      output[row] =
-        switch share {
-        case nil: rank
-        case .fromOne?: (rank + 1) / Double(seen.count)
-        case .fromZero?: seen.count > 1 ? rank / Double(seen.count - 1) : 1
-        }
-    }
+    var seen = DistinctValues()
+    let measure = DistinctValues.Measure(ignoresNull: ignoresNull, isAscending: isAscending, share: share)
+    for row in 0..<numbers.count { output[row] = seen.step(input[row], measure) }
     return share == nil ? try result.cast(to: .int) : result
   }
 
   package enum RankShare: String, Sendable {
     case fromOne = "max"
     case fromZero = "minmax"
+  }
+}
+
+/// The distinct numbers so far, in order.
+private struct DistinctValues: RunningState {
+  struct Measure {
+    let ignoresNull: Bool
+    /// The direction of a rank; nil for the count.
+    var isAscending: Bool?
+    var share: DistinctSoFar.RankShare?
+  }
+
+  private var seen = OrderedWindow()
+
+  mutating func step(_ row: Double, _ measure: Measure) -> Double {
+    guard row.hasValue || !measure.ignoresNull else { return measure.isAscending == nil ? Double(seen.count) : .null }
+    let value = row.comparable
+    let below = seen.countBelow(value)
+    if below == seen.countUpTo(value) { seen.insert(value) }
+    guard let isAscending = measure.isAscending else { return Double(seen.count) }
+    let rank = Double(isAscending ? below : seen.count - below - 1)
+    return switch measure.share {
+    case nil: rank
+    case .fromOne?: (rank + 1) / Double(seen.count)
+    case .fromZero?: seen.count > 1 ? rank / Double(seen.count - 1) : 1
+    }
+  }
+
+  func encode(into encoder: inout StateEncoder) { encoder.add(contentsOf: seen.values) }
+
+  mutating func decode(from decoder: inout StateDecoder) throws {
+    for value in try decoder.elements(Double.self) { seen.insert(value) }
   }
 }

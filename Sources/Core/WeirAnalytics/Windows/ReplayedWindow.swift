@@ -58,8 +58,10 @@ extension RunningFunction {
   }
 
   /// The last value that is older by at least a length of time.
-  package static func movedInTime(by length: TimeLength) -> RunningFunction {
-    replaying(
+  /// - Parameter columns: vectors of the types of the times and the values.
+  package static func movedInTime(by length: TimeLength, like columns: [Vector]) throws -> RunningFunction {
+    if let function = try WindowScan.before.running(columns, RunningExtent(length)) { return function }
+    return replaying(
       check: { columns, groups, kept in try checkTimes(columns[0], groups, kept) },
       kept: { columns in
         // The row before the window is the one that is told.
@@ -82,8 +84,11 @@ extension RunningFunction {
   }
 
   /// The value of the previous run of equal values.
-  package static func previousState() -> RunningFunction {
-    replaying(kept: { Shifting.rowsOfLastStates($0[0]) }) { try Shifting.neighbouringState($0[0], backwards: false) }
+  package static func previousState(like column: Vector) throws -> RunningFunction {
+    try elements(KeptElement.previousState, like: column)?.replacingReplay(like: [column])
+      ?? replaying(kept: { Shifting.rowsOfLastStates($0[0]) }) {
+        try Shifting.neighbouringState($0[0], backwards: false)
+      }
   }
 
   /// - Parameter kept: the rows that are remembered of a group, with their times first.

@@ -11,7 +11,7 @@ struct EarlierRow: RunningElementFunction {
   let firstRow: Int
 
   @inline(__always)
-  func running<Element: VectorElement>(of element: Element.Type, like column: Vector) throws -> RunningFunction {
+  func running<Element: PlainElement>(of element: Element.Type, like column: Vector) throws -> RunningFunction {
     distance == 1 && firstRow == 1
       ? try .elements(PreviousElement<Element>(), like: column)
       : try .elements(EarlierElement<Element>(self), like: column)
@@ -79,19 +79,52 @@ private struct ForwardFill<Element: VectorElement>: WholeState, BitwiseCopyable 
   }
 }
 
+/// Which element that is not null a function gives.
+enum KeptElement: RunningElementFunction {
+  case first, last
+  /// That of the run of equal values before the present one.
+  case previousState
+
+  @inline(__always)
+  func running<Element: PlainElement>(of element: Element.Type, like column: Vector) throws -> RunningFunction {
+    try .elements(PresentElement<Element>(self), like: column)
+  }
+}
+
+private struct PresentElement<Element: PlainElement>: WholeState, BitwiseCopyable {
+  private let kept: KeptElement
+  private var current = Element.null
+  private var before = Element.null
+  /// Whether a null has ended the run of `current`.
+  private var isEnded = true
+
+  init(_ kept: KeptElement) { self.kept = kept }
+
+  @inline(__always)
+  mutating func step(_ row: Element) -> Element {
+    defer { isEnded = row.isNull }
+    guard !row.isNull, kept != .first || current.isNull else { return current }
+    if isEnded || row != current { before = current }
+    current = row
+    return kept == .previousState ? before : current
+  }
+}
+
 /// How many nulls in a row take the last element before them.
 struct NullLimit: RunningElementFunction {
   let limit: Int
 
   @inline(__always)
-  func running<Element: VectorElement>(of element: Element.Type, like column: Vector) throws -> RunningFunction {
+  func running<Element: PlainElement>(of element: Element.Type, like column: Vector) throws -> RunningFunction {
     try .elements(ForwardFill<Element>(limit: limit), like: column)
   }
 }
 
+typealias PlainElement = VectorElement & Equatable
+
 /// A function that gives elements of its column, of any type that is stored as plain values.
 protocol RunningElementFunction {
-  func running<Element: VectorElement>(of element: Element.Type, like column: Vector) throws -> RunningFunction
+  func running<Element: PlainElement>(of element: Element.Type, like column: Vector) throws -> RunningFunction
 }
 
 extension RunningFunction {

@@ -2,15 +2,16 @@ import WeirTables
 
 /// First and last values of windows.
 package enum WindowPlaces {
-  package static let first = picking({ extent, row in extent.start(row) }, distance: { $0 - 1 })
-  package static let last = picking({ _, row in row }, distance: { _ in 0 })
+  package static let first = picking(.first, { extent, row in extent.start(row) }, distance: { $0 - 1 })
+  package static let last = picking(.last, { _, row in row }, distance: { _ in 0 })
 
   /// - Parameters:
   ///   - pick: the row that the window of a row gives.
   ///   - distance: how many rows before the last one of a full window that is.
   @inline(__always)
   private static func picking(
-    _ pick: @escaping @Sendable (WindowExtent, Int) -> Int, distance: @escaping @Sendable (_ window: Int) -> Int
+    _ scan: WindowScan, _ pick: @escaping @Sendable (WindowExtent, Int) -> Int,
+    distance: @escaping @Sendable (_ window: Int) -> Int
   ) -> WindowFunction {
     let whole: WindowFunction.Whole = { values, extent in
       guard case .rows(let length) = extent.kind, length <= values.count, extent.least <= length else {
@@ -26,7 +27,7 @@ package enum WindowPlaces {
         let rows = EarlierRow(distance: distance(length), firstRow: max(extent.firstRow, extent.least - 1))
         if let function = try RunningFunction.elements(rows, like: columns[0]) { return function }
       }
-      return try .replaying(extent) { try whole($0[0], $1) }
+      return try scan.function(whole).running(columns, extent)
     }
   }
 
@@ -67,16 +68,22 @@ package enum WindowPlaces {
 
   /// `firstNot` over all rows so far; its incremental form keeps only the found row.
   package static func firstNotSoFar(_ excluded: Vector?) -> WindowFunction {
-    WindowFunction(whole: { try firstNot($0, excluded, $1) }) { _, _ in
-      .replaying(kept: { try isWanted($0[0], excluded).firstIndex(of: true).map { [$0] } ?? [] }) {
+    WindowFunction(whole: { try firstNot($0, excluded, $1) }) { columns, _ in
+      if excluded == nil, let function = try RunningFunction.elements(KeptElement.first, like: columns[0]) {
+        return try function.replacingReplay(like: columns)
+      }
+      return .replaying(kept: { try isWanted($0[0], excluded).firstIndex(of: true).map { [$0] } ?? [] }) {
         try firstNot($0[0], excluded, .cumulative())
       }
     }
   }
 
   package static func lastNotSoFar(_ excluded: Vector?) -> WindowFunction {
-    WindowFunction(whole: { try lastNot($0, excluded, $1) }) { _, _ in
-      .replaying(kept: { try isWanted($0[0], excluded).lastIndex(of: true).map { [$0] } ?? [] }) {
+    WindowFunction(whole: { try lastNot($0, excluded, $1) }) { columns, _ in
+      if excluded == nil, let function = try RunningFunction.elements(KeptElement.last, like: columns[0]) {
+        return try function.replacingReplay(like: columns)
+      }
+      return .replaying(kept: { try isWanted($0[0], excluded).lastIndex(of: true).map { [$0] } ?? [] }) {
         try lastNot($0[0], excluded, .cumulative())
       }
     }

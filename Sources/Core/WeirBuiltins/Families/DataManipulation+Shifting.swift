@@ -45,7 +45,8 @@ extension StandardCatalog {
       }
     ) { call in .vector(try Shifting.ratios(try call.vectorOrScalar(0), 1, minus: 0)) },
     Builtin(
-      "prevState(X)", axis: .vector, isConcurrent: true, running: RunningForm(columns: 0..<1) { _ in .previousState() }
+      "prevState(X)", axis: .vector, isConcurrent: true,
+      running: RunningForm(columns: 0..<1) { try .previousState(like: try $0.vector(0)) }
     ) { call in .vector(try Shifting.neighbouringState(try call.vectorOrScalar(0), backwards: false)) },
     Builtin("nextState(X)", axis: .vector, isConcurrent: true) { call in
       .vector(try Shifting.neighbouringState(try call.vectorOrScalar(0), backwards: true))

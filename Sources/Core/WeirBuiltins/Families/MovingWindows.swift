@@ -68,20 +68,18 @@ extension StandardCatalog {
     windowEnd("mlast", WindowPlaces.last),
     .moving("mfirstNot(X, window, [k], [minPeriods=1])", minPeriods: 3, isNumeric: false) { call in
       let excluded = try excludedValue(call, 2)
-      return WindowFunction(ofWindow: { try WindowPlaces.firstNot($0, excluded, $1) })
+      let whole: WindowFunction.Whole = { try WindowPlaces.firstNot($0, excluded, $1) }
+      return excluded == nil ? WindowScan.firstNot.function(whole) : WindowFunction(ofWindow: whole)
     },
     .moving("mlastNot(X, window, [k], [minPeriods=1])", minPeriods: 3, isNumeric: false) { call in
       let excluded = try excludedValue(call, 2)
-      return WindowFunction(ofWindow: { try WindowPlaces.lastNot($0, excluded, $1) })
+      let whole: WindowFunction.Whole = { try WindowPlaces.lastNot($0, excluded, $1) }
+      return excluded == nil ? WindowScan.lastNot.function(whole) : WindowFunction(ofWindow: whole)
     },
-    .moving("mifirstNot", WindowPlaces.firstNotIndex),
-    .moving("milastNot", WindowPlaces.lastNotIndex),
-    .moving("mTopRange") {
-      try StreakCounting.range($0, $1, ofLess: true)
-    },
-    .moving("mLowRange") {
-      try StreakCounting.range($0, $1, ofLess: false)
-    },
+    .moving("mifirstNot", WindowScan.firstNotIndex.function(WindowPlaces.firstNotIndex)),
+    .moving("milastNot", WindowScan.lastNotIndex.function(WindowPlaces.lastNotIndex)),
+    .moving("mTopRange", WindowScan.reach(ofLess: true).function { try StreakCounting.range($0, $1, ofLess: true) }),
+    .moving("mLowRange", WindowScan.reach(ofLess: false).function { try StreakCounting.range($0, $1, ofLess: false) }),
   ]
 
   private static func windowEnd(_ name: String, _ function: WindowFunction) -> Builtin {

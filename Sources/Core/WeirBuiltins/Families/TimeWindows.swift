@@ -29,14 +29,13 @@ extension StandardCatalog {
     .timed("tmmin", WindowExtremes.minimum),
     .timed("tmfirst", WindowPlaces.first),
     .timed("tmlast", WindowPlaces.last),
-    .timed("tmTopRange") {
-      try StreakCounting.range($0, $1, ofLess: true)
-    },
-    .timed("tmLowRange") {
-      try StreakCounting.range($0, $1, ofLess: false)
-    },
+    .timed("tmTopRange", WindowScan.reach(ofLess: true).function { try StreakCounting.range($0, $1, ofLess: true) }),
+    .timed("tmLowRange", WindowScan.reach(ofLess: false).function { try StreakCounting.range($0, $1, ofLess: false) }),
     Builtin(
-      "tmove(T, X, window)", running: RunningForm(columns: 0..<2) { call in .movedInTime(by: try TimeLength(call[2])) }
+      "tmove(T, X, window)",
+      running: RunningForm(columns: 0..<2) { call in
+        try .movedInTime(by: try TimeLength(call[2]), like: [try call.vector(0), try call.vector(1)])
+      }
     ) { call in
       let times = try call.vectorOrScalar(0)
       let data = try Builtin.checked(call, try call.vectorOrScalar(1))

@@ -7,6 +7,8 @@ package final class RememberedRows {
 
   package subscript(group: Int) -> [Vector]? { group < columns.count ? columns[group] : nil }
 
+  var groups: Range<Int> { columns.indices }
+
   package func set(_ group: Int, _ rows: [Vector]?) {
     while columns.count <= group { columns.append(nil) }
     columns[group] = rows
@@ -92,6 +94,25 @@ extension RunningFunction {
       },
       check: { columns, groups in try check(columns, groups) { remembered[$0] } }, remove: { remembered.set($0, nil) },
       encode: { try remembered.encode() }, decode: { try remembered.decode($0) })
+  }
+
+  /// This function in the place of one that was `replaying`: it takes the rows that such a function has saved.
+  /// - Parameter samples: vectors of the types that are to come.
+  package func replacingReplay(like samples: [Vector]) throws -> RunningFunction {
+    let empty = try encode()
+    return RunningFunction(
+      step: step, rowStep: rowStep, check: check, isPlain: isPlain, remove: remove, encode: encode,
+      decode: { [self] columns in
+        guard columns.first?.type == .long else { return try decode(columns) }
+        let remembered = RememberedRows()
+        try remembered.decode(columns)
+        try decode(empty)
+        for group in remembered.groups {
+          guard let rows = remembered[group] else { continue }
+          guard rows.map(\.type) == samples.map(\.type) else { throw Self.misfit }
+          _ = try step(rows, BatchGroups(rowCount: rows[0].count, group: group))
+        }
+      })
   }
 
   private static func joined(_ parts: [Vector], rowCount: Int) throws -> Vector {

@@ -24,10 +24,15 @@ package enum ForeignBytes {
   static func escaped(_ bytes: TextBytes) -> [UInt8]? {
     var position = validCount(bytes, from: 0)
     guard position < bytes.count else { return nil }
-    var result = Array(bytes[..<position])
+    var result: [UInt8] = []
+    result.reserveCapacity(min(4 * bytes.count, bytes.count + 256))
+    result += bytes[..<position]
     while position < bytes.count {
       let byte = bytes[position]
-      result += [0xF4, 0x8F, 0xBA | byte >> 6 & 1, 0x80 | byte & 0x3F]
+      result.append(0xF4)
+      result.append(0x8F)
+      result.append(0xBA | byte >> 6 & 1)
+      result.append(0x80 | byte & 0x3F)
       let next = position + 1
       position = validCount(bytes, from: next)
       result += bytes[next..<position]
@@ -90,7 +95,9 @@ package enum ForeignBytes {
   /// Calls `body` with the original bytes of an escaped string.
   package static func withBytes<Value>(of text: TextBytes, _ body: (TextBytes) throws -> Value) rethrows -> Value {
     guard let first = firstEscape(text, from: 0) else { return try body(text) }
-    var result = Array(text[..<first])
+    var result: [UInt8] = []
+    result.reserveCapacity(text.count)
+    result += text[..<first]
     var position = first
     while position < text.count {
       result.append(0x80 | text[position + 2] << 6 | text[position + 3] & 0x3F)
