@@ -6,19 +6,35 @@ struct OrderedWindow {
   /// A full block is split in halves.
   private static let blockMax = 512
 
+  /// Empty while the values would fit into one block: then `lasts` has all of them.
   private var blocks: [[Double]] = []
   /// The last value and the length of each block, in arrays of their own: a search for a block reads no other memory.
   private var lasts: [Double] = []
   private var counts: [Int] = []
   private(set) var count = 0
 
+  var values: [Double] { blocks.isEmpty ? lasts : Array(blocks.joined()) }
+
   mutating func insert(_ value: Double) {
     count += 1
-    guard !blocks.isEmpty else { return insertBlock([value], at: 0) }
+    if blocks.isEmpty {
+      guard count > OrderedWindow.blockMax else { return OrderedWindow.insert(value, into: &lasts) }
+      insertBlock(exchange(&lasts, with: []), at: 0)
+    }
     let block = min(blockHolding(value), blocks.count - 1)
-    blocks[block].insert(value, at: OrderedWindow.lowerBound(blocks[block], value))
+    OrderedWindow.insert(value, into: &blocks[block])
     update(block)
     if counts[block] > OrderedWindow.blockMax { split(block) }
+  }
+
+  private static func insert(_ value: Double, into block: inout [Double]) {
+    let place = lowerBound(block, value)
+    block.append(value)
+    block.withUnsafeMutableBufferPointer { block in
+      guard let start = block.baseAddress.map({ $0 + place }) else { return }
+      (start + 1).update(from: start, count: block.count &- 1 &- place)
+      start.pointee = value
+    }
   }
 
   private mutating func split(_ block: Int) {
@@ -42,8 +58,9 @@ struct OrderedWindow {
   /// - Precondition: `value` is there.
   mutating func remove(_ value: Double) {
     let block = blockHolding(value)
-    blocks[block].remove(at: OrderedWindow.lowerBound(blocks[block], value))
     count -= 1
+    guard !blocks.isEmpty else { return _ = lasts.remove(at: block) }
+    blocks[block].remove(at: OrderedWindow.lowerBound(blocks[block], value))
     guard blocks[block].isEmpty else { return update(block) }
     blocks.remove(at: block)
     lasts.remove(at: block)
@@ -84,6 +101,7 @@ struct OrderedWindow {
 
   /// How many values the blocks before `block` have.
   private func countBefore(_ block: Int) -> Int {
+    guard !blocks.isEmpty else { return block }
     var before = 0
     counts.withUnsafeBufferPointer { counts in for place in 0..<block { before &+= counts[place] } }
     return before
@@ -92,6 +110,7 @@ struct OrderedWindow {
   /// The value at `index` in ascending order.
   /// - Precondition: `index < count`.
   subscript(index: Int) -> Double {
+    guard !blocks.isEmpty else { return lasts[index] }
     var rest = index
     for (block, count) in counts.enumerated() {
       if rest < count { return blocks[block][rest] }

@@ -39,9 +39,20 @@ struct RunningWindow<Result: WindowResult>: TimedState, ~Copyable {
 
   var lastTime: Int64 { start.lastTime }
 
-  mutating func step(
-    _ row: TimedRow<Summary.Row>, _ common: RunningResult<Result>
-  ) -> Result.Output {
+  @inline(__always)
+  mutating func step(_ row: TimedRow<Summary.Row>, _ common: RunningResult<Result>) -> Result.Output {
+    guard steadyRows(common.extent) > 0 else { return stepInFull(row, common) }
+    places[Int(next)].row = row.value
+    next = next &+ 1 == placeCount ? 0 : next &+ 1
+    head.append(row.value, at: start.count, origin: origin)
+    leavingMax &-= 1
+    start.slide(by: 1)
+    let summary = places[Int(next)].tail.joined(with: head)
+    return summary.count >= common.extent.least ? common.finish.value(summary, origin, start.row) : .null
+  }
+
+  @inline(never)
+  private mutating func stepInFull(_ row: TimedRow<Summary.Row>, _ common: RunningResult<Result>) -> Result.Output {
     if common.extent.isCumulative { return value(grow(row.value), common) }
     let before = start.length
     let number = start.advance(common.extent.kind, time: row.time, bound: row.bound)
@@ -67,7 +78,7 @@ struct RunningWindow<Result: WindowResult>: TimedState, ~Copyable {
       slide(rows, numbers, place..<end, common, into: output)
       guard end < numbers.places.upperBound else { return }
       let row = numbers.row(at: end)
-      output[row] = step(rows.row(row), common)
+      output[row] = stepInFull(rows.row(row), common)
       place = end &+ 1
     }
   }
@@ -111,7 +122,11 @@ struct RunningWindow<Result: WindowResult>: TimedState, ~Copyable {
   @inline(__always)
   func prefetch() {
     weir_prefetch(places + Int(next))
-    weir_prefetch(UnsafeRawPointer(places + (Int(next) &+ 2)) - 1)
+    // The next row needs the summary behind its place, or all places.
+    let (first, count) = leavingMax > 0 ? (next &+ 1 == placeCount ? 0 : next &+ 1, 1) : (0, min(placeCount, 16))
+    let (start, size) = (UnsafeRawPointer(places + Int(first)), Int(count) &* MemoryLayout<Place>.stride)
+    for offset in stride(from: 0, to: size, by: 64) { weir_prefetch(start + offset) }
+    weir_prefetch(start + (size &- 1))
   }
 
   @inline(__always)
@@ -273,7 +288,7 @@ protocol TimedState: RunningState, ~Copyable {
 
 extension GroupStates where State: TimedState & ~Copyable {
   /// The time of a group's last row; null before the first.
-  fileprivate func lastTime(_ group: Int) -> Int64 { group < count ? states[group].lastTime : .null }
+  func lastTime(_ group: Int) -> Int64 { group < count ? states[group].lastTime : .null }
 }
 
 extension RunningFunction {
