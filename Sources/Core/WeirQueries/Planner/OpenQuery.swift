@@ -44,6 +44,10 @@ final class OpenQuery {
     case .unread(let table) where shape.firstRowsShown != nil:
       return try execution(over: try table.rows(for: shape, name: source.name), conditionsFrom: 0, items).run()
     default:
+      if node.plans.outer?.isActive != true, !node.filtersBySubquery, let rows = try source.probedRows(frame) {
+        return try QueryExecution.result(
+          try execution(over: rows, conditionsFrom: 0, items).plan, rows, frame, for: reader)
+      }
       if try !source.hasLargeSubquery || !canGoInParts(),
         let result = try QueryAttempt.run(
           shape, isSubquery: reader == .query, rowCount: source.tableRowsMax, canGoInParts: canGoInParts,

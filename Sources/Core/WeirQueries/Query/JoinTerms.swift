@@ -47,7 +47,8 @@ package struct JoinTerms {
     }
   }
 
-  var isEmpty: Bool { keys.isEmpty && computedKeys.isEmpty && left.isEmpty && right.isEmpty && pairs.isEmpty }
+  var isEmpty: Bool { keys.isEmpty && hasOnlyKeys }
+  var hasOnlyKeys: Bool { computedKeys.isEmpty && left.isEmpty && right.isEmpty && pairs.isEmpty }
 
   private static func sharedNames(_ left: SourceRows, _ right: SourceRows) throws -> [String] {
     let names = left.visible.map { left.names[$0] }.filter { right.index(of: $0) != nil }

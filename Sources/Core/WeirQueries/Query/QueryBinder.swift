@@ -81,4 +81,18 @@ extension QueryBinder {
 
   /// See `ExpressionProperties.isElementwise`.
   package func isElementwise(_ expression: Expression) -> Bool { ExpressionProperties(expression, self).isElementwise }
+
+  /// Whether it is elementwise but for choices, which have a column in their first condition, and so give a column.
+  package func isOfEachRow(_ expression: Expression) -> Bool {
+    let plain: Expression? = try? TreeRewriter(replace: withoutChoice).rewrite(expression)
+    return plain.map(isElementwise) ?? false
+  }
+
+  private func withoutChoice(_ part: Expression) throws -> Expression? {
+    var operands: [Expression] = PlainCall(part).flatMap { $0.name == "iif" ? $0.arguments : nil } ?? []
+    if case .caseWhen(let cases) = part.kind { operands = cases.expressions }
+    guard let test = operands.first, ExpressionProperties(test, self).readsColumns else { return nil }
+    let sum: Expression = .joining(operands[...], by: .add, at: part.span)
+    return try TreeRewriter(replace: withoutChoice).rewrite(sum)
+  }
 }

@@ -16,6 +16,8 @@ package final class QueryNode: Node {
   package let plans: QueryPlans
   /// Whether the query has a join, a subquery as its table, or a subquery in its conditions.
   let needsPlanner: Bool
+  /// Whether it has a subquery, of which the planner may make a join.
+  let filtersBySubquery: Bool
   /// Whether it may open more than one table.
   private let isCompound: Bool
   /// The plans of the same items, grouped by `ownerColumn`: for the aggregate of a decorrelated subquery.
@@ -29,10 +31,15 @@ package final class QueryNode: Node {
   private var reader = ResultReader.script
   /// No script can name a column like this.
   static let ownerColumn = "\u{0}owner"
-  /// The one table of a query that may ask for rows by key; empty for any other query.
+  /// The first table of a query that may ask for rows by key, or be computed as scalars; empty for any other query.
   private let keyedTable: ChildList<Node>
   /// What may stand before the columns of that table.
   private let keyedName: String?
+  private let looksUpKeys: Bool
+  /// Whether a run on one row may still give a `SingleRowQuery`.
+  private var mayTakeScalars: Bool
+  private var singleRow: SingleRowQuery?
+  private var hasSeenSingleRow = false
 
   /// - Parameters:
   ///   - words: all words of the statement.
@@ -51,7 +58,13 @@ package final class QueryNode: Node {
     plans.namesResults = true
     needsPlanner = source.map { QueryNode.needsPlanner(statement, $0, words) } ?? false
     isCompound = needsPlanner || words.hasSubquery || !commonTables.isEmpty || !others.isEmpty
-    if case .table(let table, let name)? = source, !isCompound, Shortcut.keyLookups.isOn, KeyLookup.canPlan(statement) {
+    filtersBySubquery = words.hasSubquery
+    looksUpKeys = !isCompound && Shortcut.keyLookups.isOn && KeyLookup.canPlan(statement)
+    let first: QuerySource? = QueryNode.firstVariable(of: source)
+    mayTakeScalars =
+      first != nil && !words.hasSubquery && outer == nil && Shortcut.singleRows.isOn
+      && SingleRowQuery.canPlan(statement)
+    if case .table(let table, let name)? = looksUpKeys ? source : mayTakeScalars ? first : nil {
       keyedTable = ChildList([table])
       keyedName = name
     } else {
@@ -60,6 +73,20 @@ package final class QueryNode: Node {
     }
     super.init(span: statement.span)
     if !others.isEmpty { read(as: .rows) }
+  }
+
+  /// The table, or the left one of two, if a second evaluation of the source changes nothing.
+  private static func firstVariable(of source: QuerySource?) -> QuerySource? {
+    switch source {
+    case .table(let node, _): node is LocalNode || node is GlobalNode || node is LateNameNode ? source : nil
+    case .join(let join):
+      if case .table = join.left, case .table = join.right, firstVariable(of: join.right) != nil {
+        firstVariable(of: join.left)
+      } else {
+        nil
+      }
+    case nil: nil
+    }
   }
 
   private static func needsPlanner(_ statement: SelectStatement, _ source: QuerySource, _ words: NameCollector) -> Bool
@@ -100,13 +127,36 @@ package final class QueryNode: Node {
 
   package override func eval(_ frame: Frame) throws -> Cell {
     var needsVersion = false
-    if keyedTable.count == 1, let table = try frame.table(forLookup: keyedTable, needsVersion: &needsVersion) {
+    if keyedTable.count == 1, looksUpKeys || singleRow != nil,
+      let table = try frame.table(forLookup: keyedTable, needsVersion: &needsVersion)
+    {
       guard !needsVersion else { return try run(frame, from: table) }
-      return try plans.recentAnswer(in: table, frame) ?? plans.lookUp(in: table, name: keyedName, frame)
-        ?? run(frame, from: table)
+      if looksUpKeys,
+        let rows = try plans.recentAnswer(in: table, frame) ?? plans.lookUp(in: table, name: keyedName, frame)
+      {
+        return rows
+      }
+      return try scalarValue(of: table, frame) ?? run(frame, from: table)
     }
     guard statement.hasHint("HINT_EXPLAIN") else { return try value(frame) }
     return .string(try frame.session.profiled(hints: statement.hints) { _ = try value(frame) })
+  }
+
+  private func scalarValue(of source: borrowing Cell, _ frame: Frame) throws -> Cell? {
+    guard let singleRow, let table = source.table else { return nil }
+    do { return try frame.running(at: span) { try singleRow.value(of: table, frame) } } catch { throw placed(error) }
+  }
+
+  /// Plans the next runs on one row, from the second such run on.
+  private func noteSingleRow(
+    _ result: QueryResult, _ query: @autoclosure () -> QueryExecution, of rows: SourceRows,
+    joined: (SingleRowQuery.Lookup, SourceRows)? = nil
+  ) throws {
+    guard exchange(&hasSeenSingleRow, with: true) || ExecutionMode.current == .eager, case let query = query(),
+      singleRow?.plan !== query.plan
+    else { return }
+    singleRow = plans.operators == nil ? try SingleRowQuery(query, result, of: rows, joined: joined) : nil
+    mayTakeScalars = singleRow != nil
   }
 
   /// The result of a `select`.
@@ -171,7 +221,11 @@ package final class QueryNode: Node {
       let query = try OpenQuery(self, source, frame)
       // The instants are removed in memory.
       let addsColumns = !query.source.layout.instants.isEmpty && (statement.isDistinct || !statement.grouping.isEmpty)
-      return (try query.result(for: addsColumns ? .script : reader), query.shape.plan)
+      let result = try query.result(for: addsColumns ? .script : reader)
+      if mayTakeScalars, let (rows, joined) = query.source.singleRowJoin {
+        try noteSingleRow(result, query.shape, of: rows, joined: joined)
+      }
+      return (result, query.shape.plan)
     }
     switch try source?.open(plans, frame, from: table) ?? .rows(.none) {
     case .segments(let segments, let plan):
@@ -190,7 +244,9 @@ package final class QueryNode: Node {
     case .rows(let rows):
       let plan = try plans.plan(for: rows, frame.session)
       if plans.outer?.isActive == true { return (try QueryExecution(plan, rows, frame).run(), plan) }
-      return (try QueryExecution.result(plan, rows, frame, for: reader), plan)
+      let result = try QueryExecution.result(plan, rows, frame, for: reader)
+      if mayTakeScalars, rows.rowCount == 1 { try noteSingleRow(result, QueryExecution(plan, rows, frame), of: rows) }
+      return (result, plan)
     }
   }
 

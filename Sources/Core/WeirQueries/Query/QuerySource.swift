@@ -22,6 +22,7 @@ package indirect enum QuerySource {
   ///   first part of the result has their numbers.
   func rows(_ frame: Frame, first: SourceRows? = nil) throws -> SourceRows {
     let source = try OpenSource.open(self, first: first, frame)
+    if let rows = try source.probedRows(frame) { return rows }
     do {
       let plan = try LogicalPlan(source, frame).rewritten(where: [], reading: nil, frame)
       return try PlanExecution(frame).rows(plan).sourceRows(source.layout, in: .rows, frame)
@@ -189,6 +190,12 @@ package final class JoinSource {
   var mergesKeys: Bool {
     guard case .using = condition else { return false }
     return method == .right || method == .full
+  }
+
+  /// Whether the same columns are matched in every run on the same tables.
+  var hasFixedKeys: Bool {
+    guard case .columns(let names, let rightNames, _, _) = condition else { return true }
+    return [names, rightNames].allSatisfy { $0 == nil || $0 is ConstantNode }
   }
 
   /// Whether the window of a left row begins at the left row before it, as `0:0` does.

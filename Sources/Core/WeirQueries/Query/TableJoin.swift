@@ -104,6 +104,7 @@ package struct TableJoin {
   }
 
   private func equalPairs() throws -> JoinedRows {
+    if let pairs = try probedPairs() { return pairs }
     let kept: EquiJoin.Kept =
       switch method {
       case .left, .leftFirst: .left
@@ -159,8 +160,9 @@ package struct TableJoin {
 extension TableJoin {
   /// The body of the join functions. `call` has tables, and filters as one BOOL per row.
   package static func call(_ method: JoinMethod, _ call: borrowing Call) throws -> Cell {
-    let left = SourceRows(try call.table(0).snapshot, name: call.argumentName(0))
-    let right = SourceRows(try call.table(1).snapshot, name: call.argumentName(1))
+    let (first, second) = (try call.table(0), try call.table(1))
+    let left = SourceRows(first.snapshot, of: first, name: call.argumentName(0))
+    let right = SourceRows(second.snapshot, of: second, name: call.argumentName(1))
     var join = TableJoin(method: method, left: left, right: right, session: call.session)
     if method != .cross {
       try join.match(try call.strings(2), call.has(3) && !call[3].isVoid ? try call.strings(3) : nil)

@@ -126,6 +126,8 @@ extension LegacyRules {
   package var positionsCountAddedKeys: Bool { isUpTo7 }
   /// The metacode of a job was stored as the text that `print` showed, which may mean something else.
   package var storesDisplayedMetacode: Bool { isUpTo7 }
+  /// A window engine keeps the rows of an aggregate over `iif` or `case`, and not a state.
+  package var keepsRowsOfChoices: Bool { isUpTo7 }
 }
 
 // MARK: Time-series statements and expressions
