@@ -9,10 +9,19 @@ import WeirTables
 /// Every value has a slot. The first slots hold the columns of the batch; each step fills the next ones.
 package final class RowProgram {
   enum Operation {
-    case value(Node)
+    case value(Node, operands: [Int])
     /// A constant vector, which is the value of each row.
     case list(Vector)
     case running(RunningFunction, arguments: [Int])
+  }
+
+  /// How a node computes a single row.
+  enum Form {
+    case scalars
+    /// From columns of one row, with a type that follows from theirs.
+    case columns
+    /// Only in a batch, because it calls a script.
+    case batch
   }
 
   final class Step {
@@ -23,13 +32,11 @@ package final class RowProgram {
     let isStateful: Bool
     /// As `RunningFunction.isPlain`.
     let isPlain: Bool
-    /// Whether a node gives for scalars the element that it gives for columns of one row.
-    let takesScalars: Bool
+    let form: Form
     let span: SourceSpan
 
-    init(slots: Range<Int>, operation: Operation, isStateful: Bool, isPlain: Bool, takesScalars: Bool, span: SourceSpan)
-    {
-      self.takesScalars = takesScalars
+    init(slots: Range<Int>, operation: Operation, isStateful: Bool, isPlain: Bool, form: Form, span: SourceSpan) {
+      self.form = form
       (self.slots, self.operation, self.span) = (slots, operation, span)
       (self.isStateful, self.isPlain) = (isStateful, isPlain)
     }
@@ -152,7 +159,7 @@ package final class RowProgram {
 
   func run(_ step: Step, _ slots: ArgumentList, _ rows: BatchGroups, _ frame: Frame) throws {
     switch step.operation {
-    case .value(let node):
+    case .value(let node, _):
       let value = try frame.evaluate(node, over: slots.base)
       guard step.slots.count > 1 else { return slots.base[step.slots.lowerBound] = value }
       guard let tuple = value.tuple, tuple.count == step.slots.count else {

@@ -98,7 +98,9 @@ package final class RowProgramBuilder {
 
   /// The form of `program` for single rows, with the same states; nil where a step or a type has none.
   package func scalarForm(of program: RowProgram) throws -> ScalarProgram? {
-    guard unknownSlots.isEmpty, samples.allSatisfy({ $0.cell.isScalar || $0.cell.vector != nil }) else { return nil }
+    guard Shortcut.singleRows.isOn, unknownSlots.isEmpty,
+      samples.allSatisfy({ $0.cell.isScalar || $0.cell.vector != nil })
+    else { return nil }
     return try ScalarProgram(program, samples: samples.indices.map(sample))
   }
 
@@ -131,11 +133,11 @@ package final class RowProgramBuilder {
         let count = declaredValueCount(of: expression)
         markNextUnknown(count)
         let assumed = try (0..<count).map { _ in EmbeddedValue(.vector(try .empty(.double))) }
-        return (.value(bound.node), assumed, isStateful, used)
+        return (.value(bound.node, operands: bound.columns), assumed, isStateful, used)
       }
       if readsUnknown { markNextUnknown(value.tuple.flatMap(RowProgramBuilder.members)?.count ?? 1) }
       if value.isScalar || value.vector?.count == 0 {
-        return (.value(bound.node), [EmbeddedValue(value)], isStateful, used)
+        return (.value(bound.node, operands: bound.columns), [EmbeddedValue(value)], isStateful, used)
       }
       if bound.columns.isEmpty, let list = value.vector, list.storage != .any, list.storage != .array {
         return (.list(list), [EmbeddedValue(.vector(ArrayVector(offsets: [0], values: list.slice(0, 0))))], false, [])
@@ -143,7 +145,7 @@ package final class RowProgramBuilder {
       guard let members = value.tuple.flatMap(RowProgramBuilder.members) else {
         throw ScriptError(.unsupported, "the expression has no value for each row", at: expression.span)
       }
-      return (.value(bound.node), members, isStateful, used)
+      return (.value(bound.node, operands: bound.columns), members, isStateful, used)
     }
   }
 
@@ -235,26 +237,15 @@ package final class RowProgramBuilder {
     steps.append(
       RowProgram.Step(
         slots: slots, operation: operation, isStateful: isStateful, isPlain: isPlain,
-        takesScalars: takesScalars(expression), span: expression.span))
+        form: form(of: operation, expression, binder), span: expression.span))
     known[key] = slots
     return slots
   }
 
-  /// Whether an expression has only arithmetic, comparisons and elementwise built-ins. `and` and `or` skip an operand
-  /// of scalars, and so treat its null in another way. `%` rounds in another way, and `-` gives a zero a sign.
-  private func takesScalars(_ expression: Expression) -> Bool {
-    switch expression.kind {
-    case .constant, .name, .quotedColumn: return true
-    case .unary(.negate, let operand): return if case .constant = operand.kind { true } else { false }
-    case .unary(_, let operand): return takesScalars(operand)
-    case .binary(let operation, let left, let right):
-      let isArithmetic = [.add, .subtract, .multiply, .divide, .ratio].contains(operation)
-      return (isArithmetic || operation.level == .comparison) && takesScalars(left) && takesScalars(right)
-    default:
-      guard let call = PlainCall(expression), let function = session.function(named: call.name) as? BuiltinFunction
-      else { return false }
-      return function.declaration.isElementwise && call.arguments.allSatisfy(takesScalars)
-    }
+  private func form(of operation: RowProgram.Operation, _ code: Expression, _ binder: QueryBinder) -> RowProgram.Form {
+    guard case .value = operation else { return .columns }
+    if code.takesScalars({ session.function(named: $0) }) { return .scalars }
+    return ExpressionProperties(code, binder).hasOpenType ? .batch : .columns
   }
 
   /// How a slot is named in an expression.
@@ -425,7 +416,7 @@ struct ProgramNames {
 
 extension Expression {
   /// Whether it only computes with columns and constants, by operators that refuse no values of a type that they take.
-  fileprivate var isArithmetic: Bool {
+  var isArithmetic: Bool {
     switch kind {
     case .constant, .name, .quotedColumn: return true
     case .unary(_, let operand): return operand.isArithmetic

@@ -3,36 +3,42 @@ import WeirRuntime
 import WeirSyntax
 import WeirTables
 
-/// The steps of a `RowProgram` on one row of scalars. It shares the states of that program, gives the same values, and
-/// makes no vector.
+/// The steps of a `RowProgram` on one row of scalars. It shares the states of that program, and gives the same values.
+/// A step without a form for scalars gets columns of one row.
 ///
 ///     if try program.load(values) { try program.run(group: 3) }
 ///     let first = program.values[program.resultSlots[0]].copy()
 package final class ScalarProgram {
   private final class Step {
+    enum Kind { case node, function, columns }
+
+    let kind: Kind
+    let whole: RowProgram.Step
     let slot: Int
-    /// Nil for a running function.
     let node: Node?
-    /// Not called where there is a node.
     let function: RunningFunction.RowStep
-    /// The slots that the function reads from `elements`.
+    /// The slots that the function reads from `elements`, or that are made columns.
     let arguments: [Int]
-    let isStateful: Bool
-    let span: SourceSpan
 
     init(_ step: RowProgram.Step, node: Node? = nil, function: RunningFunction.RowStep? = nil, arguments: [Int] = []) {
+      kind = node != nil ? .node : function != nil ? .function : .columns
+      whole = step
       slot = step.slots.lowerBound
       self.node = node
-      self.function = function ?? { _ in preconditionFailure("a node is evaluated without a frame") }
+      self.function = function ?? { _ in preconditionFailure("the step has no function of scalars") }
       self.arguments = arguments
-      isStateful = step.isStateful
-      span = step.span
     }
   }
 
   private let program: RowProgram
   private let steps: [Step]
   private let hasNodes: Bool
+  /// The index of the first step with a state.
+  private let firstStateful: Int
+  /// The functions that may refuse a row before any state changes.
+  private let checked: [Step]
+  /// The slots as columns, while a step needs them.
+  private let columns: ArgumentList
   /// The value of each slot.
   private let slots: ArgumentList
   /// For each slot a vector of one element: running functions read their arguments there, and it converts values.
@@ -49,20 +55,29 @@ package final class ScalarProgram {
     let elements = try samples.map { try $0.nulls(1) }
     var steps: [Step] = []
     for step in program.steps {
-      guard step.slots.count == 1, !samples[step.slots.lowerBound].type.isDecimal else { return nil }
+      guard !step.slots.contains(where: { samples[$0].type.isDecimal }), step.form != .batch else { return nil }
       switch step.operation {
-      case .value(let node) where step.takesScalars: steps.append(Step(step, node: node))
-      case .running(let function, let arguments)
-      where step.isPlain && arguments.allSatisfy { elements[$0].storage.isFixedWidth && elements[$0].storage != .wide }:
-        guard let prepare = function.rowStep else { return nil }
-        steps.append(Step(step, function: try prepare(arguments.map { elements[$0] }), arguments: arguments))
-      default: return nil
+      case .value(let node, _) where step.form == .scalars && step.slots.count == 1:
+        steps.append(Step(step, node: node))
+      case .value(_, let operands): steps.append(Step(step, arguments: operands))
+      case .running(let function, let arguments):
+        let operands: [Vector] = arguments.map { elements[$0] }
+        let isDirect: Bool = step.isPlain && operands.allSatisfy { $0.storage.isFixedWidth && $0.storage != .wide }
+        steps.append(Step(step, function: isDirect ? try function.rowStep?(operands) : nil, arguments: arguments))
+      case .list: return nil
       }
     }
+    firstStateful = steps.firstIndex { $0.whole.isStateful } ?? steps.count
+    let ready = Set(0..<program.columnCount).union(steps[..<firstStateful].flatMap(\.whole.slots))
+    checked = steps[firstStateful...].filter {
+      !$0.whole.isPlain && $0.node == nil && ready.isSuperset(of: $0.arguments)
+    }
+    columns = ArgumentList(capacity: samples.count)
+    for _ in samples { columns.push(.missing) }
     self.program = program
     self.steps = steps
     self.elements = elements
-    hasNodes = steps.contains { $0.node != nil }
+    hasNodes = steps.contains { $0.kind != .function }
     resultSlots = program.results
     slots = ArgumentList(capacity: samples.count)
     for element in elements { slots.push(element.cell(at: 0)) }
@@ -117,6 +132,7 @@ package final class ScalarProgram {
   @inline(__always)
   private func runSteps(_ group: Int, _ frame: Frame?) throws {
     for index in steps.indices {
+      if index == firstStateful, !checked.isEmpty { try check(group) }
       let step = steps.withUnsafeBufferPointer { Unmanaged.passUnretained($0[index]) }
       try step._withUnsafeGuaranteedRef { step in
         do { try run(step, group, frame) } catch { throw failure(error, of: step) }
@@ -127,7 +143,8 @@ package final class ScalarProgram {
   @inline(__always)
   private func run(_ step: Step, _ group: Int, _ frame: Frame?) throws {
     let cells = slots.base
-    if let frame, let node = step.node {
+    if step.kind != .function, let frame {
+      guard let node = step.node else { return try runOnColumns(step, group, frame) }
       cells[step.slot] = try frame.evaluate(node, over: cells)
       return
     }
@@ -141,10 +158,39 @@ package final class ScalarProgram {
     cells[step.slot] = try step.function(group)
   }
 
+  private func withColumns(of step: Step, _ body: () throws -> Void) throws {
+    defer { for slot in step.arguments { columns.base[slot] = .missing } }
+    for slot in step.arguments {
+      let column: Vector = try elements[slot].emptyLike(capacity: 1)
+      try column.append(slots.base[slot])
+      columns.base[slot] = .vector(column)
+    }
+    try body()
+  }
+
+  @inline(never)
+  private func check(_ group: Int) throws {
+    for step in checked {
+      try withColumns(of: step) { try program.check(step.whole, columns, BatchGroups(rowCount: 1, group: group)) }
+    }
+  }
+
+  @inline(never)
+  private func runOnColumns(_ step: Step, _ group: Int, _ frame: Frame) throws {
+    try withColumns(of: step) { try program.run(step.whole, columns, BatchGroups(rowCount: 1, group: group), frame) }
+    for slot in step.whole.slots {
+      let value: Cell = exchange(&columns.base[slot], with: .missing)
+      guard value.vector?.count ?? 1 == 1 else { throw KernelError.shape("a metric has no single value for the row") }
+      slots.base[slot] = value.vector?.cell(at: 0) ?? value.copy()
+    }
+  }
+
   @inline(never)
   private func failure(_ error: any Error, of step: Step) -> ScriptError {
-    let placed = ScriptError(error, at: step.span)
-    if step.isStateful, step.node == nil || !MetricFailures.isOfValues(placed) { program.failure = placed.text }
+    let placed = ScriptError(error, at: step.whole.span)
+    if step.whole.isStateful, !step.whole.isAtomic || !MetricFailures.isOfValues(placed) {
+      program.failure = placed.text
+    }
     return placed
   }
 }

@@ -9,10 +9,18 @@ package final class WindowJoinProgram {
   private struct Metric {
     let expression: Expression
     let bound: BoundExpression
-    /// A kernel for all windows at once, for an aggregate that reads the right table only.
-    let kernel: WindowedKernel?
-    let arguments: [BoundExpression]
+    /// Nil for a metric that is computed window by window.
+    var split: Split?
     var form = Form.value
+  }
+
+  /// A metric as an expression over left columns and aggregates of the right table, computed for all windows at once.
+  private struct Split {
+    typealias Aggregate = (kernel: WindowedKernel, arguments: [BoundExpression], span: SourceSpan)
+
+    var aggregates: [Aggregate] = []
+    /// Its columns are those of both tables, followed by the aggregates. Nil for a metric that is its only aggregate.
+    var node: Node?
   }
 
   private enum Form {
@@ -61,7 +69,8 @@ package final class WindowJoinProgram {
         let resolved = try names.resolved(try TreeRewriter.countingRows.rewrite(item.expression), code.variables)
         let expression = try countingWindow.rewrite(resolved)
         for value in WindowJoinProgram.values(of: expression, count: item.aliases.count) {
-          metrics.append(try metric(value, binder))
+          metrics.append(
+            Metric(expression: value, bound: try binder.bind(value), split: try split(value, of: source, binder)))
           try addSample(of: source, binder)
         }
       }
@@ -76,14 +85,37 @@ package final class WindowJoinProgram {
     }
   }
 
-  private func metric(_ expression: Expression, _ binder: QueryBinder) throws -> Metric {
-    let bound = try binder.bind(expression)
-    guard let call = PlainCall(expression), bound.columns.allSatisfy({ $0 >= leftCount }), !bound.columns.isEmpty,
-      let builtin = binder.lowerer.function(named: call.name) as? BuiltinFunction,
-      let kernel = builtin.declaration.windowed, call.arguments.allSatisfy(binder.isElementwise)
-    else { return Metric(expression: expression, bound: bound, kernel: nil, arguments: []) }
-    return Metric(
-      expression: expression, bound: bound, kernel: kernel, arguments: try call.arguments.map { try binder.bind($0) })
+  private func split(_ expression: Expression, of source: JoinedColumns, _ binder: QueryBinder) throws -> Split? {
+    var split = Split()
+    var names: [String] = source.names
+    var isOfLeftRows: Bool = true
+    let rest: Expression = try TreeRewriter(replace: { part in
+      if let column = binder.column(part) {
+        let sample: Vector = source.columns[column]
+        if column >= self.leftCount || sample.storage.isNested || sample.type.isDecimal { isOfLeftRows = false }
+        return Expression(.quotedColumn(names[column]), span: part.span)
+      }
+      guard let aggregate = try self.aggregate(part, binder) else { return nil }
+      split.aggregates.append(aggregate)
+      names.append("\u{1}\(names.count)")
+      return Expression(.quotedColumn(names[names.count - 1]), span: part.span)
+    }).rewrite(expression)
+    if case .quotedColumn = rest.kind, split.aggregates.count == 1 { return split }
+    guard isOfLeftRows, Set(names).count == names.count, rest.takesScalars({ home.session.function(named: $0) }),
+      case let outer = QueryBinder(
+        session: home.session, scope: Scope(enclosing: nil, isTopLevel: true), columns: QueryColumns(names: names)),
+      case let bound = try outer.bind(rest), !bound.columns.isEmpty
+    else { return nil }
+    split.node = bound.node
+    return split
+  }
+
+  private func aggregate(_ expression: Expression, _ binder: QueryBinder) throws -> Split.Aggregate? {
+    guard let call = PlainCall(expression), let builtin = binder.lowerer.function(named: call.name) as? BuiltinFunction,
+      let kernel = builtin.declaration.windowed, call.arguments.allSatisfy(binder.isOfEachRow),
+      case let columns = try binder.bind(expression).columns, !columns.isEmpty, columns.allSatisfy({ $0 >= leftCount })
+    else { return nil }
+    return (kernel, try call.arguments.map { try binder.bind($0) }, expression.span)
   }
 
   /// Learns from trials what the values of the last expression are.
@@ -101,8 +133,8 @@ package final class WindowJoinProgram {
   /// - Parameter rows: a window of the right table; the first row is the left row.
   private func sample(_ metric: Metric, _ rows: [Vector], _ binder: QueryBinder) throws -> (form: Form, values: Vector)
   {
-    let sample = try values(
-      metric, left: Array(rows[..<leftCount]), right: Array(rows[leftCount...]), starts: [0], ends: [TrialRows.count])
+    let left: [Vector] = rows[..<leftCount].map { $0.slice(0, 1) }
+    let sample = try values(metric, left: left, right: Array(rows[leftCount...]), starts: [0], ends: [TrialRows.count])
     guard let lists = sample as? ArrayVector, !isAggregate(metric, binder) else { return (.value, sample.slice(0, 0)) }
     return isSingle(metric, lists, left: rows) ? (.single, lists.values.slice(0, 0)) : (.forEachRow, sample.slice(0, 0))
   }
@@ -146,13 +178,13 @@ package final class WindowJoinProgram {
   }
 
   /// The columns that some expression reads.
-  package var columnsRead: Set<Int> { metrics.reduce(into: []) { $0.formUnion($1.bound.columns) } }
+  package private(set) lazy var columnsRead: [Int] = Set(metrics.flatMap(\.bound.columns)).sorted()
 
   private func values(
     _ metric: Metric, left: [Vector], right: [Vector], starts: [Int], ends: [Int]
   ) throws -> Vector {
     try home.session.withFrame { frame in
-      if let column = try kernelValues(metric, right, starts, ends, frame) { return column }
+      if let column = try splitValues(metric, left, right, starts, ends, frame) { return column }
       let slices = RowSlices(
         columnCount: columnCount, metric.bound.columns.filter { $0 >= leftCount }.map { ($0, right[$0 - leftCount]) })
       let own = metric.bound.columns.filter { $0 < leftCount }
@@ -182,25 +214,39 @@ package final class WindowJoinProgram {
     column.storage == .array ? .vector(column.slice(row, 1)) : column.cell(at: row)
   }
 
-  private func kernelValues(
-    _ metric: Metric, _ right: [Vector], _ starts: [Int], _ ends: [Int], _ frame: Frame
+  private func splitValues(
+    _ metric: Metric, _ left: [Vector], _ right: [Vector], _ starts: [Int], _ ends: [Int], _ frame: Frame
   ) throws -> Vector? {
-    guard Shortcut.groupedEvaluation.isOn else { return nil }
-    guard let kernel = metric.kernel, let count = metric.bound.columns.first.map({ right[$0 - leftCount].count }) else {
-      return nil
+    guard Shortcut.groupedEvaluation.isOn, let split = metric.split else { return nil }
+    let cells = ArgumentList(capacity: columnCount + split.aggregates.count)
+    defer { withExtendedLifetime(cells) {} }
+    for _ in 0..<columnCount { cells.push(.missing) }
+    var rowCount: Int = 0
+    for index in metric.bound.columns {
+      cells.base[index] = .vector(index < leftCount ? left[index] : right[index - leftCount])
+      if index >= leftCount { rowCount = right[index - leftCount].count }
     }
-    let slices = RowSlices(columnCount: columnCount, metric.bound.columns.map { ($0, right[$0 - leftCount]) })
-    slices.show(0..<count)
-    var columns: [Vector] = []
-    for argument in metric.arguments {
-      guard let column = try frame.evaluate(argument.node, over: slices.cells).vector, column.count == count else {
-        return nil
+    for (kernel, arguments, span) in split.aggregates {
+      var columns: [Vector] = []
+      for argument in arguments {
+        guard let column = try frame.evaluate(argument.node, over: cells.base).vector, column.count == rowCount else {
+          return nil
+        }
+        columns.append(column)
       }
-      columns.append(column)
+      do {
+        guard
+          let values = try kernel(columns, RowRanges(starts: starts, ends: ends, threads: home.session.host.threads))
+        else { return nil }
+        guard split.node != nil else { return values }
+        guard !values.storage.isNested, !values.type.isDecimal else { return nil }
+        cells.push(.vector(values))
+      } catch { throw ScriptError(error, at: span) }
     }
-    do {
-      return try kernel(columns, RowRanges(starts: starts, ends: ends, threads: home.session.host.threads))
-    } catch { throw ScriptError(error, at: metric.expression.span) }
+    guard let values = try split.node.flatMap({ try frame.evaluate($0, over: cells.base).vector }) else { return nil }
+    guard values.count == starts.count else { return nil }
+    // As for the scalars of single windows.
+    return try values.storage == .symbol ? values.cast(to: .string) : values
   }
 }
 

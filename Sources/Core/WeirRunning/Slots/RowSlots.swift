@@ -4,7 +4,7 @@ import WeirTables
 /// Metrics without incremental states: keeps the rows of all slots in use, and runs a query over them.
 final class RowSlots: SlotMetrics {
   let samples: [Vector]
-  let plainColumns: [Int]? = nil
+  var plainColumns: [Int]? { Array(columns.indices) }
   let canTakeBack = true
   let formerCollisions: [String]
   private let query: RowQuery
@@ -137,14 +137,15 @@ final class RowSlots: SlotMetrics {
     var rows: [Int] = []
     var places: [Int] = []
     var groupCount = 0
-    let groups = try Vector.empty(.int)
+    let groups = try FixedVector(.int, count: 0)
     for index in 0..<runs.count {
       let start = rows.count
       for slot in runs.slots[runs.starts[index]..<runs.ends[index]].reversed() {
         forEachRow(of: Int(slot)) { rows.append($0) }
       }
       rows[start...].reverse()
-      for _ in start..<rows.count { try groups.append(.int(index)) }
+      try groups.extend(rows.count - start).assumingMemoryBound(to: Int32.self)
+        .update(repeating: Int32(index), count: rows.count - start)
       places.append(rows.count > start ? groupCount : -1)
       if rows.count > start { groupCount += 1 }
     }

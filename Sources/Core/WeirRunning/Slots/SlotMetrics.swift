@@ -12,7 +12,8 @@ package protocol SlotMetrics: AnyObject {
   /// Whether `takeBack` is supported.
   var canTakeBack: Bool { get }
 
-  /// The columns that are read, when rows cannot fail in `begin` and are not kept; nil for other metrics.
+  /// The columns that are read, when rows cannot fail in `begin`; nil for other metrics. They may be longer than the
+  /// batch.
   var plainColumns: [Int]? { get }
 
   /// See `MetricAggregates.formerCollisions`.

@@ -34,6 +34,8 @@ final class StateSlots: SlotMetrics {
   let formerCollisions: [String]
   let canTakeBack = false
   let plainColumns: [Int]?
+  /// The columns that are the arguments; nil if one is an expression.
+  private let argumentColumns: [Int]?
   private let session: SessionContext
   private let arguments: [Argument]
   private let aggregations: [Aggregation]
@@ -76,7 +78,8 @@ final class StateSlots: SlotMetrics {
     arguments = collector.arguments.map { argument in
       argument.column.map { .column($0) } ?? .expression(argument.node, like: argument.sample, argument.span)
     }
-    plainColumns = collector.arguments.contains { $0.column == nil } ? nil : collector.arguments.compactMap(\.column)
+    argumentColumns = collector.arguments.contains { $0.column == nil } ? nil : collector.arguments.compactMap(\.column)
+    plainColumns = collector.arguments.allSatisfy(\.isPlain) ? collector.arguments.flatMap(\.operands) : nil
     self.aggregations = aggregations
     self.items = items
     samples = try StateSlots.values(of: items, aggregations, SlotRuns(), session)
@@ -89,13 +92,15 @@ final class StateSlots: SlotMetrics {
   // MARK: Rows
 
   func begin(_ rows: TableSnapshot) throws {
-    if let plainColumns {
-      for index in plainColumns { values.append(rows.columns[index]) }
+    if let argumentColumns {
+      for index in argumentColumns { values.append(rows.columns[index]) }
       return
     }
     session.measureStack()
     let cells = ArgumentList(capacity: rows.columns.count)
-    for column in rows.columns { cells.push(.vector(column)) }
+    for column in rows.columns {
+      cells.push(.vector(column.count > rows.rowCount ? column.slice(0, rows.rowCount) : column))
+    }
     values = try session.withFrame { frame in
       try arguments.map { argument in
         switch argument {
@@ -187,6 +192,9 @@ private final class AggregationCollector {
     let node: Node
     let sample: Vector
     let span: SourceSpan
+    let operands: [Int]
+    /// Whether no row can make it fail.
+    let isPlain: Bool
   }
 
   private(set) var arguments: [Argument] = []
@@ -211,7 +219,7 @@ private final class AggregationCollector {
     }
     guard let call = PlainCall(expression),
       let form = (binder.lowerer.function(named: call.name) as? BuiltinFunction)?.declaration.merge,
-      call.arguments.count == form.columnCount, call.arguments.allSatisfy(binder.isElementwise)
+      call.arguments.count == form.columnCount, call.arguments.allSatisfy(isOfEachRow)
     else { return nil }
     var places: [Int] = []
     for value in call.arguments {
@@ -219,6 +227,11 @@ private final class AggregationCollector {
       places.append(place)
     }
     return form.slots(places.map { arguments[$0].sample }).map { ($0, places[0], places[places.count - 1]) }
+  }
+
+  /// Snapshots up to release 0.6.0 have the rows of an aggregate over `iif`, and no state.
+  private func isOfEachRow(_ expression: Expression) -> Bool {
+    binder.lowerer.session.legacy.keepsRowsOfChoices ? binder.isElementwise(expression) : binder.isOfEachRow(expression)
   }
 
   /// Nil for an argument that reads no column: aggregates of a constant do not depend on the number of rows.
@@ -229,8 +242,12 @@ private final class AggregationCollector {
     guard !bound.columns.isEmpty,
       let sample = try binder.lowerer.session.withFrame({ try $0.evaluate(bound.node, over: cells.base) }).vector
     else { return nil }
+    let column = binder.column(expression)
+    let isPlain = expression.isArithmetic && !bound.columns.contains { shape.columns[$0].type.isDecimal }
     arguments.append(
-      Argument(column: binder.column(expression), node: bound.node, sample: sample, span: expression.span))
+      Argument(
+        column: column, node: bound.node, sample: sample, span: expression.span, operands: bound.columns,
+        isPlain: column != nil || isPlain && !sample.type.isDecimal))
     known[key] = arguments.count - 1
     return arguments.count - 1
   }
