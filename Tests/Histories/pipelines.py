@@ -107,8 +107,9 @@ class Pipeline:
             stage = self._chance.choice(JOINS)
             inputs = f"leftTable={self.sources[0]}, rightTable={self.sources[1]}"
             join = self._create(stage, inputs, self._target(stage[2], 1))
-            self._resume(self.sources[0], f"getLeftStream({join})")
-            self._resume(self.sources[1], f"getRightStream({join})")
+            for source, side, is_left in zip(self.sources, ["Left", "Right"], ["true", "false"], strict=True):
+                handlers = [f"get{side}Stream({join})", f"appendForJoin{{{join}, {is_left}}}"]
+                self._resume(source, self._chance.choice(handlers))
         else:
             self._feed(self.sources[0], self._engine(TIME_FIRST, self._chance.randint(0, 3)))
 
@@ -184,7 +185,7 @@ class Pipeline:
             table = self._keyed(columns)
             self._feed(table, engine)
             return table
-        return self._inner(columns, self._chance.choice([engine, f"append!{{{engine}}}"]))
+        return self._inner(columns, self._chance.choice([engine, f"append!{{{engine}}}", f"tableInsert{{{engine}}}"]))
 
     def _row_by_row(self, columns: str, depth: int) -> str:
         stage = self._chance.choice(ROW_BY_ROW[:2] if len(self.sources) > 1 else ROW_BY_ROW)

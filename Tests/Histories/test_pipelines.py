@@ -32,7 +32,9 @@ def start(pipeline: Pipeline) -> str:
 
 
 def writes(pipeline: Pipeline, chance: random.Random) -> str:
-    return "\n".join(appending(source, chance.randint(1, 5), chance.randint(1, 6)) for source in pipeline.sources)
+    return "\n".join(
+        appending(source, chance.randint(1, 5), chance.choice([1, 1, 1, 2, 3, 6])) for source in pipeline.sources
+    )
 
 
 def ending(pipeline: Pipeline) -> list[str]:
@@ -43,7 +45,7 @@ def ending(pipeline: Pipeline) -> list[str]:
 
 def compare(seed: int, weir: Process, results: list) -> None:
     plain = Pipeline(seed, is_saved=False)
-    with Process() as other:
+    with Process(environment={"WEIR_EXECUTION_MODE": "plain"}) as other:
         run(other, start(plain))
         expected = [run(other, text) for text in ending(plain)]
     story = "\n".join([*weir.script, weir.notices()])

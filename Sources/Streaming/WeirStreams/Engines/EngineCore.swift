@@ -26,6 +26,8 @@ protocol EngineCore: AnyObject {
   ///   - clock: of the host. To be looked at once per batch, and only by cores that compute with it.
   func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws
 
+  /// Whether `takeRow` may ever take a row.
+  var takesRows: Bool { get }
   /// Takes one row of scalars without making vectors of it.
   func takeRow(_ values: UnsafePointer<Cell>) throws -> RowOutcome
 
@@ -51,6 +53,7 @@ protocol EngineCore: AnyObject {
 extension EngineCore {
   var droppedRowCount: Int { 0 }
   var dropWarning: DropWarning? { nil }
+  var takesRows: Bool { false }
   func takeRow(_ values: UnsafePointer<Cell>) throws -> RowOutcome { .refused }
   func takeQuietly(_ rows: TableSnapshot, at clock: any Clock) throws -> Bool { false }
   func showUnfinished(_ results: EngineResults) throws {}

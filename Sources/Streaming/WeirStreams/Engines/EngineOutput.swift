@@ -29,7 +29,7 @@ final class EngineOutput {
   init() {
     receiver = .nobody
     timing = .none
-    table = nil
+    (table, input) = (nil, nil)
   }
 
   /// - Parameter table: a table or an engine.
@@ -39,6 +39,9 @@ final class EngineOutput {
     receiver = .table(table)
     self.timing = timing
     self.table = timing == .none ? table.cell.table : nil
+    input = table.cell.fedEngine.flatMap { engine in
+      table.cell.object as? EngineInput ?? (engine.engineKind.isJoin ? nil : EngineInput(engine, 0))
+    }
   }
 
   /// - Parameters:
@@ -47,7 +50,7 @@ final class EngineOutput {
   init(to handler: Function, in session: SessionContext, asTable: Bool, names: [String], timing: Timing = .none) {
     receiver = .function(handler, session, asTable: asTable, names: names)
     self.timing = timing
-    table = nil
+    (table, input) = (nil, nil)
   }
 
   /// The table, engine or function that takes the results.
@@ -65,6 +68,8 @@ final class EngineOutput {
 
   /// The table in memory that takes results; nil for another engine, a function, and a table that others change.
   private let table: Table?
+  /// The input of the engine that takes results.
+  private let input: EngineInput?
 
   /// Whether the results go to a table that stores them without a conversion.
   func hasTypes(of core: any EngineCore) -> Bool {
@@ -173,11 +178,7 @@ final class EngineOutput {
   /// Writes one row of results, as scalars where the receiver takes them.
   /// - Precondition: the output is not timed.
   func write(_ row: UnsafePointer<Cell>, count: Int, of core: any EngineCore, _ clock: any Clock) throws {
-    if let table {
-      if try table.appendRow(row, count: count) != nil { return }
-    } else if case .table(let value) = receiver, try value.cell.rowTarget?.appendRow(row, count: count) != nil {
-      return
-    }
+    if try append(row, count: count) { return }
     let results = EngineResults()
     try results.add(
       try core.resultColumns.enumerated().map { index, model in
@@ -186,6 +187,15 @@ final class EngineOutput {
         return column
       })
     try write(results, of: core, rowCount: 1, since: 0, clock)
+  }
+
+  /// - Returns: false, with nothing done, where the receiver does not take the row as scalars.
+  func append(_ row: UnsafePointer<Cell>, count: Int) throws -> Bool {
+    if let input { return try input.appendRow(row, count: count) != nil }
+    if let table { return try table.appendRow(row, count: count) != nil }
+    // A pipeline keeps the batches that a disk refuses. No table on a disk takes scalars.
+    guard case .table(let value) = receiver, PipelineOutputs.member == nil else { return false }
+    return try value.cell.rowTarget?.appendRow(row, count: count) != nil
   }
 
   /// Results with the names of the columns that they would go to.

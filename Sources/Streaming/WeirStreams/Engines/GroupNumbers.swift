@@ -39,6 +39,18 @@ struct GroupNumbers {
     return number
   }
 
+  /// The same for a group that may be new.
+  mutating func number(adding row: UnsafePointer<Cell>, at places: [Int]) throws -> Int {
+    guard !places.isEmpty else { return 0 }
+    var number = try columns[0].number(adding: row[places[0]])
+    for index in pairs.indices {
+      let other = try columns[index + 1].number(adding: row[places[index + 1]])
+      number = pairs[index].number(of: Int64(number) << 32 | Int64(other))
+    }
+    if number >= count { for (own, place) in zip(keys, places) { try own.append(row[place]) } }
+    return number
+  }
+
   /// The rows of a batch by their groups, which get numbers if they are new.
   mutating func rows(of keys: [Vector], rowCount: Int) throws -> BatchGroups {
     guard !columns.isEmpty else { return BatchGroups(rowCount: rowCount) }
@@ -47,20 +59,21 @@ struct GroupNumbers {
 
   /// The number of each row's group. New groups get the next numbers.
   mutating func ids(of keys: [Vector], rowCount: Int) throws -> [Int] {
-    var numbers = [Int32](repeating: 0, count: rowCount)
-    try numbers.withUnsafeMutableBufferPointer { numbers in
-      if let base = numbers.baseAddress { try write(keys, at: Array(keys.indices), rowCount: rowCount, into: base) }
+    try withUnsafeTemporaryAllocation(of: Int32.self, capacity: rowCount) { numbers in
+      guard let base = numbers.baseAddress, rowCount > 0 else { return [] }
+      try write(keys, at: keys.indices, rowCount: rowCount, into: base)
+      return numbers.map { Int($0) }
     }
-    return numbers.map { Int($0) }
   }
 
   /// Writes the number of each row's group. New groups get the next numbers.
   /// - Parameter places: the indices of the key columns among those of the rows.
   mutating func write(
-    _ rows: [Vector], at places: [Int], rowCount: Int, into numbers: UnsafeMutablePointer<Int32>
+    _ rows: [Vector], at places: some RandomAccessCollection<Int>, rowCount: Int,
+    into numbers: UnsafeMutablePointer<Int32>
   ) throws {
-    guard !columns.isEmpty else { return numbers.update(repeating: 0, count: rowCount) }
-    try columns[0].write(rows[places[0]], into: numbers)
+    guard let first = places.first else { return numbers.update(repeating: 0, count: rowCount) }
+    try columns[0].write(rows[first], into: numbers)
     guard pairs.isEmpty, columns[0].count == count else {
       return try addGroups(places.map { rows[$0] }, rowCount, numbers)
     }
@@ -70,11 +83,11 @@ struct GroupNumbers {
     _ keys: [Vector], _ rowCount: Int, _ numbers: UnsafeMutablePointer<Int32>
   ) throws {
     if !pairs.isEmpty { try writePairs(keys, rowCount, into: numbers) }
-    var known = count
-    for row in 0..<rowCount where numbers[row] >= known {
-      for (own, column) in zip(self.keys, keys) { try own.append(column.cell(at: row)) }
-      known += 1
-    }
+    let known = count
+    var new: [Int] = []
+    for row in 0..<rowCount where numbers[row] >= known + new.count { new.append(row) }
+    guard !new.isEmpty else { return }
+    for (own, column) in zip(self.keys, keys) { try own.append(contentsOf: try column.gather(new)) }
   }
 
   private mutating func writePairs(

@@ -44,8 +44,8 @@ final class KeyedStates {
 
   func run(_ rows: PreparedRows, _ failures: MetricFailures) throws -> [Vector] { try program.run(rows, failures) }
 
-  /// The slot of the group of a row of scalars; nil for a new group.
-  func slot(of row: UnsafePointer<Cell>) -> Int? { groups.slot(of: row, at: keyColumns) }
+  /// The slot of the group of a row of scalars.
+  func slot(of row: UnsafePointer<Cell>) throws -> Int { try groups.slot(of: row, at: keyColumns) }
 
   func purge() throws {
     guard let purging else { return }

@@ -14,6 +14,8 @@ struct NumberedValues {
   /// For symbols the number of each code of `dictionary`; -1 for one that has not come.
   private var numberOfCode: [Int32] = []
   private var dictionary: SymbolDictionary?
+  /// The rows that have come with other dictionaries since.
+  private var rowsOfOthers = 0
 
   /// - Parameter column: of the type that is to come.
   init(_ column: Vector) throws {
@@ -45,6 +47,11 @@ struct NumberedValues {
   @inline(never)
   mutating func knownInPlace(_ value: borrowing Cell) -> Int? { known(value) }
 
+  /// The number of a scalar of the column's type, which may be new.
+  mutating func number(adding value: borrowing Cell) throws -> Int {
+    try isInteger ? integers.number(of: Int64(bitPattern: value.raw.bits)) : number(of: value)
+  }
+
   /// Writes the number of each value.
   mutating func write(_ column: Vector, into numbers: UnsafeMutablePointer<Int32>) throws {
     switch storage {
@@ -64,6 +71,13 @@ struct NumberedValues {
   private mutating func write(symbols column: Vector, into numbers: UnsafeMutablePointer<Int32>) throws {
     guard let symbols = column as? SymbolVector else { preconditionFailure("symbols in a vector of another kind") }
     if dictionary !== symbols.dictionary {
+      // Two inputs may take turns. Their few rows must not pay for an array as long as their dictionaries.
+      rowsOfOthers += symbols.count
+      guard 8 * rowsOfOthers >= symbols.dictionary.count else {
+        for row in 0..<symbols.count { numbers[row] = Int32(number(adding: symbols.symbol(at: row))) }
+        return
+      }
+      rowsOfOthers = 0
       dictionary = symbols.dictionary
       numberOfCode.removeAll(keepingCapacity: true)
     }
@@ -77,17 +91,19 @@ struct NumberedValues {
       if code >= numberOfCode.count {
         numberOfCode += Array(repeating: -1, count: max(code + 1, numberOfCode.count * 2) - numberOfCode.count)
       }
-      numberOfCode[code] = Int32(try number(of: symbols.cell(at: row)))
+      numberOfCode[code] = Int32(number(adding: symbols.symbol(at: row)))
       numbers[row] = numberOfCode[code]
     }
   }
 
+  private mutating func number(adding text: String) -> Int {
+    guard let texts else { preconditionFailure("a text in a column of another type") }
+    if text.isEmpty, numberOfNullText == .max { numberOfNullText = count }
+    return number(ofText: texts.code(adding: text))
+  }
+
   private mutating func number(of value: borrowing Cell) throws -> Int {
-    if let texts {
-      let text = value.stringValue ?? value.text
-      if text.isEmpty, numberOfNullText == .max { numberOfNullText = count }
-      return number(ofText: texts.code(adding: text))
-    }
+    if texts != nil { return number(adding: value.stringValue ?? value.text) }
     if let known = index.find(value, in: values) { return known }
     try values.append(value)
     _ = index.insert(values.count - 1, values)

@@ -75,6 +75,8 @@ final class ReactiveStateCore: SavedCore {
     try purge(at: clock)
   }
 
+  var takesRows: Bool { scalarRows != nil }
+
   func takeRow(_ values: UnsafePointer<Cell>) throws -> RowOutcome {
     guard purgeInterval == nil, let scalarRows else { return .refused }
     return try scalarRows.take(values)

@@ -27,11 +27,11 @@ final class ScalarRows {
 
   deinit { output.deallocate() }
 
-  /// As `EngineCore.takeRow`. The first row of a key is refused.
+  /// As `EngineCore.takeRow`.
   @inline(__always)
   func take(_ row: UnsafePointer<Cell>) throws -> RowOutcome {
-    guard try program.load(row), let group = states.slot(of: values) else { return .refused }
-    try program.run(group: group)
+    guard try program.load(row) else { return .refused }
+    try program.run(group: try states.slot(of: values))
     if let filterSlot, !values[filterSlot].isTrue {
       try requireCondition(values[filterSlot])
       return .noResult

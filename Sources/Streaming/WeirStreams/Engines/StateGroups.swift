@@ -38,9 +38,11 @@ struct StateGroups {
     return BatchGroups(ids, groupCount: slotCount)
   }
 
-  /// The slot of a row's group; nil for a group without one.
-  mutating func slot(of row: UnsafePointer<Cell>, at places: [Int]) -> Int? {
-    guard let number = names.known(row, at: places), number < slots.count else { return nil }
+  /// The slot of a row's group. A new group gets one.
+  mutating func slot(of row: UnsafePointer<Cell>, at places: [Int]) throws -> Int {
+    if let number = names.known(row, at: places), number < slots.count { return slots[number] }
+    let number = try names.number(adding: row, at: places)
+    takeSlots(names.count)
     return slots[number]
   }
 

@@ -83,10 +83,12 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// Knows its task, so that an engine that feeds itself gets an error and does not wait for ever.
   private let lock = TableLock()
   private var rowCounts: [Int]
-  private var singleRow: SingleRow?
+  /// For each input.
+  private var singleRows: [SingleRow?]
+  private let scalarTypes: [ScalarTypes]
   /// The number of values in a row; nil for a join, which takes no rows without their side.
   private let rowWidth: Int?
-  /// Whether the core may get rows as scalars: snapshots and timings count batches, and only batches are undone.
+  /// Whether the core may get rows as scalars: timings count batches, and only batches are undone.
   private let takesScalars: Bool
   private let results = EngineResults()
   private let waits = PostponedWaits()
@@ -128,10 +130,12 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     board = EngineBoard.of(session)
     origin = definition.origin
     rowCounts = definition.inputs.map { _ in 0 }
+    singleRows = definition.inputs.map { _ in nil }
+    scalarTypes = definition.kind.isJoin ? definition.inputs.map(ScalarTypes.init) : []
     (snapshots, signature, pipeline) = (definition.snapshots, definition.signature, definition.pipeline)
     rowWidth = definition.kind.isJoin ? nil : definition.inputs.first?.columns.count
     takesScalars =
-      definition.snapshots == nil && !definition.output.isTimed
+      Shortcut.singleRows.isOn && core.takesRows && !definition.output.isTimed
       && (!definition.origin.isFatal || definition.output.hasTypes(of: core))
     super.init()
     target = self
@@ -339,6 +343,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   ) throws -> Int {
     let rows = try rows(columns, of: inputs[input])
     guard rows.rowCount > 0 else { return 0 }
+    if rows.rowCount == 1, writesResults, takesScalars, try takeScalars(of: rows, message: message) { return 1 }
     // Also before there are accounts, because a script may deny a table after its rows have come.
     lineage.absorbCurrent()
     let mayBeQuiet = snapshots == nil && !output.isTimed
@@ -354,40 +359,70 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   }
 
   func appendRow(_ values: UnsafePointer<Cell>, count: Int) throws -> Int? {
-    guard count == rowWidth else { return nil }
-    return try takesScalars && takeScalars(values) || take(values) ? 1 : nil
+    try count == rowWidth && append(row: values, input: 0, message: nil) ? 1 : nil
+  }
+
+  /// As `RowTarget.appendRow`. A join leaves conversions to `append`.
+  func appendRow(_ values: UnsafePointer<Cell>, count: Int, input: Int) throws -> Int? {
+    guard count == inputs[input].columns.count, !engineKind.isJoin || scalarTypes[input].fit(values) else { return nil }
+    return try append(row: values, input: input, message: nil) ? 1 : nil
+  }
+
+  /// Whether an input takes the rows of such columns as scalars, without a conversion.
+  func takesRows(like columns: [Vector], input: Int?) -> Bool {
+    guard (input != nil) == engineKind.isJoin else { return false }
+    return inputs[input ?? 0].columns.elementsEqual(columns) {
+      $0.scalarTag == $1.scalarTag && !$0.storage.isNested && !$1.storage.isNested
+    }
+  }
+
+  /// - Parameter values: one for each column of the input.
+  /// - Returns: false, with nothing done, for values that are not one element each.
+  func append(row values: UnsafePointer<Cell>, input: Int, message: Int64?) throws -> Bool {
+    lineage.absorbCurrent()
+    return try takesScalars && takeScalars(values, message: message) || take(values, input: input, message: message)
+  }
+
+  private func takeScalars(of row: TableSnapshot, message: Int64?) throws -> Bool {
+    guard !row.columns.contains(where: { $0.storage.isNested }) else { return false }
+    let values = ArgumentSlab(count: row.columns.count)
+    for index in row.columns.indices { values[index] = row.columns[index].cell(at: 0) }
+    lineage.absorbCurrent()
+    return try takeScalars(values.cells, message: message)
   }
 
   /// - Returns: false, with nothing done, when the core needs the row as a batch.
-  private func takeScalars(_ values: UnsafePointer<Cell>) throws -> Bool {
+  private func takeScalars(_ values: UnsafePointer<Cell>, message: Int64?) throws -> Bool {
     var isTaken = true
     try running {
-      // Only batches are kept when an output refuses them.
-      switch hasJoined ? .refused : try core.takeRow(values) {
-      case .refused:
+      let outcome: RowOutcome
+      do { outcome = try core.takeRow(values) } catch {
+        // Some states may have taken the row, so no restart must replay it.
+        _ = snapshots?.took(0, message: message)
+        throw error
+      }
+      if case .refused = outcome {
         isTaken = false
         return nil
-      case .noResult:
-        rowCounts[0] += 1
-        return nil
-      case .result(let row, let count):
-        rowCounts[0] += 1
-        return try waits.collecting { try output.write(row, count: count, of: core, clock) }
       }
+      rowCounts[0] += 1
+      if snapshots?.took(1, message: message) == true { pipelineNode.isDue.store(true, ordering: .relaxed) }
+      guard case .result(let row, let count) = outcome else { return nil }
+      return try waits.collecting { try output.write(row, count: count, of: core, clock) }
     }
     return isTaken
   }
 
   /// - Returns: false, with nothing done, for values that are not one element each.
   @inline(never)
-  private func take(_ values: UnsafePointer<Cell>) throws -> Bool {
-    guard SingleRow.takes(values, inputs[0]) else { return false }
-    try run(rowCount: 1) { results in
-      if singleRow == nil { singleRow = try SingleRow(like: inputs[0]) }
-      try singleRow?.write(values)
-      guard let row = singleRow?.batch else { return }
-      try core.take(row, input: 0, at: clock, results)
-      rowCounts[0] += 1
+  private func take(_ values: UnsafePointer<Cell>, input: Int, message: Int64?) throws -> Bool {
+    guard SingleRow.takes(values, inputs[input]) else { return false }
+    try run(rowCount: 1, message: message, { false }) { results in
+      if singleRows[input] == nil { singleRows[input] = try SingleRow(like: inputs[input]) }
+      try singleRows[input]?.write(values)
+      guard let row = singleRows[input]?.batch else { return }
+      try core.take(row, input: input, at: clock, results)
+      rowCounts[input] += 1
     }
     return true
   }
@@ -623,6 +658,10 @@ final class EngineInput: HeapObject, RowTarget, TextRepresentable, @unchecked Se
   func copiedForAssignment() -> Cell { Cell(object: self, kind: .resource) }
   func columnShape() throws -> TableSnapshot { engine.shape(ofInput: index) }
   func append(_ columns: [Vector]) throws -> Int { try engine.append(columns, input: index) }
+
+  func appendRow(_ values: UnsafePointer<Cell>, count: Int) throws -> Int? {
+    try engine.appendRow(values, count: count, input: index)
+  }
 }
 
 extension StreamEngine: NamedEngine {

@@ -26,16 +26,27 @@ struct BlockQueue<Block: QueuedRows> {
     blocks.append(block)
   }
 
+  /// - Precondition: there is a block.
+  mutating func takeFirst() -> Block {
+    let block = blocks[first]
+    drop(1, rowCount: block.rowCount)
+    return block
+  }
+
   /// - Precondition: there are as many.
   mutating func take(_ count: Int) -> [Block] {
     let taken = Array(blocks[first..<first + count])
+    drop(count, rowCount: taken.reduce(0) { $0 + $1.rowCount })
+    return taken
+  }
+
+  private mutating func drop(_ count: Int, rowCount dropped: Int) {
     first += count
-    rowCount -= taken.reduce(0) { $0 + $1.rowCount }
+    rowCount -= dropped
     // The blocks that are left move when they are the smaller part: each moves once on average.
     if first > blocks.count / 2 {
       blocks.removeFirst(first)
       first = 0
     }
-    return taken
   }
 }

@@ -25,6 +25,13 @@ final class HandlerRunner: @unchecked Sendable {
   private let source: Table
   private let lineage: RowLineage
   private var handlerFunction: Function?
+  /// Nil until the handler has taken a message, with all its checks.
+  private var target: AppendTarget?
+  /// The number of columns for which `target` was resolved.
+  private var resolvedColumnCount = -1
+  private var messages = TableSliceCache()
+  /// `handlerFunction`, if that is a built-in with fixed arguments.
+  private var builtinCall: PartialFunction?
   private var hasReportedLostTable = false
   /// Whether the handler is an engine that may run scripts, which `cancellation` has to stop.
   private let feedsScripts: Bool
@@ -50,21 +57,28 @@ final class HandlerRunner: @unchecked Sendable {
   }
 
   /// - Throws: what the handler throws.
-  func handle(_ block: MessageBlock) throws {
+  func handle(_ rows: WaitingRows) throws {
     try RowLineage.ofTask.withValue(lineage) {
       try asSubscriber {
-        // The call refers to the fixed arguments too, which would hide that a table is lost.
-        if case .function(let call) = handler { (handlerFunction, handler) = (try call.makeFunction(in: session), nil) }
-        guard PipelineOutputs.member != nil, let target = appendedTarget else { return try deliver(block) }
-        try PipelineOutputs.write(block.columns, to: target) { try deliver(block) }
+        if case .function(let call) = handler { try resolve(call) }
+        if target?.isEngine != true, PipelineOutputs.member != nil, let table = appendedTarget {
+          return try PipelineOutputs.write(rows.block(of: source).columns, to: table) { try deliver(rows) }
+        }
+        try deliver(rows)
       }
     }
+  }
+
+  /// Releases the call, which refers to the fixed arguments too, and so would hide that a table is lost.
+  private func resolve(_ call: PortableCall) throws {
+    (handlerFunction, handler) = (try call.makeFunction(in: session), nil)
+    builtinCall = (handlerFunction as? PartialFunction).flatMap { $0.target is BuiltinFunction ? $0 : nil }
   }
 
   /// The table or engine of a handler such as `t` or `append!{t}`.
   private var appendedTarget: EmbeddedValue? {
     if case .target(let value) = handler { return value }
-    guard let partial = handlerFunction as? PartialFunction, ["append!", "tableInsert"].contains(partial.target.name)
+    guard let partial = builtinCall, ["append!", "tableInsert"].contains(partial.target.name)
     else { return nil }
     return partial.firstArgument
   }
@@ -77,21 +91,52 @@ final class HandlerRunner: @unchecked Sendable {
     }
   }
 
-  private func deliver(_ block: MessageBlock) throws {
+  private func deliver(_ rows: WaitingRows) throws {
+    if target?.isEngine != true, isTableLost { reportLostTable() }
+    guard let target, target.columnCount == rows.columnCount, rows.rowCount > 0 else {
+      try call(rows)
+      if resolvedColumnCount != rows.columnCount, rows.rowCount > 0 { resolveTarget(rows.block(of: source).columns) }
+      return
+    }
+    let message = options.needsOffset ? Int64(rows.lastOffset) : nil
+    guard builtinCall != nil else { return try target.append(rows, of: source, message: message) }
+    do {
+      try session.enterFromOutside {
+        try target.append(rows, of: source, message: message)
+        try session.checkCancellation()
+      }
+    } catch { throw session.reportingFailure(error) }
+  }
+
+  private var isTableLost: Bool {
     if case .target(let value) = handler {
-      if value.cell.isUnreachableTable { reportLostTable() }
+      value.cell.isUnreachableTable
+    } else {
+      builtinCall?.writesToUnreachableTable == true
+    }
+  }
+
+  private func resolveTarget(_ columns: [Vector]) {
+    resolvedColumnCount = columns.count
+    guard Shortcut.singleRows.isOn, !feedsScripts else { return }
+    if case .target(let value) = handler { return target = AppendTarget(value.cell, side: nil, for: columns) }
+    target = builtinCall.flatMap { AppendTarget(of: $0, for: columns, options) }
+  }
+
+  private func call(_ rows: WaitingRows) throws {
+    if case .target(let value) = handler {
+      let columns = rows.block(of: source).columns
       if options.needsOffset, let engine = value.cell.engine {
-        _ = try engine.append(block.columns, message: Int64(block.offsets.upperBound - 1))
+        _ = try engine.append(columns, message: Int64(rows.lastOffset))
       } else if feedsScripts {
-        _ = try session.asTask { try value.cell.rowTarget?.append(block.columns) }
+        _ = try session.asTask { try value.cell.rowTarget?.append(columns) }
       } else {
-        _ = try value.cell.rowTarget?.append(block.columns)
+        _ = try value.cell.rowTarget?.append(columns)
       }
     } else if let function = handlerFunction {
-      if (function as? PartialFunction)?.writesToUnreachableTable == true { reportLostTable() }
       let slab = ArgumentSlab(count: options.needsOffset ? 2 : 1)
-      slab[0] = try block.message(asTable: options.messageAsTable)
-      if options.needsOffset { slab[1] = .integer(Int64(block.offsets.upperBound - 1), .long) }
+      slab[0] = try message(rows)
+      if options.needsOffset { slab[1] = .integer(Int64(rows.lastOffset), .long) }
       if let probes = session.probes, probes.isOn.load(ordering: .relaxed), probes.observer != nil {
         session.batch = (topic, EmbeddedValue(slab[0].copy()))
       }
@@ -100,6 +145,15 @@ final class HandlerRunner: @unchecked Sendable {
         throw session.reportingFailure(error)
       }
     }
+  }
+
+  private func message(_ rows: WaitingRows) throws -> Cell {
+    if options.messageAsTable, Shortcut.singleRows.isOn, let added = rows.tableRows,
+      let table = messages.rows(added, of: source)
+    {
+      return .table(table)
+    }
+    return try rows.block(of: source).message(asTable: options.messageAsTable)
   }
 
   private func reportLostTable() {

@@ -28,11 +28,15 @@ struct PendingOrigins {
   /// Records that all rows before a position are done.
   mutating func remove(before position: Int) { entries.removeAll { $0.last < position } }
 
+  /// The position of the last rows of exactly this origin; -1 for none.
+  func lastPosition(of origin: RowOrigin?) -> Int { entries.last { $0.origin === origin }?.last ?? -1 }
+
   /// The positions of the pending rows that `owner` waits for; nil when there are none.
   func positions(of owner: RowOrigin) -> ClosedRange<Int>? {
-    let own = entries.filter { $0.origin.belongs(to: owner) }
-    guard let first = own.first?.first, let last = own.map(\.last).max() else { return nil }
-    return first...last
+    entries.reduce(nil) { known, entry in
+      guard entry.origin.belongs(to: owner) else { return known }
+      return (known?.lowerBound ?? entry.first)...max(known?.upperBound ?? 0, entry.last)
+    }
   }
 
   /// The origin of the pending rows before a position, a joint one for several; nil when they have none.

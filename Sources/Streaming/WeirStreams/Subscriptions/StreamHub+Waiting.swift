@@ -12,7 +12,8 @@ extension StreamHub {
     try monitor.withLock {
       // A handler of a few rows ends sooner than a thread wakes.
       if isOver() { return }
-      _ = monitor.spin(nanoseconds: 10_000)
+      let end = now + StreamHub.spinNanoseconds
+      while now < end, monitor.spin(nanoseconds: StreamHub.spinNanoseconds) { if isOver() { return } }
       while !isOver() {
         let deadline = looksAtClock ? Deadline(milliseconds: Int(StreamHub.patienceNanoseconds / 1_000_000)) : .never
         try Interruption.explaining { () throws(WaitFailure) in
@@ -74,6 +75,7 @@ extension StreamHub {
     }
   }
 
+  private static let spinNanoseconds: Int64 = 40_000
   private static let noticeNanoseconds: Int64 = 3_000_000_000
 
   private func announce(_ busy: [Subscription]) {

@@ -86,7 +86,7 @@ extension StreamHub {
     while let (subscription, step) = nextStep(of: worker) {
       end(step: carryOut(step, for: subscription), of: subscription, worker)
       if subscription.options.batchRows > 0, case .handle(let blocks) = step { rest(behind: blocks) }
-      if host.isSimulated { passSimulatedTime(&flushedSteps) }
+      if isSimulated { passSimulatedTime(&flushedSteps) }
     }
   }
 
@@ -117,12 +117,14 @@ extension StreamHub {
   private func end(step outcome: Subscription.Outcome, of subscription: Subscription, _ worker: StreamWorker) {
     let (hasEnded, checkpoint) = monitor.withLock {
       let (failedCalls, origin) = (subscription.counts.failedCalls, subscription.stepOrigin)
+      // A task that waits for the last of many messages would be woken for each.
+      let isQuiet = worker.number >= 0 && !schedule.isShared && !isSimulated && subscription.goesOnQuietly
       schedule.endStep(of: subscription, with: outcome)
       if subscription.counts.failedCalls > failedCalls {
         noteFailure(subscription.failureSummary, as: subscription.number)
       }
       worker.busySince = nil
-      monitor.wakeAll()
+      if !isQuiet { monitor.wakeAll() }
       return (subscription.sourceFailure != nil, beginCheckpoint(of: subscription.pipelineNode, for: origin))
     }
     if let checkpoint { perform(checkpoint, isShared: worker.number >= 0 || StreamHub.isInsideNode) }
@@ -233,9 +235,12 @@ extension StreamHub {
       case .handle(let blocks):
         let block = try MessageBlock.joined(blocks)
         rows = Subscription.HandledRows(block)
-        try progress.handle(upTo: block.lastOffset, as: node) { try subscription.runner.handle(block) }
+        try progress.handle(upTo: block.lastOffset, as: node) { try subscription.runner.handle(WaitingRows(block)) }
+      case .message(let message):
+        rows = Subscription.HandledRows(message)
+        try progress.handle(upTo: message.lastOffset, as: node) { try subscription.runner.handle(message) }
       case .tick(let offset):
-        try subscription.runner.handle(try MessageBlock(without: subscription.table, offset: offset))
+        try subscription.runner.handle(WaitingRows(try MessageBlock(without: subscription.table, offset: offset)))
       }
       guard node.isMember.load(ordering: .relaxed), let refusal = node.outputs.takeFailure() else {
         return .handled(rows)

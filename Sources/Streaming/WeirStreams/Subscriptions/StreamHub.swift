@@ -7,6 +7,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   // Unchecked: everything that changes is read and written under the monitor.
   let monitor = Monitor()
   let host: Host
+  let isSimulated: Bool
   private let probes: ScriptProbes?
   let limits: StreamLimits
   /// Writes lines for the person at the terminal.
@@ -50,6 +51,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
 
   private init(_ session: SessionContext) throws {
     host = session.site.host
+    isSimulated = host.isSimulated
     probes = session.probes
     limits = try StreamLimits(session.site.settings.configuration)
     notify = session.site.settings.notify

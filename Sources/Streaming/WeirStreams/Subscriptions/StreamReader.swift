@@ -88,10 +88,10 @@ package final class StreamReader: @unchecked Sendable {
       case .load(let history): outcome = .loaded(try history.nextRows())
       case .handle(let blocks):
         let block = try MessageBlock.joined(blocks)
-        try subscription.runner.handle(block)
+        try subscription.runner.handle(WaitingRows(block))
         outcome = .handled(Subscription.HandledRows(block))
         return TableSnapshot(differentNames: block.names, columns: block.columns)
-      case .filter, .tick: continue
+      case .filter, .tick, .message: continue
       }
     }
     return nil

@@ -26,6 +26,8 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     case load(RowHistory)
     case filter(MessageBlock)
     case handle([MessageBlock])
+    /// The rows of one append.
+    case message(WaitingRows)
     /// The time has come to call the handler without rows.
     /// - Parameter offset: of the next row.
     case tick(offset: Int)
@@ -38,6 +40,7 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     var lastOffset: Int?
 
     init() {}
+    init(_ rows: WaitingRows) { (count, lastOffset) = (rows.rowCount, rows.lastOffset) }
     init(_ block: MessageBlock) { (count, lastOffset) = (block.rowCount, block.offsets.upperBound - 1) }
   }
 
@@ -257,6 +260,7 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     case .load: stepArrivals = 0..<1
     case .filter(let block): stepArrivals = block.arrival..<max(block.arrival + 1, arrived.firstArrival ?? .max)
     case .handle(let blocks): stepArrivals = blocks[0].arrival..<max(blocks[0].arrival + 1, firstWaiting)
+    case .message(let rows): stepArrivals = rows.arrival..<max(rows.arrival + 1, firstWaiting)
     case .tick: stepArrivals = 0..<0
     }
     stepOrigin = origins.origin(before: stepArrivals.upperBound)
@@ -291,11 +295,12 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     closeRows()
     let queuedRows = arrived.rowCount + ready.rowCount
     defer { stepRowCount = queuedRows - arrived.rowCount - ready.rowCount }
-    if !arrived.isEmpty { return .filter(WaitingRows.blocks(arrived.take(1), of: table)[0]) }
+    if !arrived.isEmpty { return .filter(arrived.takeFirst().block(of: table)) }
     let isTime = now - lastCall >= options.throttleNanoseconds
     if isDue(isLate: isFlushing || isTime) {
       lastCall = now
-      return .handle(WaitingRows.blocks(ready.take(dueCount), of: table))
+      if options.batchRows == 0, !hasReader { return .message(ready.takeFirst()) }
+      return .handle(ready.take(dueCount).map { $0.block(of: table) })
     }
     if let history { return .load(history) }
     guard options.triggersByTime, isTime else { return nil }
@@ -328,6 +333,12 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     // Those behind have another column that the table has got since.
     return (waiting.firstIndex { !$0.hasColumns(of: waiting[waiting.startIndex]) } ?? waiting.endIndex)
       - waiting.startIndex
+  }
+
+  /// Whether the end of a step can matter to nobody but the worker, because further rows of its origin are due.
+  var goesOnQuietly: Bool {
+    isActive && isDue(isLate: false) && stepOrigin != nil && origins.lastPosition(of: stepOrigin) >= firstWaiting
+      && endObserver == nil && pipelineNode.pipeline?.hold == nil && !isCrowded.load(ordering: .relaxed)
   }
 
   func endStep(with outcome: Outcome) {

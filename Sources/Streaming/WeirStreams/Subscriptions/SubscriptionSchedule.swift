@@ -41,6 +41,9 @@ final class SubscriptionSchedule {
   private var appendersHeap: Int { dueHeap(pool + 1) }
   private var dueHeaps: StrideThrough<Int> { stride(from: 0, through: appendersHeap, by: 2) }
 
+  /// Whether another thread may take the next step of a subscription.
+  var isShared: Bool { isPooling || isSynchronous }
+
   /// Whether any worker may serve a subscription.
   func isPooled(_ subscription: Subscription) -> Bool {
     isPooling && subscription.options.hash == nil && !subscription.hasReader
@@ -65,7 +68,10 @@ final class SubscriptionSchedule {
     }
   }
 
-  private func updateAll() { for subscription in heaps.flatMap(\.elements) { update(subscription) } }
+  private func updateAll() {
+    guard heaps.contains(where: { $0.first != nil }) else { return }
+    for subscription in heaps.flatMap(\.elements) { update(subscription) }
+  }
 
   private func move(_ subscription: Subscription, to heap: Int?, at time: Int64? = nil) {
     let (old, rank) = (subscription.entry, (time ?? Int64(subscription.firstArrival), subscription.lastTurn))

@@ -2,13 +2,13 @@ import WeirTables
 
 /// Rows that wait for the handler of a subscription.
 struct WaitingRows: QueuedRows {
-  private enum Source {
+  enum Source {
     case block(MessageBlock)
     /// Rows that can still be read from the stream table.
     case table(AddedRows)
   }
 
-  private var source: Source
+  private(set) var source: Source
   /// See `MessageBlock.arrival`.
   var arrival = 0
 
@@ -22,6 +22,20 @@ struct WaitingRows: QueuedRows {
     switch source {
     case .block(let block): block.rowCount
     case .table(let rows): rows.offsets.count
+    }
+  }
+
+  var columnCount: Int {
+    switch source {
+    case .block(let block): block.columns.count
+    case .table(let rows): rows.columnCount
+    }
+  }
+
+  var lastOffset: Int {
+    switch source {
+    case .block(let block): block.lastOffset
+    case .table(let rows): rows.offsets.upperBound - 1
     }
   }
 
@@ -44,20 +58,15 @@ struct WaitingRows: QueuedRows {
     }
   }
 
-  /// The rows as blocks.
-  static func blocks(_ waiting: [WaitingRows], of table: Table) -> [MessageBlock] {
-    var snapshot: TableSnapshot?
-    return waiting.map { rows in
-      var block: MessageBlock
-      switch rows.source {
-      case .block(let given): block = given
-      case .table(let added):
-        let present = snapshot ?? table.snapshot
-        snapshot = present
-        block = MessageBlock(present, added.offsets, columnCount: added.columnCount)
-      }
-      block.arrival = rows.arrival
-      return block
+  func block(of table: Table) -> MessageBlock {
+    var block: MessageBlock
+    switch source {
+    case .block(let given): block = given
+    case .table(let added):
+      let (names, columns) = table.rows(added)
+      block = MessageBlock(names: names, columns: columns, offsets: added.offsets)
     }
+    block.arrival = arrival
+    return block
   }
 }

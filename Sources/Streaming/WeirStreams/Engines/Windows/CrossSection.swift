@@ -72,25 +72,47 @@ struct CrossSection {
   /// - Returns: for each its row here.
   @discardableResult
   mutating func update(_ batch: TableSnapshot, _ range: Range<Int>) throws -> [Int] {
-    let columns = batch.columns.map { $0.slice(range.lowerBound, range.count) }
+    let isWhole = range.count == batch.rowCount
+    let columns = isWhole ? batch.columns : batch.columns.map { $0.slice(range.lowerBound, range.count) }
     let ids = try keys.ids(of: keyColumns.map { columns[$0] }, rowCount: range.count)
     while places.count < keys.count { places.append(-1) }
     let overwritten = ids.map { places[$0] }.filter { $0 >= 0 }
     let old = overwritten.isEmpty ? [] : try rows.columns.map { try $0.gather(overwritten) }
     journal.append(.updated(rowCount: rows.rowCount, places: overwritten, values: old))
+    var (added, overwrite) = ([Int](), RowOverwrite())
     for (row, id) in ids.enumerated() {
-      if places[id] >= 0 {
-        for (own, column) in zip(rows.columns, columns) { try own.set(places[id], column.cell(at: row)) }
-        overwrittenCount += 1
-      } else {
-        for (own, column) in zip(rows.columns, columns) { try own.append(column.cell(at: row)) }
-        places[id] = rows.rowCount
-        owners.append(id)
-        rows.rowCount += 1
+      guard places[id] < 0 else {
+        overwrite.pairs.append((places[id], row))
+        continue
       }
+      places[id] = owners.count
+      owners.append(id)
+      added.append(row)
     }
+    for index in columns.indices {
+      if !added.isEmpty { try rows.columns[index].append(contentsOf: try columns[index].gather(added)) }
+      guard !overwrite.pairs.isEmpty, !keyColumns.contains(index) else { continue }
+      try RowOverwrite.prepare(&rows.columns[index])
+      try overwrite.write(columns[index], to: rows.columns[index])
+    }
+    rows.rowCount = owners.count
+    overwrittenCount += overwrite.pairs.count
     if overwrittenCount > 4 * rows.rowCount + 1000 { try packTexts() }
     return ids.map { places[$0] }
+  }
+
+  /// Overwrites the row of a key for good.
+  /// - Parameter values: scalars of the types of the columns.
+  /// - Returns: false, with nothing done, for a key without a row.
+  mutating func overwrite(_ values: UnsafePointer<Cell>) throws -> Bool {
+    guard let key = keys.known(values, at: keyColumns), key < places.count, places[key] >= 0 else { return false }
+    for index in rows.columns.indices { try RowOverwrite.prepare(&rows.columns[index]) }
+    for index in rows.columns.indices where !keyColumns.contains(index) {
+      try rows.columns[index].set(places[key], values[index])
+    }
+    overwrittenCount += 1
+    if overwrittenCount > 4 * rows.rowCount + 1000 { try packTexts() }
+    return true
   }
 
   /// Texts that were overwritten stay in the memory of their column.

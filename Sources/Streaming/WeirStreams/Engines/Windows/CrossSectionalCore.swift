@@ -24,6 +24,7 @@ final class CrossSectionalCore: SavedCore {
   private var metrics: CrossSectionMetrics?
   private var query: RowQuery?
   private var section: CrossSection
+  private let scalars: ScalarTypes
   private var contexts: GroupNumbers
   /// Rows of the section that came since the last output.
   private var changed: Set<Int> = []
@@ -40,6 +41,7 @@ final class CrossSectionalCore: SavedCore {
   ) throws {
     (self.query, self.metrics) = (query, metrics)
     self.definition = definition
+    scalars = ScalarTypes(of: shape)
     section = try CrossSection(shape, keyColumns: keyColumns)
     contexts = try GroupNumbers(definition.contextColumns.map { shape.columns[$0] })
     let samples = try query?.samples() ?? []
@@ -63,6 +65,23 @@ final class CrossSectionalCore: SavedCore {
       try StopFlag.watching(nil) { try section.takeBack() }
       throw error
     }
+  }
+
+  var takesRows: Bool { definition.times?.column != nil }
+
+  /// Takes a row of the latest time that triggers nothing.
+  func takeRow(_ values: UnsafePointer<Cell>) throws -> RowOutcome {
+    guard let column = definition.times?.column, !definition.skipsOldGroups, scalars.fit(values),
+      case let time = values[column].rawInteger, !values[column].isNull
+    else { return .refused }
+    switch definition.trigger {
+    case .count(let count, _) where time == state.latestTime && (!state.isPending || state.rowCount + 1 < count):
+      guard try section.overwrite(values) else { return .refused }
+      state.rowCount += 1
+    case .interval where time < state.intervalEnd ?? .min: guard try section.overwrite(values) else { return .refused }
+    default: return .refused
+    }
+    return .noResult
   }
 
   private func add(_ rows: TableSnapshot, _ clock: any Clock, _ results: EngineResults) throws {
@@ -100,7 +119,10 @@ final class CrossSectionalCore: SavedCore {
   }
 
   private func time(of rows: TableSnapshot, _ row: Int, _ clock: any Clock) throws -> Int64 {
-    definition.times == nil ? clock.localNanoseconds() / 1_000_000 : times(of: rows)[row]
+    guard definition.times != nil else { return clock.localNanoseconds() / 1_000_000 }
+    var one = rows
+    (one.columns, one.rowCount) = (rows.columns.map { $0.slice(row, 1) }, 1)
+    return times(of: one)[0]
   }
 
   // MARK: Triggers of data

@@ -17,8 +17,6 @@ final class QuietRows {
   private static let capacity = 2048
   /// A larger batch is not worth a copy.
   private static let batchRowsMax = 256
-  /// Stands for the tag of a column of strings or symbols.
-  private static let textTag = UInt64.max
 
   /// Whether rows are taken.
   private(set) var isOpen = false
@@ -26,8 +24,7 @@ final class QuietRows {
   /// The columns that no metric reads stay empty.
   private var rows: TableSnapshot
   private let shape: TableSnapshot
-  /// For each column the tag of its scalars.
-  private let tags = PlainMemory<UInt64>()
+  private let types: ScalarTypes
   private let lanes = PlainMemory<Lane>()
   /// Empty until the first row comes.
   private let slots = PlainMemory<Int32>()
@@ -35,12 +32,7 @@ final class QuietRows {
   /// - Parameter shape: the columns of the rows, without rows.
   init(like shape: TableSnapshot) {
     (self.shape, rows) = (shape, shape)
-    for column in shape.columns {
-      let isText = column.storage == .symbol || column.storage == .string
-      // No value has the tag of a column of tuples or lists.
-      let tag = column.storage.isFixedWidth ? column.scalarTag : QuietRows.textTag - (isText ? 0 : 1)
-      tags.extend(to: tags.count + 1, with: tag)
-    }
+    types = ScalarTypes(of: shape)
   }
 
   /// Drops the rows, and says which columns are kept of the next ones.
@@ -53,7 +45,7 @@ final class QuietRows {
       let storage = shape.columns[column].storage
       lanes.extend(to: lanes.count + 1, with: Lane(column: column, storage: storage, width: storage.width))
     }
-    isOpen = columns?.allSatisfy { tags[$0] != QuietRows.textTag - 1 } ?? false
+    isOpen = columns?.contains(where: types.isNested) == false
   }
 
   var isFull: Bool { count > QuietRows.capacity - QuietRows.batchRowsMax }
@@ -62,12 +54,7 @@ final class QuietRows {
 
   /// Whether these are values of exactly the columns' types.
   @inline(__always)
-  func takes(_ values: UnsafePointer<Cell>) -> Bool {
-    for index in 0..<tags.count where values[index].raw.tag != tags[index] {
-      guard tags[index] == QuietRows.textTag, values[index].heapKind == .string else { return false }
-    }
-    return isOpen
-  }
+  func takes(_ values: UnsafePointer<Cell>) -> Bool { isOpen && types.fit(values) }
 
   /// - Precondition: it takes the values, and is not full.
   @inline(__always)

@@ -121,7 +121,8 @@ final class WindowCore: SavedCore {
   }
 
   func takeQuietly(_ rows: TableSnapshot, at clock: any Clock) throws -> Bool {
-    guard !usesClock, quietRows.takes(rowCount: rows.rowCount) else { return false }
+    // Windows that are taken back must change within `WindowStates.change`.
+    guard !usesClock, !states.canTakeBack, quietRows.takes(rowCount: rows.rowCount) else { return false }
     try prepare(rows, clock)
     let urgent = assignSlots(0..<rows.rowCount)
     guard urgent == rows.rowCount, windows.isQuiet else {
@@ -132,6 +133,8 @@ final class WindowCore: SavedCore {
     if quietRows.isFull { try states.flush() }
     return true
   }
+
+  var takesRows: Bool { quietTimeColumn != nil }
 
   func takeRow(_ values: UnsafePointer<Cell>) throws -> RowOutcome { try takeQuietly(values) ? .noResult : .refused }
 
