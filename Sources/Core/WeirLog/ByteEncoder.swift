@@ -7,6 +7,7 @@ package struct ByteEncoder {
   package init() {}
 
   package mutating func reserveCapacity(_ count: Int) { bytes.reserveCapacity(count) }
+  package mutating func removeAll() { bytes.removeAll(keepingCapacity: true) }
 
   package mutating func add<Number: FixedWidthInteger>(_ number: Number) {
     withUnsafeBytes(of: number.littleEndian) { bytes.append(contentsOf: $0) }

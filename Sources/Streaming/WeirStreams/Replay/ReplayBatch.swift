@@ -14,21 +14,23 @@ struct ReplayBatch {
   private var order: [Int] = []
 
   init(_ rows: [ReplayOrder.Row]) {
-    var known: [ObjectIdentifier: Int] = [:]
-    for row in rows {
-      if let place = known[ObjectIdentifier(row.chunk)] {
-        let range = pieces[place].rows
-        pieces[place].rows = min(range.lowerBound, row.index)..<max(range.upperBound, row.index + 1)
-      } else {
-        known[ObjectIdentifier(row.chunk)] = pieces.count
+    // For each input its last piece: an input ends a chunk before it begins the next one.
+    var latest = [Int](repeating: -1, count: rows.reduce(0) { max($0, $1.input + 1) })
+    var pieces: [Piece] = []
+    let places: [Int] = rows.map { row in
+      let place = latest[row.input]
+      guard place >= 0, pieces[place].chunk === row.chunk else {
+        latest[row.input] = pieces.count
         pieces.append(Piece(input: row.input, chunk: row.chunk, rows: row.index..<row.index + 1))
+        return pieces.count - 1
       }
+      let range = pieces[place].rows
+      pieces[place].rows = min(range.lowerBound, row.index)..<max(range.upperBound, row.index + 1)
+      return place
     }
     let starts = pieces.reduce(into: [0]) { $0.append($0[$0.count - 1] + $1.rows.count) }
-    order = rows.map { row in
-      let place = known[ObjectIdentifier(row.chunk)] ?? 0
-      return starts[place] + row.index - pieces[place].rows.lowerBound
-    }
+    order = zip(rows, places).map { starts[$1] + $0.index - pieces[$1].rows.lowerBound }
+    self.pieces = pieces
   }
 
   /// A column of the batch from a column of each input.

@@ -14,14 +14,16 @@ struct ReplayOrder {
   let inputs: [ReplayInput]
   let sortColumns: [String]
   /// Rows of one time of which some did not fit into the last batch.
-  private var waiting: ArraySlice<Row> = []
+  private var waiting: [Row] = []
+  /// The index of the first of them that was not taken.
+  private var first = 0
 
   init(_ inputs: [ReplayInput], sortColumns: [String]) { (self.inputs, self.sortColumns) = (inputs, sortColumns) }
 
   /// The time of the next row; nil at the end.
   mutating func nextTime() throws -> Int64? {
-    if waiting.isEmpty { waiting = try nextRows() }
-    return waiting.first?.time
+    if first == waiting.count { try readNextRows() }
+    return first < waiting.count ? waiting[first].time : nil
   }
 
   /// - Parameters:
@@ -30,27 +32,26 @@ struct ReplayOrder {
   mutating func rows(_ countMax: Int, through time: Int64 = .max) throws -> [Row] {
     var rows: [Row] = []
     while rows.count < countMax, let next = try nextTime(), next <= time {
-      let taken = waiting.prefix(countMax - rows.count)
-      rows += taken
-      waiting = waiting.dropFirst(taken.count)
+      rows.append(waiting[first])
+      first += 1
     }
     return rows
   }
 
-  /// All rows of the next time that has some.
-  private func nextRows() throws -> ArraySlice<Row> {
-    let heads = try inputs.map { input in try input.chunk().map { (chunk: $0, time: $0.times[input.next]) } }
-    guard let time = heads.compactMap({ $0?.time }).min() else { return [] }
-    var rows: [Row] = []
-    for (place, head) in heads.enumerated() {
-      guard let head, head.time <= time else { continue }
-      let input = inputs[place]
-      var end = input.next + 1
-      while end < head.chunk.times.count, head.chunk.times[end] <= time { end += 1 }
-      rows += (input.next..<end).map { Row(input: place, chunk: head.chunk, index: $0) }
-      input.advance(by: end - input.next)
+  /// Replaces `waiting` by all rows of the next time that has some.
+  private mutating func readNextRows() throws {
+    waiting.removeAll(keepingCapacity: true)
+    first = 0
+    var time = Int64.max
+    for input in inputs { if let chunk = try input.chunk() { time = min(time, chunk.times[input.next]) } }
+    for (place, input) in inputs.enumerated() {
+      guard let chunk = try input.chunk() else { continue }
+      while input.next < chunk.times.count, chunk.times[input.next] <= time {
+        waiting.append(Row(input: place, chunk: chunk, index: input.next))
+        input.advance(by: 1)
+      }
     }
-    return rows.count > 1 && !sortColumns.isEmpty ? try sorted(rows)[...] : rows[...]
+    if waiting.count > 1, !sortColumns.isEmpty { waiting = try sorted(waiting) }
   }
 
   /// Inputs without a column to sort by come first.

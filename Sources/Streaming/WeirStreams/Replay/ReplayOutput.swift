@@ -39,8 +39,9 @@ enum ReplayOutput {
   ) throws -> [Vector] {
     let isTimeOfDay = rows[0].chunk.isTimeOfDay
     let times = try FixedVector.moments(rows.map(\.time), isTimeOfDay ? .nanotime : .nanotimestamp)
-    let keys = try shape.columns[1].emptyLike(capacity: rows.count)
-    for row in rows { try keys.append(inputs[row.input].key.map { .string($0.cell.text) } ?? .void) }
+    let names = try shape.columns[1].emptyLike(capacity: inputs.count)
+    for input in inputs { try names.append(input.key.map { .string($0.cell.text) } ?? .void) }
+    let keys = try names.gather(rows.map(\.input))
     let blobs = try batch.column(like: shape.columns[2]) { try RowBytes.encode($1.rows.columns, $2) }
     let common = try zip(shape.names, shape.columns).dropFirst(3).map { name, model in
       try batch.column(like: model) {

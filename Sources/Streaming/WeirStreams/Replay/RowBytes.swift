@@ -11,9 +11,10 @@ import WeirTables
 enum RowBytes {
   static func encode(_ columns: [Vector], _ rows: Range<Int>) throws -> Vector {
     let result = try StringVector(.blob, count: 0)
+    var encoder = ByteEncoder()
     for row in rows {
       try Interruption.check(atRow: row)
-      var encoder = ByteEncoder()
+      encoder.removeAll()
       for column in columns {
         guard let lists = column as? ArrayVector else {
           try add(column, row, to: &encoder)
@@ -56,27 +57,39 @@ enum RowBytes {
     }
   }
 
+  struct Decoded {
+    /// Behind `count` rows, some may have a cell of the row that has failed.
+    let columns: [Vector]
+    var count: Int = 0
+    /// `.type` for a row of other columns, as far as its length shows it.
+    var failure: KernelError?
+  }
+
+  /// Decodes rows up to the first one that does not fit.
   /// - Parameters:
   ///   - blobs: in either layout.
   ///   - rows: those to be read.
   ///   - schema: the columns that the rows had, without rows.
-  /// - Throws: `.type` for rows of other columns, as far as their length shows it.
-  static func decode(_ blobs: StringVector, _ rows: [Int], like schema: TableSnapshot) throws -> TableSnapshot {
-    let columns = try schema.columns.map { try $0.emptyLike(capacity: rows.count) }
+  static func decode(_ blobs: StringVector, _ rows: [Int], like schema: TableSnapshot) throws -> Decoded {
+    var decoded = Decoded(columns: try schema.columns.map { try $0.emptyLike(capacity: rows.count) })
+    let columns: [Vector] = decoded.columns
     for row in rows {
       try Interruption.check(atRow: row)
-      try ForeignBytes.withBytes(of: blobs.bytes(at: row)) { bytes in
+      decoded.failure = try ForeignBytes.withBytes(of: blobs.bytes(at: row)) { bytes in
         // A row is tagged when all its tags and its length fit the schema.
         var trial = RowCells(bytes, isTagged: true, stores: false)
         var cells = RowCells(
           bytes, isTagged: try columns.allSatisfy { try trial.read($0) } && trial.isAtEnd, stores: true)
-        for (column, name) in zip(columns, schema.names) where try !cells.read(column) {
-          throw KernelError.type("the rows have no \(column.type.name) for the column `\(name)` of `msgSchema`")
+        for index in columns.indices where try !cells.read(columns[index]) {
+          let (type, name): (String, String) = (columns[index].type.name, schema.names[index])
+          return .type("the rows have no \(type) for the column `\(name)` of `msgSchema`")
         }
-        guard cells.isAtEnd else { throw KernelError.type("the rows have more or wider columns than `msgSchema` says") }
+        return cells.isAtEnd ? nil : .type("the rows have more or wider columns than `msgSchema` says")
       }
+      guard decoded.failure == nil else { break }
+      decoded.count += 1
     }
-    return try TableSnapshot(names: schema.names, columns: columns)
+    return decoded
   }
 }
 

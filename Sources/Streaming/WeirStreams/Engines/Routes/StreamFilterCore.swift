@@ -82,7 +82,7 @@ final class StreamFilterCore: RoutingCore {
     case .values(let values):
       guard let conditionColumn else { break }
       wanted.removeAll { !values.contains(ByteKey(rows.columns[conditionColumn].cell(at: $0).stringValue ?? "")) }
-    case .table(let key): wanted.removeAll { rows.columns[1].cell(at: $0).stringValue != key }
+    case .table(let key): wanted.removeAll { rows.columns[1].text(at: $0) != key }
     case .expression(let program):
       let holds = try program.run(rows.columns, BatchGroups(rowCount: rows.rowCount))[0]
       if let chosen = try RowConditions.rows(holds) {
@@ -96,17 +96,32 @@ final class StreamFilterCore: RoutingCore {
   /// Gives rows that follow each other and go to one receiver together.
   private func giveInOrder(_ wanted: [[Int]], _ rows: TableSnapshot, _ clock: any Clock) throws {
     guard let blobs = rows.columns[2] as? StringVector else { return }
-    let routes = wanted.enumerated().flatMap { rule, rows in rows.map { (row: $0, rule: rule) } }
-      .sortedInline { ($0.row, $0.rule) < ($1.row, $1.rule) }
-    var start = 0
-    while start < routes.count {
-      let rule = routes[start].rule
-      let end = routes[start...].firstIndex { $0.rule != rule } ?? routes.count
-      if case .table(let key) = rules[rule].condition, let schema = schemas[key] {
-        try give(
-          try RowBytes.decode(blobs, routes[start..<end].map(\.row), like: schema).columns, to: rules[rule], clock)
+    let decoded: [RowBytes.Decoded?] = try zip(rules, wanted).map { rule, rows in
+      guard case .table(let key) = rule.condition, let schema = schemas[key], !rows.isEmpty else { return nil }
+      return try RowBytes.decode(blobs, rows, like: schema)
+    }
+    let values = ArgumentSlab(count: schemas.values.map(\.columns.count).max() ?? 0)
+    // For each rule the number of its rows that were given.
+    var given = [Int](repeating: 0, count: rules.count)
+    func nextRule() -> Int? {
+      var first: (rule: Int, row: Int)?
+      for rule in wanted.indices where given[rule] < wanted[rule].count {
+        if wanted[rule][given[rule]] < first?.row ?? .max { first = (rule, wanted[rule][given[rule]]) }
       }
-      start = end
+      return first?.rule
+    }
+    while let rule = nextRule() {
+      let start: Int = given[rule]
+      repeat { given[rule] += 1 } while nextRule() == rule
+      guard let rows = decoded[rule] else { continue }
+      if let failure = rows.failure, given[rule] > rows.count { throw failure }
+      try Interruption.check(atRow: start)
+      let count: Int = given[rule] - start
+      if count == 1, Shortcut.singleRows.isOn, !rows.columns.contains(where: { $0.storage.isNested }) {
+        for index in rows.columns.indices { values[index] = rows.columns[index].cell(at: start) }
+        if try rules[rule].output.append(values.cells, count: rows.columns.count) { continue }
+      }
+      try give(rows.columns.map { $0.slice(start, count) }, to: rules[rule], clock)
     }
   }
 
