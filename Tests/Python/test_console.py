@@ -495,6 +495,7 @@ def test_a_refused_import_creates_nothing(connect: Connect) -> None:
         ({"partitionColumn": "ts"}, "row 2"),
     ]:
         assert message in upload(page, "a.csv", content, target={**new, **change})
+    assert "ANY" in upload(page, "a.jsonl", b'{"d": "2024-05-31", "x": [1, "a"]}\n', target=new)
     assert "`target` needs" in upload(page, "a.csv", content, target=1)
     assert page.run('existsDatabase("dfs://d")')[0]["text"] == "false"
 

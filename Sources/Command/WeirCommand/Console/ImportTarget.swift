@@ -14,6 +14,8 @@ struct ImportTarget {
   static let variable: String = "imported"
 
   private(set) var script: String = ""
+  /// Removes a database that a failed `script` has created and left without tables.
+  private var cleanup: String = ""
   /// For each column of the file, its type in an existing table.
   private var types: [String] = []
   /// The column by whose month a new table is partitioned; empty for none.
@@ -64,17 +66,24 @@ struct ImportTarget {
       throw KernelError.value("`\(partitionColumn)` is null in row \(row + 1), so it cannot partition the table")
     }
     helper.globals.set(Self.variable, rows.copy())
-    try helper.run(script, name: "import")
+    do { try helper.run(script, name: "import") } catch {
+      try helper.run(cleanup, name: "import")
+      throw error
+    }
     return Int(try value(of: "inserted").asInt64())
   }
 
-  private func creation(of table: String, in database: String) throws -> String {
+  private mutating func creation(of table: String, in database: String) throws -> String {
     guard SessionContext.isIdentifier(table) else {
       throw KernelError(.name, "the name of a table must be a letter, followed by letters, digits and underscores")
     }
     let hasDatabase: Bool = try value(of: "existsDatabase(\(Self.list([database])))").asInt64() == 1
     guard try !hasDatabase || value(of: "existsTable(\(Self.list([database, table])))").asInt64() == 0 else {
       throw KernelError(.name, "\(database) has a table `\(table)` already; choose another name, or append to it")
+    }
+    if !hasDatabase {
+      let name: String = Self.list([database])
+      cleanup = "if (existsDatabase(\(name))) { if (size(getTables(database(\(name)))) == 0) dropDatabase(\(name)) }"
     }
     let create: String =
       partitionColumn.isEmpty
