@@ -66,6 +66,7 @@ extension CommandLineTool {
     carryOut {
       let home = DatabaseHome(FilePath.normalized(directory ?? site.directory), on: host.disk, isReadOnly: true)
       let notify: (String) -> Void = { streams.report("weir: \($0)") }
+      HomeBackup.notice(forTarget: folder).map(notify)
       var options = HomeBackup.Options(
         rereads: rereads, verify: { try StoreChecks.run($0) }, notify: { $0.forEach(notify) })
       // The owner of the home could not remove entries that root has written, so its drops would fail.

@@ -39,6 +39,13 @@ package final class HomeBackup {
     }
   }
 
+  /// The notice for a target that looks like a URL; nil for any other.
+  package static func notice(forTarget folder: String) -> String? {
+    let scheme: Substring = folder.prefix { $0.isLetter || $0.isNumber }
+    guard !scheme.isEmpty, folder.dropFirst(scheme.count).hasPrefix("://") else { return nil }
+    return "'\(folder)' is a local directory; nothing is sent to \(scheme.lowercased() == "s3" ? "S3" : "a server")"
+  }
+
   private let home: String
   private let folder: BackupFolder
   private let disk: any Disk

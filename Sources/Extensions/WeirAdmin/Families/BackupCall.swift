@@ -52,7 +52,7 @@ enum BackupCall {
       throw KernelError.unsupported("copies are not encrypted: leave out `keyPath`")
     }
     let folder = try call.string(0)
-    if folder.lowercased().hasPrefix("s3://") { call.warn(["'\(folder)' is a local directory; nothing is sent to S3"]) }
+    if let notice = HomeBackup.notice(forTarget: folder) { call.warn([notice]) }
     let host = call.session.host
     return try DatabaseBackup(folder, of: database.directory, on: host.disk).save(
       names, of: database, call.session.databases, scope, isForced: isForced, time: host.clock.wallNanoseconds())

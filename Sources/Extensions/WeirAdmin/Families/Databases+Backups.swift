@@ -13,6 +13,7 @@ extension AdminCatalog {
     Builtin("backupHome(dir, [repair=false])") { call in
       let session = call.session
       let name = try call.string(0)
+      if let notice = HomeBackup.notice(forTarget: name) { call.warn([notice]) }
       // A backup removes files from its folder.
       let target = try onDisk { try session.host.disk.allowedPath(name, for: .move) }
       let report = try session.site.backUpHome(
