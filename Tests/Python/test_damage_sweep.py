@@ -101,6 +101,15 @@ def trial(sample: Path, name: str, harm: Callable[[Path], None]) -> None:
     warned = {stored for stored, rows in found.items() if rows != WHOLE[stored]}
     assert all(f"{stored.split()[-1]}: the " in notices for stored in warned), (warned, notices)
 
+    # The restart and its writes have hidden no damage, and have removed no row that a rescue can get.
+    if affected:
+        assert weir("verify", home).returncode == 1
+        assert weir("backup", copy, "--home", home).returncode == 1
+        assert without_locks(copy) == without_locks(sample / "copy")
+        succeed("recover", home, work / "later")
+        later = use(work / "later")[0]
+        assert all(set(rows) - {NEW} <= set(later.get(stored, [])) for stored, rows in rescued.items()), later
+
     # Nothing has removed the files or log records of a table that was refused.
     if affected and not warned and files == [name]:
         shutil.copy(sample / "home" / name, home / name)

@@ -490,6 +490,56 @@ def test_zeros_in_place_of_synced_rows_are_damage(lives) -> None:
     assert "index.log lists rows" in weir("verify", "home").stderr
 
 
+def zero_first_sector(path: Path) -> None:
+    path.write_bytes(bytes(512) + path.read_bytes()[512:])
+
+
+def stream_rows(home: str) -> list[int]:
+    return json.loads(succeed("--home", home, "-c", stream(1, 0) + "; print(toStdJson(exec v from objByName(`st)))"))
+
+
+@pytest.mark.parametrize("harm", [Path.unlink, zero_first_sector, zero_second_half, cut_second_half])
+def test_a_restart_hides_no_damage_of_a_stream_table(harm) -> None:
+    run(stream(500, 8))
+    succeed("backup", "copy", "--home", "home")
+    harm(STREAM_LOG)
+    succeed("recover", "home", "before", "--skip-bad-records")
+    for _ in range(2):
+        assert "damaged1" in weir("--home", "home", "-c", stream(3, 1)).stderr
+    assert [path.name for path in STREAM_LOG.parent.glob("damaged*")] == ["damaged1"]
+    assert "damaged1" in weir("verify", "home").stderr
+    assert weir("backup", "copy", "--home", "home").returncode == 1 and len(stream_rows("copy")) == 4000
+    assert "the stream table st: lost rows" in succeed("recover", "home", "stopped")
+    assert stream_rows("stopped") == stream_rows("home")
+    succeed("recover", "home", "after", "--skip-bad-records")
+    assert stream_rows("after") == stream_rows("before") + [1, 2, 3] * 2
+    shutil.rmtree(STREAM_LOG.with_name("damaged1"))
+    succeed("verify", "home")
+
+
+def test_dropping_a_stream_table_removes_its_damaged_log() -> None:
+    run(stream(500, 8))
+    zero_first_sector(STREAM_LOG)
+    run(stream(3, 1) + "; dropStreamTable(`st)")
+    succeed("verify", "home")
+
+
+def test_a_restart_after_a_power_failure_finds_no_damage() -> None:
+    run_and_kill(stream(20_000, 4))
+    zero_second_half(STREAM_LOG)
+    run(stream(3, 1))
+    succeed("verify", "home")
+
+
+@pytest.mark.parametrize(
+    "words", [("backup", "s3://b/x", "--home", "home"), ("--home", "home", "-c", "x = backupHome('s3://b/x')")]
+)
+def test_a_backup_to_a_url_says_that_it_stays_local(words) -> None:
+    run(stream(3, 1))
+    done = weir(*words)
+    assert done.returncode == 0 and "nothing is sent to S3" in done.stderr
+
+
 def test_zeros_in_place_of_the_messages_of_a_topic_are_damage() -> None:
     with tarfile.open(SAMPLES / "topics/home.tar.gz") as archive:
         archive.extractall("home")

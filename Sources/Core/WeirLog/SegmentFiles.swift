@@ -176,6 +176,14 @@ struct SegmentFiles {
     }
   }
 
+  /// Whether the file of a mark has its beginning, and the marked entry.
+  func has(_ mark: LogIndex.Mark) throws -> Bool {
+    let file = try onDisk { try disk.map(path(mark.file)) }
+    return withExtendedLifetime(file) {
+      file.bytes.prefix(LogFragment.sectorBytes).contains { $0 != 0 } && isRight(mark, file.bytes)
+    }
+  }
+
   /// Whether an entry begins where the index says.
   private func isRight(_ mark: LogIndex.Mark, _ bytes: UnsafeRawBufferPointer) -> Bool {
     var reader = LogReader(bytes, path(mark.file), from: mark.position)

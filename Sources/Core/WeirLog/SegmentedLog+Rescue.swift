@@ -27,16 +27,29 @@ extension SegmentedLog {
     if let next, let mark = marks.last, mark.offset >= next { throw lost(from: next, in: files.path(mark.file)) }
   }
 
+  /// Whether the first file and the last entry that the index lists are there. It reads only that entry.
+  static func hasMarkedEnds(in directory: String, on disk: any Disk) throws -> Bool {
+    let (files, marks) = (SegmentFiles(directory, disk, 0), try indexMarks(in: directory, on: disk))
+    guard let first = marks.first, let last = marks.last else { return true }
+    guard try onDisk({ try disk.exists(files.path(first.file)) && disk.exists(files.path(last.file)) }) else {
+      return false
+    }
+    return try files.has(last)
+  }
+
   private static func lost(from offset: Int, in path: String) -> KernelError {
     .corruption("the file '\(path)' is missing or cut short: index.log lists rows from offset \(offset) on")
   }
 
   /// Replaces the files of a damaged log by new ones with the entries that `rescue` keeps. Entries after a gap get
   /// lower offsets.
-  /// - Returns: the former offsets that are lost. The last range ends with `Int.max` if its end is unknown.
+  /// - Parameter remainders: their entries return to their places, so that later ones get higher offsets.
+  /// - Returns: the former offsets that are lost, and the number of those that have returned. The last range ends with
+  ///   `Int.max` if its end is unknown.
   package static func rewrite(
-    in directory: String, on disk: any Disk, identity: UInt64, now: Int64, by rescue: LogRescue
-  ) throws -> [Range<Int>] {
+    in directory: String, on disk: any Disk, identity: UInt64, now: Int64, by rescue: LogRescue,
+    adding remainders: [DamagedLogCopy.Remainder]
+  ) throws -> (lost: [Range<Int>], returnedCount: Int) {
     let folder = FilePath.join(directory, "rescued")
     let (old, new) = (SegmentFiles(directory, disk, identity), SegmentFiles(folder, disk, identity))
     let marks = try indexMarks(in: directory, on: disk)
@@ -47,9 +60,31 @@ extension SegmentedLog {
     var next = numbers.first == 0 ? 0 : marks.first?.offset
     var written: Int?
     var passedGaps = 0
-    var fileCount = 0
+    var (fileCount, returnedCount) = (0, 0)
+    var log: RecordLog?
+    var waiting: [DamagedLogCopy.Remainder] = remainders.sorted { ($0.file, $0.offset) < ($1.file, $1.offset) }
+
+    func write(_ entry: Entry) throws {
+      let offset = written ?? entry.firstOffset
+      if log == nil {
+        log = try new.make(fileCount, startingAt: offset, now).log
+        fileCount += 1
+      }
+      try log?.append([SegmentFiles.record(firstOffset: offset, count: entry.count, entry.bytes)], syncs: false)
+      written = offset + entry.count
+    }
+
+    func writeRemainders(upTo file: Int, _ offset: Int) throws {
+      while let first = waiting.first, (first.file, first.offset) <= (file, offset) {
+        try waiting.removeFirst().read {
+          try write($0)
+          returnedCount += $0.count
+        }
+      }
+    }
+
     for number in numbers {
-      var log: RecordLog?
+      log = nil
       try rescue.read(old.path(number), preamble: 2) { bytes, place in
         let entry = try SegmentFiles.entry(LogReader.Record(kind: .whole, bytes: bytes, place: place))
         if let next, entry.firstOffset > next, rescue.isKeeping {
@@ -60,17 +95,13 @@ extension SegmentedLog {
           if rescue.isKeeping { lost.append(next..<entry.firstOffset) }
         }
         guard rescue.isKeeping else { return }
-        let offset = written ?? entry.firstOffset
-        if log == nil {
-          log = try new.make(fileCount, startingAt: offset, now).log
-          fileCount += 1
-        }
-        try log?.append([SegmentFiles.record(firstOffset: offset, count: entry.count, entry.bytes)], syncs: false)
-        written = offset + entry.count
+        try writeRemainders(upTo: number, entry.firstOffset)
+        try write(entry)
         next = entry.endOffset
         passedGaps = rescue.gaps.count
       }
     }
+    try writeRemainders(upTo: .max, .max)
     if passedGaps == rescue.gaps.count, let mark = marks.last, mark.offset >= next ?? 0 {
       try rescue.noteGap("'\(old.path(mark.file))' is missing or cut short")
     }
@@ -78,6 +109,6 @@ extension SegmentedLog {
     for path in numbers.map(old.path) + [FilePath.join(directory, "index.log")] { try disk.removeTree(path) }
     for number in 0..<fileCount { try disk.rename(new.path(number), to: old.path(number)) }
     try disk.removeTree(folder)
-    return lost
+    return (lost, returnedCount)
   }
 }

@@ -1,4 +1,5 @@
 import WeirHost
+import WeirLog
 import WeirRuntime
 import WeirStorage
 import WeirTables
@@ -56,10 +57,14 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
         notify("weir: \(name): the rows of earlier runs are missing, with their directory '\(directory)'")
       }
       let files = try StreamFiles(
-        directory, of: name, try table.columnShape(), options, fileBytes: settings.fileBytes, on: host)
+        directory, of: name, try table.columnShape(), options, fileBytes: settings.fileBytes, preservesDamage: true,
+        on: host)
       inventory.add(schema, of: StreamCheck.owner(in: directory), as: .manifest)
       files.didWiden = { [inventory] in inventory.add(schema, of: StreamCheck.owner(in: directory), as: .manifest) }
       for loss in files.losses { notify("weir: \(name): \(loss)") }
+      for copy in try DamagedLogCopy.all(in: directory, on: host.disk) {
+        notify("weir: \(name): \(StreamCheck.advice(for: copy))")
+      }
       let offsets = files.offsets
       try TopicOffset.cutAll(
         ofTable: StreamHub.topic(name, "", publisher: publisher), below: offsets.upperBound,
@@ -68,7 +73,7 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
       let rows = try files.rows(from: first, rowsWanted: .max)
       let queue = options.isAsynchronous ? try worker(for: name).open(files, name) : nil
       do {
-        let persistence = TablePersistence(name, options, files, queue)
+        let persistence = TablePersistence(name, options, files, queue, loadedRows: loadedRows)
         try table.resume(rows?.columns ?? [], from: first, purge: purge, keptBy: persistence)
       } catch {
         _ = queue?.close()

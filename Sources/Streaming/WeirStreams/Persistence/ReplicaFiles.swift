@@ -45,7 +45,9 @@ package final class ReplicaFiles: @unchecked Sendable {
     _ directory: String, from base: Int, of name: String, _ shape: TableSnapshot, _ options: PersistenceOptions,
     _ fileBytes: Int, _ host: Host
   ) throws -> StreamFiles {
-    try StreamFiles(FilePath.join(directory, "\(base)"), of: name, shape, options, fileBytes: fileBytes, on: host)
+    try StreamFiles(
+      FilePath.join(directory, "\(base)"), of: name, shape, options, fileBytes: fileBytes, preservesDamage: false,
+      on: host)
   }
 
   /// The first offsets of the file sets on disk, ascending. A crash during a replacement leaves two.

@@ -27,6 +27,13 @@ package enum StreamCheck {
     guard try disk.exists(schema(in: table)) else { throw FilePlace(schema(in: table)).missing }
     _ = try StreamSchema.read(table, on: disk)
     try SegmentedLog.verify(in: table, on: disk)
+    guard let copy = try DamagedLogCopy.all(in: table, on: disk).first else { return }
+    throw KernelError(.io, "it was opened with damage (\(try copy.damage)); \(advice(for: copy))")
+  }
+
+  static func advice(for copy: DamagedLogCopy) -> String {
+    "the damaged log is kept in '\(copy.folder)'; rescue its rows with `weir recover`, "
+      + "or remove that folder to accept the loss"
   }
 
   private static func rewrite(_ table: String, _ check: HomeCheck, _ rescue: HomeRescue) throws {
@@ -37,8 +44,22 @@ package enum StreamCheck {
     }
     let log = rescue.makeLogRescue()
     let now = rescue.clock.wallNanoseconds()
-    let lost = try SegmentedLog.rewrite(in: table, on: check.disk, identity: 0, now: now, by: log)
-    guard let first = lost.first else { return rescue.report("its log is written anew, with all rows") }
+    let copies: [DamagedLogCopy] = try DamagedLogCopy.all(in: table, on: check.disk)
+    let earlier: [LogRescue] = copies.map { _ in rescue.makeLogRescue() }
+    let (lost, returnedCount) = try SegmentedLog.rewrite(
+      in: table, on: check.disk, identity: 0, now: now, by: log,
+      adding: try zip(copies, earlier).compactMap { try $0.remainder(by: $1) })
+    for (copy, log) in zip(copies, earlier) {
+      rescue.report("lost rows before it was opened again: \(log.gaps.isEmpty ? try copy.damage : log.summary)")
+      try check.disk.removeTree(copy.folder)
+    }
+    if returnedCount > 0 {
+      rescue.report("\(returnedCount) of those rows are back, so give its subscriptions their offsets explicitly")
+    }
+    guard let first = lost.first else {
+      if copies.isEmpty { rescue.report("its log is written anew, with all rows") }
+      return
+    }
     let ranges = lost.map {
       "from offset \($0.lowerBound) " + ($0.upperBound == .max ? "on" : "to \($0.upperBound - 1)")
     }

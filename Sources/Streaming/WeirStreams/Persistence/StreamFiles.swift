@@ -22,12 +22,14 @@ final class StreamFiles: @unchecked Sendable {
   private static let entryRows = 1 << 16
 
   /// Opens the files of a table, or makes them.
-  /// - Parameter table: has the columns that are expected.
+  /// - Parameters:
+  ///   - table: has the columns that are expected.
+  ///   - preservesDamage: false where other nodes have the rows that a damaged log has lost.
   /// - Throws: `.io`, also where another process has the table; `.value`, `.shape` and `.type` when there are other
   ///   columns on disk.
   init(
     _ directory: String, of name: String, _ table: TableSnapshot, _ options: PersistenceOptions, fileBytes: Int,
-    on host: Host
+    preservesDamage: Bool, on host: Host
   ) throws {
     (self.directory, self.options, self.host) = (directory, options, host)
     shape = try TableSnapshot(names: table.names, columns: table.columns.map { try $0.emptyLike(capacity: 0) })
@@ -42,8 +44,11 @@ final class StreamFiles: @unchecked Sendable {
         try StreamFiles.removeContents(directory, on: disk)
         try StreamSchema(table).write(to: directory, on: disk)
       }
-      return try SegmentedLog(
-        directory, on: disk, clock: host.clock, identity: 0, segmentBytes: fileBytes, hasExactIndex: true)
+      let open: () throws -> SegmentedLog = {
+        try SegmentedLog(
+          directory, on: disk, clock: host.clock, identity: 0, segmentBytes: fileBytes, hasExactIndex: true)
+      }
+      return try hasTable && preservesDamage ? DamagedLogCopy.preserving(directory, on: disk, by: open) : open()
     }
   }
 
@@ -247,7 +252,7 @@ final class StreamFiles: @unchecked Sendable {
       if try disk.exists(schema) { try disk.rename(schema, to: dropped) } else { try disk.write([], to: dropped) }
       try disk.syncDirectory(directory)
       for name in try disk.list(directory) where name != lockName && name != droppedName {
-        try disk.remove(FilePath.join(directory, name))
+        try disk.removeTree(FilePath.join(directory, name))
       }
       try disk.syncDirectory(directory)
       try disk.remove(dropped)

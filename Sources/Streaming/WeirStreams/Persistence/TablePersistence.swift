@@ -9,8 +9,11 @@ final class TablePersistence: ChangeSink, RowLog {
   let queue: WriteQueue?
   /// Threads whose rows wait for the disk bring them there together.
   let waiting: AppendQueue?
+  /// The most rows that a restart brings back into memory; nil for all.
+  let loadedRows: Int?
 
-  init(_ name: String, _ options: PersistenceOptions, _ files: StreamFiles, _ queue: WriteQueue?) {
+  init(_ name: String, _ options: PersistenceOptions, _ files: StreamFiles, _ queue: WriteQueue?, loadedRows: Int?) {
+    self.loadedRows = loadedRows
     (self.name, self.options, self.files, self.queue) = (name, options, files, queue)
     waiting = !options.isAsynchronous && options.syncsWrites ? AppendQueue() : nil
   }
