@@ -5,6 +5,7 @@ import random
 
 import pytest
 
+from damaged_home import weir
 from test_inlining import ROUNDS, SEED, compare
 
 NUMBERS = ["d", "k", "l", "f", "n", "m", "b", "g", "2", "0", "0.5", "limit", "NULL"]
@@ -126,3 +127,55 @@ def test_handlers_that_append(tmp_path, k):
     sides = [["appendForJoin{e, true}", "appendForJoin{e, false}"], ["getRightStream(e)", "getLeftStream(e)"]]
     cases += [("time s v", *rest) for rest in itertools.product(JOINS, sides, ["true", "false"])]
     assert compare(tmp_path, [pipeline(number, *case, k) for number, case in enumerate(cases)], "normal") == 0
+
+
+WINDOW = """rows = table(timestamp(0 1 2 3 11 12 25) as time, take(`A, 7) as sym, 1 1 100000 1 1 1 1 as qty,
+  take("1969.01.01", 2) join "zz" join take("1969.01.01", 4) as day)
+out = table(1:0, `time`sym`v, [TIMESTAMP, SYMBOL, LONG])
+e = createTimeSeriesEngine(`e, 10, 10, <{}>, rows, out, `time, keyColumn=`sym)
+for (i in 0:7) try {{ n = tableInsert(e, rows[i:(i + 1)]) }} catch (error) {{ print(i) }}
+out.v"""
+
+
+@pytest.mark.parametrize(("metric", "options"), [("sum(qty * qty)", ["--warnings-as-errors"]), ("sum(time > day)", [])])
+def test_a_window_engine_refuses_only_the_row_that_fails(metric, options):
+    assert weir(*options, "-c", WINDOW.format(metric)).stdout == "2\n[3,2]\n"
+
+
+def test_a_reactive_engine_goes_on_after_a_warning_that_is_an_error():
+    script = """rows = table(take(`A, 4) as sym, [1.0, 3e10, 1, 1] as x); out = table(1:0, `sym`v, [SYMBOL, INT])
+        e = createReactiveStateEngine(`e, <int(cumsum(x))>, rows, out, `sym)
+        for (i in 0:4) try { n = tableInsert(e, rows[i:(i + 1)]) } catch (error) { print(i) }
+        out.v"""
+    assert weir("--warnings-as-errors", "-c", script).stdout == "1\n[1,2,3]\n"
+
+
+SOURCE = """share streamTable(1:0, `sym`bid`ask, [STRING, INT, INT]) as source
+out = table(1:0, `sym`bid`ask, [STRING, INT, INT])
+go
+def feed(bid) { insert into source values (`A, bid, bid); flushStreaming() }
+"""
+WARNED = {
+    "engine": (
+        "overflow",
+        "e = createReactiveStateEngine(`e, <[bid * ask, 1]>, source, out, `sym)\n"
+        "subscribeTable(, `source, `a, 0, e, true); feed(1); feed(2); feed(100000)",
+    ),
+    "query": ("overflow", "def f(m) { return exec q * q from m }\nfor (q in 1 2 3 100000) f(table([q] as q))"),
+    "chain": (
+        "lost-fraction",
+        "e = createReactiveStateEngine(`e, <[bid, ask]>, source, out, `sym)\n"
+        "f = createReactiveStateEngine(`f, <[bid \\ 2, ask]>, source, e, `sym)\n"
+        "for (bid in 2 4 5) f.append!(table([`A] as sym, [bid] as bid, [1] as ask))",
+    ),
+    "target": (
+        "column-order",
+        "subscribeTable(, `source, `a, 0, append!{out}, true); feed(1); out.reorderColumns!(`sym`ask`bid); feed(2)",
+    ),
+}
+
+
+@pytest.mark.parametrize("name", WARNED)
+def test_single_rows_get_the_warnings_of_batches(name):
+    warning, script = WARNED[name]
+    assert warning in weir("-c", SOURCE + script).stderr

@@ -144,6 +144,7 @@ package final class RowProgram {
     for (function, columns) in zip(functions, try RunningFunction.split(columns, into: functions.count)) {
       try function.decode(columns)
     }
+    failure = nil
   }
 
   /// In the order in which saved states have them.

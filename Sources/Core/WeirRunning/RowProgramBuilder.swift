@@ -36,6 +36,8 @@ package final class RowProgramBuilder {
   private var sources: [Set<String>]
   private var resultSamples: [Vector] = []
   private var layout = StateLayout()
+  /// See `Expression.spanOfProduct`.
+  private var product: SourceSpan?
 
   /// A new step, with a sample of each of its values.
   private typealias Draft = (RowProgram.Operation, samples: [EmbeddedValue], isStateful: Bool, sources: Set<String>)
@@ -101,7 +103,7 @@ package final class RowProgramBuilder {
     guard Shortcut.singleRows.isOn, unknownSlots.isEmpty,
       samples.allSatisfy({ $0.cell.isScalar || $0.cell.vector != nil })
     else { return nil }
-    return try ScalarProgram(program, samples: samples.indices.map(sample))
+    return try ScalarProgram(program, samples: samples.indices.map(sample), product: product)
   }
 
   /// The columns that the program reads. The others may be of any length.
@@ -234,6 +236,7 @@ package final class RowProgramBuilder {
       case .value: expression.isArithmetic && !values.contains { $0.cell.elementType.isDecimal }
       case .list: true
       }
+    if case .value = operation, !session.failsOnWarnings { product = product ?? expression.spanOfProduct }
     steps.append(
       RowProgram.Step(
         slots: slots, operation: operation, isStateful: isStateful, isPlain: isPlain,

@@ -243,12 +243,24 @@ private final class AggregationCollector {
       let sample = try binder.lowerer.session.withFrame({ try $0.evaluate(bound.node, over: cells.base) }).vector
     else { return nil }
     let column = binder.column(expression)
-    let isPlain = expression.isArithmetic && !bound.columns.contains { shape.columns[$0].type.isDecimal }
     arguments.append(
       Argument(
         column: column, node: bound.node, sample: sample, span: expression.span, operands: bound.columns,
-        isPlain: column != nil || isPlain && !sample.type.isDecimal))
+        isPlain: column != nil || cannotFail(expression)))
     known[key] = arguments.count - 1
     return arguments.count - 1
+  }
+
+  /// Whether it is arithmetic of numbers. Strings may be unreadable, decimals overflow, and warnings may be errors.
+  private func cannotFail(_ expression: Expression) -> Bool {
+    let session: SessionContext = binder.lowerer.session
+    guard Shortcut.singleRows.isOn, !session.failsOnWarnings, expression.isArithmetic else { return false }
+    return !expression.hasPart { part in
+      guard let bound = try? binder.bind(part),
+        let value = try? session.withFrame({ EmbeddedValue(try $0.evaluate(bound.node, over: cells.base)) })
+      else { return true }
+      let type: ElementType = value.cell.elementType
+      return !(type.isNumeric || type == .bool) || type.isDecimal || bound.columns.isEmpty && !value.cell.isScalar
+    }
   }
 }

@@ -52,6 +52,9 @@ extension UnsafeMutablePointer<ExecutionState> {
       && !pointee.refusesUserFunctions && !TrialRun.isUnderWay
   }
 
+  /// Counts a run of a shortcut that skips the checks at `span`, and tells whether the general way has to take it.
+  package func isGeneralRunDue(at span: SourceSpan) -> Bool { isCheckDue(at: span, for: .max) }
+
   /// Counts a run with a loss at `callSpan`, and tells whether to describe it.
   func isLossDue() -> Bool {
     let span = pointee.callSpan

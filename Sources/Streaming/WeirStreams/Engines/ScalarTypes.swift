@@ -27,4 +27,17 @@ struct ScalarTypes {
     }
     return true
   }
+
+  /// Whether the values have these types, or are integers that a LONG or DOUBLE column holds exactly.
+  @inline(__always)
+  func hold(_ values: UnsafePointer<Cell>) -> Bool {
+    for index in 0..<tags.count where values[index].raw.tag != tags[index] {
+      if tags[index] == Self.text, values[index].heapKind == .string { continue }
+      guard values[index].raw.tag == Cell.intTag || values[index].raw.tag == Cell.longTag,
+        values[index].rawInteger.magnitude <= 1 << 53,
+        tags[index] == Cell.longTag || tags[index] == Cell.doubleTag
+      else { return false }
+    }
+    return true
+  }
 }
