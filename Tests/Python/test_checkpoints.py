@@ -14,6 +14,7 @@ SAMPLE = Path(__file__).parents[1] / "StoredFormats/checkpoint"
 START = (SAMPLE / "engines.dos").read_text()
 TOTALS = "\nexec v from totals"
 SIX = "[1,3,6,10,15,21]"
+KILL = '\nflushStreaming(); print("kill"); sleep(60000)'
 
 
 def run(home: Path, script: str, status: int = 0) -> tuple[str, str]:
@@ -73,6 +74,8 @@ def test_outputs_that_would_pass_repeats_are_named(tmp_path: Path) -> None:
     )
     small += "for (i in 0..9) tableInsert(ticks, i * 500 + 0..499, take(1, 500))"
     assert "holds fewer rows in memory" in run(tmp_path / "small", small)[1]
+    unloaded = START.replace("`totals,", "`totals, preCache=10,").replace("Count=3", "Count=100") + "feed(12)" + KILL
+    assert "holds fewer rows in memory" in run(tmp_path / "unloaded", unloaded, -9)[1]
     unkeyed = START.replace("keyedStreamTable(`id, ", "streamTable(")
     unkeyed += """third = createReactiveStateEngine(`third, <cumsum(v)>, ticks, table(1:0, [`v], [LONG]),
             snapshotDir=getHomeDir(), snapshotIntervalInMsgCount=5)
@@ -134,13 +137,17 @@ def test_an_engine_without_its_group_runs_locally(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("is_killed", [False, True])
-@pytest.mark.parametrize("output", ["kept", "queue", "createStreamDispatchEngine(`lane, ticks, `v, [kept])"])
+@pytest.mark.parametrize(
+    "output", ["kept", "queue", "createStreamDispatchEngine(`lane, ticks, `v, [kept])", "forwarded"]
+)
 def test_a_full_disk_loses_no_result(tmp_path: Path, output: str, is_killed: bool) -> None:
     """The limit on the size of files stops the output, whose file is long, but neither source nor snapshots."""
     start = """enableTableShareAndPersistence(keyedStreamTable(`id, 1:0, `id`v, [INT, LONG]), `kept, asynWrite=false)
         tableInsert(kept, -(1..50000), long(rand(1e15, 50000)))
         share streamTable(1:0, `id`v, [INT, LONG]) as queue
         topic = subscribeTable(tableName=`queue, handler=append!{kept}, msgAsTable=true)
+        share streamTable(1:0, `id`v, [INT, LONG]) as forwarded
+        topic = subscribeTable(tableName=`forwarded, handler=def (m) { objByName(`kept).append!(m) }, msgAsTable=true)
     """ + START.replace("ticks, totals,", f"ticks, {output},")
     ending = "feed(1); exec v from kept where id >= 0"
     steps = f"""def pause(name) {{ print(name); do {{ sleep(5) }} while (!exists(getHomeDir() + "/" + name)) }}
@@ -158,4 +165,5 @@ def test_a_full_disk_loses_no_result(tmp_path: Path, output: str, is_killed: boo
                 resource.prlimit(child.pid, resource.RLIMIT_FSIZE, (limit, resource.RLIM_INFINITY))
                 (tmp_path / line).touch()
     assert lines[lines.index("full") + 1] == "-1"
-    assert (run(tmp_path, start + ending)[0] if is_killed else lines[-1]) == SIX
+    # The results of a function do not wait in memory, so only a restart brings them back.
+    assert (run(tmp_path, start + ending)[0] if is_killed or output == "forwarded" else lines[-1]) == SIX

@@ -10,6 +10,10 @@ package enum ErrorCause: Sendable, Equatable {
   case corruption
   /// The disk or the quota has no room for a write.
   case diskFull
+  /// The device has failed, as at a bad sector.
+  case deviceFailure
+  /// Another writer has the partition.
+  case writeConflict
   /// The process lacks a resource or a permission of the system, such as a file descriptor.
   case systemLimit
   /// A spill file cannot be made, written or read.

@@ -63,7 +63,7 @@ package struct HostError: CausedError, Equatable, CustomStringConvertible {
   }
 
   /// Whether the device has failed, as at a bad sector.
-  package var isDeviceFailure: Bool { code == EIO || code == EBADMSG }
+  package var isDeviceFailure: Bool { cause == .deviceFailure }
 
   package var isMissingFile: Bool { code == ENOENT }
 
@@ -71,6 +71,7 @@ package struct HostError: CausedError, Equatable, CustomStringConvertible {
     switch code {
     case ENOSPC, EDQUOT: .diskFull
     case EMFILE, ENFILE, ENOMEM, ENOBUFS, ENOLCK, EAGAIN, EFBIG, EACCES, EPERM, EROFS: .systemLimit
+    case EIO, EBADMSG: .deviceFailure
     case HostError.notAllowed: .forbiddenPath
     default: nil
     }

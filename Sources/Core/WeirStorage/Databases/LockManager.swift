@@ -132,7 +132,7 @@ final class LockManager: @unchecked Sendable {
     let chunk = path + (partition.isEmpty ? "" : "/" + partition)
     return KernelError.value(
       "<ChunkInTransaction>The openChunks operation failed because the chunk '\(chunk)' is currently locked and in use by transaction \(holder.ticket). RefId:S00002"
-    )
+    ).caused(by: .writeConflict)
   }
 }
 

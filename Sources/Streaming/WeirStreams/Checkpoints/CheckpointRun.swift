@@ -107,11 +107,14 @@ final class CheckpointRun: @unchecked Sendable {
     _ = try PostponedWaits().collecting {
       for node in pipeline.nodes { try PipelineNode.current.withValue(node) { try node.outputs.retry() } }
     }
-    for node in pipeline.nodes { hub.checkOutputs(node.outputs.writtenTables, of: engines[0]) }
+    hub.checkOutputs(of: pipeline)
     let hasOneSource: Bool = sources.count == 1 && sources[0].hasDurableSource
-    copies = try engines.compactMap {
-      try $0.copyStates(beside: engines[0], sourceOffset: hasOneSource ? record.offsets[0].handled : nil)
-    }
+    let position: SourcePosition? =
+      hasOneSource
+      ? SourcePosition(
+        offset: record.offsets[0].handled, replacesIDs: subscriptions.contains { $0.options.needsOffset })
+      : nil
+    copies = try engines.compactMap { try $0.copyStates(beside: engines[0], at: position) }
     hub.monitor.withLock {
       guard pipeline.hold === self, pipeline.visitCount == visitCount else { return }
       guard pipeline.nodes.allSatisfy({ $0.loss == nil }) else { return }
@@ -190,6 +193,13 @@ final class CheckpointRun: @unchecked Sendable {
     for run in next { hub.performInBackground(run) }
     hub.deliverForCheckpoint()
   }
+}
+
+/// The last row that a checkpoint includes of the only source of its pipeline.
+struct SourcePosition {
+  let offset: Int
+  /// Whether the ids of an engine's messages are offsets. They may lag behind the source, or be those of an inner table.
+  let replacesIDs: Bool
 }
 
 /// The states of one engine in a checkpoint.

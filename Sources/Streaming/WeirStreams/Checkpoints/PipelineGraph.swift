@@ -45,6 +45,11 @@ final class PipelineGraph {
         return !subscription.hasDurableSource && subscription.options.targets.contains(engine.nodeID)
       }
     }
+    if let source = other.subscription, source.options.persistsOffset,
+      node.record?.offsets.contains(where: { $0.topic == source.topic }) == true
+    {
+      return true
+    }
     if let lane = other.lane { return node.engine?.lanes.contains { $0 === lane } == true }
     return (node.engine?.destinations ?? node.lane.map { [$0.target] } ?? []).contains { destination in
       guard let subscription = other.subscription else { return destination.cell.fedEngine?.pipelineNode === other }

@@ -79,6 +79,7 @@ final class Pipeline: @unchecked Sendable {
   }
 
   var isDue: Bool { nodes.contains { $0.isDue.load(ordering: .relaxed) } }
+  var mayReplay: Bool { nodes.contains { $0.subscription?.hasDurableSource == true } }
   var hasUnstoredOffsets: Bool { nodes.contains { $0.subscription?.progress.awaitsCheckpoint == true } }
 
   /// Whether no row is between two nodes, and no earlier checkpoint is being written.
@@ -86,9 +87,11 @@ final class Pipeline: @unchecked Sendable {
     nodes.allSatisfy { node in
       guard node.visitorCount == 0, !node.isSaving, !node.owesRows, node.lane?.isIdle != false else { return false }
       guard let subscription = node.subscription, subscription.isBusy else { return true }
-      // A lone engine saves within the call of its handler, unless the checkpoint needs the offset of that call.
+      // A lone engine saves within the call of its handler, unless the checkpoint needs the offset of that call. A
+      // script may have given it only a part of the message so far.
       let options: SubscriptionOptions = subscription.options
-      return hasOneEngine && !options.persistsOffset && (options.needsOffset || !subscription.hasDurableSource)
+      guard hasOneEngine, !options.persistsOffset else { return false }
+      return !subscription.hasDurableSource || options.needsOffset && !subscription.runner.mayRunScript
     }
   }
 }

@@ -60,10 +60,15 @@ final class PipelineOutputs: @unchecked Sendable {
     }
   }
 
-  /// Whether the error is one of the disk, or of a Raft group that has no majority or another leader.
+  /// Whether an error that has ended a call comes from the disk or another writer, so that a replay may succeed.
+  static func mayHaveLostResults(_ error: any Error) -> Bool {
+    [.diskFull, .systemLimit, .deviceFailure, .writeConflict].contains(ErrorCause.of(error))
+  }
+
+  /// Whether the error is one of the disk, of another writer, or of a Raft group without a majority or this leader.
   private static func isPassing(_ error: any Error, of target: EmbeddedValue) -> Bool {
     let failure = ScriptError(error, at: .none)
-    return failure.kind == .io
+    return failure.kind == .io || failure.cause == .writeConflict
       || failure.kind == .value && failure.cause == nil && target.cell.table?.isReplicated == true
   }
 

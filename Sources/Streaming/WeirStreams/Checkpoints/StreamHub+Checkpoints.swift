@@ -102,15 +102,18 @@ extension StreamHub {
     var failure: (any Error)?
     do { try PipelineNode.current.withValue(node, body) } catch {
       failure = error
-      if ErrorCause.of(error) == .diskFull { noteLoss(error, at: node) }
+      if PipelineOutputs.mayHaveLostResults(error) { noteLoss(error, at: node) }
     }
+    var checked: Pipeline?
     let run: CheckpointRun? = monitor.withLock {
       node.visitorCount -= 1
       guard let pipeline = node.pipeline else { return nil }
       if pipeline.hold != nil { monitor.wakeAll() }
+      if pipeline.visitCount <= 64 || pipeline.visitCount % 256 == 0 { checked = pipeline }
       guard feeder == nil || failure == nil && pipeline.isDue && pipeline.isAtRest else { return nil }
       return beginCheckpoint(of: node, for: RowOrigin.current)
     }
+    if let checked { checkOutputs(of: checked) }
     let isShared: Bool = (StreamWorker.current.value?.number ?? -1) >= 0
     if let run, let error = perform(run, isShared: isShared), feeder == nil, error.kind != .runtime {
       failure = error

@@ -45,13 +45,16 @@ extension StreamHub {
   }
 
   /// Checks that the tables which a pipeline has written since its last checkpoint would have dropped a replay.
-  func checkOutputs(_ written: [PipelineOutputs.Written], of engine: StreamEngine) {
-    for (table, firstOffset) in written {
+  func checkOutputs(of pipeline: Pipeline) {
+    guard let engine = monitor.withLock({ pipeline.nodes.compactMap { $0.engine }.first { $0.snapshots != nil } })
+    else { return }
+    for (table, firstOffset) in pipeline.nodes.flatMap({ $0.outputs.writtenTables }) {
       if table.key != nil {
-        guard table.endOffset - table.rowCount > firstOffset else { continue }
+        let loaded: Int = (table.sink as? TablePersistence)?.loadedRows ?? .max
+        guard table.endOffset - min(table.rowCount, loaded) > firstOffset else { continue }
         engine.warn(
           .repeatedResults, "has a keyed output that holds fewer rows in memory than a restart may repeat",
-          hint: "raise the `cacheSize` of the table, or lower `snapshotIntervalInMsgCount`")
+          hint: "raise the `cacheSize` and `preCache` of the table, or lower `snapshotIntervalInMsgCount`")
       } else if let name = monitor.withLock({ nameAsSource(of: table) }) {
         engine.warn(
           .repeatedResults, "may repeat rows of `\(name)` after a restart, which the next pipeline would count twice",
@@ -62,5 +65,16 @@ extension StreamHub {
 
   private func nameAsSource(of table: Table) -> String? {
     topics.values.first { $0.table === table && $0.pipelineNode.pipeline != nil }?.tableName
+  }
+}
+
+extension StreamEngine {
+  /// Called when a subscription has resumed after earlier rows, which an engine outside a pipeline has forgotten.
+  func warnIfUnsaved() {
+    guard [.windowJoin, .sparseReactiveState].contains(engineKind), !pipelineNode.isMember.load(ordering: .relaxed)
+    else { return }
+    warn(
+      .partialCheckpoint, "starts empty although its subscription resumes, because its pipeline has no snapshots",
+      hint: "pass its results to an engine with `snapshotDir`, directly or through an unpersisted table")
   }
 }

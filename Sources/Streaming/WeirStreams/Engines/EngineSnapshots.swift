@@ -79,11 +79,11 @@ final class EngineSnapshots {
 
   /// - Parameters:
   ///   - signature: says what was computed, so that no other engine takes the states.
-  ///   - sourceOffset: stands for the id of the last message if the engine gets none.
+  ///   - source: stands for the id of the last message, unless the script makes its own ids.
   func copy(
-    _ states: any SavedStates, of node: PipelineNode, signature: [String], rowCounts: [Int], sourceOffset: Int?
+    _ states: any SavedStates, of node: PipelineNode, signature: [String], rowCounts: [Int], source: SourcePosition?
   ) throws -> EngineCopy {
-    if !hasMessages, let sourceOffset { lastMessage = Int64(sourceOffset) }
+    if let source, !hasMessages || source.replacesIDs { lastMessage = Int64(source.offset) }
     let now = host.clock.localNanoseconds() / 1_000_000
     var numbers = StateWriter()
     try numbers.add([lastMessage, now] + rowCounts.map { Int64($0) })

@@ -1,6 +1,7 @@
 import Synchronization
 import WeirHost
 import WeirLog
+import WeirRunning
 import WeirRuntime
 import WeirTables
 
@@ -131,7 +132,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     origin = definition.origin
     rowCounts = definition.inputs.map { _ in 0 }
     singleRows = definition.inputs.map { _ in nil }
-    scalarTypes = definition.kind.isJoin ? definition.inputs.map(ScalarTypes.init) : []
+    scalarTypes = definition.inputs.map(ScalarTypes.init)
     (snapshots, signature, pipeline) = (definition.snapshots, definition.signature, definition.pipeline)
     rowWidth = definition.kind.isJoin ? nil : definition.inputs.first?.columns.count
     takesScalars =
@@ -276,12 +277,12 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
 
   /// - Parameter first: a member with snapshots.
   /// - Returns: nil for an engine that is not saved.
-  func copyStates(beside first: StreamEngine, sourceOffset: Int?) throws -> EngineCopy? {
+  func copyStates(beside first: StreamEngine, at source: SourcePosition?) throws -> EngineCopy? {
     try hold {
       try joinPipeline()
       guard isSaved, let states, let other = first.snapshots else { return nil }
       return try ownSnapshots(beside: other).copy(
-        states, of: pipelineNode, signature: signature, rowCounts: rowCounts, sourceOffset: sourceOffset)
+        states, of: pipelineNode, signature: signature, rowCounts: rowCounts, source: source)
     }
   }
 
@@ -352,19 +353,40 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       rowCounts[input] += rows.rowCount
       return true
     } otherwise: { results in
-      try core.take(rows, input: input, at: clock, results)
+      do { try core.take(rows, input: input, at: clock, results) } catch {
+        try takeOneByOne(rows, input: input, results, after: error)
+      }
       rowCounts[input] += rows.rowCount
     }
     return rows.rowCount
+  }
+
+  /// Drops only the failing rows of a refused batch that a restart may replay, because a replay has other batches.
+  /// - Throws: `error` for any other batch.
+  @inline(never)
+  private func takeOneByOne(_ rows: TableSnapshot, input: Int, _ results: EngineResults, after error: any Error) throws
+  {
+    // An engine that passes rows on may have delivered a part of the batch.
+    guard rows.rowCount > 1, !(core is any RoutingCore), lanes.isEmpty, MetricFailures.isOfValues(error),
+      pipelineNode.hub.monitor.withLock({ pipelineNode.pipeline?.mayReplay == true })
+    else { throw error }
+    results.removeAll()
+    var row: TableSnapshot = rows
+    row.rowCount = 1
+    for index in 0..<rows.rowCount {
+      try Interruption.check()
+      row.columns = rows.columns.map { $0.slice(index, 1) }
+      do { try core.take(row, input: input, at: clock, results) } catch { try results.failures.note(error) }
+    }
   }
 
   func appendRow(_ values: UnsafePointer<Cell>, count: Int) throws -> Int? {
     try count == rowWidth && append(row: values, input: 0, message: nil) ? 1 : nil
   }
 
-  /// As `RowTarget.appendRow`. A join leaves conversions to `append`.
+  /// As `RowTarget.appendRow`. Conversions that may lose a value are left to `append`, which reports the loss.
   func appendRow(_ values: UnsafePointer<Cell>, count: Int, input: Int) throws -> Int? {
-    guard count == inputs[input].columns.count, !engineKind.isJoin || scalarTypes[input].fit(values) else { return nil }
+    guard count == inputs[input].columns.count, scalarTypes[input].hold(values) else { return nil }
     return try append(row: values, input: input, message: nil) ? 1 : nil
   }
 

@@ -32,6 +32,8 @@ final class HandlerRunner: @unchecked Sendable {
   private var messages = TableSliceCache()
   /// `handlerFunction`, if that is a built-in with fixed arguments.
   private var builtinCall: PartialFunction?
+  /// Whether the handler is a function that is not known to be a built-in.
+  private let isScript: Atomic<Bool>
   private var hasReportedLostTable = false
   /// Whether the handler is an engine that may run scripts, which `cancellation` has to stop.
   private let feedsScripts: Bool
@@ -40,12 +42,14 @@ final class HandlerRunner: @unchecked Sendable {
     (handler, filter, options) = (request.handler, request.filter.map(FilterRunner.init), request.options)
     (self.topic, source) = (topic, request.table)
     lineage = RowLineage(of: request.table)
+    if case .function = request.handler { isScript = Atomic(true) } else { isScript = Atomic(false) }
     feedsScripts =
       if case .target(let value) = request.handler { value.cell.rowTarget is any ReportingEngine } else { false }
     self.session = SessionFactory(inheriting: session).makeSession(
       at: session.site, output: HandlerOutput(topic, subscriber: session), cancellation: cancellation)
   }
 
+  var mayRunScript: Bool { isScript.load(ordering: .relaxed) }
   var hasFilter: Bool { filter != nil }
   /// Empty for rows that are not told apart by a column.
   var filterColumn: String { if case .column(let filter)? = filter?.filter { filter.column } else { "" } }
@@ -73,6 +77,7 @@ final class HandlerRunner: @unchecked Sendable {
   private func resolve(_ call: PortableCall) throws {
     (handlerFunction, handler) = (try call.makeFunction(in: session), nil)
     builtinCall = (handlerFunction as? PartialFunction).flatMap { $0.target is BuiltinFunction ? $0 : nil }
+    isScript.store(builtinCall == nil, ordering: .relaxed)
   }
 
   /// The table or engine of a handler such as `t` or `append!{t}`.
@@ -93,10 +98,16 @@ final class HandlerRunner: @unchecked Sendable {
 
   private func deliver(_ rows: WaitingRows) throws {
     if target?.isEngine != true, isTableLost { reportLostTable() }
-    guard let target, target.columnCount == rows.columnCount, rows.rowCount > 0 else {
+    // A built-in checks the order of the columns in some of its runs.
+    guard let target, target.columnCount == rows.columnCount, rows.rowCount > 0,
+      builtinCall == nil || !session.state.isGeneralRunDue(at: .none)
+    else {
       try call(rows)
-      if resolvedColumnCount != rows.columnCount, rows.rowCount > 0 { resolveTarget(rows.block(of: source).columns) }
-      return
+      guard resolvedColumnCount != rows.columnCount, rows.rowCount > 0 else { return }
+      if options.persistsOffset, rows.lastOffset >= rows.rowCount, !hasFilter {
+        (appendedTarget ?? builtinCall?.firstArgument)?.cell.fedEngine?.warnIfUnsaved()
+      }
+      return resolveTarget(rows.block(of: source).columns)
     }
     let message = options.needsOffset ? Int64(rows.lastOffset) : nil
     guard builtinCall != nil else { return try target.append(rows, of: source, message: message) }

@@ -250,7 +250,7 @@ extension StreamHub {
     } catch {
       let error = ScriptError(error, at: .none)
       // Such a batch has reached only a part of the pipeline, and would pass in a replay.
-      if error.cause == .diskFull || error.kind == .interrupted && subscription.hasDurableSource {
+      if PipelineOutputs.mayHaveLostResults(error) || error.kind == .interrupted && subscription.hasDurableSource {
         noteLoss(error, at: node)
       }
       report(error, of: subscription)

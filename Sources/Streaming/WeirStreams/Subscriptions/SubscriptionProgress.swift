@@ -89,6 +89,8 @@ final class SubscriptionProgress: @unchecked Sendable {
       if hasFile, first == handled + 1, !awaitsCheckpoint { receipt.offset.store(handled, ordering: .relaxed) }
     } else if case .success = outcome {
       receipt.offset.store(offset, ordering: .relaxed)
+      // If it joins a pipeline later, the stored offset is ahead of the states until the next checkpoint.
+      if hasFile { node.isDue.store(true, ordering: .relaxed) }
     }
     try receipt.release()
     try outcome.get()

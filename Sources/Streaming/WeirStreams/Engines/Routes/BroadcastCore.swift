@@ -22,6 +22,10 @@ final class BroadcastCore: RoutingCore {
   func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws {
     let all = EngineResults()
     try all.add(rows.columns)
-    for output in outputs { try output.write(all, of: self, rowCount: rows.rowCount, since: 0, clock) }
+    var branches = Branches()
+    for output in outputs {
+      try branches.serve { try output.write(all, of: self, rowCount: rows.rowCount, since: 0, clock) }
+    }
+    try branches.throwFirst()
   }
 }

@@ -61,10 +61,12 @@ final class StreamFilterCore: RoutingCore {
   func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws {
     let wanted = try rules.map { try self.rows(for: $0, of: rows) }
     guard schemas.isEmpty else { return try giveInOrder(wanted, rows, clock) }
+    var branches = Branches()
     for (rule, wanted) in zip(rules, wanted) where !wanted.isEmpty {
       let columns = wanted.count == rows.rowCount ? rows.columns : try rows.columns.map { try $0.gather(wanted) }
-      try give(columns, to: rule, clock)
+      try branches.serve { try give(columns, to: rule, clock) }
     }
+    try branches.throwFirst()
   }
 
   private func rows(for rule: Rule, of rows: TableSnapshot) throws -> [Int] {
@@ -110,6 +112,7 @@ final class StreamFilterCore: RoutingCore {
       }
       return first?.rule
     }
+    var branches = Branches()
     while let rule = nextRule() {
       let start: Int = given[rule]
       repeat { given[rule] += 1 } while nextRule() == rule
@@ -117,12 +120,15 @@ final class StreamFilterCore: RoutingCore {
       if let failure = rows.failure, given[rule] > rows.count { throw failure }
       try Interruption.check(atRow: start)
       let count: Int = given[rule] - start
-      if count == 1, Shortcut.singleRows.isOn, !rows.columns.contains(where: { $0.storage.isNested }) {
-        for index in rows.columns.indices { values[index] = rows.columns[index].cell(at: start) }
-        if try rules[rule].output.append(values.cells, count: rows.columns.count) { continue }
+      try branches.serve {
+        if count == 1, Shortcut.singleRows.isOn, !rows.columns.contains(where: { $0.storage.isNested }) {
+          for index in rows.columns.indices { values[index] = rows.columns[index].cell(at: start) }
+          if try rules[rule].output.append(values.cells, count: rows.columns.count) { return }
+        }
+        try give(rows.columns.map { $0.slice(start, count) }, to: rules[rule], clock)
       }
-      try give(rows.columns.map { $0.slice(start, count) }, to: rules[rule], clock)
     }
+    try branches.throwFirst()
   }
 
   private func give(_ columns: [Vector], to rule: Rule, _ clock: any Clock) throws {

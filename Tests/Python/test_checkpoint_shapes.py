@@ -1,0 +1,116 @@
+"""Pipelines with failing rows, message ids and engines that are found by name, whose replay has other batches."""
+
+from pathlib import Path
+
+import pytest
+
+from test_checkpoints import KILL, run
+
+START = """setStreamingMode("{mode}")
+enableTableShareAndPersistence(streamTable(1:0, `time`v, [TIMESTAMP, LONG]), `ticks, asynWrite=false)
+enableTableShareAndPersistence(keyedStreamTable(`time, 1:0, `time`v, [TIMESTAMP, LONG]), `totals, asynWrite=false)
+share streamTable(1:0, `time`v, [TIMESTAMP, LONG]) as inner
+share table(1:0, `time`v, [TIMESTAMP, LONG]) as others
+go
+def total(name, output, interval, metric=<cumsum(v)>) {{
+  return createReactiveStateEngine(name, [<time>, metric], objByName(`ticks), output,
+    snapshotDir=getHomeDir(), snapshotIntervalInMsgCount=interval)
+}}
+def resume(handler) {{ subscribeTable(, `ticks, `a, -2, handler, true, persistOffset=true) }}
+def after(engine, handler) {{
+  subscribeTable(, `ticks, `a, getSnapshotMsgId(engine) + 1, handler, true, handlerNeedMsgId=true)
+}}
+def feed(count, rows=1) {{
+  t = objByName(`ticks)
+  for (i in 1..count) {{ tableInsert(t, timestamp(size(t) + til(rows)), take(1, rows)); flushStreaming() }}
+}}
+def checked(time) {{ if (time == timestamp(2)) throw "bad row"; return 0 }}
+defg refused(time) {{ return checked(first(time)) }}
+def bars() {{
+  return createTimeSeriesEngine(`bars, 2, 2, <refused(time)>, objByName(`ticks), objByName(`others), `time,
+    snapshotDir=getHomeDir(), snapshotIntervalInMsgCount=100)
+}}
+def forward(name, rows) {{ getStreamEngine(name).append!(rows) }}
+"""
+END = "\nflushStreaming(); failures = getStreamingStat().subWorkers\nexec v from totals order by time"
+EIGHT = "[1,2,3,4,5,6,7,8]"
+SIX_ROWS = "feed(6)"
+# The pipeline, its rows before the kill, and the totals after eight rows.
+SHAPES = {
+    "a failing row": ("resume(total(`e, totals, 100, <cumsum(v + checked(time))>))", SIX_ROWS, "[1,2,3,4,5,6,7]"),
+    "a failing branch": (
+        "resume(createStreamBroadcastEngine(`fork, ticks, [bars(), total(`e, totals, 100)]))",
+        SIX_ROWS,
+        EIGHT,
+    ),
+    "a failing branch of a filter": (
+        'resume(streamFilter(`fork, ticks, [{"handler": bars()}, {"handler": total(`e, totals, 100)}]))',
+        SIX_ROWS,
+        EIGHT,
+    ),
+    "a computed name": (
+        "e = total(`e1, totals, 100)\nsubscribeTable(, `inner, `a, 0, forward{`e + 1}, true)\nresume(inner)",
+        SIX_ROWS,
+        EIGHT,
+    ),
+    "ids of some rows": (
+        """e = total(`e, others, 3); f = total(`f, totals, 3)
+        def both(rows, id) {
+          if (id == 0) appendMsg(getStreamEngine(`e), rows, id)
+          appendMsg(getStreamEngine(`f), rows, id)
+        }
+        after(e, both)""",
+        SIX_ROWS,
+        EIGHT,
+    ),
+    "ids of an inner table": (
+        """f = total(`f, totals, 100); e = total(`e, inner, 2, <v>)
+        subscribeTable(, `inner, `a, -1, appendMsg{f}, true, handlerNeedMsgId=true)
+        subscribeTable(, `ticks, `a, getSnapshotMsgId(f) + 1, e, true)""",
+        "feed(3)",
+        EIGHT,
+    ),
+    "one id for several calls": (
+        """def singly(rows, id) { for (i in 0:size(rows)) appendMsg(getStreamEngine(`e), rows[i:(i + 1)], id) }
+        after(total(`e, totals, 3), singly)""",
+        "feed(1, 4)",
+        EIGHT,
+    ),
+}
+
+
+@pytest.mark.parametrize("mode", ["sync", "async"])
+@pytest.mark.parametrize("name", SHAPES)
+def test_each_row_counts_once(tmp_path: Path, name: str, mode: str) -> None:
+    pipeline, rows, totals = SHAPES[name]
+    start = START.format(mode=mode) + pipeline + "\n"
+    run(tmp_path, start + rows + KILL, -9)
+    run(tmp_path, start + "if (size(ticks) < 6) feed(6 - size(ticks))" + KILL, -9)
+    assert run(tmp_path, start + "feed(2)" + END)[0] == totals
+
+
+def test_receivers_that_meet_in_a_partition_lose_no_result(tmp_path: Path) -> None:
+    script = """rows = table(take(`A`B`C, 120) as k, take(0, 120) as part, 1..120 as v)
+        stored = database("dfs://d", VALUE, 0 1).createPartitionedTable(rows, `t, `part)
+        enableTableShareAndPersistence(streamTable(rows[0:0]), `ticks, asynWrite=false)
+        go
+        engines = []
+        for (name in `e`f`g) engines.append!(createReactiveStateEngine(name, <[part, v]>, rows, stored, `k,
+          snapshotDir=getHomeDir(), snapshotIntervalInMsgCount=50))
+        lanes = createStreamDispatchEngine(`lanes, rows, `k, engines, "uniform")
+        subscribeTable(, `ticks, `a, -2, lanes, true, persistOffset=true)
+        for (i in 0:40) ticks.append!(rows[(3 * i):(3 * i + 3)])
+        try { flushStreaming() } catch (error) {}
+        unsubscribeTable(, `ticks, `a, false)
+        print(exec count(*) from stored); print("kill"); sleep(60000)"""
+    run(tmp_path, script, -9)
+    assert run(tmp_path, 'exec count(*) from loadTable("dfs://d", `t)')[0] == "120"
+
+
+def test_a_window_join_without_snapshots_is_named(tmp_path: Path) -> None:
+    script = START.format(mode="sync")
+    script += """out = table(1:0, `time`v`n, [TIMESTAMP, LONG, LONG])
+        e = createWindowJoinEngine(`e, ticks, inner, out, -3:0, <count(inner.time)>, `v, `time)
+        resume(getLeftStream(e)); feed(2)"""
+    assert "starts empty" not in run(tmp_path, script)[1]
+    assert "starts empty" in run(tmp_path, script)[1]
