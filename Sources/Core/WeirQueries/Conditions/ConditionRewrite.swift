@@ -87,6 +87,21 @@ struct ConditionRewrite {
       guard links.count > 1, let last = links.popLast(), case let middle = links[links.count - 1].operand,
         QuantifiedComparison(middle, last.comparison, last.operand) != nil
       else { break }
+      // Both tests get the middle operand, and on a time-series table a test for null gets a third copy.
+      func copies(in part: Expression) throws -> Int {
+        try NestingLimit.checkStack()
+        let inner: Int = try part.children.reduce(1) { max($0, try copies(in: $1)) }
+        guard case .comparisons(let first, let links) = part.kind, let last = links.last,
+          QuantifiedComparison(first, last.comparison, last.operand) != nil
+        else { return inner }
+        guard case let count = inner * (propagatesNulls ? 3 : 2), count <= 1_000_000 else {
+          throw KernelError(
+            .depth, "nested conditions repeat an operand more than 1,000,000 times",
+            hint: "compute the inner condition in a subquery")
+        }
+        return count
+      }
+      _ = try copies(in: part)
       let start: Expression.Kind =
         links.count == 1 ? .binary(links[0].comparison, first, middle) : .comparisons(first, links)
       let tests: [Expression] = [start, .binary(last.comparison, middle, last.operand)].map {
