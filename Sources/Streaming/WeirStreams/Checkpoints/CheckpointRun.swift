@@ -198,7 +198,7 @@ final class CheckpointRun: @unchecked Sendable {
 /// The last row that a checkpoint includes of the only source of its pipeline.
 struct SourcePosition {
   let offset: Int
-  /// Whether the ids of an engine's messages are offsets. They may lag behind the source, or be those of an inner table.
+  /// Whether the ids of messages are offsets. They may lag behind the source, or be those of an inner table.
   let replacesIDs: Bool
 }
 
