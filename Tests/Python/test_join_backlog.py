@@ -25,9 +25,13 @@ def test_a_backlog_waits_for_the_other_input(tmp_path, sides):
 
 
 def test_keys_that_never_repeat_are_forgotten(tmp_path):
-    script = """for (i in 0:100) { feed(engine, true, i * 2000 + 500, 2000); feed(engine, false, i * 2000, 2000) }
-    print(size(pairs), statistic(`numGroups) < 100000)"""
-    assert weir(tmp_path, ENGINE + script).stdout.split() == ["199500", "true"]
+    script = """sizes = array(LONG, 0)
+    for (i in 0:200) {
+      feed(engine, true, i * 2000 + 500, 2000); feed(engine, false, i * 2000, 2000)
+      sizes.append!(statistic(`memoryUsed))
+    }
+    print(size(pairs), max(sizes[100:]) < 1.2 * max(sizes[:100]))"""
+    assert weir(tmp_path, ENGINE + script).stdout.split() == ["399500", "true"]
 
 
 @pytest.mark.parametrize(("setting", "status"), [("warningsAsErrors", 0), ("allWarningsAsErrors", 1)])
