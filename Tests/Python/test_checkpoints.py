@@ -166,4 +166,7 @@ def test_a_full_disk_loses_no_result(tmp_path: Path, output: str, is_killed: boo
                 (tmp_path / line).touch()
     assert lines[lines.index("full") + 1] == "-1"
     # The results of a function do not wait in memory, so only a restart brings them back.
-    assert (run(tmp_path, start + ending)[0] if is_killed or output == "forwarded" else lines[-1]) == SIX
+    if output == "forwarded" and not is_killed:
+        assert run(tmp_path, start + "exec v from kept where id >= 0 order by id")[0] == SIX
+    else:
+        assert (run(tmp_path, start + ending)[0] if is_killed else lines[-1]) == SIX
