@@ -1,6 +1,6 @@
 import WeirHost
 
-/// What opening has removed from a damaged `SegmentedLog`, kept for checks and rescues.
+/// A copy of the files that opening cuts in a damaged `SegmentedLog`, kept for checks and rescues.
 ///
 /// Opening takes a missing end for that of a crash: it cuts the last file and the index. So a folder `damaged1`,
 /// `damaged2`, … of the log first gets both files, and `error.txt` with the error of the check.

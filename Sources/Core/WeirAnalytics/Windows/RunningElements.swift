@@ -82,7 +82,7 @@ private struct ForwardFill<Element: VectorElement>: WholeState, BitwiseCopyable 
 /// Which element that is not null a function gives.
 enum KeptElement: RunningElementFunction {
   case first, last
-  /// That of the run of equal values before the present one.
+  /// The element of the run of equal values before the present one.
   case previousState
 
   @inline(__always)

@@ -30,13 +30,13 @@ package struct TableSliceCache {
     return source.part(rows).map { Table($0) }
   }
 
-  /// The same for rows that a stream table has announced; nil also when it has got further columns since.
+  /// A table of the rows that a stream table has announced; nil also when it has got further columns since.
   package mutating func rows(_ added: AddedRows, of source: Table) -> Table? {
     let first = source.readInPlace { $0.columns.count == added.columnCount ? $0.firstOffset : nil }
     return first.flatMap { rows(added.offsets.lowerBound - $0..<added.offsets.upperBound - $0, of: source) }
   }
 
-  /// The same rows in memory of their own with room for others; nil for columns of strings and lists.
+  /// A copy of the rows, with room for others; nil for columns of strings and lists.
   private static func ownTable(_ part: TableSnapshot) -> Table? {
     guard part.columns.allSatisfy({ $0.storage.isFixedWidth || $0.storage == .symbol }) else { return nil }
     var own = part

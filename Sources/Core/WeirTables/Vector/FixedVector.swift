@@ -77,7 +77,7 @@ package final class FixedVector: Vector, @unchecked Sendable {
     buffer.used = count
   }
 
-  /// The same for some elements of a vector whose elements have this width.
+  /// Replaces the elements by some of a vector whose elements have this width.
   /// - Returns: false, with nothing done, unless they fit into memory that only this vector has.
   @inline(__always)
   func fill(from other: Vector, _ elements: Range<Int>) -> Bool {

@@ -39,7 +39,7 @@ struct GroupNumbers {
     return number
   }
 
-  /// The same for a group that may be new.
+  /// The number of a row's group. A new group gets one.
   mutating func number(adding row: UnsafePointer<Cell>, at places: [Int]) throws -> Int {
     guard !places.isEmpty else { return 0 }
     var number = try columns[0].number(adding: row[places[0]])
