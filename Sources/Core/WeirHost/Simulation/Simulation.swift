@@ -229,10 +229,12 @@ extension Simulation: Threads {
   ) throws(HostError) -> any RunningThread {
     let task = gate.withLock { add(name, isVisitor: false) }
     let thread = SimulatedThread(in: self)
+    // The task releases the body itself. A deinitializer that ran after its end could wake tasks at any real time.
+    let pending = Mutex<(@Sendable () -> Void)?>(body)
     do throws(HostError) {
       thread.thread = try PosixThread(name: name, stackBytes: stackBytes) { [self] in
         begin(task)
-        body()
+        pending.withLock { $0.take() }?()
         thread.end()
         end(task)
       }
