@@ -114,3 +114,12 @@ def test_a_window_join_without_snapshots_is_named(tmp_path: Path) -> None:
         resume(getLeftStream(e)); feed(2)"""
     assert "starts empty" not in run(tmp_path, script)[1]
     assert "starts empty" in run(tmp_path, script)[1]
+
+
+def test_ids_that_a_script_makes_stay(tmp_path: Path) -> None:
+    script = """e = total(`e, totals, 2)
+    def shifted(rows, id) { appendMsg(getStreamEngine(`e), rows, id + 1000) }
+    subscribeTable(, `ticks, `a, 0, shifted, true, handlerNeedMsgId=true)
+    feed(4)
+    getSnapshotMsgId(e)"""
+    assert run(tmp_path, START.format(mode="async") + script)[0] == "1003"

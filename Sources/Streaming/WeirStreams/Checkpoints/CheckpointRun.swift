@@ -109,11 +109,7 @@ final class CheckpointRun: @unchecked Sendable {
     }
     hub.checkOutputs(of: pipeline)
     let hasOneSource: Bool = sources.count == 1 && sources[0].hasDurableSource
-    let position: SourcePosition? =
-      hasOneSource
-      ? SourcePosition(
-        offset: record.offsets[0].handled, replacesIDs: subscriptions.contains { $0.options.needsOffset })
-      : nil
+    let position: Int? = hasOneSource ? record.offsets[0].handled : nil
     copies = try engines.compactMap { try $0.copyStates(beside: engines[0], at: position) }
     hub.monitor.withLock {
       guard pipeline.hold === self, pipeline.visitCount == visitCount else { return }
@@ -193,13 +189,6 @@ final class CheckpointRun: @unchecked Sendable {
     for run in next { hub.performInBackground(run) }
     hub.deliverForCheckpoint()
   }
-}
-
-/// The last row that a checkpoint includes of the only source of its pipeline.
-struct SourcePosition {
-  let offset: Int
-  /// Whether the ids of messages are offsets. They may lag behind the source, or be those of an inner table.
-  let replacesIDs: Bool
 }
 
 /// The states of one engine in a checkpoint.

@@ -17,6 +17,8 @@ final class PipelineNode: @unchecked Sendable {
   let isDue = Atomic<Bool>(false)
   /// The address of the node that was linked to it last, so that further rows from there take no lock.
   let lastFeeder = Atomic<Int>(0)
+  /// The offset that the subscription's function has got last as its message id; -1 for none.
+  let givenOffset = Atomic<Int>(-1)
 
   // One of the three is set while the node is in the graph.
   var engine: StreamEngine?

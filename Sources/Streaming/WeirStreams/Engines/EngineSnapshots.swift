@@ -22,8 +22,8 @@ final class EngineSnapshots {
   private var rowsSinceLast = 0
   /// The id of the last message that the engine took; -1 when it got rows without one.
   private var lastMessage: Int64 = -1
-  /// Whether rows have come with the id of a message since the engine was created.
-  private var hasMessages = false
+  /// Whether a script has made that id since the engine was created.
+  private var hasOwnID = false
 
   /// The last entry of a stored signature is this text and the format of the rules.
   private static let rulesMark = "rules of format "
@@ -71,19 +71,20 @@ final class EngineSnapshots {
   /// Counts rows that were computed.
   /// - Parameter message: the id of the last row's message; nil for rows that came in another way.
   /// - Returns: whether a checkpoint is due.
-  func took(_ rowCount: Int, message: Int64?) -> Bool {
-    if let message { (lastMessage, hasMessages) = (message, true) }
+  func took(_ rowCount: Int, message: MessageID?) -> Bool {
+    if let message { (lastMessage, hasOwnID) = (message.value, !message.isOffset) }
     rowsSinceLast += rowCount
     return rowsSinceLast >= interval
   }
 
   /// - Parameters:
   ///   - signature: says what was computed, so that no other engine takes the states.
-  ///   - source: stands for the id of the last message, unless the script makes its own ids.
+  ///   - source: the offset of the pipeline's only source. It stands for the id of the last message, unless the script
+  ///     makes its own ids.
   func copy(
-    _ states: any SavedStates, of node: PipelineNode, signature: [String], rowCounts: [Int], source: SourcePosition?
+    _ states: any SavedStates, of node: PipelineNode, signature: [String], rowCounts: [Int], source: Int?
   ) throws -> EngineCopy {
-    if let source, !hasMessages || source.replacesIDs { lastMessage = Int64(source.offset) }
+    if let source, !hasOwnID { lastMessage = Int64(source) }
     let now = host.clock.localNanoseconds() / 1_000_000
     var numbers = StateWriter()
     try numbers.add([lastMessage, now] + rowCounts.map { Int64($0) })

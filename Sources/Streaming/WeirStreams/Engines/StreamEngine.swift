@@ -277,7 +277,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
 
   /// - Parameter first: a member with snapshots.
   /// - Returns: nil for an engine that is not saved.
-  func copyStates(beside first: StreamEngine, at source: SourcePosition?) throws -> EngineCopy? {
+  func copyStates(beside first: StreamEngine, at source: Int?) throws -> EngineCopy? {
     try hold {
       try joinPipeline()
       guard isSaved, let states, let other = first.snapshots else { return nil }
@@ -325,7 +325,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   func append(_ columns: [Vector]) throws -> Int { try append(columns, message: nil) }
 
   /// - Parameter message: the id of the last row in the subscription that they come from.
-  func append(_ columns: [Vector], message: Int64?) throws -> Int {
+  func append(_ columns: [Vector], message: MessageID?) throws -> Int {
     guard !engineKind.isJoin else {
       throw KernelError.unsupported(
         "rows for the engine '\(name)' go by `appendForJoin`, or into `getLeftStream` and `getRightStream`")
@@ -340,7 +340,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// - Throws: `.shape` and `.type` for other columns than those of the input, what the core throws, and what the
   ///   output throws.
   func append(
-    _ columns: [Vector], input: Int, message: Int64? = nil, writesResults: Bool = true
+    _ columns: [Vector], input: Int, message: MessageID? = nil, writesResults: Bool = true
   ) throws -> Int {
     let rows = try rows(columns, of: inputs[input])
     guard rows.rowCount > 0 else { return 0 }
@@ -400,12 +400,12 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
 
   /// - Parameter values: one for each column of the input.
   /// - Returns: false, with nothing done, for values that are not one element each.
-  func append(row values: UnsafePointer<Cell>, input: Int, message: Int64?) throws -> Bool {
+  func append(row values: UnsafePointer<Cell>, input: Int, message: MessageID?) throws -> Bool {
     lineage.absorbCurrent()
     return try takesScalars && takeScalars(values, message: message) || take(values, input: input, message: message)
   }
 
-  private func takeScalars(of row: TableSnapshot, message: Int64?) throws -> Bool {
+  private func takeScalars(of row: TableSnapshot, message: MessageID?) throws -> Bool {
     guard !row.columns.contains(where: { $0.storage.isNested }) else { return false }
     let values = ArgumentSlab(count: row.columns.count)
     for index in row.columns.indices { values[index] = row.columns[index].cell(at: 0) }
@@ -414,7 +414,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   }
 
   /// - Returns: false, with nothing done, when the core needs the row as a batch.
-  private func takeScalars(_ values: UnsafePointer<Cell>, message: Int64?) throws -> Bool {
+  private func takeScalars(_ values: UnsafePointer<Cell>, message: MessageID?) throws -> Bool {
     var isTaken = true
     try running {
       let outcome: RowOutcome
@@ -437,7 +437,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
 
   /// - Returns: false, with nothing done, for values that are not one element each.
   @inline(never)
-  private func take(_ values: UnsafePointer<Cell>, input: Int, message: Int64?) throws -> Bool {
+  private func take(_ values: UnsafePointer<Cell>, input: Int, message: MessageID?) throws -> Bool {
     guard SingleRow.takes(values, inputs[input]) else { return false }
     try run(rowCount: 1, message: message, { false }) { results in
       if singleRows[input] == nil { singleRows[input] = try SingleRow(like: inputs[input]) }
@@ -513,7 +513,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// - Parameter quietStep: gives true when it has taken the rows without results; then `step` is not called.
   @inline(__always)
   private func run(
-    rowCount: Int, message: Int64? = nil, writesResults: Bool = true, _ quietStep: () throws -> Bool,
+    rowCount: Int, message: MessageID? = nil, writesResults: Bool = true, _ quietStep: () throws -> Bool,
     otherwise step: (EngineResults) throws -> Void
   ) throws {
     var hasDropped = false

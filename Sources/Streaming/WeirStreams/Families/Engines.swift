@@ -67,7 +67,7 @@ extension StreamCatalog {
         throw call.expected(1, "a table or a tuple of columns")
       }
       try call.checkColumnOrder(of: 1, into: call[0])
-      return .int(try engine.append(columns, message: Int64(try call.int(2))))
+      return .int(try engine.append(columns, message: MessageID(argument: try call.int(2))))
     },
     Builtin("peekAppend(engine, data)") { call in
       guard let engine = call[0].engine else { throw call.expected(0, "a stream engine") }

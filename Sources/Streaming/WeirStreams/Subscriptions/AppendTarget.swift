@@ -56,7 +56,7 @@ final class AppendTarget {
   var isEngine: Bool { if case .engine = receiver { true } else { false } }
 
   /// - Parameter message: the id that an engine gets.
-  func append(_ rows: WaitingRows, of source: Table, message: Int64?) throws {
+  func append(_ rows: WaitingRows, of source: Table, message: MessageID?) throws {
     let isRow: Bool = takesScalars && rows.rowCount == 1
     if isRow { read(rows, of: source) }
     switch receiver {

@@ -109,7 +109,7 @@ final class HandlerRunner: @unchecked Sendable {
       }
       return resolveTarget(rows.block(of: source).columns)
     }
-    let message = options.needsOffset ? Int64(rows.lastOffset) : nil
+    let message = options.needsOffset ? MessageID(offset: rows.lastOffset) : nil
     guard builtinCall != nil else { return try target.append(rows, of: source, message: message) }
     do {
       try session.enterFromOutside {
@@ -138,7 +138,7 @@ final class HandlerRunner: @unchecked Sendable {
     if case .target(let value) = handler {
       let columns = rows.block(of: source).columns
       if options.needsOffset, let engine = value.cell.engine {
-        _ = try engine.append(columns, message: Int64(rows.lastOffset))
+        _ = try engine.append(columns, message: MessageID(offset: rows.lastOffset))
       } else if feedsScripts {
         _ = try session.asTask { try value.cell.rowTarget?.append(columns) }
       } else {
@@ -147,7 +147,10 @@ final class HandlerRunner: @unchecked Sendable {
     } else if let function = handlerFunction {
       let slab = ArgumentSlab(count: options.needsOffset ? 2 : 1)
       slab[0] = try message(rows)
-      if options.needsOffset { slab[1] = .integer(Int64(rows.lastOffset), .long) }
+      if options.needsOffset {
+        slab[1] = .integer(Int64(rows.lastOffset), .long)
+        PipelineNode.current.value?.givenOffset.store(rows.lastOffset, ordering: .relaxed)
+      }
       if let probes = session.probes, probes.isOn.load(ordering: .relaxed), probes.observer != nil {
         session.batch = (topic, EmbeddedValue(slab[0].copy()))
       }
