@@ -96,12 +96,20 @@ package struct EncodedColumn {
   /// The codes under other numbers; 0, which is null, stays.
   /// - Parameter newCode: asked once for every code.
   private static func translated(_ column: SymbolVector, newCode: (Int32) -> Int32) throws -> FixedVector {
-    var known = [Int32](repeating: 0, count: column.dictionary.count)
+    // A small message may share the dictionary of a large table.
+    let isSparse: Bool = column.dictionary.count > 64 * column.count
+    var known = [Int32](repeating: 0, count: isSparse ? 0 : column.dictionary.count)
+    var sparse: [Int32: Int32] = [0: 0]
     let result = try FixedVector(.int, count: column.count)
     try withExtendedLifetime(column) {
       let (source, target) = (column.pointer(Int32.self), result.pointer(Int32.self))
       try Interruption.inChunks(column.count) { start, end in
         for row in start..<end {
+          guard !isSparse else {
+            target[row] = sparse[source[row]] ?? newCode(source[row])
+            sparse[source[row]] = target[row]
+            continue
+          }
           let code = Int(source[row])
           if code != 0, known[code] == 0 { known[code] = newCode(source[row]) }
           target[row] = known[code]
