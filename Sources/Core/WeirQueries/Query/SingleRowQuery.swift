@@ -1,3 +1,4 @@
+import WeirHost
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -152,7 +153,10 @@ final class SingleRowQuery {
       columns += found
       partner = row
     }
-    guard let result = try? compute(columns, partner: partner, frame) else { return nil }
+    guard let result = try? compute(columns, partner: partner, frame) else {
+      try Interruption.check()
+      return nil
+    }
     if isExec, result.count == 1 { return .vector(result[0]) }
     return .table(Table(TableSnapshot(differentNames: names, columns: result)))
   }
