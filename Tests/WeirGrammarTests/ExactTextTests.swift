@@ -1,3 +1,4 @@
+import TestSamples
 import Testing
 import WeirSyntax
 
@@ -99,10 +100,10 @@ struct ExactTextTests {
 
   @Test func goldenScripts() throws {
     var count: Int = 0
-    for file in RepositoryFiles.texts(in: "Tests/Scripts", suffix: ".dos") {
+    for file in RepositoryFiles.texts(in: "Tests/Scripts", suffix: ".dos").sampled(every: 3) {
       count += try check(file.text, name: file.path)
     }
-    #expect(count > 10_000)
+    #expect(count > Sample.count(10_000, small: 2_500))
   }
 
   @Test(arguments: ["expression", "query", "insert", "update", "delete"])

@@ -1,4 +1,5 @@
 import Glibc
+import TestSamples
 import Testing
 import Weir
 import WeirHost
@@ -11,7 +12,7 @@ struct ScriptTests {
 
   @Test(arguments: ScriptFile.all)
   func givesItsAnswers(file: ScriptFile) throws {
-    guard !ModeExceptions.skips(file.name) else { return }
+    guard !ModeExceptions.skips(file.name), !file.isLeftOut else { return }
     let text = try file.text()
     let script = GoldenScript(text)
     // Some scripts write to fixed paths, and CI tests two builds at once.
@@ -85,6 +86,18 @@ struct ScriptFile: Sendable, CustomTestStringConvertible {
   let name: String
 
   var testDescription: String { name }
+
+  /// The scripts whose large inputs take half the time of all scripts on the unoptimised build.
+  private static let large: Set<String> = [
+    "concurrency/cancelled_query_takes_rows_from_a_subscriber.dos", "data/many_rows.dos",
+    "databases/block_statistics.dos", "databases/long_columns_of_many_partitions.dos", "databases/packed_columns.dos",
+    "files/cells_beyond_the_sample.dos", "files/save_text_changes_only_its_file.dos", "language/long_chains.dos",
+    "operators/fused_functions.dos", "series/script_functions.dos", "tables/partitions_merged.dos",
+    "text/strings_in_long_columns.dos", "windows/large_panels.dos", "windows/long_columns_equal_their_batches.dos",
+  ]
+
+  /// A small run has a large script only when `WEIR_SCRIPTS` chooses it.
+  var isLeftOut: Bool { Sample.isSmall && Self.large.contains(name) && getenv("WEIR_SCRIPTS") == nil }
 
   func text() throws -> String { String(decoding: try Host.system.disk.contents(of: path), as: UTF8.self) }
 
