@@ -98,12 +98,16 @@ class Pipeline:
         # Those of persisted tables, which replay rows at once, and so come last.
         self._subscriptions: list[str] = []
         self._count = 0
+        # Whether the order between the keys is the same in every run. Behind a join it follows the order between the
+        # sources, and behind time buckets the batches, since a bucket is output with the batch of its last second.
+        self._has_order = True
         self.sinks: list[str] = []
         if self._chance.random() < 0.2:
             self._lines.append('setStreamingMode("sync")')
         self.sources = [self._persisted(TIME_FIRST)]
         if self._chance.random() < 0.35:
             self.sources.append(self._persisted("time sym w"))
+            self._has_order = False
             stage = self._chance.choice(JOINS)
             inputs = f"leftTable={self.sources[0]}, rightTable={self.sources[1]}"
             join = self._create(stage, inputs, self._target(stage[2], 1))
@@ -160,6 +164,7 @@ class Pipeline:
             return self._create(TOTAL, f"dummyTable={dummy}", self._keyed(KEY_FIRST))
         if self._chance.random() < 0.7:
             stage = self._chance.choice(STAGES)
+            self._has_order &= stage[0] != "createTimeBucketEngine"
             output = self._target(stage[2], depth - 1, may_end=can_lead(stage[0]))
             return self._create(stage, f"dummyTable={dummy}", output)
         name, one, other = self._name("e"), self._target(columns, depth - 1), self._target(columns, 0)
@@ -170,8 +175,7 @@ class Pipeline:
             f"streamFilter(`{name}, {dummy}, [{', '.join(wanted)}], timeColumn=`time, conditionColumn=`sym)",
             f'createStreamDispatchEngine(`{name}, {dummy}, `sym, [{one}, {other}], "uniform")',
         ]
-        # Behind a join, the order between the sources would decide which key comes first.
-        self._lines.append(f"{name} = {self._chance.choice(forks[:3] if len(self.sources) > 1 else forks)}")
+        self._lines.append(f"{name} = {self._chance.choice(forks if self._has_order else forks[:3])}")
         return name
 
     def _target(self, columns: str, depth: int, may_end: bool = False) -> str:
@@ -188,7 +192,7 @@ class Pipeline:
         return self._inner(columns, self._chance.choice([engine, f"append!{{{engine}}}", f"tableInsert{{{engine}}}"]))
 
     def _row_by_row(self, columns: str, depth: int) -> str:
-        stage = self._chance.choice(ROW_BY_ROW[:2] if len(self.sources) > 1 else ROW_BY_ROW)
+        stage = self._chance.choice(ROW_BY_ROW if self._has_order else ROW_BY_ROW[:2])
         is_join, left = "Join" in stage[0], f"table({schema(TIME_FIRST)})"
         inputs = f"leftTable={left}, rightTable=table({schema('at sym w')})" if is_join else f"dummyTable={left}"
         engine = self._create(stage, inputs, self._target(stage[2], depth - 1))
