@@ -91,7 +91,8 @@ def test_power_cuts(seed: int) -> None:
         compare(seed, weir, [run(weir, on_node(text)) for text in ending(pipeline)])
 
 
-@pytest.mark.parametrize("seed", SEEDS)
+# The two fixed seeds have inner tables in the synchronous mode, behind a worker and behind a dispatch engine.
+@pytest.mark.parametrize("seed", [*SEEDS, 7186, 7156])
 def test_changes_of_leader(seed: int) -> None:
     """Each node creates the engines when it starts. The leader fails while rows are on their way."""
     chance, pipeline = random.Random(f"leaders {seed}"), Pipeline(seed, is_saved=True, is_replicated=True)

@@ -85,6 +85,7 @@ extension StreamHub {
     var flushedSteps = 0
     while let (subscription, step) = nextStep(of: worker) {
       end(step: carryOut(step, for: subscription), of: subscription, worker)
+      if worker.owesDelivery.load(ordering: .relaxed) { deliverOwedRows(of: worker) }
       if subscription.options.batchRows > 0, case .handle(let blocks) = step { rest(behind: blocks) }
       if isSimulated { passSimulatedTime(&flushedSteps) }
     }
@@ -167,7 +168,7 @@ extension StreamHub {
   ///   - isFlushing: also for rows that wait for others.
   ///   - givesUp: ends the delivery early. Called under the monitor, before each step.
   func deliverHere(isFlushing: Bool = false, givesUp: (() -> Bool)? = nil) {
-    guard StreamWorker.current.value == nil else { return }
+    if let current = StreamWorker.current.value { return current.owesDelivery.store(true, ordering: .relaxed) }
     if isFlushing { monitor.withLock { schedule.synchronousFlusherCount += 1 } }
     defer { if isFlushing { endSynchronousFlush() } }
     let worker = StreamWorker(appending: SessionContext.ofTask.value)
@@ -179,6 +180,15 @@ extension StreamHub {
         if host.isSimulated { passSimulatedTime(&flushedSteps) }
       }
     }
+  }
+
+  /// A worker calls a handler whose rows come by the clock or from another site. It is the appender of that handler's
+  /// rows, which no other thread would deliver.
+  private func deliverOwedRows(of worker: StreamWorker) {
+    worker.owesDelivery.store(false, ordering: .relaxed)
+    StreamWorker.current.value = nil
+    defer { StreamWorker.current.value = worker }
+    deliverHere()
   }
 
   private func endSynchronousFlush() {
@@ -202,6 +212,11 @@ extension StreamHub {
         guard worker.appender?.cancellation.isRequested != true, givesUp?() != true else { return nil }
         if let next = schedule.takeStep(forAppender: worker, at: now) { return next }
         guard schedule.hasBusyBacklog else { return nil }
+        // A busy handler may be waiting for room in this lane.
+        if lanes.contains(where: \.isThisTask) {
+          schedule.leaveBacklogToServers()
+          return nil
+        }
         monitor.wait()
       }
     }

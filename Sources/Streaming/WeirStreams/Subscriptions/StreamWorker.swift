@@ -1,3 +1,4 @@
+import Synchronization
 import WeirHost
 import WeirRuntime
 
@@ -19,6 +20,8 @@ final class StreamWorker: @unchecked Sendable {
   var busySince: Int64?
   /// The worker whose queue has no room for rows that a handler here has appended.
   var awaited: StreamWorker?
+  /// Whether it has to deliver rows of the synchronous mode after its step, such as those that its handler appends.
+  let owesDelivery = Atomic<Bool>(false)
 
   /// For how many nanoseconds the worker looks for rows before its thread sleeps.
   private(set) var attention = StreamWorker.usualAttention
