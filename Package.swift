@@ -155,7 +155,10 @@ var targets: [Target] = [
     imports: ["WeirStreams", "WeirRuntime", "WeirTables", "WeirHost", "CKernels"]),
   module(
     "WeirConnect", in: "Streaming", standard,
-    imports: ["WeirStreams", "WeirBuiltins", "WeirStorage", "WeirRuntime", "WeirAnalytics", "WeirTables", "WeirHost"]),
+    imports: [
+      "WeirStreams", "WeirBuiltins", "WeirStorage", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirTables",
+      "WeirHost",
+    ]),
   module("WeirRaft", in: "Streaming", hot, imports: ["WeirLog", "WeirHost"]),
   module(
     "WeirCluster", in: "Streaming", hot,

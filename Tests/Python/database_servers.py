@@ -4,9 +4,11 @@ import os
 import shutil
 import signal
 import socket
+import sqlite3
 import subprocess
 import tempfile
 import time
+from contextlib import closing, contextmanager
 from pathlib import Path
 
 HOST = "127.0.0.1"
@@ -45,11 +47,37 @@ class DatabaseServer:
         assert run.returncode == 0, run.stderr
         return [line.split("\t") for line in run.stdout.splitlines()]
 
+    @contextmanager
+    def zone(self, name):
+        """Gives new connections another time zone."""
+        self.sql(self.zone_setting.format(f"'{name}'"))
+        yield
+        self.sql(self.zone_setting.format("default"))
+
+
+class SQLite(DatabaseServer):
+    """A file, which has no zone."""
+
+    zone_setting = "-- {}"
+
+    def __enter__(self):
+        self.folder = Path(tempfile.mkdtemp(prefix="weir-database-"))
+        self.source = f"Driver=SQLite3;Database={self.folder}/a.db"
+        return self
+
+    def __exit__(self, *_):
+        shutil.rmtree(self.folder)
+
+    def sql(self, text):
+        with closing(sqlite3.connect(self.folder / "a.db", isolation_level=None)) as link:
+            return [[str(value) for value in row] for part in text.split(";") for row in link.execute(part)]
+
 
 class PostgreSQL(DatabaseServer):
     # PostgreSQL refuses to run as root.
     user = "postgres" if os.getuid() == 0 else None
     ending = signal.SIGQUIT
+    zone_setting = "alter database postgres set timezone = {}"
 
     def commands(self):
         programs = max(Path("/usr/lib/postgresql").glob("*/bin"))
@@ -66,6 +94,8 @@ class PostgreSQL(DatabaseServer):
 
 
 class MariaDB(DatabaseServer):
+    zone_setting = "set global time_zone = {}"
+
     def __init__(self, options=""):
         self.options = options
 

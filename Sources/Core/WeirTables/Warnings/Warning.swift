@@ -46,4 +46,9 @@ package enum Warning: String, CaseIterable, Sendable {
   case roundedMatch = "rounded-match"
   case dateUnit = "date-unit"
   case firstType = "first-type"
+  case changedValue = "changed-value"
+  case lostZone = "lost-zone"
+  case digitCharacters = "digit-characters"
+  case fewerColumns = "fewer-columns"
+  case openTransaction = "open-transaction"
 }

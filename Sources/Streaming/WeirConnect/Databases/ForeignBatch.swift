@@ -72,6 +72,14 @@ final class ForeignBatch: @unchecked Sendable {
 
   var rowCount: Int { values[0].count }
 
+  /// All rows of a small result as text, with an empty string for null.
+  static func strings(_ columns: [ForeignColumn], _ fetch: (ForeignBatch) throws -> Void) throws -> [[String]] {
+    guard !columns.isEmpty else { return [] }
+    let batch: ForeignBatch = try ForeignBatch(columns.map { ForeignColumn($0.name, .string) }, rowsMax: nil)
+    try fetch(batch)
+    return (0..<batch.rowCount).map { row in batch.values.map { String(decoding: $0[row], as: UTF8.self) } }
+  }
+
   /// The number of rows that may still be added.
   var room: Int {
     var bytes: Int = 8 * rowCount * columns.count

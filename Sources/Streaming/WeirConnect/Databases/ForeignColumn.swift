@@ -24,6 +24,10 @@ struct ForeignColumn: Sendable {
   private(set) var layout: Layout
   /// Whether the declared type is only a guess, so that the column takes a wider one when a value needs it.
   var widens: Bool = false
+  /// Whether the database has exact numbers, although the declared type is DOUBLE.
+  var isExact: Bool = false
+  /// The zone of the values, if the database stores them as instants.
+  var zone: ForeignZone?
 
   init(_ name: String, _ type: ElementType, scale: Int = 0, layout: Layout = .text) {
     self.name = name
@@ -47,6 +51,8 @@ struct ForeignColumn: Sendable {
     switch layout {
     case .character where wanted.isLiteral, .double where wanted.isLiteral, .timestamp where wanted.isLiteral:
       layout = .text
+    // SQLite may have a blob in any column, which its driver would give as X'…'.
+    case .text where declared.isLiteral && widens && wanted == .blob: layout = .binary
     case .text where declared.isLiteral && wanted == .char: layout = .character
     default: break
     }
@@ -69,7 +75,11 @@ struct ForeignColumn: Sendable {
         .value, "the string \(decoder.example(decoder.lost.first)) does not fit \(target)",
         hint: "columns are matched by position; read this one as STRING")
     }
-    for (kind, rows) in [(Warning.lostValue, decoder.lost), (.lostTime, decoder.truncated)] where rows.count > 0 {
+    var losses: [(Warning, ForeignDecoder.Rows)] = [(.lostValue, decoder.lost), (.lostTime, decoder.truncated)]
+    if decoded.type == .double, layout == .text, isExact || declared.isDecimal || declared.category == .integral {
+      losses.append((.changedValue, decoder.rounded(in: decoded)))
+    }
+    for (kind, rows) in losses where rows.count > 0 {
       let hint: String = "choose another type with `resultTable` or `schema`, or convert the column in the query"
       try Loss(kind, count: rows.count, target: target, example: decoder.example(rows.first), hint: hint).report()
     }

@@ -7,8 +7,12 @@ import WeirTables
 protocol DatabaseLink: AnyObject, Sendable {
   func open() throws
   /// Runs a statement, and returns the columns of its result; none for a statement without one.
-  /// - Parameter needsTypes: false when the caller will choose the types, so that a column may be declared as STRING.
-  func start(_ sql: String, needsTypes: Bool) throws -> [ForeignColumn]
+  /// - Parameters:
+  ///   - needsTypes: false when the caller will choose the types, so that a column may be declared as STRING.
+  ///   - wantsInstants: whether the caller converts times with a zone, so that they may come in any known zone.
+  func start(_ sql: String, needsTypes: Bool, wantsInstants: Bool) throws -> [ForeignColumn]
+  /// Runs a statement of Weir's own, and returns its few rows.
+  func strings(of sql: String) throws -> [[String]]
   /// Adds rows until the batch has no room or the result ends. Then the statement runs to its end, and may still fail.
   func fetch(into batch: ForeignBatch) throws
   /// Discards the rest of the result.
@@ -48,7 +52,12 @@ final class ForeignConnection: SessionlessObject, TextRepresentable, @unchecked 
     try run { try link.open() }
   }
 
-  deinit { close() }
+  deinit {
+    close()
+    guard let rows = (link as? ODBCLink)?.uncommitted else { return }
+    // Nobody could catch an error here. The site reports it at its end.
+    if !rows.isFatal { try? rows.reportLoss() }
+  }
 
   func copiedForAssignment() -> Cell { Cell(object: self, kind: .resource) }
 

@@ -14,15 +14,6 @@ struct ForeignDecoder {
     }
   }
 
-  /// `SQL_TIMESTAMP_STRUCT`
-  private struct Fields: BitwiseCopyable {
-    let year, month, day, hour, minute, second: Int16
-    let nanosecond: UInt32
-
-    var date: CivilDate { CivilDate(year: Int(year), month: Int(month), day: Int(day)) }
-    var clock: Int64 { (Int64(hour) * 3600 + Int64(minute) * 60 + Int64(second)) * 1_000_000_000 + Int64(nanosecond) }
-  }
-
   let values: ForeignValues
   let layout: ForeignColumn.Layout
   /// The values that have become null in the last vector.
@@ -62,10 +53,22 @@ struct ForeignDecoder {
     }
   }
 
+  /// The exact numbers that have lost digits in a vector of doubles. A DOUBLE keeps any 15 digits.
+  func rounded(in doubles: Vector) -> Rows {
+    var rows: Rows = Rows()
+    let numbers: UnsafeMutablePointer<Double> = doubles.pointer(Double.self)
+    for row in 0..<values.count where values[row].count > 15 && !numbers[row].isNull {
+      let digits: Slice<TextBytes> = values[row].drop { $0 <= 48 }
+      guard digits.count - digits.reversed().prefix(while: { $0 <= 48 }).count > 15 else { continue }
+      if SignificantDigits(values[row])?.isKept(by: numbers[row]) == false { rows.add(row) }
+    }
+    return rows
+  }
+
   func example(_ row: Int) -> String {
     switch layout {
     case .timestamp:
-      let fields: Fields = load(row)
+      let fields: TimestampFields = load(row)
       let date: String = Cell.integer(Int64(fields.date.daysSinceEpoch), .date).text
       return "\(date)T\(Cell.integer(fields.clock, .nanotime).text)"
     case .double: return "\(load(row) as Double)"
@@ -127,7 +130,7 @@ struct ForeignDecoder {
       }
       return value
     }
-    let fields: Fields = load(row)
+    let fields: TimestampFields = load(row)
     guard fields.date.isValid else { return nil }
     let unit: Int64 = type.nanosecondsPerUnit
     if fields.clock % unit != 0 || type.isTimeOfDay { truncated.add(row) }

@@ -26,7 +26,9 @@ enum ForeignDialect: String, CaseIterable {
   }
 
   /// Quotes the parts of `schema.table`. A part that has quotes already keeps its case and its dots.
-  func quoted(table: String) -> String {
+  func quoted(table: String) -> String { quotedParts(of: table).joined(separator: ".") }
+
+  private func quotedParts(of table: String) -> [String] {
     let dot: UInt8 = UInt8(ascii: ".")
     var rest: ArraySlice<UInt8> = Array(table.utf8)[...]
     var parts: [String] = []
@@ -37,7 +39,22 @@ enum ForeignDialect: String, CaseIterable {
       parts.append(quoted(String(decoding: part, as: UTF8.self), keepsCase: end != nil))
       rest = rest.dropFirst(part.count + (end == nil ? 1 : 3))
     }
-    return parts.joined(separator: ".")
+    return parts
+  }
+
+  /// A statement whose rows have the name of each column of a table, and after it the declared type.
+  /// - Returns: also the position of the name.
+  func typeListing(of table: String) -> (sql: String, position: Int) {
+    let parts: [String] = quotedParts(of: table)
+    let name: String = parts.joined(separator: ".")
+    if self == .mysql { return ("show columns from \(name)", 0) }
+    if self == .sqlite {
+      return ("pragma \(parts.dropLast().map { $0 + "." }.joined())table_info(\(parts.last ?? ""))", 1)
+    }
+    let hex: String = name.utf8.map { "\\x" + ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+    return (
+      "select attname, format_type(atttypid, atttypmod) from pg_attribute where attrelid = E'\(hex)'::regclass", 0
+    )
   }
 
   /// The digits that the database keeps of a fraction of a second.
@@ -48,6 +65,9 @@ enum ForeignDialect: String, CaseIterable {
   func typeName(of column: Vector) -> String? {
     let unit: Int64 = column.type.nanosecondsPerUnit
     let fraction: String = self == .sqlite ? "" : "(\(unit == 1 ? fractionDigits : unit == 1_000_000 ? 3 : 0))"
+    // A TINYINT is a CHAR too, and a character column cannot hold most of its values.
+    let isNumber: (Int) -> Bool = { !column.isNull(at: $0) && !(32...126).contains(column.cell(at: $0).rawInteger) }
+    if column.rowType == .char, (0..<column.count).contains(where: isNumber) { return "smallint" }
     return switch (column.rowType, self) {
     case (.bool, .postgresql), (.bool, .clickhouse): "boolean"
     case (.bool, .oracle), (.char, _): "char(1)"

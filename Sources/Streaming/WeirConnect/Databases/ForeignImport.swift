@@ -2,6 +2,7 @@ import Synchronization
 import WeirAnalytics
 import WeirHost
 import WeirRuntime
+import WeirSyntax
 import WeirTables
 
 /// Reads a result of another database into a table. The driver fetches the next batch while the last one is stored.
@@ -18,11 +19,13 @@ final class ForeignImport {
   var batchRows: Int = 262_144
   private(set) var storedCount: Int = 0
   private let session: SessionContext
+  private let span: SourceSpan
   private let checkOrder: ([String], any RowTarget) throws -> Void
   private let warnOfResults: (Int) throws -> Void
 
   init(_ call: borrowing Call) {
     session = call.session
+    span = call.span
     checkOrder = { [session, span = call.span] in try session.checkColumnOrder($0, into: $1, at: span) }
     warnOfResults = { [session, span = call.span] count in
       try session.warn(
@@ -35,12 +38,16 @@ final class ForeignImport {
     let keepsRows: Bool = !target.isVoid || create != nil
     let needsTypes: Bool = target.isVoid || transform != nil
     var note: String { keepsRows ? "; \(storedCount) \(storedCount == 1 ? "row was" : "rows were") stored" : "" }
+    let times: ImportedTimes = ImportedTimes(
+      session: session, span: span, instants: transform == nil ? target.rowTarget as? any InstantTarget : nil)
     do {
       try connection.exclusively {
         defer { connection.finishResult() }
-        try read(
-          try connection.perform { [link = connection.link] in try link.start(sql, needsTypes: needsTypes) }, connection
-        )
+        let columns: [ForeignColumn] = try connection.perform {
+          [link = connection.link, converts = times.zone != nil] in
+          try link.start(sql, needsTypes: needsTypes, wantsInstants: converts)
+        }
+        try read(columns, times, connection)
       }
     } catch let error as KernelError where error.kind != .interrupted {
       throw KernelError(error.kind, error.text + note, hint: error.hint, cause: error.cause)
@@ -51,9 +58,10 @@ final class ForeignImport {
     return target.isVoid ? .missing : target.copy()
   }
 
-  private func read(_ declared: [ForeignColumn], _ connection: ForeignConnection) throws {
+  private func read(_ declared: [ForeignColumn], _ times: ImportedTimes, _ connection: ForeignConnection) throws {
     guard !declared.isEmpty else { return }
     let columns: [ForeignColumn] = try requested(declared)
+    try times.check(columns)
     // A new table needs the final types, which may depend on the last row.
     let rowsMax: Int? = target.isVoid && columns.contains(where: \.widens) ? nil : batchRows
     func prefetch() throws -> ForeignBatch {
@@ -74,8 +82,9 @@ final class ForeignImport {
       if batch.values.contains(where: \.hasEmptyString) {
         (session.timeSeries as? any ImportObserver)?.note(.emptyStrings)
       }
+      let instants: (any InstantTarget)? = try times.convert(batch) ? times.instants : nil
       let vectors: [Vector] = try columns.map { try $0.vector(of: batch.values.removeFirst()) }
-      try store(try transformed(try Table(names: columns.map(\.name), columns: vectors)))
+      try store(try transformed(try Table(names: columns.map(\.name), columns: vectors)), inUTC: instants)
     }
   }
 
@@ -105,7 +114,8 @@ final class ForeignImport {
     return table
   }
 
-  private func store(_ table: Table) throws {
+  /// - Parameter instants: the target, if the timestamps are in UTC.
+  private func store(_ table: Table, inUTC instants: (any InstantTarget)?) throws {
     let rows: TableSnapshot = table.snapshot
     if target.isVoid, let create { target = try create(table) }
     guard let receiver = target.rowTarget else {
@@ -113,6 +123,6 @@ final class ForeignImport {
       return storedCount = rows.rowCount
     }
     if storedCount == 0 { try checkOrder(rows.names, receiver) }
-    storedCount += try receiver.append(rows.columns)
+    storedCount += try instants?.append(inUTC: rows.columns) ?? receiver.append(rows.columns)
   }
 }

@@ -15,6 +15,7 @@ final class MySQLLink: DatabaseLink, @unchecked Sendable {
   private let library: MySQLLibrary
   private var handle: MySQLLibrary.Handle = nil
   private var result: MySQLLibrary.Handle = nil
+  private var zone: ForeignZone = .unknown
 
   init(_ address: ServerAddress, _ account: ServerAccount, database: String, _ config: ConnectionConfig) throws {
     self.address = address
@@ -57,14 +58,25 @@ final class MySQLLink: DatabaseLink, @unchecked Sendable {
     guard usesTLS != true || library.cipher(handle) != nil else {
       throw KernelError(.io, "`\(address)` does not offer TLS, which SSL_ENFORCE requires")
     }
+    zone = try prepareMySQL(keepsEncoding: false)
   }
 
-  func start(_ sql: String, needsTypes: Bool) throws -> [ForeignColumn] {
+  func strings(of sql: String) throws -> [[String]] {
+    defer { finish() }
+    return try ForeignBatch.strings(try start(sql, needsTypes: false, wantsInstants: false), fetch)
+  }
+
+  func start(_ sql: String, needsTypes: Bool, wantsInstants: Bool) throws -> [ForeignColumn] {
     guard library.query(handle, sql) == 0 else { throw lastError }
+    if StatementWords(sql).setsZone { zone = .setByScript }
     result = library.useResult(handle)
     guard library.errorCode(handle) == 0 else { throw lastError }
     return (0..<(result == nil ? 0 : library.countFields(result))).map {
-      Self.column(library.field(result, $0).load(as: MySQLLibrary.Field.self))
+      let field: MySQLLibrary.Field = library.field(result, $0).load(as: MySQLLibrary.Field.self)
+      var column: ForeignColumn = Self.column(field)
+      // `MYSQL_TYPE_TIMESTAMP`
+      if field.type == 7 { column.zone = zone }
+      return column
     }
   }
 

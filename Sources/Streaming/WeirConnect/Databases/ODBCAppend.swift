@@ -1,15 +1,32 @@
 import Synchronization
+import WeirAnalytics
 import WeirHost
+import WeirRuntime
 import WeirTables
 
-/// Writes a table to another database in one transaction. Values are parameters, and never a part of the SQL.
+/// Writes a table to another database atomically. Values are parameters, and never a part of the SQL.
+///
+/// `openTable` and `write` run on the link's thread. After each, the session gives its warnings.
 final class ODBCAppend: @unchecked Sendable {
-  // Unchecked: the snapshot is immutable.
+  // Unchecked: the session waits for each step on the link's thread, and changes nothing after it has stopped waiting.
   /// Set by the session when it stops waiting, so that nothing is committed after that.
   let isCancelled: Atomic<Bool> = Atomic(false)
   private let link: ODBCLink
   private let rows: TableSnapshot
+  private let name: String
   private let table: String
+  /// The columns of the table in the database. After `prepareColumns` there is one for each of `columns`, or fewer.
+  private var targets: [ODBCTarget] = []
+  /// The values to send, with times in the zone in which the database takes them.
+  private var columns: [Vector] = []
+  /// The columns whose times are sent in UTC, with that offset.
+  private var utcColumns: Set<Int> = []
+  /// The names of the targets in parentheses; empty when they are filled by position.
+  private var columnList: String = ""
+  private var isInTransaction: Bool = false
+  private var hasEndedTransaction: Bool = false
+  /// MySQL's first warning about a value. Outside its strict mode, it clamps numbers and cuts strings.
+  private var serverWarning: String?
   private let definitions: [String]
   private let ignoresDuplicates: Bool
 
@@ -23,6 +40,7 @@ final class ODBCAppend: @unchecked Sendable {
     }
     self.link = link
     self.rows = rows
+    self.name = name
     self.ignoresDuplicates = ignoresDuplicates
     table = dialect.quoted(table: name)
     definitions = try zip(rows.names, rows.columns).map { name, column in
@@ -46,31 +64,134 @@ final class ODBCAppend: @unchecked Sendable {
     ).report()
   }
 
-  /// Returns the columns of the table in the database; none if it had to be created.
-  func openTable(creates: Bool) throws -> [ForeignColumn] {
-    do { return try ODBCResult("select * from \(table) where 1 = 0", needsTypes: true, link).columns } catch
-      where creates
-    {
+  func openTable(creates: Bool) throws {
+    isInTransaction = try link.isInTransaction()
+    do { try describeTable() } catch  where creates {
       // Drivers have no common code for a missing table. Any other cause makes this statement fail too.
-      try link.execute("create table \(table) (\(definitions.joined(separator: ", ")))\(link.dialect.tableOptions)")
-      return []
+      try link.run("create table \(table) (\(definitions.joined(separator: ", ")))\(link.dialect.tableOptions)")
+      hasEndedTransaction = try isInTransaction && !link.isInTransaction()
+      if hasEndedTransaction { isInTransaction = false }
+      if link.product == .mysql { link.uncommitted.settle() }
+      try describeTable()
     }
   }
 
-  /// - Parameter present: the result of `openTable`.
-  func write(into present: [ForeignColumn]) throws {
+  private func describeTable() throws {
+    var result: ODBCResult? = try ODBCResult("select * from \(table) where 1 = 0", needsTypes: true, link)
+    let described: [(ForeignColumn, ODBCResult.Description)] = Array(
+      zip(result?.columns ?? [], result?.descriptions ?? []))
+    // A link has one open result at a time.
+    result = nil
+    let (sql, position): (String, Int) = link.product.typeListing(of: name)
+    let isAmbiguous: Bool = described.contains { ODBCTarget.isAmbiguous($1, link.product) }
+    let listed: [[String]] = isAmbiguous ? try link.answer(to: sql).filter { $0.count > position + 1 } : []
+    targets = described.map { column, description in
+      ODBCTarget(
+        column, description, declared: listed.first { $0[position] == column.name }?[position + 1], link.product)
+    }
+  }
+
+  /// Matches the columns with their targets, converts their times, and warns of all that would not arrive as it is.
+  func prepareColumns(_ call: borrowing Call) throws {
+    if hasEndedTransaction {
+      try call.warn(
+        .openTransaction, "the creation of the table \(table) has ended the open transaction",
+        hint: "create the table before `begin`")
+    }
+    try matchColumns(call)
+    for (index, given) in rows.columns.enumerated() {
+      let finer: ElementType? = [.month: .date, .minute: .second, .dateHour: .timestamp][given.type]
+      columns.append(try finer.map { try given.cast(to: $0) } ?? given)
+      guard index < targets.count else { continue }
+      try targets[index].reportChanges(in: columns[index])
+      if let zone = targets[index].column.zone, given.type.hasDate { try convertTimes(at: index, for: zone, call) }
+      let isOther: (Int) -> Bool = { !given.isNull(at: $0) && !(48...57).contains(given.cell(at: $0).rawInteger) }
+      guard given.type == .char, targets[index].isNumeric, !(0..<given.count).allSatisfy(given.isNull),
+        !(0..<given.count).contains(where: isOther)
+      else { continue }
+      try call.warn(
+        .digitCharacters, "the CHAR column `\(rows.names[index])` has only digits, and the database gets their codes",
+        hint: "'7' is stored as 55; write `short(x)` for that, or `short(x) - 48` for 7", subject: rows.names[index])
+    }
+  }
+
+  /// Columns go by position. If there are fewer than in the table, and it has all their names, they go by name.
+  private func matchColumns(_ call: borrowing Call) throws {
+    let names: [String] = targets.map(\.column.name)
+    guard rows.names.count < names.count else {
+      return try call.session.checkColumnOrder(rows.names, into: names, at: call.span)
+    }
+    let places: [Int] = rows.names.compactMap { name in
+      names.firstIndex(of: name) ?? names.firstIndex { $0.lowercased() == name.lowercased() }
+    }
+    if Set(places).count == rows.names.count {
+      targets = places.map { targets[$0] }
+      columnList = " (\(places.map { link.dialect.quoted(names[$0], keepsCase: true) }.joined(separator: ",")))"
+    } else if link.product != .mysql, link.product != .sqlite {
+      // The other two refuse the statement.
+      try call.warn(
+        .fewerColumns, "the rows fill only the first \(rows.names.count) of the \(names.count) columns of \(table)",
+        hint: "give all columns the names of their targets")
+    }
+  }
+
+  /// Makes a column for instants get those that the session's clocks mean.
+  private func convertTimes(at index: Int, for own: ForeignZone, _ call: borrowing Call) throws {
+    let given: TimeZone? = own.isSetByScript ? nil : call.session.timeSeriesZone
+    let sendsUTC: Bool = given != nil && link.product == .postgresql
+    let target: TimeZone? = sendsUTC ? .utc : own.rules
+    let name: String = targets[index].column.name
+    let meant: TimeZone = call.session.timeSeriesZone ?? call.session.host.clock.localZone
+    if given == nil || target == nil, !own.agrees(with: meant), !own.isSetByScript {
+      try call.warn(
+        .lostZone, "the column `\(name)` takes the times in the connection's zone '\(own.name)', not in \(meant.name)",
+        hint: given == nil
+          ? "name their zone with `set timezone`"
+          : "its offset is unknown, so give the database a zone by name or offset",
+        subject: name)
+    }
+    guard let target else { return }
+    let source: TimeZone = given ?? target
+    let times: Vector = columns[index].type.isDateTime ? columns[index] : try columns[index].cast(to: .timestamp)
+    var shift: ZoneShift = ZoneShift(from: source, to: target)
+    let units: Int64 = 1_000_000_000 / times.type.nanosecondsPerUnit
+    for row in 0..<times.count where !times.isNull(at: row) {
+      _ = shift.shifted(TemporalConversion.floorDivide(times.cell(at: row).rawInteger, units), from: source)
+    }
+    try shift.warn(of: name, call.session, at: call.span)
+    guard given != nil else { return }
+    // A DATETIME ends in 2038, perhaps before the converted time.
+    let wide: Vector = times.type == .datetime ? try times.cast(to: .timestamp) : times
+    columns[index] = try ZoneConversion.convert(wide, from: source, to: target)
+    if sendsUTC { utcColumns.insert(index) }
+  }
+
+  func reportOutcome(_ call: borrowing Call) throws {
+    if isInTransaction, rows.rowCount > 0 { link.uncommitted.add(rows.rowCount, by: call) }
+    guard let serverWarning else { return }
+    try call.warn(
+      .changedValue, "the database has changed a value: \(serverWarning)",
+      hint: "choose another type there, or convert the values first")
+  }
+
+  func write() throws {
     // MySQL's `insert ignore` would also cut long strings and clamp numbers, without an error.
-    let column: String = link.dialect.quoted(present.first?.name ?? rows.names[0])
+    let column: String = link.dialect.quoted(targets.first?.column.name ?? rows.names[0])
     let skipping: String =
       link.dialect == .mysql ? " on duplicate key update \(column) = \(column)" : " on conflict do nothing"
     let conflict: String = ignoresDuplicates ? skipping : ""
     // Older versions of SQLite take 999 parameters, and Oracle takes one row.
     let step: Int = [.oracle, .standard].contains(link.dialect) ? 1 : max(1, 999 / rows.columns.count)
     let whole: Int = rows.rowCount - rows.rowCount % step
-    try link.inTransaction {
+    guard rows.rowCount > 0 else { return }
+    guard columns.count <= targets.count else {
+      throw KernelError.value("the rows have \(columns.count) columns, but the table \(table) has \(targets.count)")
+    }
+    func insertAll() throws {
       try insert(0..<whole, step: step, conflict: conflict)
       try insert(whole..<rows.rowCount, step: rows.rowCount - whole, conflict: conflict)
     }
+    if isInTransaction { try link.inSavepoint(insertAll) } else { try link.inTransaction(insertAll) }
   }
 
   /// Runs one prepared statement for each `step` rows.
@@ -79,16 +200,19 @@ final class ODBCAppend: @unchecked Sendable {
     let width: Int = rows.columns.count
     let tuple: String = "(?\(String(repeating: ",?", count: width - 1)))"
     let sql: String =
-      "insert into \(table) values \(tuple)\(String(repeating: "," + tuple, count: step - 1))\(conflict)"
+      "insert into \(table)\(columnList) values \(tuple)\(String(repeating: "," + tuple, count: step - 1))\(conflict)"
     let statement: ODBCStatement = try ODBCStatement(link)
     let lengths: UnsafeMutablePointer<Int> = try statement.allocateLengths(step * width)
     try statement.check(link.library.prepare(statement.handle, sql, Int32(ODBCLibrary.terminated)))
+    let forms: [ODBCLibrary.CType] = zip(targets, columns).map { $0.form(of: $1.type) }
     for first in stride(from: range.lowerBound, to: range.upperBound, by: step) {
-      let values: [ForeignValues] = try rows.columns.map { try encoded($0.slice(first, step)) }
+      let values: [ForeignValues] = try (0..<width).map { try encoded(columns[$0].slice(first, step), for: $0) }
       defer { withExtendedLifetime(values) {} }
       for index in 0..<step * width {
         let bytes: TextBytes = values[index % width][index / width]
-        let (type, code): (ODBCLibrary.CType, Int16) = Self.types(for: rows.columns[index % width].type)
+        let type: ODBCLibrary.CType = forms[index % width]
+        // `SQL_BIGINT`, `SQL_DOUBLE`, `SQL_VARBINARY`, `SQL_VARCHAR`
+        let code: Int16 = type == .long ? -5 : type == .double ? 8 : type == .binary ? -3 : 12
         lengths[index] = bytes.isEmpty ? ODBCLibrary.nullLength : bytes.count
         try statement.check(
           link.library.bindParameter(
@@ -97,28 +221,20 @@ final class ODBCAppend: @unchecked Sendable {
       }
       try statement.check(link.library.execute(statement.handle))
       if isCancelled.load(ordering: .relaxed) { throw Interruption.error }
+      guard link.product == .mysql, serverWarning == nil else { continue }
+      // Notes are about rounding, which `ODBCTarget` has reported.
+      serverWarning = try link.answer(to: "show warnings").first { $0[0] == "Warning" }?.last
     }
   }
 
-  /// The C type of a parameter, with `SQL_BIGINT`, `SQL_DOUBLE`, `SQL_VARBINARY` or `SQL_VARCHAR`.
-  private static func types(for type: ElementType) -> (ODBCLibrary.CType, Int16) {
-    switch type {
-    case .bool, .short, .int, .long: (.long, -5)
-    case .float, .double: (.double, 8)
-    case .blob: (.binary, -3)
-    default: (.text, 12)
-    }
-  }
-
-  private func encoded(_ column: Vector) throws -> ForeignValues {
+  private func encoded(_ source: Vector, for index: Int) throws -> ForeignValues {
     // This padding keeps numbers aligned.
     var values: ForeignValues = try ForeignValues(padding: 8)
-    let finer: ElementType? =
-      column.type == .month ? .date : column.type == .minute ? .second : column.type == .dateHour ? .timestamp : nil
-    let source: Vector = try finer.map { try column.cast(to: $0) } ?? column
+    let form: ODBCLibrary.CType = targets[index].form(of: source.type)
+    let offset: [UInt8] = utcColumns.contains(index) ? Array("+00".utf8) : []
     for row in 0..<source.count {
       let cell: Cell = source.cell(at: row)
-      switch Self.types(for: source.type).0 {
+      switch form {
       case _ where cell.isNull: try values.append(nil, count: 0)
       case .long:
         var number: Int64 = cell.rawInteger
@@ -129,15 +245,21 @@ final class ODBCAppend: @unchecked Sendable {
         let rounded: Double = (number * 1e6).rounded() / 1e6
         if source.type == .float, Float(rounded) == Float(number) { number = rounded }
         try values.append(&number, count: 8)
+      case .binary where source.type == .char:
+        try values.append([UInt8(truncatingIfNeeded: cell.rawInteger)], count: 1)
       default:
-        var bytes: [UInt8] = ForeignBytes.bytes(of: source.text(at: row))
+        let text: String =
+          source.type.isFloating ? targets[index].text(of: cell.rawDouble, source.type) : source.text(at: row)
+        var bytes: [UInt8] = ForeignBytes.bytes(of: text)
         if source.type.hasDate {
           let end: Int = bytes.firstIndex(of: UInt8(ascii: "T")) ?? bytes.count
           for index in 0..<end where bytes[index] == UInt8(ascii: ".") { bytes[index] = UInt8(ascii: "-") }
           if end < bytes.count { bytes[end] = UInt8(ascii: " ") }
         }
         let surplus: Int = source.type.nanosecondsPerUnit == 1 ? 9 - link.dialect.fractionDigits : 0
-        try values.append(bytes, count: max(bytes.count - surplus, 0))
+        bytes.removeLast(min(surplus, bytes.count))
+        bytes += offset
+        try values.append(bytes, count: bytes.count)
       }
     }
     return values

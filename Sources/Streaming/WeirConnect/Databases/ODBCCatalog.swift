@@ -33,8 +33,9 @@ package enum ODBCCatalog {
     },
     .connecting("odbc::close(conn)") { call in
       guard call.foreignConnection != nil else { throw call.expected(0, "a connection of `odbc::connect`") }
-      let (connection, _) = try connection(call)
+      let (connection, link) = try connection(call)
       try connection.exclusively { connection.close() }
+      try link.uncommitted.reportLoss()
       return .missing
     },
     .connecting("odbc::query(conn, sqlQuery, [resultTable], [batchSize=262144], [transform])") { try query($0) },
@@ -108,9 +109,10 @@ package enum ODBCCatalog {
     let append: ODBCAppend = try ODBCAppend(rows, to: name, ignoresDuplicates: try call.bool(4, default: false), link)
     defer { append.isCancelled.store(true, ordering: .relaxed) }
     try connection.exclusively {
-      let present: [ForeignColumn] = try connection.perform { try append.openTable(creates: creates) }
-      try call.session.checkColumnOrder(rows.names, into: present.map(\.name), at: call.span)
-      try connection.run { try append.write(into: present) }
+      try connection.run { try append.openTable(creates: creates) }
+      try append.prepareColumns(call)
+      try connection.run { try append.write() }
+      try append.reportOutcome(call)
     }
     try log("wrote \(rows.rowCount) rows", .debug, call)
     return .missing

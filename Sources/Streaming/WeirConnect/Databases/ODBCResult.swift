@@ -17,7 +17,20 @@ final class ODBCResult {
     var lengthMax: Int { type == .text ? width - 1 : width }
   }
 
-  private(set) var columns: [ForeignColumn] = []
+  /// A column as the driver describes it.
+  struct Description {
+    let code: Int16
+    let size: Int
+    let digits: Int
+    /// Empty where it is not needed, because PostgreSQL's driver asks the server for it.
+    let typeName: String
+  }
+
+  var columns: [ForeignColumn] = []
+  private(set) var descriptions: [Description] = []
+  /// The statement that fetches more rows after a result of so many.
+  var paging: (statement: String, rows: Int)?
+  private var pageRowCount: Int = 0
   private let statement: ODBCStatement
   private let library: ODBCLibrary
   private let product: ForeignDialect
@@ -34,7 +47,7 @@ final class ODBCResult {
   private var isAtEnd: Bool = false
 
   private static let widthMax: Int = 4096
-  /// It divides the rows that PostgreSQL's driver fetches at once.
+  /// It divides the rows of a page of `PostgreSQLCursor`.
   private static let blockRowsMax: Int = 250
 
   init(_ sql: String, needsTypes: Bool, _ link: ODBCLink) throws {
@@ -53,6 +66,12 @@ final class ODBCResult {
       count = try statement.columnCount()
     } while try count == 0 && statement.check(library.nextResult(statement.handle))
     for index in 0..<count { try describe(UInt16(index) + 1) }
+    let zoned: [Int] = columns.indices.filter {
+      descriptions[$0].typeName == (product == .mysql ? "timestamp" : "timestamptz") && product != .sqlite
+    }
+    guard !zoned.isEmpty else { return }
+    let zone: ForeignZone = try link.currentZone()
+    for index in zoned { columns[index].zone = zone }
   }
 
   /// - Source: the types are those of DolphinDB's plug-in, and the numbers those of `sql.h` and `sqlext.h`.
@@ -68,6 +87,16 @@ final class ODBCResult {
     if product != .sqlite {
       try statement.check(library.attribute(statement.handle, number, 8, nil, 0, nil, &unsigned))
     }
+    var typeName: String = ""
+    if product == .sqlite || product == .mysql || product == .postgresql && code == 93 {
+      // `SQL_DESC_TYPE_NAME`
+      typeName = try ODBCLibrary.string {
+        try statement.check(library.attribute(statement.handle, number, 14, $0, $1, $2, nil))
+      }.lowercased()
+    }
+    // SQLite's driver takes a decimal for a string.
+    if product == .sqlite, ["decimal", "dec"].contains(typeName.prefix(while: \.isLetter)) { code = 3 }
+    descriptions.append(Description(code: code, size: size, digits: Int(digits), typeName: typeName))
     // These two drivers get numbers as text, which is better parsed on the session's thread.
     let floating: ForeignColumn.Layout = product == .sqlite || product == .postgresql ? .text : .double
     // These two drivers would turn an invalid timestamp, such as 0000-00-00, into a null that nobody counts.
@@ -91,6 +120,7 @@ final class ODBCResult {
       }
     var column: ForeignColumn = ForeignColumn(name, type, layout: layout)
     column.widens = product == .sqlite || layout == .character
+    column.isExact = code == 2 || code == 3 || product == .sqlite && type == .double
     columns.append(column)
     widths.append(type != .string ? 80 : (1..<Self.widthMax / 4).contains(size) ? 4 * size + 4 : nil)
   }
@@ -128,7 +158,15 @@ final class ODBCResult {
 
   private func fetchBlock() throws {
     isAtEnd = try !statement.check(library.fetch(statement.handle))
+    if isAtEnd, let paging, pageRowCount == paging.rows {
+      // `SQL_CLOSE` keeps the bindings.
+      try statement.check(library.reset(statement.handle, 0))
+      try statement.execute(paging.statement)
+      pageRowCount = 0
+      isAtEnd = try !statement.check(library.fetch(statement.handle))
+    }
     unread = 0..<(isAtEnd ? 0 : isBound ? min(fetchedCount.pointee, blockRows) : 1)
+    pageRowCount += unread.count
     // An error in one row (`SQL_ROW_ERROR`) is only a warning for its block.
     for row in unread where statuses[row] == 5 { try statement.check(-1) }
   }

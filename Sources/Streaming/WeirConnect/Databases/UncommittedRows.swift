@@ -1,0 +1,51 @@
+import Synchronization
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+/// The rows that one connection has appended inside a script's transaction. Its end would discard them silently.
+final class UncommittedRows: Sendable {
+  /// The connections of a site with such rows. The process may end without closing them.
+  private final class Register: SiteService {
+    let entries: Mutex<[UncommittedRows]> = Mutex([])
+
+    func checkRemoval(of name: String) {}
+    func settle() {}
+    func finish(isWanted: Bool) -> [ScriptError] { [] }
+
+    func close() -> [ScriptError] {
+      entries.withLock { $0 }.compactMap { rows in
+        do { try rows.reportLoss() } catch { return ScriptError(error, at: .none) }
+        return nil
+      }
+    }
+  }
+
+  /// The latest `odbc::append`, and the number of all rows.
+  private let state: Mutex<(origin: WarningOrigin, count: Int, isFatal: Bool)?> = Mutex(nil)
+
+  var isEmpty: Bool { state.withLock { $0 == nil } }
+
+  /// Whether the warning may be an error.
+  var isFatal: Bool { state.withLock { $0?.isFatal == true } }
+
+  func add(_ count: Int, by call: borrowing Call) {
+    let origin: WarningOrigin = WarningOrigin(call)
+    let isFatal: Bool = call.session.fails(on: .openTransaction)
+    state.withLock { $0 = (origin, count + ($0?.count ?? 0), isFatal) }
+    let register: Register = call.session.site.services.service { Register() }
+    register.entries.withLock { $0 = $0.filter { $0 !== self && !$0.isEmpty } + [self] }
+  }
+
+  /// Forgets the rows, because the script has ended their transaction.
+  func settle() { state.withLock { $0 = nil } }
+
+  /// - Throws: `.value` when warnings are errors.
+  func reportLoss() throws {
+    guard let (origin, count, _) = state.withLock({ $0.take() }) else { return }
+    try origin.warn(
+      .openTransaction,
+      "the connection has ended inside a transaction, which discards \(count) appended \(count == 1 ? "row" : "rows")",
+      hint: "end the transaction with `odbc::execute(conn, \"commit\")`")
+  }
+}
