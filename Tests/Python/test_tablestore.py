@@ -20,6 +20,7 @@ from tablestore.plainbuffer.plain_buffer_builder import PlainBufferBuilder
 from tablestore.protobuf import table_store_filter_pb2 as filters
 
 from conftest import BINARY
+from relay import Relay
 from tablestore_wire import ID, SECRET, MockEndpoint, Wire, pb, request_headers
 
 ROOT = Path(__file__).parents[2]
@@ -539,6 +540,20 @@ def test_expiry_retries_and_signatures_of_a_remote_job(tmp_path, mock):
     mock.secret = "another"
     assert "not signed" in mock_job(tmp_path, mock, first, first + 9, status=1)[1]
     assert not mock.status
+
+
+def test_a_remote_job_is_complete_after_a_cut_or_a_busy_gateway(tmp_path, mock):
+    mock.shards = {"s": ([], [(str(n), n) for n in range(6)])}
+    whole = [str(n) for n in range(6)]
+    with Relay(mock.server_port) as relay:
+        mock.server_port = relay.port
+        assert mock_job(tmp_path, mock, 0, 9)[0] == whole
+        for offset in relay.cuts(4):
+            assert mock_job(tmp_path, mock, 0, 9, maxRetries=1)[0] == whole, offset
+        faults = [(429, "TooManyRequests")]
+        mock.status.clear()
+        mock.before = lambda operation, _: faults.pop() if faults and operation == "PutRow" else None
+        assert mock_job(tmp_path, mock, 0, 9, maxRetries=1)[0] == whole and mock.status and not faults
 
 
 def test_an_interrupt_ends_a_job_whose_endpoint_is_silent(tmp_path):

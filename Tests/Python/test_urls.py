@@ -119,12 +119,12 @@ def test_errors_name_the_file_without_its_secrets(web, tmp_path):
 
 def test_a_cut_a_size_limit_and_a_simulation(web, tmp_path):
     script = f'loadText("{web.url}/a.csv")'
-    web.answers = [(200, {"Content-Length": 99}, ROWS)]
+    web.answers = [(200, {"Content-Length": 99}, ROWS)] * 5
     assert "has failed" in weir(tmp_path, script).stderr
     limit = allowing(tmp_path, more="maxSpillSize=0.002")
     assert "`maxSpillSize` allows" in weir(tmp_path, f'loadText("{web.url}/large")', *limit).stderr
     assert "a simulation" in weir(tmp_path, script, "--simulate").stderr
-    assert len(web.requests) == 2
+    assert len(web.requests) == 6
 
 
 def test_ctrl_c_ends_a_download(web, tmp_path):

@@ -62,11 +62,3 @@ final class ChangeExport {
     }
   }
 }
-
-extension Clock {
-  /// Waits 100 ms before the first retry, and twice as long before each later one, up to 10 s.
-  func pauseBeforeRetry(_ attempt: Int) throws {
-    sleep(nanoseconds: min(100 << Int64(min(attempt, 7)), 10_000) * 1_000_000)
-    try Interruption.check()
-  }
-}

@@ -102,19 +102,19 @@ final class LocalChanges: ChangeSource {
   /// - Throws: `ReadFailed`, `.interrupted`
   @inline(__always)
   private func retrying<Value>(_ read: () throws -> Value) throws -> Value {
-    var attempt = 0
+    var retries = RetryPolicy(retriesMax: options.retriesMax, on: site.host.clock)
     while true {
-      do { return try read() } catch { try pause(after: error, attempt) }
-      attempt += 1
+      do { return try read() } catch { try pause(after: error, &retries) }
     }
   }
 
-  private func pause(after error: any Error, _ attempt: Int) throws {
+  private func pause(after error: any Error, _ retries: inout RetryPolicy) throws {
     let node = options.dataTable.node
     try node.reporting(as: .readFailed) {
-      guard let refusal = error as? HostError, !refusal.isMissingFile else { throw error }
-      guard attempt < options.retriesMax else { throw node.error(.readFailed, "\(refusal), after \(attempt) retries") }
+      guard (error as? HostError)?.isMissingFile == false else { throw error }
     }
-    try site.host.clock.pauseBeforeRetry(attempt)
+    guard try retries.allowsAnother() else {
+      throw node.error(.readFailed, "\(error), after \(retries.retryCount) retries")
+    }
   }
 }

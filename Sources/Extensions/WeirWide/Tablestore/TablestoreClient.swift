@@ -62,22 +62,20 @@ struct TablestoreClient {
   func send(_ operation: TablestoreOperation, _ fill: (inout ProtobufWriter) throws -> Void) throws -> [UInt8] {
     var request = ProtobufWriter()
     try fill(&request)
-    var attempt = 0
+    var retries = RetryPolicy(retriesMax: options.retriesMax, on: clock)
     while true {
       do { return try exchange(operation, request.bytes) } catch  where Self.isPassing(error) {
-        try Interruption.check()
-        guard attempt < options.retriesMax else {
-          throw KernelError(.io, "\(operation.rawValue): \(error), after \(attempt) retries")
+        guard try retries.allowsAnother() else {
+          throw KernelError(.io, "\(operation.rawValue): \(error), after \(retries.retryCount) retries")
         }
       }
-      try clock.pauseBeforeRetry(attempt)
-      attempt += 1
     }
   }
 
   private static func isPassing(_ error: any Error) -> Bool {
     guard let refusal = error as? TablestoreError else { return (error as? KernelError)?.kind == .io }
-    return refusal.status >= 500 || (refusal.code.hasPrefix("OTS") && !finalCodes.contains(refusal.code))
+    return RetryPolicy.isPassing(status: refusal.status)
+      || (refusal.code.hasPrefix("OTS") && !finalCodes.contains(refusal.code))
   }
 
   private func exchange(_ operation: TablestoreOperation, _ body: [UInt8]) throws -> [UInt8] {

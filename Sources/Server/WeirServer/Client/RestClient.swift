@@ -25,11 +25,24 @@ package final class RestClient {
     let headers: [(String, String)] = [("Authorization", "Basic " + String(decoding: login, as: UTF8.self))]
     BrokenPipe.ignoreForSockets()
     name = address.description
+    let link: HTTPLink = HTTPLink(host: address.host, port: address.port, tls: tls)
     exchange = { text in
-      let reply = try HTTPClient.exchange(
-        Array(text.utf8), host: address.host, port: address.port, path: "/rest/sql", headers: headers,
-        timeout: .minutes(10), tls: tls)
-      return (reply.status, reply.body)
+      let reads: Bool = text.hasPrefix("select ") || text.hasPrefix("describe ")
+      var retries: RetryPolicy = RetryPolicy(on: Host.system.clock)
+      while true {
+        do {
+          let reply: HTTPClient.Reply = try link.exchange(
+            Array(text.utf8), path: "/rest/sql", headers: headers, timeout: .minutes(10), isRepeatable: reads,
+            isInterruptible: true)
+          // After these two, the server has not begun a write.
+          let mayRepeat: Bool = reads ? RetryPolicy.isPassing(status: reply.status) : [429, 503].contains(reply.status)
+          guard mayRepeat, try retries.allowsAnother(retryAfter: reply.headers.first(name: "retry-after")) else {
+            return (reply.status, reply.body)
+          }
+        } catch let failure as HTTPLink.Failure {
+          guard reads, failure.isLostConnection, try retries.allowsAnother() else { throw failure.error }
+        }
+      }
     }
   }
 
@@ -52,7 +65,9 @@ package final class RestClient {
   /// - Throws: `RestFailure` for a statement that is refused; `.io` without an answer in TDengine's form.
   package func run(_ text: String) throws -> Answer {
     let (status, body) = try exchange(text)
-    let foreign = KernelError(.io, "\(name) does not answer as TDengine's REST port does (HTTP status \(status))")
+    let fault: String =
+      RetryPolicy.isPassing(status: status) ? "is busy or has failed" : "does not answer as TDengine's REST port does"
+    let foreign = KernelError(.io, "\(name) \(fault) (HTTP status \(status))")
     let answer: JSONValue
     do { answer = try JSONParser.document(String(decoding: body, as: UTF8.self)) } catch { throw foreign }
     guard let code = answer.member("code")?.number.flatMap({ Int($0) }) else { throw foreign }

@@ -4,11 +4,11 @@ import WeirHost
 import WeirRuntime
 import WeirWide
 
-/// Carries the requests of `weir datax --remote`, each on a connection of its own.
+/// Carries the requests of `weir datax --remote`. All of them are safe to repeat.
 package final class TablestoreConnector: TablestoreTransport {
   private let disk: any Disk
-  /// Made for the first request with TLS.
-  private var tls: TLSContext?
+  /// The link of the latest request.
+  private var kept: (address: ServerAddress, link: HTTPLink)?
 
   private static let timeout = TimeAmount.seconds(60)
 
@@ -17,11 +17,16 @@ package final class TablestoreConnector: TablestoreTransport {
   package func post(
     _ body: [UInt8], to address: ServerAddress, path: String, headers: TablestoreHeaders
   ) throws -> (status: Int, headers: TablestoreHeaders, body: [UInt8]) {
-    if address.usesTLS, tls == nil { tls = try TLSContext(trusting: nil, on: disk) }
+    let link: HTTPLink =
+      try (kept?.address == address ? kept?.link : nil)
+      ?? HTTPLink(
+        host: address.host, port: address.port, tls: address.usesTLS ? TLSContext(trusting: nil, on: disk) : nil)
+    kept = (address, link)
     BrokenPipe.ignoreForSockets()
-    let reply = try HTTPClient.exchange(
-      body, host: address.host, port: address.port, path: path, headers: headers.pairs, timeout: Self.timeout,
-      tls: address.usesTLS ? tls : nil, isInterruptible: true)
-    return (reply.status, TablestoreHeaders(reply.headers.map { ($0.name, $0.value) }), reply.body)
+    do {
+      let reply = try link.exchange(
+        body, path: path, headers: headers.pairs, timeout: Self.timeout, isRepeatable: true, isInterruptible: true)
+      return (reply.status, TablestoreHeaders(reply.headers.map { ($0.name, $0.value) }), reply.body)
+    } catch let failure as HTTPLink.Failure { throw failure.error }
   }
 }

@@ -4,6 +4,12 @@ import WeirTables
 
 /// One request of `httpClient::` or for a data file, with its redirects. Each host is checked before libcurl gets it.
 struct HTTPExchange {
+  /// Gets the bytes of a body with their offset, which is 0 again when the request is repeated.
+  typealias Sink = (UnsafeRawBufferPointer, _ offset: Int) throws -> Void
+
+  /// A transfer has ended without a whole reply, and another one may succeed.
+  private struct LostConnection: Error { let error: KernelError }
+
   final class Reply {
     var status = 0
     var headers: [UInt8] = []
@@ -13,8 +19,12 @@ struct HTTPExchange {
     var modifiedSeconds = -1
     /// The number of bytes that went to the sink.
     private(set) var passedCount = 0
+    /// Whether the empty line after the last headers has come.
+    fileprivate var hasWholeHead = false
     fileprivate var isTooLarge = false
-    fileprivate var sink: UserFile.Sink?
+    /// Whether the request has been sent before.
+    fileprivate(set) var isRepeated = false
+    fileprivate var sink: Sink?
     fileprivate var isSuccess: () -> Bool = { false }
     fileprivate var sinkFailure: (any Error)?
 
@@ -28,7 +38,7 @@ struct HTTPExchange {
     /// - Returns: the number of bytes that were taken; any other number than `count` ends the transfer.
     fileprivate func add(_ start: UnsafePointer<UInt8>?, _ count: Int, toBody: Bool) -> Int {
       if toBody, let sink, isSuccess() {
-        do { try sink(UnsafeRawBufferPointer(start: start, count: count)) } catch { sinkFailure = error }
+        do { try sink(UnsafeRawBufferPointer(start: start, count: count), passedCount) } catch { sinkFailure = error }
         passedCount += count
         return sinkFailure == nil ? count : 0
       }
@@ -36,6 +46,8 @@ struct HTTPExchange {
       guard !isTooLarge else { return 0 }
       let bytes = UnsafeBufferPointer(start: start, count: count)
       if toBody { body += bytes } else { headers += bytes }
+      if !toBody, bytes.starts(with: "HTTP/".utf8) { hasWholeHead = false }
+      if !toBody, bytes.allSatisfy({ $0 == 10 || $0 == 13 }) { hasWholeHead = true }
       return count
     }
   }
@@ -67,8 +79,14 @@ struct HTTPExchange {
   var refusesDowngrade = false
   var signingKeys: SigningKeys?
   /// The receiver of a body with the status 200, which then may have any size.
-  var sink: UserFile.Sink?
+  var sink: Sink?
+  /// Whether the request is safe to repeat. Only such a one takes a kept connection, on which libcurl itself may
+  /// repeat it.
+  var isRepeatable = false
 
+  /// `CURLE_…`: `COULDNT_CONNECT`, `HTTP2`, `PARTIAL_FILE`, `SSL_CONNECT_ERROR`, `GOT_NOTHING`, `SEND_ERROR`,
+  /// `RECV_ERROR`, `HTTP2_STREAM`
+  private static let lostConnectionCodes: [Int32] = [7, 16, 18, 35, 52, 55, 56, 92]
   private static let replyBytesMax = 64 << 20
   private static let redirectsMax = 10
   private static let silentSecondsMax = 60
@@ -125,7 +143,23 @@ struct HTTPExchange {
     return url[.url] ?? ""
   }
 
+  /// A request with a time limit is not repeated, because its caller does not wait any longer.
   func send(to address: ServerAddress, milliseconds: Int?) throws -> Reply {
+    let repeats: Bool = isRepeatable && milliseconds == nil
+    var retries = repeats ? RetryPolicy(on: session.host.clock) : RetryPolicy(retriesMax: 0, on: session.host.clock)
+    while true {
+      do {
+        let reply: Reply = try sendOnce(to: address, milliseconds: milliseconds)
+        reply.isRepeated = retries.retryCount > 0
+        guard RetryPolicy.isPassing(status: reply.status), try retries.allowsAnother(retryAfter: reply["retry-after"])
+        else { return reply }
+      } catch let loss as LostConnection {
+        guard try retries.allowsAnother() else { throw loss.error }
+      }
+    }
+  }
+
+  private func sendOnce(to address: ServerAddress, milliseconds: Int?) throws -> Reply {
     typealias Writer = @convention(c) (UnsafePointer<UInt8>?, Int, Int, UnsafeRawPointer) -> Int
     let writeBody: Writer = { Unmanaged<Reply>.fromOpaque($3).takeUnretainedValue().add($0, $2, toBody: true) }
     let writeHeader: Writer = { Unmanaged<Reply>.fromOpaque($3).takeUnretainedValue().add($0, $2, toBody: false) }
@@ -194,13 +228,24 @@ struct HTTPExchange {
       throw KernelError(.io, "the reply of `\(address)` is larger than \(Self.replyBytesMax >> 20) MiB")
     }
     guard result == 0 else {
-      let text = String(cString: reason.pointee == 0 ? curl.errorText(result) : UnsafePointer(reason))
-      throw KernelError(.io, "the request to `\(address)` has failed: \(text)")
+      var text = String(cString: reason.pointee == 0 ? curl.errorText(result) : UnsafePointer(reason))
+      // libcurl passes the answers of a mail server as headers, and does not repeat their reasons.
+      let answers: [ArraySlice<UInt8>] = method == "MAIL" ? reply.headers.split { $0 == 10 || $0 == 13 } : []
+      if let refusal = answers.last(where: { "45".utf8.contains($0[$0.startIndex]) }) {
+        text +=
+          "; the server answers: " + ControlCharacters.escaped(String(decoding: refusal.prefix(300), as: UTF8.self))
+      }
+      let error = KernelError(.io, "the request to `\(address)` has failed: \(text)")
+      throw Self.lostConnectionCodes.contains(result) ? LostConnection(error: error) : error
     }
     var location = 0
     try curl.check(curl.getInfo(easy, CurlLibrary.Info.status.rawValue, &reply.status))
     try curl.check(curl.getInfo(easy, CurlLibrary.Info.redirect.rawValue, &location))
     try curl.check(curl.getInfo(easy, CurlLibrary.Info.fileTime.rawValue, &reply.modifiedSeconds))
+    // libcurl 7.88 takes a reply that ends within its headers for one with an empty body.
+    guard method == "MAIL" || reply.hasWholeHead && reply.status >= 200 else {
+      throw LostConnection(error: KernelError(.io, "the request to `\(address)` has failed: the reply was cut"))
+    }
     reply.redirect = UnsafePointer<CChar>(bitPattern: location).map { String(cString: $0) }
     return reply
   }
@@ -208,10 +253,11 @@ struct HTTPExchange {
   /// Runs a transfer in steps, between which the task can stop.
   /// - Returns: its `CURLcode`.
   private func transfer(_ easy: CurlLibrary.Handle) throws -> Int32 {
-    let multi = curl.newMulti()
+    let kept: KeptConnections? = isRepeatable ? .of(session.site, curl) : nil
+    let multi = kept?.take() ?? curl.newMulti()
     defer {
       _ = curl.remove(multi, easy)
-      curl.freeMulti(multi)
+      if let kept { kept.keep(multi) } else { curl.freeMulti(multi) }
     }
     var count: Int32 = 0
     var status = curl.add(multi, easy)

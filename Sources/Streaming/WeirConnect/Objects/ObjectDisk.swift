@@ -14,13 +14,20 @@ final class ObjectDisk: URLDisk, @unchecked Sendable {
     let lock = RecursiveLock()
     /// The outer nil of these two says that the server has not been asked.
     var status: ObjectStatus??
-    var children: [String: ObjectStatus]??
+    var children: S3Bucket.Listing?? {
+      didSet { subfolderCount = children??.values.count { $0.file.kind == .directory } ?? 0 }
+    }
+    private(set) var subfolderCount = 0
     weak var copy: (any OpenFile)?
   }
 
   private let store: any ObjectStore
   private let site: Site
   private let entries = Mutex<[String: Entry]>([:])
+  /// The listings of the folders whose whole tree has been listed, by their paths.
+  private let deepListings = Mutex<[String: S3Bucket.Listing]>([:])
+  /// The number of listed subfolders of each folder.
+  private let listedCounts = Mutex<[String: Int]>([:])
   /// The owner of the temporary files, with the oldest first.
   private let copies = Mutex<[(file: any OpenFile, size: Int)]>([])
 
@@ -61,6 +68,11 @@ final class ObjectDisk: URLDisk, @unchecked Sendable {
     let own: Entry = entry(path)
     if store is S3Bucket, path.hasSuffix("/") { return try children(of: path).map { _ in .folder } }
     return try own.lock.withLock {
+      // A pattern such as `date=*/0.parquet` asks for an object in each partition, and one listing has them all.
+      let folder: String = FilePath.parent(of: path)
+      if FilePath.name(of: folder).contains("="), subfolderCount(of: FilePath.parent(of: folder)) > 1 {
+        _ = try children(of: folder)
+      }
       if let known = knownStatus(of: path) { return known }
       if let bucket = store as? S3Bucket {
         var status: ObjectStatus? = try bucket.status(of: path)
@@ -85,8 +97,33 @@ final class ObjectDisk: URLDisk, @unchecked Sendable {
   private func children(of path: String) throws -> [String: ObjectStatus]? {
     let own: Entry = entry(path)
     return try own.lock.withLock {
-      if own.children == nil { own.children = .some(try bucket().list(path)) }
+      if own.children == nil { own.children = .some(try deepListing(of: path) ?? bucket().list(path)) }
       return own.children ?? nil
+    }
+  }
+
+  /// Zero for a folder that has not been listed.
+  private func subfolderCount(of path: String) -> Int {
+    let own: Entry = entry(path)
+    return own.lock.withLock { own.subfolderCount }
+  }
+
+  /// The second subfolder that is listed gets the whole tree of its parent, which saves a request for each other one.
+  /// A tree with many more objects than folders is given up.
+  private func deepListing(of path: String) throws -> S3Bucket.Listing? {
+    let folder: String = path.hasSuffix("/") ? String(path.dropLast()) : path
+    if let known = deepListings.withLock({ $0[folder] }) { return known }
+    let parent: String = FilePath.parent(of: folder)
+    let listedCount: Int = listedCounts.withLock {
+      $0[parent, default: 0] += 1
+      return $0[parent, default: 0]
+    }
+    guard listedCount == 2, case let count = subfolderCount(of: parent), count > 2,
+      let tree = try bucket().listings(below: parent, isDeep: true, pagesMax: count / 2)
+    else { return nil }
+    return deepListings.withLock { all in
+      for (suffix, listing) in tree { all[parent + suffix] = listing }
+      return all[folder]
     }
   }
 
@@ -97,18 +134,20 @@ final class ObjectDisk: URLDisk, @unchecked Sendable {
       if let copy = own.copy { return copy }
       let file: any OpenFile = try temporaryFile()
       let bytesMax: Int = site.settings.configuration.bytes(of: "maxSpillSize") ?? .max
-      var size: Int = 0
-      let status: ObjectStatus? = try store.download(path, version: knownStatus(of: path)??.version) { bytes in
-        guard bytes.count <= bytesMax - size else {
+      let known: ObjectStatus? = knownStatus(of: path) ?? nil
+      let status: ObjectStatus? = try store.download(path, version: known?.version) { bytes, offset in
+        guard bytes.count <= bytesMax - offset else {
           throw KernelError(.io, "it is larger than the \(bytesMax >> 20) MB that `maxSpillSize` allows")
         }
-        try file.write(bytes, at: size)
-        size += bytes.count
+        try file.write(bytes, at: offset)
       }
+      if store is S3Bucket, let status, let known, status.file.size < known.file.size { throw S3Bucket.shortReply }
       own.status = .some(status)
-      guard status != nil else { return nil }
+      guard let size = status?.file.size else { return nil }
+      // An attempt that was cut may have left more bytes.
+      try file.truncate(to: size)
       own.copy = file
-      copies.withLock { [size] copies in
+      copies.withLock { copies in
         copies.append((file, size))
         while copies.count > Self.copiesMax || copies.reduce(0, { $0 + $1.size }) > bytesMax { copies.removeFirst() }
       }

@@ -5,7 +5,7 @@ import WeirRuntime
 protocol ObjectStore: AnyObject {
   /// - Parameter version: the ETag that the object must still have.
   /// - Returns: nil when there is no such object.
-  func download(_ path: String, version: String?, to sink: @escaping UserFile.Sink) throws -> ObjectStatus?
+  func download(_ path: String, version: String?, to sink: @escaping HTTPExchange.Sink) throws -> ObjectStatus?
 }
 
 struct ObjectStatus {
@@ -41,7 +41,7 @@ final class WebFile: ObjectStore {
     self.session = session
   }
 
-  func download(_ path: String, version: String?, to sink: @escaping UserFile.Sink) throws -> ObjectStatus? {
+  func download(_ path: String, version: String?, to sink: @escaping HTTPExchange.Sink) throws -> ObjectStatus? {
     guard path == self.path else { throw KernelError(.io, "a web server lists no files, so patterns need s3://") }
     var exchange = try HTTPExchange(transferring: url, by: "GET", in: session)
     exchange.followsRedirects = true
@@ -60,6 +60,7 @@ extension HTTPExchange {
   init(transferring url: String, by method: String, in session: SessionContext) throws {
     let curl: CurlLibrary = try .shared()
     self.init(curl: curl, session: session, method: method, url: try CurlURL(url, called: "the file's name", curl))
+    isRepeatable = true
     authorityFile = SystemProcess.firstVariable("SSL_CERT_FILE")
     _ = try allowedAddress(of: self.url)
   }

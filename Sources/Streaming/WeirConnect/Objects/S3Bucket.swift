@@ -14,8 +14,6 @@ final class S3Bucket: ObjectStore, @unchecked Sendable {
   private let account: S3Account
   private let session: SessionContext
 
-  private static let attemptsMax = 4
-
   init(of path: String, in session: SessionContext) throws {
     let name = String(path.dropFirst("s3://".count).prefix { $0 != "/" })
     root = "s3://" + name
@@ -40,7 +38,7 @@ final class S3Bucket: ObjectStore, @unchecked Sendable {
     let key: String = try key(of: path)
     guard !key.isEmpty else { return nil }
     // The reply to HEAD would not give the reason of a failure. An empty object has no such range.
-    let reply: Reply = try send("GET", key, headers: ["Range: bytes=0-0"], accepting: [404, 416]) { _ in }
+    let reply: Reply = try send("GET", key, headers: ["Range: bytes=0-0"], accepting: [404, 416]) { _, _ in }
     guard reply.status != 404 else { return nil }
     let size: Int? = reply["content-range"]?.split(separator: "/").last.flatMap { Int($0) }
     return ObjectStatus(reply, size: Self.bounded(size ?? reply.passedCount))
@@ -49,7 +47,7 @@ final class S3Bucket: ObjectStore, @unchecked Sendable {
   /// Sums of the sizes that a server claims must not overflow.
   private static func bounded(_ size: Int) -> Int { min(max(size, 0), 1 << 43) }
 
-  func download(_ path: String, version: String?, to sink: @escaping UserFile.Sink) throws -> ObjectStatus? {
+  func download(_ path: String, version: String?, to sink: @escaping HTTPExchange.Sink) throws -> ObjectStatus? {
     let key: String = try key(of: path)
     guard !key.isEmpty else { return nil }
     let reply: Reply = try send("GET", key, headers: Self.requiring(version), accepting: [404], sink: sink)
@@ -60,21 +58,53 @@ final class S3Bucket: ObjectStore, @unchecked Sendable {
     let headers: [String] = Self.requiring(version) + ["Range: bytes=\(range.lowerBound)-\(range.upperBound - 1)"]
     let reply: Reply = try send("GET", try key(of: path), headers: headers)
     // A server may ignore the range.
-    return Array(reply.body.dropFirst(reply.status == 206 ? 0 : range.lowerBound).prefix(range.count))
+    let bytes: [UInt8] = Array(reply.body.dropFirst(reply.status == 206 ? 0 : range.lowerBound).prefix(range.count))
+    guard bytes.count == range.count else { throw Self.shortReply }
+    return bytes
   }
+
+  static let shortReply = KernelError(.io, "the server has sent fewer bytes than the object has")
 
   private static func requiring(_ version: String?) -> [String] {
     guard let version, !version.isEmpty, version.utf8.allSatisfy({ $0 >= 0x20 }) else { return [] }
     return ["If-Match: \(version)"]
   }
 
-  /// The objects and folders directly below a path, by their names; nil when there is no such folder.
-  func list(_ path: String) throws -> [String: ObjectStatus]? {
+  /// The objects and folders of one folder, by their names.
+  typealias Listing = [String: ObjectStatus]
+
+  /// Nil when there is no such folder.
+  func list(_ path: String) throws -> Listing? {
+    try listings(below: path, isDeep: false, pagesMax: .max)?[""] ?? (try key(of: path).isEmpty ? [:] : nil)
+  }
+
+  /// The listing of a folder under an empty key, and those of deeper ones under keys such as `/a/b`.
+  /// - Returns: nil if they need more pages.
+  func listings(below path: String, isDeep: Bool, pagesMax: Int) throws -> [String: Listing]? {
     let prefix: String = FilePath.join(try key(of: path), "")
-    var query: [String: String] = ["delimiter": "/", "list-type": "2", "prefix": prefix]
-    var entries: [String: ObjectStatus] = [:]
-    func name(_ key: String) -> String { String(decoding: key.utf8.dropFirst(prefix.utf8.count), as: UTF8.self) }
-    while true {
+    var query: [String: String] = ["list-type": "2", "prefix": prefix]
+    if !isDeep { query["delimiter"] = "/" }
+    var folders: [String: Listing] = [:]
+    func add(_ key: String?, _ status: ObjectStatus) {
+      let names: [String] = (key ?? "").utf8.dropFirst(prefix.utf8.count)
+        .split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false).map {
+          String(decoding: $0, as: UTF8.self)
+        }
+      var folder: String = ""
+      for (depth, name) in names.enumerated() {
+        if folders[folder] == nil { folders[folder] = [:] }
+        // Consoles mark a folder with an object whose name is empty.
+        guard !name.isEmpty else { return }
+        // An object with bytes hides a folder of its name.
+        let own: ObjectStatus = depth == names.count - 1 ? status : .folder
+        let known: ObjectStatus? = folders[folder]?[name]
+        if known == nil || own.file.size > 0 || own.file.kind == .directory && known?.file.size == 0 {
+          folders[folder]?[name] = own
+        }
+        folder += "/" + name
+      }
+    }
+    for _ in 0..<pagesMax {
       let reply: Reply = try send("GET", "", query: query)
       let page = S3Document(reply.body)
       guard page["/ListBucketResult"] != nil else { throw KernelError(.io, "the server's answer is no S3 listing") }
@@ -82,32 +112,28 @@ final class S3Bucket: ObjectStore, @unchecked Sendable {
       for (tag, text) in page.tags {
         fields[tag] = text
         if tag == "/CommonPrefixes" {
-          let folder = String(name(fields["Prefix"] ?? "").dropLast())
-          if entries[folder]?.file.size ?? 0 == 0 { entries[folder] = .folder }
+          add(fields["Prefix"], .folder)
         } else if tag == "/Contents" {
           let time: Int64? = Array((fields["LastModified"] ?? "").utf8.dropLast()).withUnsafeBufferPointer {
             TemporalParser.parse($0, as: .nanotimestamp, isExact: true)
           }
           let file = FileStatus(kind: .file, size: Self.bounded(Int(fields["Size"] ?? "") ?? 0), modified: time ?? 0)
-          entries[name(fields["Key"] ?? "")] = ObjectStatus(file: file, version: fields["ETag"])
+          add(fields["Key"], ObjectStatus(file: file, version: fields["ETag"]))
         }
       }
-      guard page["IsTruncated"] == "true" else { break }
+      guard page["IsTruncated"] == "true" else { return folders }
       guard let token = page["NextContinuationToken"], query.updateValue(token, forKey: "continuation-token") != token
       else { throw KernelError(.io, "the server does not continue its listing") }
     }
-    guard !entries.isEmpty || prefix.isEmpty else { return nil }
-    // Consoles mark a folder with an object whose name is empty.
-    entries[""] = nil
-    return entries
+    return nil
   }
 
-  /// Sends a request, and repeats it while the server says that it is busy.
+  /// Sends a request. All of them are safe to repeat: a second start of an upload leaves only an empty one behind.
   /// - Parameter accepted: the statuses above 299 that are no failure.
   @discardableResult
   func send(
     _ method: String, _ key: String, query: [String: String] = [:], headers: [String] = [], body: [UInt8]? = nil,
-    accepting accepted: [Int] = [], milliseconds: Int? = nil, sink: UserFile.Sink? = nil
+    accepting accepted: [Int] = [], milliseconds: Int? = nil, sink: HTTPExchange.Sink? = nil
   ) throws -> Reply {
     func escaped(_ text: String, keeping signs: String = "-._~") -> String {
       CurlURL.escaped(text) { HTTPCatalog.isAlphanumeric($0) || signs.utf8.contains($0) }
@@ -122,11 +148,7 @@ final class S3Bucket: ObjectStore, @unchecked Sendable {
     exchange.signingKeys = account.keys
     exchange.body = body
     exchange.sink = sink
-    var reply: Reply = try exchange.run(milliseconds: milliseconds)
-    for attempt in 1..<Self.attemptsMax where [429, 500, 502, 503, 504].contains(reply.status) {
-      for _ in 0..<1 << attempt where !StopFlag.isRaised { session.host.clock.sleep(nanoseconds: 50_000_000) }
-      reply = try exchange.run(milliseconds: milliseconds)
-    }
+    let reply: Reply = try exchange.run(milliseconds: milliseconds)
     guard 200..<300 ~= reply.status || accepted.contains(reply.status) else { throw failure(reply) }
     return reply
   }

@@ -48,7 +48,10 @@ final class S3Upload {
     }
     try sendPart()
     let list: String = "<CompleteMultipartUpload>\(parts.joined())</CompleteMultipartUpload>"
-    let reply: S3Bucket.Reply = try bucket.send("POST", key, query: ["uploadId": id], body: Array(list.utf8))
+    let reply: S3Bucket.Reply = try bucket.send(
+      "POST", key, query: ["uploadId": id], body: Array(list.utf8), accepting: [404])
+    // A request whose reply was lost may have completed the upload, which the server then no longer knows.
+    if reply.status == 404, reply.isRepeated { throw KernelError.unknownOutcome(of: bucket.failure(reply)) }
     // The server sends the status 200 before it knows the outcome.
     guard S3Document(reply.body)["/CompleteMultipartUploadResult"] != nil else { throw bucket.failure(reply) }
   }
