@@ -13,7 +13,8 @@ final class OpenQuery {
   init(_ node: QueryNode, _ source: QuerySource, _ frame: Frame) throws {
     self.node = node
     self.frame = frame
-    self.source = try OpenSource.open(source, frame)
+    self.source = try OpenSource.open(
+      source, first: nil, defersSubqueries: true, for: node.needsPlanner ? nil : node.plans, frame)
     let layout = self.source.layout
     shape = QueryExecution(try node.plans.plan(for: layout, frame.session), layout, frame)
   }

@@ -36,6 +36,13 @@ package final class OpenSource {
   package static func open(
     _ source: QuerySource, first: SourceRows? = nil, defersSubqueries: Bool = true, _ frame: Frame
   ) throws -> OpenSource {
+    try open(source, first: first, defersSubqueries: defersSubqueries, for: nil, frame)
+  }
+
+  /// - Parameter plans: of a query on only this table, whose conditions may leave files unopened.
+  static func open(
+    _ source: QuerySource, first: SourceRows?, defersSubqueries: Bool, for plans: QueryPlans?, _ frame: Frame
+  ) throws -> OpenSource {
     try NestingLimit.checkStack("the joins are nested too deeply")
     switch source {
     case .table(let node, let name):
@@ -47,7 +54,7 @@ package final class OpenSource {
         if defersSubqueries, frame.session.plansQueries, let table = try DerivedTable.open(node, name: name, frame) {
           return table
         }
-        return try open(try frame.unreadTable(node), name: name, at: node.span, frame)
+        return try open(try frame.unreadTable(node), name: name, for: plans, at: node.span, frame)
       } catch { throw ScriptError(error, at: node.span) }
     case .join(let join):
       // The columns of these joins are found by running them without rows, which needs the types of both sides.
@@ -63,9 +70,11 @@ package final class OpenSource {
   }
 
   private static func open(
-    _ value: borrowing Cell, name: String?, at span: SourceSpan, _ frame: Frame
+    _ value: borrowing Cell, name: String?, for plans: QueryPlans?, at span: SourceSpan, _ frame: Frame
   ) throws -> OpenSource {
-    if let files = try TextAsTable.files(value, frame.session) { return try open(files, name: name, at: span, frame) }
+    if let files = try TextAsTable.table(of: value, name: name, for: plans, frame) {
+      return try open(files, name: name, for: nil, at: span, frame)
+    }
     guard let view = try frame.partitions(of: value) else {
       if let table = try frame.unreadRows(of: value) {
         return OpenSource(.unread(table), layout: SourceRows(table.shape, name: name), name: name, span: span)

@@ -328,6 +328,26 @@ package final class QueryPlans {
     return try PartitionPruning.partitions(view, QueryExecution(plan, source, frame))
   }
 
+  /// The tests that the conditions would make of these columns if the table had no others.
+  func tests(of shape: TableSnapshot, name: String?, _ frame: Frame) -> [PartitionPruning.Test] {
+    let columns = SourceRows(shape, name: name).queryColumns
+    let binder = QueryBinder(session: frame.session, scope: scope, columns: columns)
+    return statement.conditions.flatMap(\.conjuncts).flatMap { ColumnTests([$0], binder, frame)?.conjuncts ?? [] }
+      .compactMap(\.test)
+  }
+
+  /// Whether each name that may be a column is one of these columns, an alias, a variable or a function.
+  func findsAllNames(in shape: TableSnapshot, _ session: SessionContext) -> Bool {
+    var words = NameCollector()
+    words.visit(statement)
+    let lowerer = Lowerer(session: session, module: scope.module)
+    let others: [String] = statement.items.flatMap { $0.aliases.map(\.text) } + words.members.map(\.table)
+    return words.operandNames.union(words.members.map(\.column)).allSatisfy {
+      shape.columnIndex($0) != nil || others.contains($0) || lowerer.isVariable($0, scope)
+        || session.catalog.function($0) != nil
+    }
+  }
+
   // MARK: Rows by key
 
   /// The look-up that gave the last answer.

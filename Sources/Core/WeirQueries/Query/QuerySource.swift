@@ -54,7 +54,7 @@ package indirect enum QuerySource {
   ) throws -> Opened {
     var value = table.isMissing ? try frame.table(node) : table.copy()
     do {
-      if let files = try TextAsTable.files(value, frame.session) { value = files }
+      if let files = try TextAsTable.table(of: value, name: name, for: plans, frame) { value = files }
       guard let view = try frame.partitions(of: value) else {
         if let table = value.table, table.trackingTransaction != nil, plans.outer?.isActive != true {
           try table.prepare(for: frame.session)

@@ -17,8 +17,20 @@ package enum FileSources {
   }
 
   private static func open(_ name: String, at source: DataFile, in session: SessionContext) throws -> Cell {
-    let disk: any Disk = source.disk
-    let paths = try paths(source.path, on: disk)
+    let paths = try paths(source.path, on: source.disk)
+    let hasKeys: Bool = paths.count > 1 && paths.contains { FilePath.parent(of: $0).contains("=") }
+    guard source.disk is any URLDisk, hasKeys, has(parquetEndings + textEndings, paths[0]) else {
+      return try open(name, paths, among: [], on: source.disk, in: session)
+    }
+    let files = PartitionedObjects(paths, threads: session.host.threads) {
+      try open(name, $0, among: paths, on: source.disk, in: session)
+    }
+    return Cell(object: files, kind: .resource)
+  }
+
+  private static func open(
+    _ name: String, _ paths: [String], among listed: [String], on disk: any Disk, in session: SessionContext
+  ) throws -> Cell {
     let files: any FileParts
     if try isParquet(paths[0], on: disk) {
       files = try ParquetParts(paths, on: disk, in: session)
@@ -30,7 +42,7 @@ package enum FileSources {
     } else {
       files = try TextParts(paths, on: disk, in: session)
     }
-    return Cell(object: try FileTable(files, threads: session.host.threads), kind: .resource)
+    return Cell(object: try FileTable(files, among: listed, threads: session.host.threads), kind: .resource)
   }
 
   /// At least one path, in the order of their names.

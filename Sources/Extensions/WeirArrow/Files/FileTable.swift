@@ -57,7 +57,7 @@ final class FileTable: SegmentedTable, PartitionView {
   }
 
   let shape: TableSnapshot
-  private let files: any FileParts
+  let files: any FileParts
   private let paths: [String]
   /// A value for each part.
   private let keys: [Vector]
@@ -70,16 +70,17 @@ final class FileTable: SegmentedTable, PartitionView {
   /// The columns of a part with so many rows are worth a read for each thread.
   private static let splitRowsMin = 1 << 16
 
-  init(_ files: any FileParts, threads: any Threads) throws {
+  /// - Parameter listed: the paths of all files, if only some are opened. They decide the keys and their types.
+  init(_ files: any FileParts, among listed: [String] = [], threads: any Threads) throws {
     self.files = files
     self.threads = threads
     paths = files.paths
     state = Mutex(State())
     query = QueryNeeds()
     // A column of the files hides a key of its name.
-    let found = files.hasFolderKeys ? try FolderKeys.columns(of: paths) : []
+    let found = files.hasFolderKeys ? try FolderKeys.columns(of: listed + paths) : []
     let own = found.filter { files.shape.columnIndex($0.name) == nil }
-    keys = own.map(\.values)
+    keys = own.map { $0.values.slice(listed.count, files.paths.count) }
     shape = try TableSnapshot(
       names: files.shape.names + own.map(\.name),
       columns: files.shape.columns + own.map { try KeyComparisons.emptyColumn(for: $0.values, $0.texts) })
