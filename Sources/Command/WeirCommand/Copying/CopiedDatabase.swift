@@ -88,20 +88,30 @@ struct CopiedDatabase {
     return Int((Double(count) * unit / 60_000).rounded(.up))
   }
 
-  /// Lists rows in the order of their first item, which is a unique name.
+  /// Lists rows in the order of their first item, which is a unique name. taosAdapter cuts a reply at
+  /// `restfulRowLimit` and after a failed fetch, without an error. Only a second empty page therefore ends the list.
   /// - Parameter first: the name to start with.
   func forEachPage(
     selecting items: [String], modifier: String = "", from table: String, where conditions: [String] = [],
     startingAt first: String? = nil, _ body: ([(name: String, values: [JSONValue])]) throws -> Void
   ) throws {
     var bound: [String] = first.map { ["\(items[0]) >= \(SQLValues.quoted($0))"] } ?? []
-    while true {
+    var last: String?
+    var emptyCount: Int = 0
+    while emptyCount < 2 {
       let query: String =
         "select \(modifier)\(items.joined(separator: ", ")) from \(table)\(Self.filter(conditions + bound))"
-      let rows = try run("\(query) order by \(items[0]) limit \(Self.pageLength)", width: items.count)
-      if !rows.isEmpty { try body(rows.map { ($0[0].text ?? "", Array($0.dropFirst())) }) }
-      guard rows.count == Self.pageLength, let last = rows.last?[0].text else { return }
-      bound = ["\(items[0]) > \(SQLValues.quoted(last))"]
+      var rows = try run("\(query) order by \(items[0]) limit \(Self.pageLength)", width: items.count)
+      // A name with bytes that JSON has replaced may lie after its own bound.
+      if let seen = rows.lastIndex(where: { $0[0].text?.utf8.elementsEqual((last ?? "").utf8) == true }) {
+        rows.removeFirst(seen + 1)
+      }
+      emptyCount = rows.isEmpty ? emptyCount + 1 : 0
+      guard !rows.isEmpty else { continue }
+      try body(rows.map { ($0[0].text ?? "", Array($0.dropFirst())) })
+      guard let name = rows.last?[0].text else { throw KernelError(.io, "\(location) lists a table without a name") }
+      last = name
+      bound = ["\(items[0]) > \(SQLValues.quoted(name))"]
     }
   }
 
@@ -128,6 +138,18 @@ struct CopiedDatabase {
       if [0x2603, 0x2662].contains(failure.code) { return nil }
       throw KernelError(.io, "\(location): `\(name)` cannot be described: \(failure.message)")
     }
+  }
+
+  /// - Throws: `.io` if the description of a table was cut, which the head of an empty result shows.
+  func requireAllColumns(of table: CopiedTable) throws {
+    let query: String = "select * from \(path(table.name)) limit 0"
+    let described: Int = table.columns.count + table.tags.count
+    do {
+      guard case let count = try client.run(query).names.count, count > described else { return }
+      throw KernelError(
+        .io, "\(location) describes only \(described) of the \(count) columns of `\(table.name)`",
+        hint: "raise the `restfulRowLimit` of taosAdapter")
+    } catch let failure as RestFailure { throw explained(failure, of: query) }
   }
 
   /// The first value of each row of a system table that names this database. The columns differ between versions.

@@ -2,6 +2,7 @@ import WeirAnalytics
 import WeirRuntime
 import WeirSeries
 import WeirSyntax
+import WeirWire
 
 // Creates the database, its tables and their children in the target.
 extension DatabaseCopy {
@@ -27,7 +28,10 @@ extension DatabaseCopy {
   /// Creates a table unless the target has it.
   /// - Returns: false for a table that TDengine cannot have, which is reported.
   func create(_ table: CopiedTable) throws -> Bool {
-    guard try target.table(table.name) == nil else { return true }
+    if let present = try target.table(table.name) {
+      if request.range(options.precision).start != nil { try widen(present, for: table) }
+      return true
+    }
     let fitted: CopiedTable = try refusal(of: table.declaration(in: target)) == nil ? table : narrowed(table)
     if let reason = refusal(of: fitted.declaration(in: target)) {
       omit(table.name, because: reason)
@@ -38,6 +42,22 @@ extension DatabaseCopy {
       tell("changed: `\(table.name)` has \(new.declaration), because TDengine needs a length")
     }
     return true
+  }
+
+  /// Lengthens the strings that have grown in the source since an earlier time range was copied.
+  private func widen(_ present: CopiedTable, for table: CopiedTable) throws {
+    let fitted: CopiedTable = try refusal(of: table.declaration(in: target)) == nil ? table : narrowed(table)
+    for (role, wanted, found) in [("column", fitted.columns, present.columns), ("tag", fitted.tags, present.tags)] {
+      for column in wanted where column.hasLength && !column.isSecondKey {
+        guard found.contains(where: { $0.name == column.name && $0.length < column.length }) else { continue }
+        do {
+          _ = try target.client.run("alter table \(target.path(table.name)) modify \(role) \(column.declaration)")
+          tell("changed: `\(table.name)` has \(column.declaration), because it has grown in the source")
+        } catch let failure as RestFailure {
+          tell("not changed: `\(table.name)` cannot have \(column.declaration): \(failure.message)")
+        }
+      }
+    }
   }
 
   /// Gives the strings that Weir has without a length the one of their longest value, and at least 256.

@@ -20,9 +20,10 @@ extension DatabaseCopy {
         for child in page where !canName(child.name) { omit(child.name, because: "the target cannot take its name") }
         let children = page.filter { canName($0.name) }
         try create(children, of: table)
-        let filled: Set<String> = try namesWithRows(among: children.map(\.name), of: table)
-        for (name, _) in children where filled.contains(name) && !omittedTables.contains(name) {
-          try copyRows(of: name, table, after: resumed?.child == name ? resumed?.key : nil, into: batch)
+        let counts: [String: Int] = try rowCounts(of: children.map(\.name), in: table)
+        for (name, _) in children where counts[name, default: 0] > 0 && !omittedTables.contains(name) {
+          let key: [JSONValue]? = resumed?.child == name ? resumed?.key : nil
+          try copyRows(of: name, table, after: key, expecting: counts[name], into: batch)
         }
       }
     }
@@ -41,17 +42,26 @@ extension DatabaseCopy {
     return try count(["tbname = \(child)"] + later) + count(["tbname > \(child)"])
   }
 
-  /// The children that have rows in the time range. One query saves a request for each of the others.
-  private func namesWithRows(among names: [String], of table: CopiedTable) throws -> Set<String> {
-    guard !names.isEmpty else { return [] }
-    let isListed: String = "tbname in (\(names.map(SQLValues.quoted).joined(separator: ",")))"
-    let rows: String = source.path(table.name) + CopiedDatabase.filter([isListed] + conditions(for: table))
-    let counts: [[JSONValue]] = try source.run("select tbname, count(*) from \(rows) group by tbname", width: 2)
-    return Set(counts.compactMap { $0[1].number == "0" ? nil : $0[0].text })
+  /// The rows that children have in the time range, which saves a request for each child. A reply may be cut, so the
+  /// children that it lacks are asked for again.
+  private func rowCounts(of names: [String], in table: CopiedTable) throws -> [String: Int] {
+    var counts: [String: Int] = [:]
+    var left: [String] = names
+    while !left.isEmpty {
+      let isListed: String = "tbname in (\(left.map(SQLValues.quoted).joined(separator: ",")))"
+      let rows: String = source.path(table.name) + CopiedDatabase.filter([isListed] + conditions(for: table))
+      for row in try source.run("select tbname, count(*) from \(rows) group by tbname", width: 2) {
+        counts[row[0].text ?? ""] = row[1].number.flatMap { Int($0) } ?? 0
+      }
+      let rest: [String] = left.filter { counts[$0] == nil }
+      left = rest.count < left.count ? rest : []
+    }
+    return counts
   }
 
+  /// Reads until a page is empty, or until a short page completes the expected number of rows.
   private func copyRows(
-    of name: String, _ table: CopiedTable, after first: [JSONValue]?, into batch: StatementBatch
+    of name: String, _ table: CopiedTable, after first: [JSONValue]?, expecting: Int? = nil, into batch: StatementBatch
   ) throws {
     let keys: [CopiedTable.Column] = table.keys
     let types: [RestType] = table.columns.map(\.type)
@@ -59,6 +69,7 @@ extension DatabaseCopy {
     let order: String = " order by \(keys.map(\.quoted).joined(separator: ", ")) limit \(table.pageLength)"
     let head: String = " \(target.path(name)) (\(table.columns.map(\.quoted).joined(separator: ","))) values "
     var bound: [String] = try Self.conditions(after: first ?? [], of: keys)
+    var missing: Int = expecting ?? .max
     while true {
       let rows = try source.run(
         query + CopiedDatabase.filter(conditions(for: table) + bound) + order, width: types.count)
@@ -70,7 +81,8 @@ extension DatabaseCopy {
           isNormalTable: table.tags.isEmpty, table: table.name, child: name,
           key: keys.count == 1 ? [row[0]] : [row[0], row[1]], rowCount: position.rowCount + 1)
       }
-      guard rows.count == table.pageLength else { return }
+      missing -= rows.count
+      guard !rows.isEmpty, missing > 0 || rows.count == table.pageLength else { return }
       let next: [String] = try Self.conditions(after: position.key, of: keys)
       guard next != bound else { throw KernelError(.io, "\(request.source) returns the same rows of `\(name)` again") }
       bound = next

@@ -80,6 +80,7 @@ final class DatabaseCopy {
       guard canName(name), var table = try source.table(name),
         (table.columns + table.tags).allSatisfy({ CopiedTable.canQuote($0.name) })
       else { return omit(name, because: "it has been dropped, or has a name that the target cannot take") }
+      try source.requireAllColumns(of: table)
       table.comment = comment
       try body(table)
     }
