@@ -65,6 +65,7 @@ def test_texts_arrive_as_they_are(tmp_path, box, text):
     assert box.envelopes[0].rcpt_tos == ["a@plant.test", "b@plant.test"]
     assert (message["Subject"], message["Bcc"]) == (text[:240], None)
     assert message["Date"].datetime is not None
+    assert message["Message-ID"].endswith("@plant.test>") and not message["Message-ID"].defects
     assert message.get_content().splitlines() == text.splitlines()
 
 
@@ -78,13 +79,23 @@ def test_errors_send_nothing_and_hide_the_password(tmp_path, box):
     for call, reason in [
         (SEND.replace("s3cret", "s3cret2") + '"a@plant.test", "s", "b")', "Login denied"),
         (SEND.replace("plant", "other") + '"a@plant.test", "s", "b")', "emailSmtpConfig"),
-        (SEND + '"gone@plant.test", "s", "b")', "has failed"),
+        (SEND + '"gone@plant.test", "s", "b")', "the server answers: 550 refused"),
         (SEND + r'"a@plant.test\r\nDATA", "s", "b")', "name@domain"),
         (SEND + '"a@plant.test", "s")', "or only `msg`"),
     ]:
         errors = run(tmp_path, setup + call).stderr
         assert reason in errors and "s3cret" not in errors
     assert box.envelopes == []
+
+
+def test_a_failed_alert_is_reported_with_the_failure_of_its_job(tmp_path):
+    script = f"""def load() {{ throw "no rows" }}
+        def alert(id, description, success, result) {{ {SEND}"a@plant.test", id, "b") }}
+        scheduleJob(`nightly, "", load, 00:01m, 2030.01.01, 2030.01.01, 'D', , alert)
+        sleep(120000)"""
+    command = [BINARY, "--home", tmp_path, "--simulate-at", "2030-01-01 00:00:00", "-c", script]
+    errors = subprocess.run(command, capture_output=True, text=True, timeout=30).stderr
+    assert "no mail server is known" in errors and "the job itself failed: no rows" in errors
 
 
 def test_starttls_verifies_the_server(tmp_path, box):

@@ -134,7 +134,13 @@ package final class Job: @unchecked Sendable {
         with: [try Parcel(.string(id)), try Parcel(.string(description)), try Parcel(.bool(isDone)), result],
         in: session)
     } catch {
-      board.add("onComplete: \(ScriptError(error, at: .none).text)", to: self)
+      let failure = ScriptError(error, at: .none)
+      board.add("onComplete: \(failure.text)", to: self)
+      guard failure.kind != .interrupted else { return }
+      // The callback was to tell somebody, so nobody else knows of either failure.
+      var text = "weir: the `onComplete` of the job `\(id)` failed: \(failure.text)"
+      if case .failed(let own) = state { text += "; the job itself failed: \(own.text)" }
+      session.site.notices.report(ControlCharacters.escaped(text))
     }
   }
 }

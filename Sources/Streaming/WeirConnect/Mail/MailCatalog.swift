@@ -47,7 +47,8 @@ enum MailCatalog {
     guard given == [3, 4] else { throw KernelError.arguments("give either `subject` and `body`, or only `msg`") }
     return try MailMessage.compose(
       from: sender, to: recipients, subject: try call.string(3), body: try call.string(4),
-      seconds: Int(call.session.host.clock.wallNanoseconds() / 1_000_000_000))
+      seconds: Int(call.session.host.clock.wallNanoseconds() / 1_000_000_000),
+      nonce: call.session.host.entropy.nextSeed(for: "mail"))
   }
 }
 

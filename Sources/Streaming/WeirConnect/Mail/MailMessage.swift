@@ -10,13 +10,16 @@ enum MailMessage {
       && text.utf8.allSatisfy { $0 > 0x20 && $0 != 0x7F && !"<>(),;:\\\"".utf8.contains($0) }
   }
 
-  /// - Parameter seconds: the present time in UTC, since 1970.
+  /// - Parameters:
+  ///   - seconds: the present time in UTC, since 1970.
+  ///   - nonce: a random number, which makes the `Message-ID` unique.
   static func compose(
-    from sender: String, to recipients: [String], subject: String, body: String, seconds: Int
+    from sender: String, to recipients: [String], subject: String, body: String, seconds: Int, nonce: UInt64
   ) throws -> [UInt8] {
     precondition(isAddress(sender) && recipients.allSatisfy(isAddress))
     var lines: [String] = [
       "Date: " + date(seconds), "From: " + sender, "To: " + recipients.joined(separator: ",\r\n "),
+      "Message-ID: <\(seconds).\(String(nonce, radix: 16))\(sender.drop { $0 != "@" })>",
       "Subject: " + (try headerText(subject)), "MIME-Version: 1.0", "Content-Type: text/plain; charset=UTF-8",
     ]
     let bytes: [UInt8] = withNetworkLineEnds(body)
