@@ -176,6 +176,30 @@ def test_fewer_columns_go_by_name(database, tmp_path):
     assert "[fewer-columns]" in run.stderr if database.kind == "postgresql" else run.returncode == 1
 
 
+@only(["postgresql"])
+def test_a_char_in_a_boolean_column(database, tmp_path):
+    database.sql("create table answers (yes boolean)")
+    script = "for (yes in (['Y', 'N', 't', 'f'], ['1', '0'], char(1 0))) odbc::append(c, table(yes), `answers)"
+    assert warnings(weir(tmp_path, database.connect + script)) == []
+    assert database.sql("table answers") == [["t"], ["f"]] * 4
+
+
+@only(["sqlite"])
+def test_a_generated_column_has_no_position(database, tmp_path):
+    database.sql("create table derived (a int, g int as (a + 1), b text)")
+    assert warnings(weir(tmp_path, database.connect + "odbc::append(c, table([1] as x, ['A'] as y), `derived)")) == []
+    assert database.sql("select * from derived") == [["1", "2", "A"]]
+
+
+@only(["postgresql"])
+def test_a_query_leaves_the_transaction_open_however_true_is_written(database, tmp_path):
+    database.sql("create table kept (v int); insert into kept values (1)")
+    script = f"""c = odbc::connect("{database.source};TrueIsMinus1=1")
+        odbc::execute(c, "begin"); odbc::execute(c, "delete from kept")
+        t = odbc::query(c, "select 1"); odbc::execute(c, "rollback")"""
+    assert warnings(weir(tmp_path, script)) == [] and database.sql("table kept") == [["1"]]
+
+
 def test_exact_numbers_that_a_double_rounds(database, tmp_path):
     database.sql("""create table exact (k decimal(19,0), p decimal(10,2));
         insert into exact values (1234567890123456789, 10.25), (1152921504606846976, 9.5)""")

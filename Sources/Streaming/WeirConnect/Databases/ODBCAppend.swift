@@ -86,9 +86,12 @@ final class ODBCAppend: @unchecked Sendable {
     let isAmbiguous: Bool = described.contains { ODBCTarget.isAmbiguous($1, link.product) }
     let listed: [[String]] = isAmbiguous ? try link.answer(to: sql).filter { $0.count > position + 1 } : []
     targets = described.map { column, description in
-      ODBCTarget(
-        column, description, declared: listed.first { $0[position] == column.name }?[position + 1], link.product)
+      let declared: String? = listed.first { $0[position] == column.name }?[position + 1]
+      return ODBCTarget(column, description, declared: declared, link.product)
     }
+    // SQLite neither lists a generated column nor counts it in an `insert`.
+    let stored: [ODBCTarget] = targets.filter { target in listed.contains { $0[position] == target.column.name } }
+    if link.product == .sqlite, !listed.isEmpty, stored.count == listed.count { targets = stored }
   }
 
   /// Matches the columns with their targets, converts their times, and warns of all that would not arrive as it is.
@@ -245,6 +248,8 @@ final class ODBCAppend: @unchecked Sendable {
         let rounded: Double = (number * 1e6).rounded() / 1e6
         if source.type == .float, Float(rounded) == Float(number) { number = rounded }
         try values.append(&number, count: 8)
+      case .text where source.type == .char && targets[index].takesLetters && (0...1).contains(cell.rawInteger):
+        try values.append([UInt8(ascii: "0") + UInt8(cell.rawInteger)], count: 1)
       case .binary where source.type == .char:
         try values.append([UInt8(truncatingIfNeeded: cell.rawInteger)], count: 1)
       default:

@@ -148,7 +148,7 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
       return true
     }
     switch product {
-    case .postgresql: mayBeInTransaction = try answer(to: "select now() <> statement_timestamp()") == [["1"]]
+    case .postgresql: mayBeInTransaction = try !answer(to: "select 1 where now() <> statement_timestamp()").isEmpty
     // Outside a transaction, a savepoint ends with its statement.
     case .mysql: mayBeInTransaction = try succeeds("savepoint weir_probe") && succeeds("release savepoint weir_probe")
     case .sqlite: mayBeInTransaction = try !(succeeds("begin") && succeeds("rollback"))

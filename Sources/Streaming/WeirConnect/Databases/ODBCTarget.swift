@@ -11,6 +11,8 @@ struct ODBCTarget {
   }
 
   let column: ForeignColumn
+  /// Whether it is PostgreSQL's `boolean` or `bit`, which reads a character such as 'Y' or '1'.
+  let takesLetters: Bool
   private let kind: Kind
   /// The decimal places of a number or of a second; nil for no limit.
   private let places: Int?
@@ -23,6 +25,7 @@ struct ODBCTarget {
   init(_ column: ForeignColumn, _ description: ODBCResult.Description, declared: String?, _ product: ForeignDialect) {
     self.column = column
     self.product = product
+    takesLetters = product == .postgresql && description.code == -7
     size = description.size
     isPadded = product == .mysql && [1, -8, -2].contains(description.code)
     let name: String = (declared ?? description.typeName).lowercased()
@@ -62,20 +65,24 @@ struct ODBCTarget {
     case .postgresql:
       description.code == 6 && description.size == 10 || description.code == 2 && description.digits == 6
     case .mysql: (6...8).contains(description.code)
-    case .sqlite: description.typeName == "varchar"
+    // The driver also describes generated columns, which `insert` leaves out.
+    case .sqlite: true
     default: false
     }
   }
 
-  var isNumeric: Bool { [.integer, .decimal, .float, .double, .anyNumber].contains(kind) }
+  var isNumeric: Bool { !takesLetters && [.integer, .decimal, .float, .double, .anyNumber].contains(kind) }
+
+  /// Whether Weir knows how the database converts values.
+  private var isKnown: Bool { [.postgresql, .mysql, .sqlite].contains(product) }
 
   /// The form in which values of a type are sent.
   func form(of type: ElementType) -> ODBCLibrary.CType {
     switch type {
     case .bool, .short, .int, .long: .long
     case .char where isNumeric: .long
-    // The drivers would write 0.1 with 17 digits, or round to 15.
-    case .float, .double: kind == .decimal || kind == .text && product != .mysql ? .text : .double
+    // The drivers would write 0.1 with 17 digits, or round to 15. Other databases may read a string by their locale.
+    case .float, .double: isKnown && (kind == .decimal || kind == .text && product != .mysql) ? .text : .double
     case .blob: .binary
     case .string, .symbol, .char: kind == .binary ? .binary : .text
     default: .text
@@ -90,7 +97,7 @@ struct ODBCTarget {
 
   /// Reports the values that the database would change without an error.
   func reportChanges(in values: Vector) throws {
-    guard [.postgresql, .mysql, .sqlite].contains(product), let keeps = test(for: values) else { return }
+    guard isKnown, let keeps = test(for: values) else { return }
     var changed: ForeignDecoder.Rows = ForeignDecoder.Rows()
     for row in 0..<values.count where !values.isNull(at: row) {
       try Interruption.check(atRow: row)
