@@ -171,16 +171,41 @@ def test_a_shortened_object_is_an_error(s3, tmp_path):
 )
 def test_a_filter_on_partitions_skips_the_other_objects(s3, parquet_reader, tmp_path, kind, name):
     for day in range(1, 31):
-        pq.write_table(pa.table({"a": [day, 100]}), sink := pa.BufferOutputStream())
+        pq.write_table(pa.table({"a": [day, 100.0]}), sink := pa.BufferOutputStream())
         content = sink.getvalue().to_pybytes() if kind == "parquet" else b"a\n%d\n100\n" % day
         s3.answer[f"t/date=2024-03-{day:02}/0.{kind}"] = content
-    script = f'day = 2024.03.17; exec sum(a) as total from "s3://b/{name}" where date = day, a < 100'
-    assert printed(tmp_path, script) == ["17"]
+    item, rest, one, two = ("sum(a)", ", a < 100", "17", "203") if kind == "parquet" else ("count(*)", "", "2", "4")
+    script = f'day = 2024.03.17; exec {item} as total from "s3://b/{name}" where date = day{rest}'
+    assert printed(tmp_path, script) == [one]
     assert [line for line in s3.requests if "/t/date=" in line] == [f"GET /b/t/date=2024-03-17/0.{kind}"]
     assert len(s3.requests) <= 10 and s3.relay.connections == 1, s3.requests
     s3.requests.clear()
-    script = f'exec sum(a) from (select a from "s3://b/{name}" where date between 2024.03.01 : 2024.03.02)'
-    assert printed(tmp_path, script) == ["203"] and sum("/t/date=" in line for line in s3.requests) == 2
+    inner = f'select {"a" if kind == "parquet" else "date"} from "s3://b/{name}"'
+    script = f"exec {item} from ({inner} where date between 2024.03.01 : 2024.03.02)"
+    assert printed(tmp_path, script) == [two] and sum("/t/date=" in line for line in s3.requests) == 2
+
+
+def test_other_partitions_decide_columns_and_types(s3, parquet_reader, tmp_path):
+    files = {"c/k=1/0.csv": b"a,b\n7,1\n", "c/k=2/0.csv": b"a,b\n0.5,x\n", "p/k=0/0.parquet": b"broken"}
+    for key, columns in {
+        1: {"A": [0.5], "PRICE": [2.5], "none": ["x"], "rank": [1], "late": [2]},
+        2: {"a": [7], "price": [1.5], "none": pa.nulls(1)},
+    }.items():
+        pq.write_table(pa.table(columns), sink := pa.BufferOutputStream())
+        files[f"p/k={key}/0.parquet"] = sink.getvalue().to_pybytes()
+    for key, content in files.items():
+        (tmp_path / key).parent.mkdir(parents=True)
+        (tmp_path / key).write_bytes(content)
+    s3.answer.update(files)
+    script = 'late = 5; select count(*) from "@p" where k = 9\n'
+    script += "".join(f'select {items} from "@c" where k = 1\n' for items in ["*", "a / 2", "typestr(b)"])
+    for items in ["*", "t.*", "a / 2", "price", "typestr(none)", "rank", "late", "late as late"]:
+        script += f'select {items} from "@p" t where k = 2\n'
+    script += 'select * from (select * from "@p") where k = 2\n'
+    assert printed(tmp_path, script.replace("@", "s3://b/")) == printed(tmp_path, script.replace("@", ""))
+    s3.requests.clear()
+    assert printed(tmp_path, 'exec a / 2 from "s3://b/c/k=1*" where k = 1') == ["[3]"]
+    assert not any("k=2" in line for line in s3.requests)
 
 
 def test_skipping_objects_keeps_the_meaning_of_a_query(s3, parquet_reader, tmp_path):

@@ -336,15 +336,17 @@ package final class QueryPlans {
       .compactMap(\.test)
   }
 
-  /// Whether each name that may be a column is one of these columns, an alias, a variable or a function.
-  func findsAllNames(in shape: TableSnapshot, _ session: SessionContext) -> Bool {
-    var words = NameCollector()
-    words.visit(statement)
-    let lowerer = Lowerer(session: session, module: scope.module)
-    let others: [String] = statement.items.flatMap { $0.aliases.map(\.text) } + words.members.map(\.table)
-    return words.operandNames.union(words.members.map(\.column)).allSatisfy {
-      shape.columnIndex($0) != nil || others.contains($0) || lowerer.isVariable($0, scope)
-        || session.catalog.function($0) != nil
+  /// Whether the statement names only accepted columns of a table, apart from aliases and variables outside its items.
+  func namesOnly(_ isAccepted: (_ column: Int) -> Bool, of shape: TableSnapshot, _ session: SessionContext) -> Bool {
+    var all: NameCollector = NameCollector()
+    all.visit(statement)
+    var items: NameCollector = NameCollector()
+    for item in statement.items { items.visit(item.expression) }
+    let lowerer: Lowerer = Lowerer(session: session, module: scope.module)
+    let aliases: [String] = statement.items.flatMap { $0.aliases.map(\.text) }
+    return all.operandNames.union(all.members.map(\.column)).allSatisfy { name in
+      shape.columnIndex(name).map(isAccepted)
+        ?? (!items.names.contains(name) && (aliases.contains(name) || lowerer.isVariable(name, scope)))
     }
   }
 

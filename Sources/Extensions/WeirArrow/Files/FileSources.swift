@@ -22,7 +22,7 @@ package enum FileSources {
     guard source.disk is any URLDisk, hasKeys, has(parquetEndings + textEndings, paths[0]) else {
       return try open(name, paths, among: [], on: source.disk, in: session)
     }
-    let files = PartitionedObjects(paths, threads: session.host.threads) {
+    let files = PartitionedObjects(paths, declaresTypes: has(parquetEndings, paths[0]), threads: session.host.threads) {
       try open(name, $0, among: paths, on: source.disk, in: session)
     }
     return Cell(object: files, kind: .resource)

@@ -163,6 +163,14 @@ final class ParquetParts: FilteringFileParts, @unchecked Sendable {
     throw KernelError.type("it is \(first) in one file and \(second) in another")
   }
 
+  /// Whether `commonColumn` would keep the type of a column for any further file. A column of only nulls has no type.
+  func hasFinalType(_ index: Int) -> Bool {
+    let name: String = shape.names[index]
+    let empty: Vector = shape.columns[index]
+    return !(empty is ArrayVector) && [.bool, .double, .string, .date].contains(empty.type) && failures[name] == nil
+      && files.contains { $0.columns[name] != nil }
+  }
+
   var paths: [String] { parts.map(\.path) }
 
   func rowCount(of part: Int) throws -> Int {

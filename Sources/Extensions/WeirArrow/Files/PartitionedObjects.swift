@@ -16,11 +16,13 @@ final class PartitionedObjects: HeapObject, UnopenedFiles {
     func giveNotices(of column: Int) {}
   }
 
+  let declaresTypes: Bool
   private let paths: [String]
   private let threads: any Threads
   private let openPaths: ([String]) throws -> Cell
 
-  init(_ paths: [String], threads: any Threads, open: @escaping ([String]) throws -> Cell) {
+  init(_ paths: [String], declaresTypes: Bool, threads: any Threads, open: @escaping ([String]) throws -> Cell) {
+    self.declaresTypes = declaresTypes
     self.paths = paths
     self.threads = threads
     openPaths = open
@@ -34,4 +36,10 @@ final class PartitionedObjects: HeapObject, UnopenedFiles {
   }
 
   func open(_ parts: [Int]?) throws -> Cell { try openPaths(parts?.map { paths[$0] } ?? paths) }
+
+  func hasFinalType(_ column: Int, in opened: any PartitionView) -> Bool {
+    guard let files = (opened as? FileTable)?.files else { return false }
+    // The keys come after the columns of the files, and all paths have decided their types.
+    return column >= files.shape.columns.count || (files as? ParquetParts)?.hasFinalType(column) == true
+  }
 }
