@@ -258,6 +258,18 @@ def test_a_copy_reads_on_after_short_replies(adapter, tmp_path):
     assert "describes only 2 of the 3 columns" in copy(tmp_path, adapter.url, "d", "--home", "narrow", status=3)
 
 
+def test_a_copy_ends_although_a_table_grows(adapter, server, tmp_path):
+    passing, ticks = adapter.answer, list(range(130, 100, -1))
+
+    def answer(method, path, statement):
+        if ticks and b"`n0`" in statement and b"order by" in statement:
+            server.rows(f"insert into d.n0 values ({ticks.pop()}, 0)")
+        return passing(method, path, statement)
+
+    adapter.answer = answer
+    assert "complete: 109 rows" in copy(tmp_path, adapter.url, "d", "--home", "busy")
+
+
 def test_a_copy_is_complete_after_a_cut_or_a_busy_server(adapter, tmp_path):
     assert COMPLETE in copy(tmp_path, adapter.url, "d", "--home", "whole")
     for offset in adapter.relay.cuts(3):

@@ -12,7 +12,10 @@ extension DatabaseCopy {
     try forEachTable { table in
       guard try create(table), !start.isPast(table) else { return }
       let resumed: CopyPosition? = start.table == table.name ? start : nil
-      guard !table.tags.isEmpty else { return try copyRows(of: table.name, table, after: resumed?.key, into: batch) }
+      guard !table.tags.isEmpty else {
+        let count: Int = try source.rowCount(of: table.name, where: conditions(for: table))
+        return try copyRows(of: table.name, table, after: resumed?.key, expecting: count, into: batch)
+      }
       try source.forEachPage(
         selecting: ["tbname"] + table.tags.map(\.item), modifier: "tags ", from: source.path(table.name),
         startingAt: resumed?.child
@@ -23,7 +26,7 @@ extension DatabaseCopy {
         let counts: [String: Int] = try rowCounts(of: children.map(\.name), in: table)
         for (name, _) in children where counts[name, default: 0] > 0 && !omittedTables.contains(name) {
           let key: [JSONValue]? = resumed?.child == name ? resumed?.key : nil
-          try copyRows(of: name, table, after: key, expecting: counts[name], into: batch)
+          try copyRows(of: name, table, after: key, expecting: counts[name, default: 0], into: batch)
         }
       }
     }
@@ -59,9 +62,10 @@ extension DatabaseCopy {
     return counts
   }
 
-  /// Reads until a page is empty, or until a short page completes the expected number of rows.
+  /// Reads until a page is empty, or until a short page completes the expected number of rows. A table with busy
+  /// writers has no empty page.
   private func copyRows(
-    of name: String, _ table: CopiedTable, after first: [JSONValue]?, expecting: Int? = nil, into batch: StatementBatch
+    of name: String, _ table: CopiedTable, after first: [JSONValue]?, expecting: Int, into batch: StatementBatch
   ) throws {
     let keys: [CopiedTable.Column] = table.keys
     let types: [RestType] = table.columns.map(\.type)
@@ -69,7 +73,7 @@ extension DatabaseCopy {
     let order: String = " order by \(keys.map(\.quoted).joined(separator: ", ")) limit \(table.pageLength)"
     let head: String = " \(target.path(name)) (\(table.columns.map(\.quoted).joined(separator: ","))) values "
     var bound: [String] = try Self.conditions(after: first ?? [], of: keys)
-    var missing: Int = expecting ?? .max
+    var missing: Int = expecting
     while true {
       let rows = try source.run(
         query + CopiedDatabase.filter(conditions(for: table) + bound) + order, width: types.count)
