@@ -187,6 +187,20 @@ import WeirHost
     #expect(try Sandbox().weir(script, after: unpack) == "[9000,8100,630,79713]\n/päge/598\nbody 2\n")
   }
 
+  @Test func packedListsOpenWhole() throws {
+    // The script that wrote the sample makes the same table in memory.
+    let unpack = """
+      mkdir home; tar -C home -xzf '\(Self.samples)/packed-lists/home.tar.gz';
+      grep -v '^database' '\(Self.samples)/packed-lists/write.dos' >rows.dos;
+      """
+    let script = """
+      run("rows.dos")
+      go
+      each(eqObj, t.values(), (select * from loadTable("dfs://packed", `pt)).values())
+      """
+    #expect(try Sandbox().weir(script, after: unpack) == "[true,true,true,true,true,true,true]\n")
+  }
+
   @Test(arguments: ["", "--read-only"]) func aPendingVersionOfATableCounts(options: String) throws {
     let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/pending/home.tar.gz';"
     let script = #"exec v from loadTable("dfs://d", `a); exec v from loadTable("dfs://d", `b)"#

@@ -7,7 +7,7 @@ import WeirTables
 @Suite struct PackedColumnTests {
   private static let rowCount = 9000
 
-  private static func table(on disk: any Disk, like column: Vector? = nil) throws -> DatabaseTable {
+  static func table(on disk: any Disk, like column: Vector? = nil) throws -> DatabaseTable {
     let catalog = DatabaseCatalog(DatabaseHome("/home/weir", on: disk))
     guard let column else { return try catalog.table("pt", in: try catalog.database("dfs://packed")) }
     let scheme = try PartitionScheme(.value, try Vector.repeating(.int(1), count: 1))
@@ -16,7 +16,7 @@ import WeirTables
     return try catalog.makeTable("pt", TableDefinition(shape: shape, partitionColumns: []), in: database)
   }
 
-  private static func files(below folder: String, on disk: any Disk) throws -> [String] {
+  static func files(below folder: String, on disk: any Disk) throws -> [String] {
     try disk.list(folder).flatMap { name -> [String] in
       let path = folder + "/" + name
       if folder.hasSuffix(".table") { return [path] }
@@ -24,7 +24,7 @@ import WeirTables
     }
   }
 
-  private static func bits(_ column: Vector) -> [UInt8] {
+  static func bits(_ column: Vector) -> [UInt8] {
     withExtendedLifetime(column) {
       Array(UnsafeRawBufferPointer(start: column.raw, count: column.count * column.storage.width))
     }
@@ -59,7 +59,7 @@ import WeirTables
       try Self.table(on: disk, like: column).append([column])
       #expect(Self.bits(try Self.table(on: disk).rows(in: nil).columns[0]) == Self.bits(column), "\(column.type)")
       let path = try #require(try Self.files(below: "/home/weir/dfs/packed", on: disk).first)
-      if try disk.copiedContents(of: path).suffix(8).elementsEqual("weircol2".utf8) { packedCount += 1 }
+      if try disk.copiedContents(of: path).suffix(8).elementsEqual("weircol4".utf8) { packedCount += 1 }
     }
     #expect(packedCount >= 16)
   }

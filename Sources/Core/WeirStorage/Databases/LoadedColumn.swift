@@ -24,8 +24,11 @@ final class LoadedColumn: Sendable {
       if column.isKeptByFile { state.held = column } else { state.shared = column }
     }
     let isFree = isMapped && MemoryLimit.bytes == .max
+    let lists = column as? ArrayVector
+    let elements = lists?.values ?? column
+    let offsetBytes = (lists?.count ?? 0) * MemoryLayout<Int>.stride
     let bytes =
-      (isFree ? 0 : column.count * column.storage.width) + (column.textDictionary?.byteCount ?? 0)
+      (isFree ? 0 : elements.count * elements.storage.width) + offsetBytes + (column.textDictionary?.byteCount ?? 0)
       + ((column as? SymbolVector)?.dictionary.count ?? 0) * Self.bytesOfString
     let holdsMapping = isMapped && column.isKeptByFile
     if bytes > 0 || holdsMapping { RecentColumns.add(self, bytes: bytes, isMapped: holdsMapping) }
@@ -74,7 +77,9 @@ final class DerivedColumns: Sendable {
 
 extension Vector {
   /// Whether a `LoadedColumn` holds such a column for as long as the memory allows.
-  var isKeptByFile: Bool { storage.isFixedWidth || storage == .symbol || textDictionary != nil }
+  var isKeptByFile: Bool {
+    (storage == .array ? type.storage : storage).isFixedWidth || storage == .symbol || textDictionary != nil
+  }
 
   /// This vector, or a copy if it would keep a dictionary in memory of which it uses little.
   /// - Parameter share: the strings for each row that a dictionary may have.

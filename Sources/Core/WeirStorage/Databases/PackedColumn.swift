@@ -3,12 +3,15 @@ import WeirHost
 import WeirLog
 import WeirTables
 
-/// The footer of a file with one column in blocks, in the encodings of time-series segments: `weircol2`.
+/// The footer of a file with one column in blocks of `PackedElements` or `PackedLists`: `weircol4`.
 ///
 /// The file has the blocks, the strings of a SYMBOL column, the footer, and the trailer of `ColumnFile`. The footer has
-/// type, scale and number of rows, and for each block its end, its checksum and the range of its values.
+/// type, scale, number of rows and whether they are lists, and for each block its end, its checksum and the range of
+/// its values. The older `weircol2` has no lists and no byte for them, no elements of 16 bytes and no
+/// `PatchedIntegers`.
 ///
-/// A column of strings has the mark `weircol3`. Its blocks have codes, and the sections after them `PackedTexts`.
+/// A column of strings has the mark `weircol3`, and is otherwise like `weircol2`. Its blocks have codes, and the
+/// sections after them `PackedTexts`.
 ///
 ///     let column = try PackedColumn(file, path, identity: identity)
 ///     let values = try column?.values(in: [0..<PackedColumn.blockRows], of: file, strings: nil)
@@ -21,46 +24,50 @@ struct PackedColumn: Sendable {
     let range: ClosedRange<Int64>
   }
 
+  /// The verified bytes of a block.
+  struct Block {
+    let bytes: UnsafeRawBufferPointer
+    let place: FilePlace
+    let rowCount: Int
+  }
+
   static let blockRows = 4096
-  static let magic: FormatMark = "weircol2"
+  static let magic: FormatMark = "weircol4"
+  static let olderMagic: FormatMark = "weircol2"
   static let magicOfTexts: FormatMark = "weircol3"
 
   let path: String
   let type: ElementType
   let scale: Int
   let count: Int
+  private let isList: Bool
+  private let elements: PackedElements
   /// The blocks, and after them at least one section of strings, which is empty for numbers.
   private let sections: [Section]
 
   var blocks: ArraySlice<Section> { sections.prefix((count - 1) / PackedColumn.blockRows + 1) }
-
-  /// The type in which the elements of a storage are encoded; nil for those that stay in their memory layout.
-  private static func plainType(_ storage: Storage) -> ElementType? {
-    switch storage {
-    case .int8: .char
-    case .int16: .short
-    case .int32, .symbol, .string: .int
-    case .int64: .long
-    case .float: .float
-    case .double: .double
-    case .wide, .any, .array: nil
-    }
-  }
 
   // MARK: Writing
 
   /// The bytes of a file with a column, and their identity.
   /// - Returns: nil for a short column, a type without an encoding, and values that do not shrink by a quarter.
   static func encoded(_ column: Vector) throws -> (bytes: [UInt8], identity: ColumnFile.Identity)? {
-    guard column.count >= blockRows, column.type != .void, let plain = plainType(column.storage) else { return nil }
+    let lists = column as? ArrayVector
+    /// The bytes of the first rows in the memory layout.
+    func plainBytes(_ rows: Int) -> Int {
+      lists.map { $0.offsets[rows] * column.type.storage.width + rows * 8 } ?? rows * column.storage.width
+    }
+    guard max(column.count, lists?.offsets[column.count] ?? 0) >= blockRows, column.type != .void,
+      lists == nil || column.type.storage.isFixedWidth, let elements = PackedElements(column.type)
+    else { return nil }
     let texts = try (column as? StringVector).flatMap { try PackedTexts($0) }
     guard column.storage != .string || texts != nil else { return nil }
-    let encoded = try EncodedColumn(texts?.codes ?? column)
-    let (width, storedWidth) = (plain.storage.width, column.storage.width)
+    let encoded = lists == nil ? try EncodedColumn(texts?.codes ?? column) : nil
     var (file, footer) = (ByteEncoder(), ByteEncoder())
     footer.add(column.type.rawValue)
     footer.add(Int16(column.scale))
     footer.add(UInt64(column.count))
+    if texts == nil { footer.add(UInt8(lists == nil ? 0 : 1)) }
     func add(_ bytes: [UInt8], _ range: ClosedRange<Int64>) throws {
       try file.bytes.checkRoom(toAppend: bytes.count)
       file.add(bytes)
@@ -69,29 +76,32 @@ struct PackedColumn: Sendable {
       footer.add(range.lowerBound)
       footer.add(range.upperBound)
     }
-    let decoded = try FixedVector(plain, count: blockRows)
+    func block(_ rows: Range<Int>) throws -> (bytes: [UInt8], range: ClosedRange<Int64>)? {
+      if let lists { return try PackedLists.encoded(lists, rows: rows, elements).map { ($0, .min ... .max) } }
+      let block = try encoded?.withSection(0) { memory in
+        try memory.baseAddress.flatMap {
+          try elements.encoded($0 + rows.lowerBound * elements.width, count: rows.count, period: texts == nil ? 1 : nil)
+        }
+      }
+      guard let (bytes, values) = block else { return nil }
+      if values.storage == .wide { return (bytes, .min ... .max) }
+      return (bytes, values.type.isFloating ? range(ofDoubles: try values.doubles()) : range(of: values))
+    }
     for first in stride(from: 0, to: column.count, by: blockRows) {
       try Interruption.check()
-      let values = try FixedVector(plain, count: min(blockRows, column.count - first))
-      encoded.withSection(0) { memory in
-        guard let start = memory.baseAddress else { return }
-        values.raw.copyMemory(from: start + first * width, byteCount: values.count * width)
-      }
-      let wide = plain.isFloating ? values : try values.longs()
-      var block = ByteEncoder()
-      try ColumnBlock.encode(wide, into: &block)
-      // A block that does not give its bits back, as for a FLOAT that is no number, keeps the column unpacked.
-      try block.bytes.withUnsafeBytes {
-        try decode($0, at: FilePlace(""), plain, count: values.count, into: decoded.raw)
-      }
-      guard withExtendedLifetime((values, decoded), { memcmp(values.raw, decoded.raw, values.count * width) == 0 }),
-        (file.bytes.count + block.bytes.count) * 4 <= (first + 4 * blockRows) * storedWidth * 3
+      let end = min(first + blockRows, column.count)
+      // A column that does not shrink is given up after a few blocks.
+      guard let (bytes, range) = try block(first..<end),
+        (file.bytes.count + bytes.count) * 4 <= (plainBytes(end) + 3 * blockRows * column.type.storage.width) * 3
       else { return nil }
-      try add(block.bytes, plain.isFloating ? range(ofDoubles: try wide.doubles()) : range(of: wide))
+      try add(bytes, range)
     }
     try texts?.forEachSection(add)
-    guard file.bytes.count * 4 <= (column.count * storedWidth + (texts?.bytesOfRows ?? 0)) * 3 else { return nil }
-    if texts == nil { try add(column.storage == .symbol ? encoded.withSection(1) { Array($0) } : [], .min ... .max) }
+    guard file.bytes.count * 4 <= (plainBytes(column.count) + (texts?.bytesOfRows ?? 0)) * 3 else { return nil }
+    if texts == nil {
+      let symbols = column.storage == .symbol ? encoded?.withSection(1) { Array($0) } : nil
+      try add(symbols ?? [], .min ... .max)
+    }
     let (trailer, identity) = ColumnFile.closing(footer, with: texts == nil ? magic : magicOfTexts)
     file.add(trailer)
     return (file.bytes, identity)
@@ -119,13 +129,14 @@ struct PackedColumn: Sendable {
   /// - Throws: `.io` for a missing or damaged file, and for a newer format.
   init?(_ file: MappedFile, _ path: String, identity: ColumnFile.Identity?) throws {
     defer { withExtendedLifetime(file) {} }
-    guard !file.bytes.suffix(ColumnFile.magic.bytes.count).elementsEqual(ColumnFile.magic.bytes) else { return nil }
-    let hasTexts = !file.bytes.suffix(PackedColumn.magic.bytes.count).elementsEqual(PackedColumn.magic.bytes)
-    let mark = hasTexts ? PackedColumn.magicOfTexts : PackedColumn.magic
+    func ends(with mark: FormatMark) -> Bool { file.bytes.suffix(mark.bytes.count).elementsEqual(mark.bytes) }
+    guard !ends(with: ColumnFile.magic) else { return nil }
+    let (hasTexts, isOlder) = (ends(with: PackedColumn.magicOfTexts), ends(with: PackedColumn.olderMagic))
+    let mark = hasTexts ? PackedColumn.magicOfTexts : isOlder ? PackedColumn.olderMagic : PackedColumn.magic
     let (footer, start) = try ColumnFile.footer(of: file.bytes, path, identity, endingIn: mark)
     var decoder = ByteDecoder(footer, at: start)
     let number = try decoder.number(UInt8.self)
-    guard let type = ElementType(rawValue: number), PackedColumn.plainType(type.storage) != nil else {
+    guard let type = ElementType(rawValue: number), let elements = PackedElements(type) else {
       throw start.newer("the unknown type \(number)")
     }
     guard hasTexts == (type.storage == .string) else { throw start.damaged("its mark is not that of \(type.name)") }
@@ -133,6 +144,9 @@ struct PackedColumn: Sendable {
     self.type = type
     scale = Int(try decoder.number(Int16.self))
     count = try decoder.count()
+    self.elements = elements
+    isList = try !hasTexts && !isOlder && decoder.number(UInt8.self) != 0
+    guard !isList || type.storage.isFixedWidth else { throw start.damaged("it has lists of \(type.name)") }
     var sections: [Section] = []
     while !decoder.isAtEnd {
       let entry = try decoder.run(28)
@@ -232,6 +246,12 @@ struct PackedColumn: Sendable {
   ///   - strings: what `strings(_:)` gives, for symbols and strings.
   /// - Throws: `.io` for a damaged block, `.memory`, `.interrupted`.
   func values(in ranges: [Range<Int>], of file: MappedFile, strings: Vector?) throws -> Vector {
+    if isList {
+      defer { withExtendedLifetime(file) {} }
+      var blocks: [Block] = []
+      try forEachBlock(in: ranges, of: file) { blocks.append($0) }
+      return try PackedLists.decode(blocks, elements, as: type, scale: scale)
+    }
     let values = try numbers(in: ranges, of: file, as: strings == nil ? type : .int)
     if let texts = strings?.textDictionary {
       try require(values, below: texts.count)
@@ -252,9 +272,16 @@ struct PackedColumn: Sendable {
   }
 
   private func numbers(in ranges: [Range<Int>], of file: MappedFile, as type: ElementType) throws -> FixedVector {
-    guard let plain = PackedColumn.plainType(type.storage) else { preconditionFailure("the type has been checked") }
     let result = try FixedVector(type, count: ranges.reduce(0) { $0 + $1.count }, scale: scale)
     var target = result.raw
+    try forEachBlock(in: ranges, of: file) { block in
+      try elements.decode(block.bytes, at: block.place, count: block.rowCount, into: target)
+      target += block.rowCount * elements.width
+    }
+    return withExtendedLifetime(file) { result }
+  }
+
+  private func forEachBlock(in ranges: [Range<Int>], of file: MappedFile, _ body: (Block) throws -> Void) throws {
     for range in ranges {
       precondition(range.lowerBound % PackedColumn.blockRows == 0 && range.upperBound <= count, "no whole blocks")
       for first in stride(from: range.lowerBound, to: range.upperBound, by: PackedColumn.blockRows) {
@@ -262,25 +289,8 @@ struct PackedColumn: Sendable {
         let (bytes, place) = try bytes(first / PackedColumn.blockRows, of: file)
         let rows = min(PackedColumn.blockRows, count - first)
         precondition(first + rows <= range.upperBound, "no whole blocks")
-        try PackedColumn.decode(bytes, at: place, plain, count: rows, into: target)
-        target += rows * plain.storage.width
+        try body(Block(bytes: bytes, place: place, rowCount: rows))
       }
     }
-    return withExtendedLifetime(file) { result }
-  }
-
-  /// Writes the elements of a block in their own width.
-  private static func decode(
-    _ bytes: UnsafeRawBufferPointer, at place: FilePlace, _ plain: ElementType, count: Int,
-    into target: UnsafeMutableRawPointer
-  ) throws {
-    var decoder = ByteDecoder(bytes, at: place)
-    guard plain.storage.width < 8 else {
-      return try ColumnBlock.decode(&decoder, plain.storage, count: count, into: target)
-    }
-    let wide = try FixedVector(plain == .float ? .double : .long, count: count)
-    try ColumnBlock.decode(&decoder, plain.storage, count: count, into: wide.raw)
-    let narrow = try wide.cast(to: plain)
-    withExtendedLifetime(narrow) { target.copyMemory(from: narrow.raw, byteCount: count * plain.storage.width) }
   }
 }

@@ -22,8 +22,9 @@ enum ColumnBlock {
 
   // MARK: Encoding
 
+  /// - Parameter period: allows `PatchedIntegers`, which the format of the file has to know.
   /// - Precondition: at most 65,535 elements, of a fixed width or strings.
-  static func encode(_ values: Vector, into encoder: inout ByteEncoder) throws {
+  static func encode(_ values: Vector, period: Int? = nil, into encoder: inout ByteEncoder) throws {
     assert(values.count <= UInt16.max, "a block has too many elements")
     if let strings = values as? StringVector { return add(bytes(of: strings), to: &encoder) }
     switch decodedStorage(of: values.storage) {
@@ -31,13 +32,14 @@ enum ColumnBlock {
       let integers = try values.longs()
       encoder.add(Kind.integers.rawValue)
       withExtendedLifetime(integers) {
-        PackedIntegers.encode(UnsafeBufferPointer(start: integers.pointer(), count: integers.count), into: &encoder)
+        let numbers = UnsafeBufferPointer<Int64>(start: integers.pointer(), count: integers.count)
+        PackedIntegers.encode(numbers, period: period, into: &encoder)
       }
     case .double:
       let doubles = try values.doubles()
       withExtendedLifetime(doubles) {
         let numbers = UnsafeBufferPointer<Double>(start: doubles.pointer(), count: doubles.count)
-        if !addDecimals(numbers, isFloat: values.storage == .float, to: &encoder) {
+        if !addDecimals(numbers, isFloat: values.storage == .float, period: period, to: &encoder) {
           add(Array(UnsafeRawBufferPointer(numbers)), to: &encoder)
         }
       }
@@ -63,9 +65,11 @@ enum ColumnBlock {
 
   /// - Returns: false, with nothing added, when more than an eighth of the numbers have too many digits.
   private static func addDecimals(
-    _ values: UnsafeBufferPointer<Double>, isFloat: Bool, to encoder: inout ByteEncoder
+    _ values: UnsafeBufferPointer<Double>, isFloat: Bool, period: Int?, to encoder: inout ByteEncoder
   ) -> Bool {
-    let sample = stride(from: 0, to: values.count, by: max(1, values.count / 32))
+    // In lists the step is one more than a multiple of their length, so that the sample has all their positions.
+    let (step, length) = (values.count / 32, period ?? 1)
+    let sample = stride(from: 0, to: values.count, by: length > step ? max(1, step) : step - (step - 1) % length)
     let digits = sample.compactMap { row in
       var (value, units) = (values[row], Int64(0))
       return powersOfTen.firstIndex { weir_numbers_to_units(&value, 1, $0, isFloat, &units) == 0 }
@@ -80,7 +84,7 @@ enum ColumnBlock {
     let exceptions = exceptionCount == 0 ? [] : values.indices.filter { integers[$0].isNull && values[$0] != .null }
     encoder.add(Kind.decimals.rawValue)
     encoder.add(UInt8(digits))
-    integers.withUnsafeBufferPointer { PackedIntegers.encode($0, into: &encoder) }
+    integers.withUnsafeBufferPointer { PackedIntegers.encode($0, period: period, into: &encoder) }
     for row in exceptions {
       encoder.add(UInt16(row))
       encoder.add(values[row].bitPattern)
@@ -99,7 +103,7 @@ enum ColumnBlock {
     let (kind, decoded) = (Kind(rawValue: try decoder.run(1)[0]), decodedStorage(of: storage))
     switch kind {
     case .integers where decoded == .int64:
-      try PackedIntegers.decode(&decoder, count: count, into: target.assumingMemoryBound(to: Int64.self))
+      try PackedIntegers.decodeAny(&decoder, count: count, into: target.assumingMemoryBound(to: Int64.self))
     case .decimals where decoded == .double:
       try decodeDecimals(&decoder, isFloat: storage == .float, count: count, into: target)
     default:
@@ -116,7 +120,7 @@ enum ColumnBlock {
     let digits = Int(try decoder.run(1)[0])
     guard digits < powersOfTen.count else { throw place.damaged("a block has too many digits") }
     let words = target.assumingMemoryBound(to: Int64.self)
-    try PackedIntegers.decode(&decoder, count: count, into: words)
+    try PackedIntegers.decodeAny(&decoder, count: count, into: words)
     weir_units_to_numbers(words, count, powersOfTen[digits], isFloat)
     while !decoder.isAtEnd {
       let exception = try decoder.run(10)
@@ -159,6 +163,8 @@ enum ColumnBlock {
     guard kind == .bytes || kind == .compressedBytes else { throw place.damaged("there is no such kind of block") }
     let count = Int(try decoder.number(UInt32.self))
     if kind == .bytes { return Array(try decoder.run(count)) }
-    return try LZ4Block.decompress(try decoder.rest(), count: count, at: place)
+    let block = try decoder.rest()
+    guard count <= 255 * block.count else { throw place.damaged("a block has another length") }
+    return try LZ4Block.decompress(block, count: count, at: place)
   }
 }

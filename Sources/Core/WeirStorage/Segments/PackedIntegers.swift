@@ -13,9 +13,12 @@ enum PackedIntegers {
   /// A code is read by one unaligned load of 64 bits, up to seven of which belong to the code before.
   private static let bitsMax = 56
   private static let exceptionBits = 80
+  /// The byte before `PatchedIntegers`, in the position of a `Kind`.
+  private static let patchedKind: UInt8 = 4
 
+  /// - Parameter period: allows `PatchedIntegers`, which are taken where they save a third.
   /// - Precondition: at most 65,535 values.
-  static func encode(_ values: UnsafeBufferPointer<Int64>, into encoder: inout ByteEncoder) {
+  static func encode(_ values: UnsafeBufferPointer<Int64>, period: Int? = nil, into encoder: inout ByteEncoder) {
     assert(values.count <= UInt16.max, "a block has too many values")
     let (range, steps) = (
       weir_range_of_integers(values.baseAddress, values.count), weir_range_of_steps(values.baseAddress, values.count)
@@ -25,7 +28,17 @@ enum PackedIntegers {
     let (leastStep, greatestStep) = (min(steps.least, steps.greatest), steps.greatest)
     let offsetBits = bits(for: UInt64(bitPattern: greatest &- least) + (hasNull ? 1 : 0))
     let stepBits = bits(for: UInt64(greatestStep - leastStep))
-    guard hasNull || offsetBits * values.count <= stepBits * values.count + exceptionCount * exceptionBits else {
+    let (offsetTotal, stepTotal) = (offsetBits * values.count, stepBits * values.count + exceptionCount * exceptionBits)
+    let total = hasNull ? offsetTotal : min(offsetTotal, stepTotal)
+    if let period, total > 2 * values.count,
+      let patched = PatchedIntegers(values, period: period, bitsMax: total * 2 / (3 * values.count))
+    {
+      var own = ByteEncoder()
+      own.add(patchedKind)
+      patched.encode(values, into: &own)
+      if own.bytes.count * 8 < total { return encoder.add(own.bytes) }
+    }
+    guard total == offsetTotal else {
       let exceptions = values.indices.filter { step(values, at: $0) == nil }
       begin(.differences, bits: stepBits, exceptions.count, base: leastStep, &encoder)
       pack(values.count, bits: stepBits, &encoder) { UInt64((step(values, at: $0) ?? leastStep) - leastStep) }
@@ -82,6 +95,16 @@ enum PackedIntegers {
     words.withUnsafeBytes { encoder.add(UnsafeRawBufferPointer(rebasing: $0[..<packedBytes(count, bits: bits)])) }
   }
 
+  /// Decodes a block that may have been encoded with a period.
+  /// - Throws: `.io` for bytes that `encode` did not write.
+  static func decodeAny(_ decoder: inout ByteDecoder, count: Int, into target: UnsafeMutablePointer<Int64>) throws {
+    var ahead = decoder
+    guard try ahead.run(1)[0] == patchedKind else { return try decode(&decoder, count: count, into: target) }
+    try PatchedIntegers.decode(&ahead, count: count, into: target)
+    decoder = ahead
+  }
+
+  /// Decodes a block that was encoded without a period.
   /// - Throws: `.io` for bytes that `encode` did not write.
   static func decode(_ decoder: inout ByteDecoder, count: Int, into target: UnsafeMutablePointer<Int64>) throws {
     let place = decoder.next
