@@ -31,8 +31,10 @@ struct ColumnSink {
   var strings: ByteBuffer
   /// Texts that a dictionary refers to and that do not lie in the file as they are.
   private var kept: [UnsafeMutablePointer<UInt8>] = []
-  /// The cells of a column of any other type.
-  private(set) var others: Vector?
+  /// The cells of a column of any other type; for an array vector, the values of all rows.
+  private var others: Vector?
+  /// For an array vector, 0 and the end of each row among the values.
+  private var offsets: [Int] = []
 
   /// - Parameter target: memory of a vector of `column`, where the first row of the piece goes; unused for the kind
   ///   `other`.
@@ -54,10 +56,12 @@ struct ColumnSink {
     _ = symbols.code(low: 0, high: 0, length: 0)
     strings = ByteBuffer()
     guard kind == .other, let column else { return }
-    others =
-      column.isArray
-      ? try ArrayVector(column.type, scale: column.scale) : try Vector.empty(column.type, scale: column.scale)
+    others = try Vector.empty(column.type, scale: column.scale)
+    if column.isArray { offsets = [0] }
   }
+
+  /// The rows of a column of the kind `other`.
+  var otherRows: Vector? { others.map { column.isArray ? ArrayVector(offsets: offsets, values: $0) : $0 } }
 
   func deallocate() {
     symbols.deallocate()
@@ -277,16 +281,28 @@ extension ColumnSink {
   }
 
   private mutating func storeArray(_ field: TextField, _ format: TextFormat) throws -> CellLoss? {
-    let values = try Vector.empty(column.type, scale: column.scale)
+    guard let values = others else { return nil }
+    var (position, end) = (field.start, field.start + field.count)
+    // Other programs put quotes around a cell with markers, because it has the delimiter in it.
+    if field.count >= 2, field.isQuoted, format.arrayMarkers.open != FieldScanner.quote,
+      (position.pointee, end[-1]) == format.arrayMarkers
+    {
+      (position, end) = (position + 1, end - 1)
+    }
+    let scan = ListScan(column.type, isTyped: isPlainTemporal && !column.hasDecimalComma, format.arrayDelimiter)
     var loss: CellLoss?
     // An empty cell is a row of one null, as the language has it.
-    for part in field.bytes.split(separator: format.arrayDelimiter, omittingEmptySubsequences: false) {
-      let element = TextField(start: field.start + part.startIndex, count: part.count, end: field.end)
+    while true {
+      position = try scan.append(from: position, to: end, to: values, through: &strings)
+      if position > end { break }
+      let part = UnsafeBufferPointer(start: position, count: end - position).prefix { $0 != scan.delimiter }
+      let element = TextField(start: position, count: part.count, end: field.end)
       let value = try scalar(element.text)
       try values.append(value)
       loss = try countLoss(of: element, fits: !value.isNull) ?? loss
+      position += part.count + 1
     }
-    try others?.append(.vector(values))
+    offsets.append(values.count)
     return loss
   }
 

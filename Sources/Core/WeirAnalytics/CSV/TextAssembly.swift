@@ -158,7 +158,7 @@ final class TextAssembly {
       column.isArray
       ? try ArrayVector(column.type, scale: column.scale) : try Vector.empty(column.type, scale: column.scale)
     for piece in pieces.indices {
-      if let others = sink(piece, column).pointee.others { try joined.append(contentsOf: others) }
+      if let others = sink(piece, column).pointee.otherRows { try joined.append(contentsOf: others) }
     }
     return joined
   }
