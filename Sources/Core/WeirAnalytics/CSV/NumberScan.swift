@@ -6,7 +6,7 @@ import WeirTables
 package enum NumberScan {
   /// An integer of up to 19 digits; nil when there is none, or its magnitude exceeds a LONG.
   @inline(__always)
-  static func integer(_ start: UnsafePointer<UInt8>) -> (value: Int64, end: UnsafePointer<UInt8>)? {
+  package static func integer(_ start: UnsafePointer<UInt8>) -> (value: Int64, end: UnsafePointer<UInt8>)? {
     var position = start
     let isNegative = position.pointee == UInt8(ascii: "-")
     if isNegative { position += 1 }

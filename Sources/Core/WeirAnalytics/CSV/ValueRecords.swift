@@ -1,21 +1,38 @@
 import WeirHost
 import WeirTables
 
-/// The records of a CSV file as strings, for readers that convert the cells themselves.
+/// The records of a CSV file, for readers that convert the cells themselves. The cells of all records are numbered
+/// through, and stay in a copy of the text.
 ///
 /// Decoding, delimiter, titles and double quotes are those of `TextLoader`. A cell may also stand in single quotes,
 /// where a backslash escapes a quote or a backslash, and `\n` and `\r` are line breaks. A single quote that no other
 /// closes is an apostrophe. Blanks around cells are dropped, and so are empty records.
-package struct ValueRecords {
-  package struct Record {
+package final class ValueRecords {
+  package struct Header {
     package let line: Int
     /// Nil for an unquoted cell that is empty or `NULL`.
     package var cells: [String?]
   }
 
   /// The first record, when none of its cells is a number or a date.
-  package private(set) var header: Record?
-  package private(set) var records: [Record] = []
+  package private(set) var header: Header?
+  /// The index of each record's first cell, and then the number of all cells.
+  package private(set) var starts: [Int] = [0]
+  /// The number of records after the header.
+  package var count: Int { starts.count - 1 }
+
+  private let copy: UnsafeMutableBufferPointer<UInt8>
+  private let firstLine: Int
+  /// The offset of each record in the text.
+  private var offsets: [Int] = []
+  /// For each cell its offset in the text, above 24 bits of length. Null is `nullCell`. A cell of the length
+  /// `apartLength` has an index of `apart` in place of the offset.
+  private var cells: [Int] = []
+  /// The cells that have escapes, or are very long.
+  private var apart: [String] = []
+
+  private static var apartLength: Int { 1 << 24 - 1 }
+  private static var nullCell: Int { -1 << 24 }
 
   /// Names a number such as `24.000` in a file with semicolons, where the point may stand before thousands.
   package private(set) var notices: [String] = []
@@ -38,28 +55,54 @@ package struct ValueRecords {
     // A caller that knows the layout has no titles to skip.
     if hasHeader != nil { format.hasHeader = false }
     let opening = TextOpening(bytes, format)
-    let copy = TextPieces.padded(UnsafeBufferPointer(rebasing: bytes.dropFirst(opening.skippedBytes)))
-    defer { copy.deallocate() }
+    copy = TextPieces.padded(UnsafeBufferPointer(rebasing: bytes.dropFirst(opening.skippedBytes)))
+    self.firstLine = opening.skippedLines + 1
     if input.text.file.hasLostBytes { throw DecodedText.shorterError(input.path) }
-    guard var position = UnsafePointer(copy.baseAddress) else { return }
-    let scanner = FieldScanner(opening.delimiter, limit: position + copy.count - TextPieces.marginBytes)
-    var line = opening.skippedLines + 1
-    while position < scanner.limit {
-      try Interruption.check(atRow: line)
-      let start = position
-      var cells: [String?] = []
+    guard let base = UnsafePointer(copy.baseAddress) else { return }
+    let scanner = FieldScanner(opening.delimiter, limit: base + copy.count - TextPieces.marginBytes)
+    var position = base
+    for record in 0... {
+      guard position < scanner.limit else { break }
+      try Interruption.check(atRow: record)
+      let offset = position - base
       do {
         repeat {
-          cells.append(try ValueRecords.cell(at: &position, scanner))
+          try cells.append(cell(at: &position, base, scanner))
           position += 1
         } while position[-1] != 10
       } catch let error as KernelError {
-        throw KernelError(.value, "'\(input.path)', line \(line): \(error.text)", cause: error.cause)
+        throw KernelError(.value, "'\(input.path)', line \(line(atOffset: offset)): \(error.text)", cause: error.cause)
       }
-      add(Record(line: line, cells: cells))
-      line += ByteScan.count(10, 0, from: start, to: position).0
+      finishRecord(at: offset)
+      guard record == 1000 else { continue }
+      // The first records tell how many cells there will be.
+      let expected = (scanner.limit - base) / (position - base) * cells.count * 9 / 8
+      try BufferPool.checkRoom(rowNumbers: expected)
+      cells.reserveCapacity(expected)
     }
     if opening.delimiter == [UInt8(ascii: ";")] { noteAmbiguousPoint(input.path) }
+  }
+
+  deinit { copy.deallocate() }
+
+  /// The string of a cell; nil for an unquoted one that is empty or `NULL`.
+  package func text(at index: Int) -> String? {
+    if cells[index] == Self.nullCell { return nil }
+    return bytes(at: index).map { ForeignBytes.text($0) } ?? apart[cells[index] >> 24]
+  }
+
+  /// The bytes of a cell, which a line break follows somewhere. They are empty for null.
+  /// - Returns: nil for a cell that does not stand in the text as it is.
+  package func bytes(at index: Int) -> TextBytes? {
+    let (offset, length) = (max(cells[index] >> 24, 0), cells[index] & Self.apartLength)
+    return length == Self.apartLength ? nil : TextBytes(rebasing: copy[offset..<offset + length])
+  }
+
+  /// The line in which a record begins. It is counted for each call.
+  package func line(of record: Int) -> Int { line(atOffset: offsets[record]) }
+
+  private func line(atOffset offset: Int) -> Int {
+    firstLine + (UnsafePointer(copy.baseAddress).map { ByteScan.count(10, 0, from: $0, to: $0 + offset).0 } ?? 0)
   }
 
   /// Whether a cell is a null in a column that holds no strings: it is empty, `NaN`, or a mark such as `NA`.
@@ -71,29 +114,36 @@ package struct ValueRecords {
   /// Whether a string without quotes would be read as null, or would lose blanks or single quotes.
   static func needsQuotes(_ text: TextBytes) -> Bool {
     guard let first = text.first, let last = text.last else { return true }
-    return first == singleQuote || first <= 32 || last <= 32
-      || (text.count == 4 && text.lazy.map { $0 | 0x20 }.elementsEqual("null".utf8))
+    return first == singleQuote || first <= 32 || last <= 32 || isNullWord(text)
   }
 
-  private mutating func noteAmbiguousPoint(_ path: String) {
-    for record in records {
-      for case var cell? in record.cells where cell.withUTF8(ColumnSample.mayHoldThousands) {
-        notices = ["'\(path)', line \(record.line): the point in '\(cell)' is read as decimal, not as before thousands"]
-        return
-      }
+  private func noteAmbiguousPoint(_ path: String) {
+    for index in cells.indices where bytes(at: index).map(ColumnSample.mayHoldThousands) != false {
+      guard var cell = text(at: index), cell.withUTF8(ColumnSample.mayHoldThousands) else { continue }
+      let line = line(of: starts.partitionPoint(where: { $0 <= index }) - 1)
+      notices = ["'\(path)', line \(line): the point in '\(cell)' is read as decimal, not as before thousands"]
+      return
     }
   }
 
-  private mutating func add(_ record: Record) {
-    guard record.cells.contains(where: { $0 != nil }) else { return }
-    let isHeader =
-      header == nil && records.isEmpty && (hasHeader ?? ValueRecords.areNames(record.cells.compactMap { $0 }))
+  /// Makes a record or the header of the cells after the last record.
+  private func finishRecord(at offset: Int) {
+    let first = starts[starts.count - 1]
+    var end = cells.count
+    while end > first, cells[end - 1] == Self.nullCell { end -= 1 }
+    guard end > first else { return cells.removeLast(cells.count - first) }
+    if header == nil, offsets.isEmpty, case let names = (first..<end).map(text),
+      hasHeader ?? ValueRecords.areNames(names.compactMap { $0 })
+    {
+      header = Header(line: line(atOffset: offset), cells: names)
+      return cells.removeAll()
+    }
     // Some programs end every record with a delimiter.
-    var record = record
-    while record.cells.count > (isHeader ? 0 : header?.cells.count ?? .max), record.cells.last == .some(nil) {
-      record.cells.removeLast()
+    if end < cells.count, let width = header?.cells.count {
+      cells.removeLast(max(0, cells.count - max(end, first + width)))
     }
-    if isHeader { header = record } else { records.append(record) }
+    starts.append(cells.count)
+    offsets.append(offset)
   }
 
   private static func areNames(_ cells: [String]) -> Bool {
@@ -102,18 +152,53 @@ package struct ValueRecords {
   }
 
   /// Reads a cell and moves `position` to the delimiter or line break after it.
-  private static func cell(at position: inout UnsafePointer<UInt8>, _ scanner: FieldScanner) throws -> String? {
+  /// - Returns: its element of `cells`.
+  @inline(__always)
+  private func cell(
+    at position: inout UnsafePointer<UInt8>, _ base: UnsafePointer<UInt8>, _ scanner: FieldScanner
+  ) throws -> Int {
+    let singleQuote = Self.singleQuote
     while position.pointee == 32, !scanner.isDelimiter(position) { position += 1 }
-    if position.pointee == singleQuote, let text = singleQuoted(at: &position, scanner) { return text }
+    if position.pointee == singleQuote, let cell = singleQuotedCell(at: &position, base, scanner) { return cell }
     guard let field = scanner.field(at: position) else { throw KernelError.value("a quoted cell is never closed") }
     let isQuoted = field.start != position
     position = field.end
-    if isQuoted { return field.text }
-    if field.trimmed.count > 1, field.trimmed.first == singleQuote, field.trimmed.last == singleQuote {
-      throw KernelError.value("a single quote stands alone, or beside a value: write \\' within a text")
+    if field.hasDoubledQuotes { return keepApart(field.text) }
+    let bytes = isQuoted ? field.bytes : field.trimmed
+    if !isQuoted {
+      if bytes.count > 1, bytes.first == singleQuote, bytes.last == singleQuote {
+        throw KernelError.value("a single quote stands alone, or beside a value: write \\' within a text")
+      }
+      if bytes.isEmpty || Self.isNullWord(bytes) { return Self.nullCell }
     }
-    let text = ForeignBytes.text(field.trimmed)
-    return text.isEmpty || text.utf8.count == 4 && text.lowercased() == "null" ? nil : text
+    guard let start = bytes.baseAddress, bytes.count < Self.apartLength else {
+      return keepApart(ForeignBytes.text(bytes))
+    }
+    return (start - base) << 24 | bytes.count
+  }
+
+  /// - Returns: nil, with `position` unchanged, unless a closing quote ends the cell.
+  private func singleQuotedCell(
+    at position: inout UnsafePointer<UInt8>, _ base: UnsafePointer<UInt8>, _ scanner: FieldScanner
+  ) -> Int? {
+    let start = position + 1
+    var end = start
+    while end.pointee != 10, end.pointee != Self.singleQuote, end.pointee != UInt8(ascii: "\\") { end += 1 }
+    guard end.pointee == Self.singleQuote, end[1] != Self.singleQuote, end - start < Self.apartLength else {
+      return Self.singleQuoted(at: &position, scanner).map(keepApart)
+    }
+    guard let rest = scanner.field(at: end + 1), rest.trimmed.isEmpty else { return nil }
+    position = rest.end
+    return (start - base) << 24 | (end - start)
+  }
+
+  private func keepApart(_ text: String) -> Int {
+    apart.append(text)
+    return (apart.count - 1) << 24 | Self.apartLength
+  }
+
+  private static func isNullWord(_ text: TextBytes) -> Bool {
+    text.count == 4 && text[0] | 0x20 == UInt8(ascii: "n") && text.lazy.map { $0 | 0x20 }.elementsEqual("null".utf8)
   }
 
   /// Whether a cell in single quotes has a backslash that escapes nothing, as in `'C:\data\new'`.

@@ -1,9 +1,10 @@
+import WeirAnalytics
 import WeirRuntime
 import WeirSyntax
 
 /// The tables and values of an `insert` in flat lists, with its literals decoded. Making it needs no lock.
 ///
-/// It comes from a syntax tree, or from the bytes of a statement that has only literals (`InsertScanner`).
+/// It comes from a syntax tree, from the bytes of a statement that has only literals (`InsertScanner`), or from a file.
 struct InsertValues {
   enum Value {
     /// A truth value is an integer here.
@@ -34,9 +35,31 @@ struct InsertValues {
   /// Whether no value can call script code or read a table.
   private(set) var areConstant = true
 
+  /// The cells that take the place of `values`.
+  private(set) var file: ValueRecords?
+
   var rowCount: Int { rowStarts.count - 1 }
 
   init() {}
+
+  /// Some records of a file as the rows of one table.
+  init(_ rows: Range<Int>, of file: ValueFile, into target: InsertStatement.Target) {
+    targets = [
+      Target(
+        name: target.table.tableName, span: target.table.span, subtable: target.subtable, columns: target.columns,
+        rows: rows)
+    ]
+    self.file = file.contents
+    rowStarts = file.contents.starts
+    expression = file.expression
+  }
+
+  /// - Parameter takesMarks: whether a cell such as `NA` in a file is null.
+  func value(at index: Int, takesMarks: Bool) -> Value {
+    guard let file else { return values[index] }
+    guard let text = file.text(at: index), !takesMarks || !ValueRecords.isMissing(text) else { return .literal(.null) }
+    return .literal(.text(text))
+  }
 
   init(_ statement: InsertStatement) {
     self.statement = statement

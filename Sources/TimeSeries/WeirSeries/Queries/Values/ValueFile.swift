@@ -7,7 +7,7 @@ import WeirSyntax
 struct ValueFile {
   private let path: String
   private let span: SourceSpan
-  private let contents: ValueRecords
+  let contents: ValueRecords
   private let session: SessionContext
 
   /// - Throws: `.io` when the file cannot be read.
@@ -26,24 +26,23 @@ struct ValueFile {
   }
 
   /// Converts the rows. A header that names columns of the target gives their order.
-  /// - Parameter convert: gets values as a statement would have them, and changes nothing.
-  /// - Throws: the error of `convert`, with the line of the first row that causes it.
+  /// - Parameter conversion: gets some of the rows, and changes nothing.
+  /// - Throws: the error of `conversion`, with the line of the first row that causes it.
   func read(
-    into target: InsertStatement.Target, _ convert: ([[Expression?]], InsertStatement.Target) throws -> [InsertPart]
+    into target: InsertStatement.Target, _ conversion: (InsertValues) throws -> [InsertPart]
   ) throws -> [InsertPart] {
+    func convert(_ rows: Range<Int>, _ target: InsertStatement.Target) throws -> [InsertPart] {
+      try conversion(InsertValues(rows, of: self, into: target))
+    }
     // Errors of the statement itself belong to no line.
-    let columns = try convert([], target).first?.columns ?? []
+    let columns = try convert(0..<0, target).first?.columns ?? []
     let names =
       target.columns.isEmpty ? columns.map { Identifier($0.name, span: span, isQuoted: true) } : target.columns
-    let target = try ordered(target, names) { (try? convert([], $0)) != nil }
-    let rows = try contents.records.map { record -> [Expression?] in
-      try Interruption.check()
-      return values(of: record)
-    }
-    do { return try convert(rows, target) } catch {
-      for (row, record) in zip(rows, contents.records) {
+    let target = try ordered(target, names) { (try? convert(0..<0, $0)) != nil }
+    do { return try convert(0..<contents.count, target) } catch {
+      for record in 0..<contents.count {
         try Interruption.check()
-        do { _ = try convert([row], target) } catch { throw located(error, at: record) }
+        do { _ = try convert(record..<record + 1, target) } catch { throw located(error, at: record) }
       }
       throw error
     }
@@ -55,21 +54,22 @@ struct ValueFile {
   /// Calls `body` with the cells of each record, as a statement would have them.
   /// - Throws: the error of `body`, with the line of its record.
   func forEachRow(_ body: ([Expression]) throws -> Void) throws {
-    for record in contents.records {
+    for record in 0..<contents.count {
       try Interruption.check()
-      do { try body(values(of: record)) } catch { throw located(error, at: record) }
+      let cells = (contents.starts[record]..<contents.starts[record + 1]).map(expression)
+      do { try body(cells) } catch { throw located(error, at: record) }
     }
   }
 
-  private func values(of record: ValueRecords.Record) -> [Expression] {
-    record.cells.map { cell in
-      Expression(.constant(cell.map { .string(StringLiteral($0, style: .single)) } ?? .null), span: span)
-    }
+  /// A cell as a statement would have it.
+  func expression(at cell: Int) -> Expression {
+    Expression(
+      .constant(contents.text(at: cell).map { .string(StringLiteral($0, style: .single)) } ?? .null), span: span)
   }
 
-  private func located(_ error: any Error, at record: ValueRecords.Record) -> ScriptError {
+  private func located(_ error: any Error, at record: Int) -> ScriptError {
     var located = ScriptError(error, at: span)
-    located.text = "'\(path)', line \(record.line): \(located.text)"
+    located.text = "'\(path)', line \(contents.line(of: record)): \(located.text)"
     return located
   }
 
@@ -107,7 +107,8 @@ struct ValueFile {
     let indices = known.enumerated().map { $1 ?? $0 }
     guard indices.sorted() == Array(columns.indices) else {
       throw ScriptError(
-        .value, "\(place): the header has `\(named.columns[moved].text)` at another position than the table, "
+        .value,
+        "\(place): the header has `\(named.columns[moved].text)` at another position than the table, "
           + "and its other names do not fit the columns", at: span,
         hint: "rename them in the header, or list the columns in the order of the file")
     }

@@ -8,6 +8,8 @@ struct ValueReader {
 
   init(_ context: QueryContext) { self.context = context }
 
+  var clock: SeriesClock { context.clock }
+
   func value(_ expression: Expression?, for column: SeriesColumn) throws -> Scalar {
     guard let expression else { throw KernelError.arguments("`\(column.name)` gets no value") }
     do {

@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -28,6 +29,8 @@ final class InsertRun {
     var tables: [Int32] = []
     var newChildren: [InsertPart.NewChild] = []
     var newOrdinals: [String: Int32] = [:]
+    /// For the rows of a file, the typed parser of each slot.
+    var lanes: [CellLane?] = []
 
     init(
       _ target: InsertPart.Target, _ names: [Identifier], namesChildren: Bool, _ reader: ValueReader, number: Int
@@ -47,7 +50,7 @@ final class InsertRun {
   /// Consecutive rows of the statement whose values have not been converted yet.
   private struct Run {
     let draft: Draft
-    let rows: Range<Int>
+    var rows: Range<Int>
     let span: SourceSpan
   }
 
@@ -58,7 +61,7 @@ final class InsertRun {
   private let site: SeriesSite
   private let written: InsertValues
   /// Whether the values are the cells of a file.
-  private var isOfFile = false
+  private var isOfFile: Bool { written.file != nil }
   private var created: NewChildren = [:]
   /// The error for a child that is made under two super tables. The errors of its target's values come first.
   private var conflict: KernelError?
@@ -201,8 +204,15 @@ final class InsertRun {
   ) throws {
     let destination: InsertPart.Target = table.family.map { .family($0) } ?? .table(table)
     let draft = try draft(for: destination, target.columns, namesChildren: namesChildren, creates: false)
-    draft.tables += repeatElement(Int32(table.ordinal), count: rows.count)
-    runs.append(Run(draft: draft, rows: rows, span: target.span))
+    add(rows, ofTable: Int32(table.ordinal), to: draft, at: target.span)
+  }
+
+  private func add(_ rows: Range<Int>, ofTable ordinal: Int32, to draft: Draft, at span: SourceSpan) {
+    for _ in rows { draft.tables.append(ordinal) }
+    let last = runs.count - 1
+    guard last >= 0, runs[last].draft === draft, runs[last].rows.upperBound == rows.lowerBound, runs[last].span == span
+    else { return runs.append(Run(draft: draft, rows: rows, span: span)) }
+    runs[last].rows = runs[last].rows.lowerBound..<rows.upperBound
   }
 
   private func add(
@@ -212,8 +222,7 @@ final class InsertRun {
     let draft = try draft(for: .family(family), target.columns, namesChildren: namesChildren, creates: true)
     let ordinal = draft.newOrdinals[child.name] ?? Int32(-1 - draft.newChildren.count)
     if draft.newOrdinals.updateValue(ordinal, forKey: child.name) == nil { draft.newChildren.append(child) }
-    draft.tables += repeatElement(ordinal, count: rows.count)
-    runs.append(Run(draft: draft, rows: rows, span: target.span))
+    add(rows, ofTable: ordinal, to: draft, at: target.span)
     lastCreating = draft.number
     note(child, of: family)
   }
@@ -267,7 +276,8 @@ final class InsertRun {
       throw KernelError(.name, "a column is named twice", rule: .rowSyntax)
     }
     guard slots.contains(where: { $0.column == 0 }) else {
-      throw KernelError(.value, "the timestamp in the first column of a row must not be missing or null", rule: .timestampColumn)
+      throw KernelError(
+        .value, "the timestamp in the first column of a row must not be missing or null", rule: .timestampColumn)
     }
     return slots
   }
@@ -288,6 +298,13 @@ final class InsertRun {
     for row in rows {
       try Interruption.check(atRow: row)
       let first = try firstValue(of: row, width: target.columns.count, names: target.columns.map(\.text))
+      // The draft of the row before takes any child that exists.
+      if row > rows.lowerBound, let name = written.file?.text(at: first + position),
+        let known = family.database.table(name), known.family === family
+      {
+        add(row..<row + 1, ofTable: Int32(known.ordinal), to: runs[runs.count - 1].draft, at: target.span)
+        continue
+      }
       guard case .text(let name) = try value(at: first + position, for: nameColumn, reader) else {
         throw KernelError.value("`tbname` is the name of a child table")
       }
@@ -318,11 +335,8 @@ final class InsertRun {
 
   private func addFile(_ file: Expression, into target: InsertStatement.Target) throws {
     try convertValues()
-    let own = try ValueFile(file, owner.session).read(into: target) { groups, target in
-      var target = target
-      target.rows = .values(groups)
-      let run = InsertRun(owner, InsertValues(InsertStatement(targets: [target])))
-      run.isOfFile = true
+    let own = try ValueFile(file, owner.session).read(into: target) { values in
+      let run = InsertRun(owner, values)
       run.created = created
       _ = try run.findingTables { [] }
       try run.convertValues()
@@ -359,15 +373,22 @@ final class InsertRun {
     let draft = run.draft
     let (columns, precision) = (draft.columns, draft.target.database.precision)
     let width = draft.names.isEmpty ? columns.count : draft.names.count
+    func lane(_ column: Int) -> CellLane? {
+      CellLane(draft.vectors[column], of: columns[column], isKey: column == 0, draft.reader.clock)
+    }
+    let (file, slots) = (written.file, draft.slots)
+    if file != nil, draft.lanes.isEmpty { draft.lanes = slots.map { lane($0.column) } }
     for row in run.rows {
       try Interruption.check(atRow: row)
       let first = try firstValue(
         of: row, width: width, names: draft.names.isEmpty ? columns.map(\.name) : draft.names.map(\.text))
-      for (position, column) in draft.slots {
+      for (slot, (position, column)) in slots.enumerated() {
+        if let file, try draft.lanes[slot]?.append(file.bytes(at: first + position)) == true { continue }
         let read = try value(at: first + position, for: columns[column], draft.reader, isCell: isOfFile)
         if column == 0 {
           guard case .integer(let tick) = read else {
-            throw KernelError(.value, "the timestamp in the first column of a row must not be missing or null", rule: .timestampValue)
+            throw KernelError(
+              .value, "the timestamp in the first column of a row must not be missing or null", rule: .timestampValue)
           }
           // Only the key begins with 1970.
           guard tick >= 0 else {
@@ -375,6 +396,10 @@ final class InsertRun {
           }
         }
         try columns[column].type.append(read, to: &draft.vectors[column], precision)
+        // An integer may have needed a wider vector.
+        if file != nil, let own = draft.lanes[slot], own.vector !== draft.vectors[column] {
+          draft.lanes[slot] = lane(column)
+        }
       }
     }
   }
@@ -394,9 +419,9 @@ final class InsertRun {
   private func value(
     at index: Int, for column: SeriesColumn, _ reader: ValueReader, isCell: Bool = false
   ) throws -> Scalar {
-    if isCell { return try reader.value(ValueFile.value(written.expression(index), for: column), for: column) }
+    let decoded = written.value(at: index, takesMarks: isCell && column.type.form != .text)
     do {
-      if let value = try reader.value(decoded: written.values[index], for: column) { return value }
+      if let value = try reader.value(decoded: decoded, for: column) { return value }
     } catch { throw ScriptError(error, at: written.expression(index)?.span ?? .none) }
     return try reader.value(written.expression(index), for: column)
   }
