@@ -23,6 +23,13 @@ package struct ByteBuffer {
     count += bytes.count
   }
 
+  @inline(__always)
+  mutating func append(byte: UInt8) {
+    if count == capacity { grow(toHold: count + 1) }
+    base[count] = byte
+    count &+= 1
+  }
+
   package mutating func append(_ text: StaticString) {
     append(UnsafeBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount))
   }

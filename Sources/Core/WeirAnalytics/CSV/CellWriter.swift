@@ -2,15 +2,20 @@ import WeirTables
 
 /// Writes the cells of one column as text.
 ///
-/// It holds no strong references: reference counting would slow down the threads that write a table.
+/// It holds no strong references: reference counting would slow down the threads that write a table. Each thread
+/// writes with a copy of its own.
 /// - Precondition: the column stays alive and unchanged while the writer is used.
 struct CellWriter {
   private enum Form: UInt8 {
-    case bool, int16, int32, int64, double, narrowMoment, wideMoment, symbol, string, exactString, other
+    case bool, int16, int32, int64, float, double, narrowMoment, wideMoment, symbol, string, exactString, other
+
+    var isNumber: Bool { rawValue <= Form.wideMoment.rawValue }
   }
 
   private let form: Form
-  private let type: ElementType
+  /// The column of lists whose values have the form.
+  private let lists: Unmanaged<ArrayVector>?
+  private var moments: MomentWriter
   private let raw: UnsafeMutableRawPointer
   private let column: Unmanaged<Vector>
   private let strings: Unmanaged<StringVector>?
@@ -25,9 +30,12 @@ struct CellWriter {
   ///   - keepsStringsExact: also quotes the strings that `ValueRecords` would read as other values.
   init(_ column: Vector, delimiter: UInt8, keepsStringsExact: Bool, hasISOTimes: Bool) {
     self.hasISOTimes = hasISOTimes
-    form = keepsStringsExact && column.storage == .string ? .exactString : CellWriter.form(column)
-    type = column.type
-    raw = column.raw
+    let lists = (column as? ArrayVector).flatMap { CellWriter.form($0.values).isNumber ? $0 : nil }
+    let values = lists?.values ?? column
+    self.lists = lists.map { .passUnretained($0) }
+    form = keepsStringsExact && column.storage == .string ? .exactString : CellWriter.form(values)
+    moments = MomentWriter(column.type, hasISOTimes: hasISOTimes)
+    raw = values.raw
     self.column = .passUnretained(column)
     strings = (column as? StringVector).map { .passUnretained($0) }
     self.delimiter = delimiter
@@ -45,6 +53,7 @@ struct CellWriter {
     case .int32: column.type.isTemporal ? .narrowMoment : column.type == .int ? .int32 : .other
     case .int64: column.type.isTemporal ? .wideMoment : column.type == .long ? .int64 : .other
     case .int8: column.type == .bool ? .bool : .other
+    case .float: .float
     case .double: .double
     case .symbol: .symbol
     case .string: .string
@@ -67,12 +76,30 @@ struct CellWriter {
 
   /// Nothing for a null.
   @inline(__always)
-  func append(_ row: Int, to text: inout ByteBuffer) {
+  mutating func append(_ row: Int, to text: inout ByteBuffer) {
+    guard let lists else { return appendValue(row, to: &text) }
+    appendList(row, of: lists, to: &text)
+  }
+
+  @inline(never)
+  private mutating func appendList(_ row: Int, of lists: Unmanaged<ArrayVector>, to text: inout ByteBuffer) {
+    let range = lists._withUnsafeGuaranteedRef { $0.isNull(at: row) ? 0..<0 : $0.offsets[row]..<$0.offsets[row + 1] }
+    if range.isEmpty { return }
+    for index in range {
+      text.append(byte: index == range.lowerBound ? FieldScanner.quote : UInt8(ascii: ","))
+      appendValue(index, to: &text)
+    }
+    text.append(byte: FieldScanner.quote)
+  }
+
+  @inline(__always)
+  private mutating func appendValue(_ row: Int, to text: inout ByteBuffer) {
     switch form {
     case .bool: appendBool(raw.assumingMemoryBound(to: Int8.self)[row], to: &text)
     case .int16: appendInteger(raw.assumingMemoryBound(to: Int16.self)[row], to: &text)
     case .int32: appendInteger(raw.assumingMemoryBound(to: Int32.self)[row], to: &text)
     case .int64: appendInteger(raw.assumingMemoryBound(to: Int64.self)[row], to: &text)
+    case .float: appendFloat(raw.assumingMemoryBound(to: Float.self)[row], to: &text)
     case .double: appendDouble(raw.assumingMemoryBound(to: Double.self)[row], to: &text)
     case .narrowMoment: appendMoment(raw.assumingMemoryBound(to: Int32.self)[row], to: &text)
     case .wideMoment: appendMoment(raw.assumingMemoryBound(to: Int64.self)[row], to: &text)
@@ -89,11 +116,19 @@ struct CellWriter {
   }
 
   @inline(__always)
-  private func appendMoment<Integer: VectorElement & FixedWidthInteger>(_ value: Integer, to text: inout ByteBuffer) {
+  private mutating func appendMoment<Integer: VectorElement & FixedWidthInteger>(
+    _ value: Integer, to text: inout ByteBuffer
+  ) {
+    if !value.isNull { text.append(upTo: TemporalText.bytesMax) { moments.write(Int64(value), to: $0) } }
+  }
+
+  private func appendFloat(_ value: Float, to text: inout ByteBuffer) {
     if value.isNull { return }
-    text.append(upTo: TemporalText.bytesMax) {
-      hasISOTimes ? ISOTimes.write(Int64(value), type, to: $0) : TemporalText.write(Int64(value), type, to: $0)
-    }
+    // No two decimals of up to six digits are the same float, so one that reads back to the value is the shortest.
+    let power: Double = abs(value) < 100 ? 1e4 : 1e2
+    let units: Double = abs(value) < 10_000 ? Double(Int(Double(value) * power + (value < 0 ? -0.5 : 0.5))) : 0
+    guard abs(units) >= 10, Float(units / power) == value else { return text.append(NumberText.shortest(value)) }
+    appendDouble(units / power, to: &text)
   }
 
   private func appendBool(_ value: Int8, to text: inout ByteBuffer) {

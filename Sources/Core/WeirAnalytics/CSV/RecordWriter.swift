@@ -55,19 +55,22 @@ package struct RecordWriter {
     }
   }
 
-  private func writeBlock(_ rows: Range<Int>, _ writers: [CellWriter], to text: inout ByteBuffer) {
+  private func writeBlock(_ rows: Range<Int>, _ writers: [CellWriter], to shared: inout ByteBuffer) {
+    // The buffers of all threads lie in one cache line, so each thread counts its bytes in a copy.
+    var (text, writers) = (shared, writers)
+    defer { shared = text }
     text.removeAll()
-    writers.withUnsafeBufferPointer { writers in
+    writers.withUnsafeMutableBufferPointer { writers in
       delimiter.withUnsafeBufferPointer { delimiter in
         for row in rows {
           let start = text.count
           for index in 0..<writers.count {
-            if index > 0 { text.append(delimiter) }
+            if index > 0 { for byte in delimiter { text.append(byte: byte) } }
             writers[index].append(row, to: &text)
           }
           // An empty line would be no record.
           if text.count == start { text.append("\"\"") }
-          text.append("\n")
+          text.append(byte: 10)
         }
       }
     }

@@ -17,6 +17,13 @@ package enum NumberText {
 
   /// Writes an integer into a buffer of `integerBytesMax` bytes, and gives its length.
   package static func write(_ value: Int64, to bytes: UnsafeMutableBufferPointer<UInt8>) -> Int {
+    if value >= 0, value < 100_000_000, bytes.count >= 8 {
+      let digits = eightDigits(UInt64(truncatingIfNeeded: value))
+      let zeros = (digits | 1 << 56).trailingZeroBitCount >> 3
+      UnsafeMutableRawBufferPointer(bytes).storeBytes(
+        of: (digits | 0x3030_3030_3030_3030) &>> (8 &* zeros), as: UInt64.self)
+      return 8 &- zeros
+    }
     var rest = value.magnitude
     var count = value < 0 ? 2 : 1
     var limit: UInt64 = 10
@@ -36,6 +43,17 @@ package enum NumberText {
     return count
   }
 
+  /// The digits of a number below 10^8 as the bytes of a word, the first digit lowest. Each step divides all its lanes
+  /// by one multiplication.
+  @inline(__always)
+  private static func eightDigits(_ number: UInt64) -> UInt64 {
+    let fours = number / 10_000 | (number % 10_000) << 32
+    let hundreds = (fours &* 10_486) >> 20 & 0x7F_0000_007F
+    let twos = hundreds | (fours &- 100 &* hundreds) << 16
+    let tens = (twos &* 103) >> 10 & 0x000F_000F_000F_000F
+    return tens | (twos &- 10 &* tens) << 8
+  }
+
   /// The maximum length of a double: that of `-2.2250738585072014e-308`.
   package static let doubleBytesMax = 24
 
@@ -45,8 +63,10 @@ package enum NumberText {
     // Most numbers have few digits. No two decimals of up to 15 digits are the same double, so one that reads back to
     // the value is the shortest.
     if magnitude >= 1e-3, magnitude < 1e9 {
-      let millionths = (magnitude * 1e6).rounded()
-      if millionths / 1e6 == magnitude { return write(millionths: Int64(millionths), isNegative: value < 0, to: bytes) }
+      let millionths = Int64(magnitude * 1e6 + 0.5)
+      if Double(millionths) / 1e6 == magnitude {
+        return write(millionths: millionths, isNegative: value < 0, to: bytes)
+      }
     }
     var text = shortest(value)
     return text.withUTF8 { text in
@@ -64,15 +84,11 @@ package enum NumberText {
     let (whole, fraction) = millionths.quotientAndRemainder(dividingBy: 1_000_000)
     count += write(whole, to: UnsafeMutableBufferPointer(rebasing: bytes[count...]))
     guard fraction > 0 else { return count }
-    bytes[count] = UInt8(ascii: ".")
-    var rest = fraction
-    for place in stride(from: count + 6, to: count, by: -1) {
-      bytes[place] = 48 + UInt8(truncatingIfNeeded: rest % 10)
-      rest /= 10
-    }
-    count += 7
-    while bytes[count - 1] == UInt8(ascii: "0") { count -= 1 }
-    return count
+    // The word has the point, six digits and a zero.
+    let digits = eightDigits(UInt64(truncatingIfNeeded: fraction &* 10))
+    UnsafeMutableRawBufferPointer(bytes).storeBytes(
+      of: digits | 0x3030_3030_3030_302E, toByteOffset: count, as: UInt64.self)
+    return count &+ 8 &- digits.leadingZeroBitCount >> 3
   }
 
   /// The shortest decimal that parses to the same 32-bit value.
