@@ -189,11 +189,14 @@ package final class Lowerer {
   func rootFunction(named name: String) -> Function? {
     guard module?.isScript != false else { return session.catalog.function(name) }
     // Stored functions prefer a built-in to a function of their caller. That of a host program has no text to store.
-    if module != nil, !(session.functions[name] is BuiltinFunction), let builtin = session.catalog.function(name) {
+    if module != nil, !(session.functions[name] is BuiltinFunction),
+      let builtin = session.builtinOrOlderView(named: name)
+    {
       return builtin
     }
-    return unitFunctions[name] ?? session.functions[name] ?? session.catalog.function(name) ?? session.receivedFunction(
-      named: name) ?? session.storedFunction(named: name)
+    return unitFunctions[name] ?? session.functions[name] ?? session.builtinOrOlderView(named: name)
+      ?? session.receivedFunction(
+        named: name) ?? session.storedFunction(named: name)
   }
 
   /// The modules in use that have a function `name`, when there are several and none is meant.

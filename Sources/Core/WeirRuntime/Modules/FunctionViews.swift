@@ -284,6 +284,15 @@ extension SessionContext {
     }
   }
 
+  /// The built-in called `name`, or a function view of that name that is older than the built-in.
+  func builtinOrOlderView(named name: String) -> Function? {
+    guard let builtin = catalog.function(name) else { return nil }
+    guard let format = AddedBuiltins.formats[name], let view = keptView(name), !view.isModule,
+      view.unit.legacy.precedes(format: format)
+    else { return builtin }
+    return define(name, from: view.unit)
+  }
+
   /// The function view called `name`, or else a function that stored code has brought along.
   func storedFunction(named name: String) -> Function? {
     guard let view = keptView(name), !view.isModule else { return carrier(of: name)?.functions[name] }

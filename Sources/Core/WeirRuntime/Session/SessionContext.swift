@@ -154,8 +154,8 @@ package final class SessionContext: TableReader {
     MemoryWatch.begin()
     state = .allocate(capacity: 1)
     lossReceiver = LossReceiver { [state] in
- state.isLossDue()
- } receive: { [state] in
+      state.isLossDue()
+    } receive: { [state] in
       try state.pointee.session.takeUnretainedValue().report($0, at: state.pointee.callSpan)
     }
     state.initialize(to: ExecutionState(session: self, cancellation: cancellation))
@@ -194,7 +194,7 @@ package final class SessionContext: TableReader {
   /// of the module `a::b`.
   package func function(named name: String) -> Function? {
     for module in modules.imported { if let function = module.functions[name] { return function } }
-    return functions[name] ?? moduleFunction(name) ?? catalog.function(name) ?? receivedFunction(named: name)
+    return functions[name] ?? moduleFunction(name) ?? builtinOrOlderView(named: name) ?? receivedFunction(named: name)
       ?? storedFunction(named: name) ?? catalog.unbuilt.function(name)
   }
 

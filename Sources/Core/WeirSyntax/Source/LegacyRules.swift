@@ -23,6 +23,9 @@ package struct LegacyRules: Sendable, Equatable {
 
   package init(format: UInt8) { self.format = format }
 
+  /// Whether the code was stored before the release that writes a format.
+  package func precedes(format other: UInt8) -> Bool { format < other }
+
   /// The former meanings of both.
   package func combined(with other: LegacyRules) -> LegacyRules { format <= other.format ? self : other }
 
