@@ -159,6 +159,11 @@ var targets: [Target] = [
       "WeirStreams", "WeirBuiltins", "WeirStorage", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirTables",
       "WeirHost",
     ]),
+  module(
+    "WeirGraphs", in: "Streaming", hot + compact,
+    imports: [
+      "WeirStreams", "WeirAdmin", "WeirRuntime", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost",
+    ]),
   module("WeirRaft", in: "Streaming", hot, imports: ["WeirLog", "WeirHost"]),
   module(
     "WeirCluster", in: "Streaming", hot,
@@ -202,7 +207,7 @@ var targets: [Target] = [
     imports: [
       "WeirSeries", "WeirCluster", "WeirStreams", "WeirBuiltins", "WeirQueries", "WeirRuntime", "WeirSyntax",
       "WeirTables", "WeirHost", "WeirWide", "WeirSearch", "WeirWire", "WeirArrow", "WeirEvents", "WeirBacktest",
-      "WeirConnect", "WeirStorage", "CWeir", "WeirScience", "WeirAdmin", "WeirPortability",
+      "WeirConnect", "WeirStorage", "CWeir", "WeirScience", "WeirAdmin", "WeirPortability", "WeirGraphs",
     ]),
   module("WeirFoundation", in: "Libraries", standard, imports: ["Weir"]),
   module(
@@ -223,7 +228,7 @@ var targets: [Target] = [
     imports: [
       "Weir", "WeirWire", "WeirSearch", "WeirSeries", "WeirRuntime", "WeirTables", "WeirHost", "CTLS", "CPBKDF2",
       "WeirAnalytics", "WeirCluster", "WeirLog", "WeirStorage", "WeirStreams", "WeirWide", "WeirAdmin", "NIOCore",
-      "NIOPosix", "NIOHTTP1",
+      "NIOPosix", "NIOHTTP1", "WeirGraphs",
     ]),
 
   module(

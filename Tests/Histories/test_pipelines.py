@@ -7,6 +7,7 @@ import time
 
 import pytest
 
+from graphs import GraphPipeline
 from pipelines import Pipeline, rows
 from process import Process
 from running import FIRST_SEED, SCALE
@@ -32,9 +33,11 @@ def start(pipeline: Pipeline) -> str:
 
 
 def writes(pipeline: Pipeline, chance: random.Random) -> str:
-    return "\n".join(
-        appending(source, chance.randint(1, 5), chance.choice([1, 1, 1, 2, 3, 6])) for source in pipeline.sources
-    )
+    lines = [appending(source, chance.randint(1, 5), chance.choice([1, 1, 1, 2, 3, 6])) for source in pipeline.sources]
+    # The interval of a graph is longer than a history, so a stop takes its checkpoints.
+    if isinstance(pipeline, GraphPipeline) and chance.random() < 0.5:
+        lines.insert(chance.randint(0, len(lines)), pipeline.CHECKPOINT)
+    return "\n".join(lines)
 
 
 def ending(pipeline: Pipeline) -> list[str]:
@@ -43,8 +46,8 @@ def ending(pipeline: Pipeline) -> list[str]:
     return [f"{rest}\nflushStreaming(); flushStreaming(); 0", *queries]
 
 
-def compare(seed: int, weir: Process, results: list) -> None:
-    plain = Pipeline(seed, is_saved=False)
+def compare(seed: int, weir: Process, results: list, kind: type = Pipeline) -> None:
+    plain = kind(seed, is_saved=False)
     with Process(environment={"WEIR_EXECUTION_MODE": "plain"}) as other:
         run(other, start(plain))
         expected = [run(other, text) for text in ending(plain)]
@@ -54,9 +57,10 @@ def compare(seed: int, weir: Process, results: list) -> None:
     assert "[partial-checkpoint]" not in story and "have not finished" not in story, story
 
 
+@pytest.mark.parametrize("kind", [Pipeline, GraphPipeline])
 @pytest.mark.parametrize("seed", SEEDS)
-def test_kills_and_full_disks(seed: int) -> None:
-    chance, pipeline = random.Random(f"faults {seed}"), Pipeline(seed, is_saved=True)
+def test_kills_and_full_disks(seed: int, kind: type) -> None:
+    chance, pipeline = random.Random(f"faults {seed}"), kind(seed, is_saved=True)
     with Process(settings={"subExecutors": chance.choice([1, 3])}) as weir:
         run(weir, start(pipeline))
         for _ in range(4):
@@ -72,23 +76,24 @@ def test_kills_and_full_disks(seed: int) -> None:
                 run(weir, writes(pipeline, chance))
             weir.restart(kill=fault != "exit")
             run(weir, start(pipeline))
-        compare(seed, weir, [run(weir, text) for text in ending(pipeline)])
+        compare(seed, weir, [run(weir, text) for text in ending(pipeline)], kind)
 
 
 def on_node(text: str, node: str = "`NODE1") -> str:
     return f"runScriptOnNode({node}, {json.dumps(text)})"
 
 
+@pytest.mark.parametrize("kind", [Pipeline, GraphPipeline])
 @pytest.mark.parametrize("seed", SEEDS)
-def test_power_cuts(seed: int) -> None:
+def test_power_cuts(seed: int, kind: type) -> None:
     """The disk of a simulated node loses what was not synced."""
-    chance, pipeline = random.Random(f"power {seed}"), Pipeline(seed, is_saved=True)
+    chance, pipeline = random.Random(f"power {seed}"), kind(seed, is_saved=True)
     with Process() as weir:
         run(weir, f"cluster = createSimCluster(1, seed={seed})\n{on_node(start(pipeline))}")
         for _ in range(4):
             run(weir, on_node(f"{writes(pipeline, chance)}\n{writes(pipeline, chance)}"))
             run(weir, f"crashDataNode(`NODE1, `power)\nstartDataNode(`NODE1)\n{on_node(start(pipeline))}")
-        compare(seed, weir, [run(weir, on_node(text)) for text in ending(pipeline)])
+        compare(seed, weir, [run(weir, on_node(text)) for text in ending(pipeline)], kind)
 
 
 # The two fixed seeds have inner tables in the synchronous mode, behind a worker and behind a dispatch engine.

@@ -68,6 +68,17 @@ def test_a_view_keeps_its_positions(run, tmp_path: Path, stored_format: int, sum
     assert run("sums(table(1 2 as g, 9 5 as x))") == [sums]
 
 
+@pytest.mark.parametrize(
+    ("name", "stored_format", "size"),
+    [("getQueryStatus", 6, "3"), ("getQueryStatus", 7, "0"), ("getStreamGraphMeta", 7, "3")],
+)
+def test_a_view_outranks_only_a_newer_builtin(run, tmp_path: Path, name: str, stored_format: int, size: str) -> None:
+    for view, body in [(name, "1 2 3"), ("caller", f"{name}()")]:
+        text = f"// function view {view} function 0 admin\ndef {view}() {{ return {body} }}\n"
+        (tmp_path / f"functionViews/{view}.dos").write_text(f"{text}// read by the rules of format {stored_format}\n")
+    assert run("size(caller())") == run(f"size({name}())") == run(f"size(funcByName(`{name})())") == [size]
+
+
 @pytest.mark.parametrize(("stored_format", "halves"), [(6, "[1,]"), (7, "[1.5]")])
 def test_a_view_keeps_the_rules_of_with(run, tmp_path, stored_format, halves):
     run("""create database p; create table p.t (ts timestamp, v int); insert into p.t values (1, 3) (2, null);

@@ -27,10 +27,11 @@ enum ModuleBorders {
     "WeirCluster": ["WeirStreams", "WeirRaft"],
     "WeirEvents": ["WeirWire"],
     "WeirBacktest": ["WeirStreams"],
+    "WeirGraphs": ["WeirStreams", "WeirAdmin"],
     "WeirConnect": ["WeirStreams", "WeirBuiltins"],
     "Weir": [
       "WeirScience", "WeirAdmin", "WeirCluster", "WeirPortability", "WeirWide", "WeirSearch", "WeirEvents",
-      "WeirBacktest", "WeirArrow", "WeirConnect", "CWeir",
+      "WeirBacktest", "WeirArrow", "WeirConnect", "WeirGraphs", "CWeir",
     ],
     "WeirServer": ["Weir", "NIOCore", "NIOPosix", "NIOHTTP1"],
     "WeirFoundation": ["Weir"],

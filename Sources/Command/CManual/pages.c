@@ -84,6 +84,12 @@ static const WeirManualPage pages[] = {
   {"triggers", (const unsigned char[]){
 #embed "../../../docs/triggers.md" suffix(, 0)
   }},
+  {"graphs", (const unsigned char[]){
+#embed "../../../docs/graphs.md" suffix(, 0)
+  }},
+  {"live-bars", (const unsigned char[]){
+#embed "../../../docs/live-bars.md" suffix(, 0)
+  }},
   {"checkpoints", (const unsigned char[]){
 #embed "../../../docs/checkpoints.md" suffix(, 0)
   }},

@@ -31,7 +31,7 @@ extension StandardCatalog {
           getUserListOfAllClusters getUserPasswordStatus
           getUserTableAccessRecords oauthLogin removeIPBlackList removeIPWhiteList
           rotateTDEKey scramClientFinal scramClientFirst setIPConnectionLimit setSystem
-          setTableSensitiveColumn updateStreamGraphUserTickets
+          setTableSensitiveColumn
           """),
       UnbuiltNames.Group(
         advice: "a database on disk needs no care of this kind",
@@ -48,30 +48,23 @@ extension StandardCatalog {
       UnbuiltNames.Group(
         advice: "there are other stream engines, such as `createReactiveStateEngine` and `createTimeSeriesEngine`",
         names: """
-          appendForPrediction appendOrcaStreamTable
+          appendForPrediction
           changelogStreamTable
           createCryptoOrderBookEngine createDeviceEngine
           createGPLearnEngine
-          createOrcaHaKeyedStreamTable createOrcaHaStreamTable createOrcaKeyedStreamTable
-          createOrcaLatestKeyedStreamTable createOrcaStreamTable createOrderBookSnapshotEngine
-          createOrderReconstituteEngine createSSEOrderReconstructionEngine createStreamGraph
+          createOrderBookSnapshotEngine
+          createOrderReconstituteEngine createSSEOrderReconstructionEngine
           createYieldCurveEngine
-          dropOrcaStreamTable dropStreamGraph
           forceTriggerOrderBookSnapshot
           genOutputColumnsForOBSnapshotEngine
-          getOrcaCheckpointConfig
-          getOrcaCheckpointJobInfo getOrcaCheckpointSubjobInfo getOrcaDataLineage getOrcaStateMachineEventTaskStatus
-          getOrcaStreamEngineMeta getOrcaStreamTableMeta getOrcaStreamTaskSubscriptionMeta
-          getStreamGraph getStreamGraphInfo getStreamGraphMeta
           getStreamingSQLSubscriptionInfo
           getStreamTableChangelog
-          getUdfEngineVariable
-          purgeStreamGraphRecords resubmitStreamGraph resumeTimerEngine
-          setOrcaCheckpointConfig startStreamGraph stateMavg
-          stopStreamGraph stopTimerEngine
+          stateMavg
           updateOrderBookEngineParams
-          useOrcaStreamEngine useOrcaStreamTable warmupOrcaStreamEngine
           """),
+      UnbuiltNames.Group(
+        advice: "a stream graph runs on one node with its owner's rights; see `getStreamGraphInfo`",
+        names: "getOrcaDataLineage getOrcaStateMachineEventTaskStatus updateStreamGraphUserTickets"),
       UnbuiltNames.Group(
         advice: "use `keyedTable`, `indexedTable`, `mvccTable` or `createPartitionedTable`",
         names: """

@@ -34,6 +34,9 @@ static const WeirHelpTopic topics[] = {
   {"finance", (const unsigned char[]){
 #embed "Topics/finance.txt" suffix(, 0)
   }},
+  {"graphs", (const unsigned char[]){
+#embed "Topics/graphs.txt" suffix(, 0)
+  }},
   {"higher-order", (const unsigned char[]){
 #embed "Topics/higher-order.txt" suffix(, 0)
   }},

@@ -37,6 +37,6 @@ extension LanguageCatalog {
     makeUnifiedObjCall median objCall setAttr shift stopPublishTable unifiedObjCall
 
     generateTextFromTable getClusterLiveDataNodes getDataNodeConfig getDFSTables getRequiredAPIVersion
-    getStreamTableTimestamp isDecimal isNodeInitialized uploadModule
+    getStreamTableTimestamp isDecimal isNodeInitialized orcaObj uploadModule
     """.split(whereSeparator: \.isWhitespace).map(String.init))
 }

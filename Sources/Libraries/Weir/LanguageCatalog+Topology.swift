@@ -1,4 +1,5 @@
 import WeirConnect
+import WeirGraphs
 import WeirRuntime
 import WeirSeries
 import WeirStreams
@@ -7,7 +8,7 @@ import WeirTables
 // The functions that need both the subscriptions and the time-series databases.
 extension LanguageCatalog {
   static let streamTopology = Builtin("getStreamTopology()") { call in
-    var nodes = try StreamNode.all(in: call.session)
+    var nodes = try GraphCatalog.topology(try StreamNode.all(in: call.session), in: call.session)
     for stream in try SeriesSite.of(call.session).streamProgress() {
       let sinks = stream.receivers.map { StreamNode($0, of: stream) }
       nodes += [StreamNode(stream, sinks: sinks)] + sinks

@@ -5,6 +5,7 @@ import WeirBuiltins
 import WeirCluster
 import WeirConnect
 import WeirEvents
+import WeirGraphs
 import WeirPortability
 import WeirQueries
 import WeirRuntime
@@ -22,7 +23,7 @@ package enum LanguageCatalog {
     ScienceCatalog.extension, AdminCatalog.extension, StreamCatalog.extension, SeriesCatalog.extension,
     PortabilityRule.extension, ClusterCatalog.extension, WideCatalog.extension, SearchCatalog.extension,
     WireCatalog.extension, ParquetCatalog.extension, EventCatalog.extension, BacktestCatalog.extension,
-    MQTTCatalog.extension, ODBCCatalog.extension, StoreChecks.extension,
+    MQTTCatalog.extension, ODBCCatalog.extension, StoreChecks.extension, GraphCatalog.extension,
     Extension(topics: [FunctionTopic("Streams", [streamTopology]).forEveryone]),
   ]
 

@@ -1,6 +1,7 @@
 import WeirAdmin
 import WeirCluster
 import WeirHost
+import WeirGraphs
 import WeirRuntime
 import WeirSearch
 import WeirSeries
@@ -20,6 +21,7 @@ package enum StoreChecks {
     } stores: {
       try DefinitionCheck.run(check)
       try JobFolder(in: check.directory, on: check.disk).check(check)
+      try GraphFolder(in: check.directory, on: check.disk).check(check)
       try WideCheck.run(check)
       try StreamCheck.run(check)
       try SearchCheck.run(check)

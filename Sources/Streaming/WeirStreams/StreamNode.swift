@@ -4,7 +4,7 @@ import WeirTables
 /// A table, subscription, engine, stream, or a source or sink of another process in the graph of `getStreamTopology`.
 package struct StreamNode: Sendable {
   package enum Kind: String, Sendable {
-    case table, subscription, engine, stream, source, sink
+    case table, subscription, engine, stream, source, sink, graph
 
     /// The id of the node of this kind with a name, such as `table:trades`.
     package func id(_ name: String) -> String { "\(rawValue):\(name)" }

@@ -171,6 +171,7 @@ export class Streams {
       table: rowsScript({ name, rowCount }),
       subscription: "getStreamingStat(`subWorkers)",
       engine: "getStreamEngineStat()",
+      graph: `getStreamGraphMeta(${JSON.stringify(name)})`,
       stream:
         "select stream_name, db_name, status, message, late_rows, target_db, target_table, `trigger`, `watermark`, " +
         "create_time, sql from information_schema.ins_streams",
@@ -181,7 +182,9 @@ export class Streams {
             "from information_schema.ins_streams"
           : 'select * from getStreamTopology() where kind = "sink"',
     };
-    const card = html("button", { class: `node ${kind}`, "data-name": name, click: () => this.show(scripts[kind]) });
+    // The class `graph` is that of the whole drawing.
+    const style = kind === "graph" ? "stream" : kind;
+    const card = html("button", { class: `node ${style}`, "data-name": name, click: () => this.show(scripts[kind]) });
     Object.assign(card.style, { left: `${x}px`, top: `${y}px`, width: `${box.width}px`, height: `${box.height}px` });
     return card;
   }
@@ -206,6 +209,7 @@ export class Streams {
       {
         subscription: detail === "client" ? "client" : kind,
         stream: detail === "ready" ? kind : `${detail} stream`,
+        graph: `${detail} graph`,
         source: `${detail} source`,
         sink: `${detail} sink`,
       }[kind] ?? detail;
@@ -223,9 +227,9 @@ export class Streams {
       .filter(Boolean)
       .join("\n");
     // The table of a subscription is the node before it, and the database goes above the name.
-    const [, database, own] = name.match(
-      kind === "table" || kind === "stream" ? /^(?:([^.]*)\.)?([^]*)$/ : /^()(?:[^/]*\/(?=\S))?([^]*)$/,
-    );
+    const [, database, own] =
+      name.match(/^(?:([^./]*)\.)?orca_(?:table|graph)\.([^./]*)$/) ??
+      name.match(kind === "table" || kind === "stream" ? /^(?:([^.]*)\.)?([^]*)$/ : /^()(?:[^/]*\/(?=\S))?([^]*)$/);
     card.replaceChildren(
       html("small", {}, database ? `${heading} in ${database}` : heading),
       html("strong", {}, own),

@@ -103,6 +103,8 @@ extension UserDirectory: AccessPolicy {
 
   private func isOpen(_ object: SecuredObject, in state: State) -> Bool {
     guard object.kind.startsOpen, !state.closed.contains(object) else { return false }
+    // The tables of stream graphs start closed. A name that no table has is free for everyone.
+    if object.sharer != nil, GraphHooks.isTableName(object.name) { return false }
     return object.kind == .shared || (!settings.requiresGrants && damage == nil)
   }
 

@@ -53,6 +53,8 @@ final class MethodCallNode: Node {
   /// The function, or the variable that may hold one, of that name: for a target that is no instance.
   let function: Node?
   let hint: String?
+  /// The source text of the receiver and the arguments, for the method of a `MethodReceiver`.
+  var argumentNames: ArgumentNames?
   /// The method of the last call, with its bound call.
   private var lastCall: MethodInvocation?
 
@@ -71,6 +73,11 @@ final class MethodCallNode: Node {
     let value = try target.eval(frame)
     do {
       if value.kindByte == HeapKind.instance.rawValue { return try callMethod(value, frame) }
+      if value.heapKind == .resource, let method = (value.object as? any MethodReceiver)?.method(name) {
+        let all: [ArgumentNode] = [ArgumentNode(keyword: nil, node: HeldNode(value, span: target.span))] + arguments
+        let bound: [Node?] = try ArgumentBinding.bind(all, to: method.parameters, name: name)
+        return try CallNode(method, bound, names: argumentNames, ownsArguments: true, span: span).eval(frame)
+      }
       if let function { return try call(function, value, frame) }
       if let member = try Indexing.member(value, name) {
         guard !member.isVoid else {

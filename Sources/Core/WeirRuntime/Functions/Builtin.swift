@@ -475,7 +475,9 @@ enum SignatureParser {
       return FunctionParameters([])
     }
     let inside = signature[signature.index(after: open)..<close]
-    return FunctionParameters(split(inside).map(parameter))
+    let list: [FunctionParameter] = split(inside).map(parameter)
+    // The first parameter of a method is its receiver.
+    return FunctionParameters(list, implicit: list.first?.name == "self" ? 1 : 0)
   }
 
   /// At commas outside of brackets and quotes.

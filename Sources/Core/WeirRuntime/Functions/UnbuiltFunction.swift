@@ -7,7 +7,7 @@ package final class UnbuiltFunction: Function, @unchecked Sendable {
   /// What to use instead, or why there is no such function; nil where there is nothing to say.
   private let advice: String?
 
-  init(name: String, advice: String?) {
+  package init(name: String, advice: String?) {
     self.advice = advice
     super.init(name: name, parameters: .anything, isAggregate: false)
   }

@@ -194,7 +194,8 @@ extension Lowerer {
     {
       return ForgetLocalNode(LocalNode(slot: slot, name: name, span: span), span: span)
     }
-    if scope.columns != nil, function.name != "count", let star = arguments.lazy.compactMap(\.value).first(where: \.isStar)
+    if scope.columns != nil, function.name != "count",
+      let star = arguments.lazy.compactMap(\.value).first(where: \.isStar)
     {
       return failed(
         .syntax, "only `count` accepts `*` as an argument", at: star.span,
@@ -325,13 +326,16 @@ extension Lowerer {
       let hint =
         functionNode(method.text, scope, at: span) == nil ? session.hint(for: method.text, among: functionNames) : nil
       return failed(
-        .unknownName(library.text, at: target.span, hint: hint ?? "call the function without a prefix: `\(method.text)(…)`"))
+        .unknownName(
+          library.text, at: target.span, hint: hint ?? "call the function without a prefix: `\(method.text)(…)`"))
     }
     if mayBeMethod(method, scope, at: span) {
       let function = plainFunction(method, scope, at: span)
       let hint = function == nil ? methodHint(method.text) : nil
-      return MethodCallNode(
+      let node: MethodCallNode = MethodCallNode(
         lower(target, scope), method.text, argumentNodes(arguments, scope), function: function, hint: hint, span: span)
+      node.argumentNames = ArgumentNames([nil] + arguments.map(argumentName), elements: [], aliased: [])
+      return node
     }
     if let receiver = (function(named: method.text) as? BuiltinFunction)?.declaration.receiver, !method.isQualified {
       let last = Argument(keyword: Identifier(receiver, span: target.span), value: target)
@@ -345,6 +349,7 @@ extension Lowerer {
   /// Whether `x.m` may ask for a method of an instance: some class has one of that name, or nothing else has.
   private func mayBeMethod(_ method: Name, _ scope: Scope, at span: SourceSpan) -> Bool {
     if method.isQualified { return false }
+    if scope.columns == nil, session.catalog.graphs?.isMethod(method.text) == true { return true }
     return methodNames.contains(method.text) || plainFunction(method, scope, at: span) == nil
   }
 

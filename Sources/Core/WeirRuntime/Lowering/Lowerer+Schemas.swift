@@ -10,7 +10,7 @@ extension Lowerer {
       variable(words[0], scope, at: expression.span) == nil, scope.columns?.index(of: words[0]) == nil,
       !sharedNames.contains(words[0]), session.shared.value(words[0]) == nil
     else { return nil }
-    let isKnown = words.count == 3 ? isCatalog(words[0]) : isSchema(words[0])
+    let isKnown = words.count == 3 ? isCatalog(words[0]) : isSchemaOfTables(words[0])
     return isKnown ? SchemaTableNode(StoredName.schema(words.dropLast()), words[words.count - 1], expression.span) : nil
   }
 
@@ -22,6 +22,9 @@ extension Lowerer {
   func isSchema(_ name: String) -> Bool {
     do { return try unitSchemas.contains(name) || session.databases.schemas.hasSchema(name) } catch { return false }
   }
+
+  /// Whether a name is that of a schema, or of the one that stream graphs have in every catalog.
+  func isSchemaOfTables(_ name: String) -> Bool { name == GraphHooks.tableSchema || isSchema(name) }
 
   /// Remembers the names that a call makes, for later statements of the unit.
   func noteSchemas(_ function: BuiltinFunction, _ arguments: [Node?]) {
@@ -95,7 +98,22 @@ final class SchemaTableNode: Node {
       let databases = frame.session.databases
       let directory = try database.directory(frame.session)
       return Cell(object: try databases.table(table, in: try databases.database(directory)), kind: .resource)
-    } catch { throw placed(error) }
+    } catch {
+      do { return try graphTable(in: frame.session, after: error) } catch { throw placed(error) }
+    }
+  }
+
+  /// The table of a stream graph. A user's own schema of that name comes first.
+  private func graphTable(in session: SessionContext, after error: any Error) throws -> Cell {
+    let (catalog, schema): (String, String) = database.words(session)
+    guard schema == GraphHooks.tableSchema else { throw error }
+    if let found = try session.catalog.graphs?.table(catalog, table, session) { return found }
+    let schemas: SchemaCatalogs = session.databases.schemas
+    if try schemas.exists(catalog), try schemas.schemas(of: catalog).contains(where: { $0.name == schema }) {
+      throw error
+    }
+    let name: String = [catalog, schema, table].filter { !$0.isEmpty }.joined(separator: ".")
+    throw KernelError(.name, "there is no stream table \(name)", hint: "`getOrcaStreamTableMeta()` lists them")
   }
 }
 

@@ -36,6 +36,8 @@ package enum ExtensionHook: Sendable {
   case refusals(@Sendable (Statement, SessionContext, _ readsTables: Bool) -> [ScriptError])
   /// Checks the new copy of a home, before it replaces the earlier one.
   case copyCheck(@Sendable (HomeCheck) throws -> Void)
+  /// The tables and the methods of stream graphs.
+  case graphs(GraphHooks)
   /// The limits of DolphinDB.
   case serverRules(any ServerRules)
 }

@@ -20,6 +20,7 @@ package final class FunctionCatalog: Sendable {
   package let refusals: (@Sendable (Statement, SessionContext, _ readsTables: Bool) -> [ScriptError])?
   let copyCheck: (@Sendable (HomeCheck) throws -> Void)?
   let serverRules: (any ServerRules)?
+  let graphs: GraphHooks?
   let urls: (@Sendable (String, SessionContext) throws -> DataFile)?
   let files: (@Sendable (String, SessionContext) throws -> Cell)?
   /// Returns the text of `help` for a declaration; nil where the catalog has no texts.
@@ -56,6 +57,7 @@ package final class FunctionCatalog: Sendable {
     refusals = hooks.compactMap { if case .refusals(let check) = $0 { check } else { nil } }.first
     copyCheck = hooks.compactMap { if case .copyCheck(let make) = $0 { make } else { nil } }.first
     serverRules = hooks.compactMap { if case .serverRules(let rules) = $0 { rules } else { nil } }.first
+    graphs = hooks.compactMap { if case .graphs(let graphs) = $0 { graphs } else { nil } }.first
     self.helpText = helpText
     self.isUnlisted = isUnlisted
     self.isWeirOnly = isWeirOnly

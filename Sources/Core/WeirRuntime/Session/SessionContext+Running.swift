@@ -49,8 +49,8 @@ extension SessionContext {
               try notices.actingByDefault {
                 defer { warnOfLosses() }
                 return try LossReceiver.ofTask.withValue(lossReceiver) {
-try StopFlag.watching(cancellation.flag, body)
-}
+                  try StopFlag.watching(cancellation.flag, body)
+                }
               }
             }
           }
@@ -104,7 +104,7 @@ try StopFlag.watching(cancellation.flag, body)
     names.isDatabaseInUse = timeSeriesDatabase != nil || prefersTimeSeries
     names.isDatabase = { session.timeSeries?.hasDatabase($0) == true }
     names.isVariable = { session.globals.isDefined($0) || session.shared.value($0) != nil }
-    names.isSchema = { Lowerer(session: session).isSchema($0) }
+    names.isSchema = { Lowerer(session: session).isSchemaOfTables($0) }
     names.isTable = { session.timeSeries?.hasTable($0, in: session) == true }
     return names
   }

@@ -190,6 +190,11 @@ private struct AccessChange {
     session = call.session
     name = try call.string(0)
     var right = try call.string(1)
+    guard !right.hasPrefix("ORCA_") else {
+      throw KernelError(
+        .unsupported, "\(call.name): Weir has no privilege \(right)",
+        hint: "the owner and administrators control a stream graph; grant TABLE_READ or TABLE_WRITE on its tables")
+    }
     guard !AccessChange.limits.contains(right) else {
       (rights, objects) = ([right], nil)
       limit = call.has(2) && !call[2].isVoid ? try call.double(2) : -1

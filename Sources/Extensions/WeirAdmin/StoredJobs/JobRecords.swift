@@ -6,9 +6,9 @@ import WeirTables
 
 /// The fields that the files of jobs and of their runs begin with: the owner, the settings of the owner's session, and
 /// the options of `scheduleJob`.
-struct JobHeader {
-  let id: String
-  private(set) var identity: Identity = Identity()
+package struct JobHeader: Sendable {
+  package let id: String
+  package private(set) var identity: Identity = Identity()
   /// The creation time of the owner's stored account, which tells it from a later one of that name; else 0.
   let accountCreated: Int64
   private let description: String
@@ -18,7 +18,7 @@ struct JobHeader {
   private let priority: Int
   private let parallelism: Int
 
-  static func encode(id: String, _ request: JobRequest, at site: Site) -> ByteEncoder {
+  package static func encode(id: String, _ request: JobRequest, at site: Site) -> ByteEncoder {
     let session: SessionContext = request.call.factory.makeSession(at: site)
     let identity: Identity = session.principal.identity
     var encoder: ByteEncoder = ByteEncoder()
@@ -32,7 +32,7 @@ struct JobHeader {
     return encoder
   }
 
-  init(_ decoder: inout ByteDecoder) throws {
+  package init(_ decoder: inout ByteDecoder) throws {
     id = try decoder.text()
     identity.user = try decoder.text()
     let others: [String] = [try decoder.text(), try decoder.text()]
@@ -48,8 +48,23 @@ struct JobHeader {
     parallelism = Int(try decoder.number(UInt8.self))
   }
 
+  /// The reason why stored code of the owner may not run; nil if it may.
+  package func obstacle(at site: Site) -> String? {
+    if site.settings.isReadOnly { return "the server is read-only" }
+    let owner: String = identity.user
+    for name in [owner, identity.name] where RemoteLogins.defaultPasswords[name] == nil {
+      if name == RemoteLogins.guest, !site.logins.areRequired { continue }
+      guard let account = site.users.user(name) else { return "its owner \(name) has no account" }
+      if account.isLocked { return "its owner \(name) is locked" }
+      if name == owner, site.users.isDurable, ![0, account.created].contains(accountCreated) {
+        return "its owner \(name) was deleted, and another account has that name"
+      }
+    }
+    return nil
+  }
+
   /// - Parameter session: a new remote session, which gets the user and the settings.
-  func request(calling function: Parcel, as session: SessionContext) throws -> JobRequest {
+  package func request(calling function: Parcel, as session: SessionContext) throws -> JobRequest {
     session.changeIdentity { $0 = identity }
     session.timeSeriesDatabase = database.isEmpty ? nil : database
     session.schemaCatalog = schemaCatalog

@@ -10,7 +10,7 @@ import WeirTables
 ///
 ///     let bytes = try JobValue.encode(.function(job), in: author)
 ///     let again = try JobValue(bytes, in: path).counterpart(in: session)
-final class JobValue: NamedObject {
+package final class JobValue: NamedObject {
   private enum Form: UInt8 {
     case data = 1
     case missing, useDefault, tuple, dictionary, table, handle, code
@@ -24,7 +24,7 @@ final class JobValue: NamedObject {
   /// False for the result of a run.
   private let isJob: Bool
 
-  init(_ bytes: [UInt8], in path: String, isJob: Bool = true) {
+  package init(_ bytes: [UInt8], in path: String, isJob: Bool = true) {
     self.isJob = isJob
     self.bytes = bytes
     self.path = path
@@ -33,20 +33,24 @@ final class JobValue: NamedObject {
   // MARK: Writing
 
   /// - Throws: `.unsupported` for a value that ends with the process, such as a connection, or that is too large.
-  static func encode(_ value: borrowing Cell, in session: SessionContext) throws -> [UInt8] {
+  package static func encode(
+    _ value: borrowing Cell, in session: SessionContext, isLimited: Bool = true
+  ) throws -> [UInt8] {
     var encoder: ByteEncoder = ByteEncoder()
-    try add(value, to: &encoder, session)
+    try add(value, to: &encoder, bytesMax: isLimited ? bytesMax : .max, session)
     return encoder.bytes
   }
 
-  private static func add(_ value: borrowing Cell, to encoder: inout ByteEncoder, _ session: SessionContext) throws {
+  private static func add(
+    _ value: borrowing Cell, to encoder: inout ByteEncoder, bytesMax: Int, _ session: SessionContext
+  ) throws {
     try NestingLimit.checkStack()
     // Every node has a form, strings, and the values that it is made of.
     let (form, words, parts) = try node(of: value, session)
     encoder.add(form.rawValue)
     encoder.add(words)
     encoder.add(UInt64(parts.count))
-    for part in parts { try add(part.cell, to: &encoder, session) }
+    for part in parts { try add(part.cell, to: &encoder, bytesMax: bytesMax, session) }
     let elements: Int = form == .data ? (value.vector ?? value.matrix?.values)?.count ?? 0 : 0
     if form == .data, elements <= bytesMax { encoder.add(counted: try SavedValue.encode(value)) }
     guard max(elements, encoder.bytes.count) <= bytesMax else {
@@ -132,7 +136,7 @@ final class JobValue: NamedObject {
 
   // MARK: Reading
 
-  func counterpart(in session: SessionContext) throws -> Cell {
+  package func counterpart(in session: SessionContext) throws -> Cell {
     let value: EmbeddedValue = try bytes.withUnsafeBytes { bytes in
       var decoder: ByteDecoder = ByteDecoder(bytes, at: FilePlace(path))
       return try session.asTask { try next(&decoder, session) }
@@ -215,12 +219,12 @@ final class JobValue: NamedObject {
 }
 
 extension ByteEncoder {
-  mutating func add(counted bytes: [UInt8]) {
+  package mutating func add(counted bytes: [UInt8]) {
     add(UInt64(bytes.count))
     add(bytes)
   }
 }
 
 extension ByteDecoder {
-  mutating func counted() throws -> [UInt8] { Array(try run(try count())) }
+  package mutating func counted() throws -> [UInt8] { Array(try run(try count())) }
 }

@@ -166,23 +166,9 @@ package final class StoredJobs: JobStore, @unchecked Sendable {
 
   package func allowsRun(of job: ScheduledJob) -> Bool {
     guard let site, let header = job.file.flatMap({ headers[$0] }) else { return false }
-    guard let reason = obstacle(for: header, at: site) else { return true }
+    guard let reason = header.obstacle(at: site) else { return true }
     notify("weir: the scheduled job \(job.id) does not run: \(reason)")
     return false
-  }
-
-  private func obstacle(for header: JobHeader, at site: Site) -> String? {
-    if site.settings.isReadOnly { return "the server is read-only" }
-    let owner: String = header.identity.user
-    for name in [owner, header.identity.name] where RemoteLogins.defaultPasswords[name] == nil {
-      if name == RemoteLogins.guest, !site.logins.areRequired { continue }
-      guard let account = site.users.user(name) else { return "its owner \(name) has no account" }
-      if account.isLocked { return "its owner \(name) is locked" }
-      if name == owner, site.users.isDurable, ![0, account.created].contains(header.accountCreated) {
-        return "its owner \(name) was deleted, and another account has that name"
-      }
-    }
-    return nil
   }
 
   // MARK: Results

@@ -3,6 +3,7 @@ import Synchronization
 import Weir
 import WeirAdmin
 import WeirCluster
+import WeirGraphs
 import WeirRuntime
 
 /// Serves one site on the ports of `weir serve`.
@@ -41,12 +42,13 @@ package final class WorkspaceServer: Sendable {
     WorkspaceServer(gate.site, resources, moduleDirectories: moduleDirectories, gate: gate)
   }
 
-  /// Restores the jobs that clients have scheduled, and stores new ones from now on.
+  /// Restores the stream graphs and the scheduled jobs of clients, and stores new ones from now on.
   package func resumeScheduledJobs() {
     let peer = RemotePeer(address: "", port: 0, localAddress: site.address.host, localPort: site.address.port)
-    StoredJobs.start(
-      at: site,
-      sessions: SessionFactory(catalog: LanguageCatalog.functions, moduleDirectories: moduleDirectories, serving: peer))
+    let sessions = SessionFactory(
+      catalog: LanguageCatalog.functions, moduleDirectories: moduleDirectories, serving: peer)
+    GraphCatalog.resumeGraphs(at: site, sessions: sessions)
+    StoredJobs.start(at: site, sessions: sessions)
   }
 
   /// Begins to accept connections.

@@ -75,6 +75,7 @@ package final class EngineBoard: SiteService, Sendable {
   /// - Throws: `.name` when there is none of that name.
   package func named(_ name: String) throws -> any NamedEngine {
     guard let engine = own(name) ?? outer?.own(name) else { throw EngineBoard.unknown(name) }
+    try (engine as? StreamEngine)?.pipelineNode.hub.requireControl(of: name)
     return engine
   }
 
@@ -93,6 +94,7 @@ package final class EngineBoard: SiteService, Sendable {
   /// - Throws: `.name` when there is none of that name, and the errors of `didDrop`.
   package func remove(_ name: String) throws {
     if let node = ((own(name) ?? own(name + "0")) as? StreamEngine)?.pipelineNode {
+      try node.hub.requireControl(of: name)
       try node.hub.awaitCheckpoints(of: node, storesOffsets: true)
     }
     let removed = engines.withLock { engines in

@@ -25,6 +25,7 @@ enum EngineKind: String, CaseIterable {
   case filter = "StreamFilter"
   case dispatch = "StreamDispatchEngine"
   case broadcast = "StreamBroadcastEngine"
+  case function = "UdfEngine"
 
   /// The columns of its table in `getStreamEngineStat`, behind those that all kinds have.
   var statusColumns: [String] {
@@ -38,7 +39,7 @@ enum EngineKind: String, CaseIterable {
     case .reactiveState: groups + ["numMetrics", "memoryInUsed"] + snapshots
     case .timeBucket: groups + work
     case .filter: ["numRows"] + own
-    case .dispatch, .broadcast: ["numRows", "memoryUsed"]
+    case .dispatch, .broadcast, .function: ["numRows", "memoryUsed"]
     case .windowJoin, .nearestJoin: own + ["leftTableNumRows", "rightTableNumRows"] + work + ["numGroups"]
     case .asofJoin, .equalJoin, .lookupJoin, .leftSemiJoin, .snapshotJoin:
       own + ["leftTableNumRows", "rightTableNumRows"] + work
@@ -71,7 +72,9 @@ enum EngineKind: String, CaseIterable {
   }
 
   /// Whether it has no parameter `snapshotDir`, and is saved when another engine of its pipeline has snapshots.
-  var isSavedWithPipeline: Bool { [.windowJoin, .sparseReactiveState, .filter, .dispatch, .broadcast].contains(self) }
+  var isSavedWithPipeline: Bool {
+    [.windowJoin, .sparseReactiveState, .filter, .dispatch, .broadcast, .function].contains(self)
+  }
 
   /// Whether rows come by two inputs, a left and a right one.
   var isJoin: Bool {

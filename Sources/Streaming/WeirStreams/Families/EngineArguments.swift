@@ -14,6 +14,10 @@ extension Call {
     _ core: (borrowing Call) throws -> any EngineCore
   ) throws -> Cell {
     let (name, span, origin) = (try engineName(), self.span, WarningOrigin(self))
+    if let request = EngineRequest.of(name), request.isTrial {
+      request.resultColumns = try TrialRun.silently { try core(self) }.resultColumns
+      return .void
+    }
     let board = EngineBoard.of(session)
     let texts = ["metrics", "metrics1", "metrics2"].filter { hasParameter($0) && isGiven($0) }
     let metrics = texts.map { codeText(self[index(of: $0)]) }.joined(separator: ", ")
@@ -61,6 +65,7 @@ extension Call {
   }
 
   func snapshots(of name: String) throws -> EngineSnapshots? {
+    if let request = EngineRequest.of(name), hasParameter("snapshotDir") { return try request.snapshots(in: session) }
     let parameters = ["snapshotDir", "snapshotIntervalInMsgCount"]
     guard parameters.allSatisfy({ hasParameter($0) }), parameters.contains(where: { isGiven($0) }) else { return nil }
     for parameter in parameters where !isGiven(parameter) {

@@ -39,6 +39,8 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   var finalFailures: [ScriptError] = []
   /// The feeds of dropped tables, for subscriptions that were being made during the drop.
   var endedFeeds: [EndedFeed] = []
+  /// The owners of the engines and subscriptions of stream graphs, by their names and topics.
+  var owners: [String: String] = [:]
   private var filterColumns: [ObjectIdentifier: FilterColumn] = [:]
   /// The number of entries from which those of tables that are gone are removed.
   private var filterColumnsMax = 0
@@ -127,7 +129,8 @@ package final class StreamHub: SiteService, @unchecked Sendable {
       let worker = request.options.readerRowsMax == nil ? worker(for: request.options.hash) : StreamWorker(number: -1)
       // The engines of a live pipeline have got the rows of a former subscription, whatever offset is stored.
       former = endedSubscriptions.first { $0.topic == topic }
-      let progress = (store is TopicOffset && former?.progress.hasFile == true ? former?.progress : nil)
+      let progress =
+        (store is TopicOffset && former?.progress.hasFile == true ? former?.progress : nil)
         ?? SubscriptionProgress(store)
       let subscription = Subscription(topic, request, runner, worker, self, progress, hasDurableSource: isDurable)
       register(subscription)
@@ -300,6 +303,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// - Returns: false when there is no such subscription.
   /// - Throws: `.interrupted` while it waits for the handler.
   func unsubscribe(_ topic: String, because reason: String = "a script has unsubscribed it") throws -> Bool {
+    try requireControl(of: topic)
     // The rows that the pipeline has queued for the subscription belong to the checkpoint.
     if let node = monitor.withLock({ topics[topic].flatMap { $0.pipelineNode.owesRows ? $0.pipelineNode : nil } }) {
       try awaitCheckpoints(of: node, storesOffsets: true)

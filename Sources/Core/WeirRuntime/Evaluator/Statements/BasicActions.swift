@@ -59,8 +59,8 @@ final class ShowAction: Action {
     let value = try node.eval(frame)
     guard !value.isMissing, !(value.isNothing && node.isCall) else { return .normal }
     if isReceipt, (frame.session.output as? any ShellOutput)?.isForPrograms == true { return .normal }
-    // A call that returns a table or engine for further calls does not display it.
-    if node.isCall, value.heapKind == .resource, value.rowTarget != nil {
+    // A call that returns a table, an engine or a stream graph for further calls does not display it.
+    if node.isCall, value.heapKind == .resource, value.rowTarget != nil || value.object is any MethodReceiver {
       if frame.session.output.takesHandles { try frame.session.output.show(value, in: frame.session) }
       return .normal
     }

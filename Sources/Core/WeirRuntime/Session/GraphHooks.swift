@@ -1,0 +1,30 @@
+import WeirTables
+
+/// The parts of stream graphs that the language has to know.
+package struct GraphHooks: Sendable {
+  package typealias TableFinder = @Sendable (_ catalog: String, _ name: String, SessionContext) throws -> Cell?
+
+  /// The schema of their tables. A table is shared as `catalog.orca_table.name`, or without a catalog.
+  package static let tableSchema: String = "orca_table"
+
+  /// Whether a `MethodReceiver` has a method of this name.
+  let isMethod: @Sendable (String) -> Bool
+  /// Opens a table; nil if there is none.
+  let table: TableFinder
+
+  package init(isMethod: @escaping @Sendable (String) -> Bool, table: @escaping TableFinder) {
+    self.isMethod = isMethod
+    self.table = table
+  }
+
+  /// Whether a shared name is that of such a table.
+  static func isTableName(_ name: String) -> Bool {
+    name.utf8.contains(UInt8(ascii: ".")) && name.split(separator: ".").dropLast().last == tableSchema[...]
+  }
+}
+
+/// A resource with methods. Their names stay free for the functions and variables of scripts.
+package protocol MethodReceiver: AnyObject {
+  /// A function that takes the resource as its first argument; nil if there is no such method.
+  func method(_ name: String) -> Function?
+}

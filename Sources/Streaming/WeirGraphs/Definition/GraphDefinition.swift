@@ -1,0 +1,132 @@
+import WeirRuntime
+import WeirTables
+
+/// The steps of a graph, each after its inputs, and the variables that their metacode names.
+struct GraphDefinition {
+  /// A step that gets the rows of another one.
+  struct Consumer {
+    let index: Int
+    /// 1 for the right side of a join.
+    let side: Int
+    /// Whether the rows pass a `sync` on their way.
+    var isSynced: Bool = false
+    /// The steps of `setLocalConfigOnce` on that way.
+    var settings: [Int] = []
+  }
+
+  let name: String
+  var steps: [GraphStep] = []
+  var variables: [GraphArgument] = []
+
+  /// The stream tables of its steps, each once.
+  var tables: [String] { Set(steps.compactMap(\.table)).sorted() }
+  var engineNames: [String] { steps.filter { $0.method.isEngine && !$0.name.isEmpty }.map(\.name) }
+  /// Whether a later process can read all of its values.
+  var isStored: Bool { !(steps.flatMap(\.arguments) + variables).contains { $0.stored.isEmpty } }
+  /// Whether all of its outputs drop repeated rows.
+  var hasKeyedOutputs: Bool { steps.allSatisfy { $0.isKeyed || ![.buffer, .sink].contains($0.method.role) } }
+
+  /// The steps that take the rows of a step. Sinks, timers and settings pass their rows on as they got them.
+  @inline(never)
+  func consumers(of producer: Int) -> [Consumer] {
+    var found: [Consumer] = []
+    for index in steps.indices.dropFirst(producer + 1) {
+      for (side, input) in steps[index].inputs.enumerated() where input == producer {
+        let role: StepMethod.Role = steps[index].method.role
+        if ![.sync, .timer, .localSettings].contains(role) { found.append(Consumer(index: index, side: side)) }
+        guard [.sync, .timer, .localSettings, .sink].contains(role) else { continue }
+        for var later in consumers(of: index) {
+          if role == .sync { later.isSynced = true }
+          if role == .localSettings { later.settings.insert(index, at: 0) }
+          found.append(later)
+        }
+      }
+    }
+    return found
+  }
+
+  /// The nearest step that is a node, at or before a step.
+  func node(atOrBefore index: Int) -> GraphStep {
+    var step: GraphStep = steps[index]
+    while !step.method.isNode, let input = step.inputs.first { step = steps[input] }
+    return step
+  }
+
+  /// The pairs of nodes between which rows flow.
+  var edges: [(from: GraphStep, to: GraphStep)] {
+    steps.filter(\.method.isNode).flatMap { step in step.inputs.map { (node(atOrBefore: $0), step) } }
+  }
+
+  /// Copies the variables of a session that the metacode of the steps names.
+  mutating func captureVariables(of session: SessionContext) throws {
+    var names: Set<String> = []
+    for argument in steps.flatMap(\.arguments) { names.formUnion(try argument.names()) }
+    for name in names.sorted() where !variables.contains(where: { $0.name == name }) {
+      guard let value = session.globals.value(name) else { continue }
+      // A value that cannot leave its session may only share its name with a column. Otherwise the metric fails.
+      do { variables.append(try GraphArgument(name, value, in: session)) } catch { try session.checkCancellation() }
+    }
+  }
+
+  /// Encodes all values.
+  /// - Returns: the reason why one of them ends with the process.
+  mutating func store(in session: SessionContext) throws -> String? {
+    var reason: String?
+    func store(_ arguments: inout [GraphArgument]) throws {
+      for index in arguments.indices {
+        do { try arguments[index].store(in: session) } catch {
+          try session.checkCancellation()
+          reason = reason ?? ScriptError(error, at: .none).text
+        }
+      }
+    }
+    for index in steps.indices { try store(&steps[index].arguments) }
+    try store(&variables)
+    return reason
+  }
+
+  /// - Throws: `.value` if rows would come back to a table from which they were read.
+  func requireNoCycle() throws {
+    for start in steps.indices where steps[start].isSubscribed {
+      var pending: [Int] = consumers(of: start).map(\.index)
+      var seen: Set<Int> = []
+      while let index = pending.popLast() {
+        guard seen.insert(index).inserted else { continue }
+        guard let table = steps[index].table else {
+          if steps[index].method.role != .sink { pending += consumers(of: index).map(\.index) }
+          continue
+        }
+        try steps[index].explaining(of: name) {
+          guard table != steps[start].table else { throw KernelError.value("it writes to a table that feeds it") }
+        }
+        for reader in steps.indices where steps[reader].isSubscribed && steps[reader].table == table {
+          pending += consumers(of: reader).map(\.index)
+        }
+      }
+    }
+  }
+
+  // MARK: Pictures
+
+  var graphviz: String {
+    func quoted(_ step: GraphStep) -> String { "\"\(step.number): \(step.label)\"" }
+    let nodes: [String] = steps.filter(\.method.isNode).map {
+      "  \(quoted($0)) [shape=\($0.table == nil ? "ellipse" : "box")];"
+    }
+    let arrows: [String] = edges.map { "  \(quoted($0.from)) -> \(quoted($0.to));" }
+    return (["digraph G {"] + nodes + arrows + ["}"]).joined(separator: "\n")
+  }
+
+  /// One line for each edge.
+  var outline: String {
+    func text(_ step: GraphStep) -> String { "{name=\(step.label), id=\(step.number), type=\(step.typeName)}" }
+    return edges.map { "\(text($0.from)) ---> \(text($0.to))" }.joined(separator: "\n")
+  }
+}
+
+extension GraphStep {
+  /// `TABLE`, or the method in capitals, such as `TIME_SERIES_ENGINE`.
+  var typeName: String {
+    table != nil ? "TABLE" : method.name.map { ($0.isUppercase ? "_" : "") + $0.uppercased() }.joined()
+  }
+}

@@ -1,0 +1,167 @@
+import WeirRuntime
+import WeirStreams
+import WeirTables
+
+/// The columns and the number of parallel copies of each step. They are found with empty tables and with copies of the
+/// shared variables, so making a plan changes nothing.
+final class GraphPlan {
+  let definition: GraphDefinition
+  private(set) var values: [StepValues] = []
+  /// The columns that each step passes on; nil for one without results.
+  private(set) var shapes: [TableSnapshot?] = []
+  /// The copies that pass on the rows of each step; nil outside of `parallelize` and `sync`.
+  private(set) var widths: [Int?] = []
+  private let session: SessionContext
+  private let variables: GraphVariables = GraphVariables()
+
+  private static let widthMax: Int = 100
+
+  /// - Parameters:
+  ///   - last: the last step to plan; nil for a whole graph, which has to be complete.
+  ///   - session: has the functions of the graph's author, and gets its variables.
+  init(_ definition: GraphDefinition, upTo last: Int? = nil, in session: SessionContext) throws {
+    self.definition = definition
+    self.session = session
+    for variable in definition.variables {
+      session.globals.set(variable.name, try variable.value(in: session).cell.copy())
+    }
+    for step in definition.steps {
+      try step.explaining(of: definition.name) { values.append(try step.values(in: session)) }
+    }
+    try declare(variables)
+    for (index, step) in definition.steps.enumerated() where index <= last ?? .max {
+      try step.explaining(of: definition.name) {
+        widths.append(try width(of: step, values[index]))
+        shapes.append(try shape(of: step, at: index))
+      }
+    }
+    guard last == nil else { return }
+    guard !definition.tables.isEmpty else { throw KernelError.value("\(definition.name) has no source") }
+    try definition.requireNoCycle()
+    for (index, step) in definition.steps.enumerated() where widths[index] != nil {
+      guard !definition.steps.contains(where: { $0.inputs.contains(index) }) else { continue }
+      try step.explaining(of: definition.name) { throw Self.missingSync }
+    }
+  }
+
+  private static let missingSync: KernelError = .value("the steps after `parallelize` must end with `sync()`")
+
+  /// Creates the shared variables with their first values.
+  func declare(_ variables: GraphVariables) throws {
+    for (index, step) in definition.steps.enumerated() {
+      guard case .variable = step.method.role, let value = values[index]["value"] else { continue }
+      try step.explaining(of: definition.name) { try variables.declare(step.name, value, in: session) }
+    }
+  }
+
+  /// The columns that a step gets on each of its sides.
+  func inputs(of step: GraphStep) throws -> [TableSnapshot] {
+    try step.inputs.map { input in
+      guard let shape = shapes[input] else {
+        throw KernelError(
+          .value, "the function before it returns no table",
+          hint: "`submit` calls it with an empty table, and takes the columns from its result")
+      }
+      return shape
+    }
+  }
+
+  private func width(of step: GraphStep, _ values: StepValues) throws -> Int? {
+    let own: Int? = step.inputs.first.flatMap { widths[$0] }
+    if step.inputs.count == 2, let right = widths[step.inputs[1]], right != own {
+      throw KernelError.value("its right stream has \(right) parallel parts, and its left one \(own ?? 1)")
+    }
+    switch step.method.role {
+    case .parallelize:
+      guard own == nil else { throw Self.missingSync }
+      guard let count = try values.integer("count"), (1...Self.widthMax).contains(count) else {
+        throw KernelError.value("`count` must be from 1 to \(Self.widthMax)")
+      }
+      return count
+    case .sync:
+      guard own != nil else { throw KernelError.value("there is no `parallelize` before it") }
+      return nil
+    case .buffer where own != nil, .sink where own != nil: throw Self.missingSync
+    default: return own
+    }
+  }
+
+  private func shape(of step: GraphStep, at index: Int) throws -> TableSnapshot? {
+    let values: StepValues = values[index]
+    switch step.method.role {
+    case .variable, .graphSettings, .ruleChange: return nil
+    case .timer, .sync, .localSettings: return shapes[step.inputs[0]]
+    case .source: return try GraphTables.declaredShape(values, in: session)
+    case .sourceByName: return try GraphTables.of(session).table(step.name, in: session).shape()
+    case .buffer: return try GraphTables.of(session).find(step.name, in: session)?.shape() ?? inputs(of: step)[0]
+    case .sink: return try inputs(of: step)[0]
+    case .parallelize:
+      let input: TableSnapshot = try inputs(of: step)[0]
+      _ = try Table.require(try values.strings("columnName").joined(separator: ","), in: input)
+      return input
+    case .map, .udf:
+      let function: ScriptStep = try ScriptStep("trial\(index)", values, variables, in: session)
+      let input: TableSnapshot = try EmbeddedValue.table(like: try inputs(of: step)[0]).shape()
+      guard let result = try TrialRun.silently({ try function.call(input) }) else {
+        guard step.method.role == .udf else { throw KernelError.type("`func` must return a table") }
+        return nil
+      }
+      let names: [String] = try values.strings("outputColumns")
+      return try Self.shape(names.count == result.names.count ? names : result.names, result.columns)
+    case .engine:
+      let request: EngineRequest = EngineRequest(for: "trial", isTrial: true)
+      let output: TableSnapshot = try TableSnapshot(names: ["value"], columns: [try Vector.empty(.double)])
+      var trial: StepValues = values
+      // These conditions name the columns of the output.
+      for name in ["keyPurgeFilter", "keyPurgeFilter1", "keyPurgeFilter2"] { trial[name] = nil }
+      _ = try createEngine(step, trial, named: "trial", to: try .table(like: output), request)
+      let names: EngineColumnNames = EngineColumnNames(values, inputs: try inputs(of: step))
+      var columns: [Vector] = request.resultColumns
+      let metrics: [CodeObject?] = step.inputs.count == 1 && values["metricNames"] == nil ? names.metricOfColumns : []
+      for case (let index, let metric?) in zip(columns.indices.reversed(), metrics.reversed())
+      where columns[index].type == .void {
+        columns[index] = try column(of: metric, over: try inputs(of: step)[0]) ?? columns[index]
+      }
+      return try Self.shape(try names.all(of: step.method, count: columns.count), columns)
+    }
+  }
+
+  /// The result of a metric in a query of an empty table; nil if it needs rows. An engine cannot tell the type of
+  /// some functions of scripts, because it calls them with real rows only.
+  private func column(of metric: CodeObject, over input: TableSnapshot) throws -> Vector? {
+    do {
+      let query: EmbeddedValue = try session.apply("sql", [EmbeddedValue(.code(metric)), try .table(like: input)])
+      let result: Vector? = try TrialRun.silently { try session.apply("eval", [query]) }.shape().columns.first
+      return result?.storage == .any ? nil : result
+    } catch {
+      try session.checkCancellation()
+      return nil
+    }
+  }
+
+  /// Results of an unknown type are passed on as DOUBLE.
+  private static func shape(_ names: [String], _ columns: [Vector]) throws -> TableSnapshot {
+    try TableSnapshot(
+      names: names, columns: columns.map { try $0.type == .void ? .empty(.double) : $0.emptyLike(capacity: 0) })
+  }
+
+  /// Calls the built-in that creates the engine of a step.
+  func createEngine(
+    _ step: GraphStep, _ values: StepValues, named name: String, to output: EmbeddedValue, _ request: EngineRequest
+  ) throws -> EmbeddedValue {
+    guard case .engine(let function) = step.method.role else { preconditionFailure("\(step.label) is no engine") }
+    var all: StepValues = values
+    var tableNames: [String: String] = [:]
+    let parameters: [String] = step.inputs.count == 2 ? ["leftTable", "rightTable"] : ["dummyTable"]
+    for (side, shape) in try inputs(of: step).enumerated() {
+      all[parameters[side]] = try .table(like: shape)
+      tableNames[parameters[side]] = GraphSchema.ownPart(of: definition.node(atOrBefore: step.inputs[side]).label)
+    }
+    all["name"] = .text(name)
+    all["outputTable"] = output
+    // The right stream arrives by itself, so there is no table to read again.
+    all["checkTimes"] = nil
+    return EmbeddedValue(
+      try request.during { try session.forward(all, to: function, tableNames: tableNames).cell.copy() })
+  }
+}

@@ -1,0 +1,197 @@
+import WeirRuntime
+import WeirStreams
+import WeirTables
+
+// The functions that create, stop, start and drop graphs, and those that reach their tables and engines.
+extension GraphCatalog {
+  static let control: [Builtin] = [
+    Builtin("createStreamGraph(name)") { call in
+      GraphObject(GraphDefinition(name: try call.fullName(0, .graph, isNew: true))).copiedForAssignment()
+    },
+    Builtin("getStreamGraph(name)") { call in GraphObject(try call.entry().record.definition).copiedForAssignment() },
+    Builtin("stopStreamGraph(name)") { call in
+      try change(call) { board, entry, session in
+        guard !entry.isDestroyed else { throw entry.isNot("running") }
+        try board.stop(entry, as: .stopped, in: session)
+      }
+    },
+    Builtin("startStreamGraph(name)") { call in
+      try change(call) { [origin = WarningOrigin(call)] board, entry, session in
+        guard entry.run == nil, !entry.isDestroyed else { throw entry.isNot("stopped") }
+        try board.start(entry, for: session, origin)
+      }
+    },
+    Builtin("resubmitStreamGraph(name)") { call in
+      try change(call) { [origin = WarningOrigin(call)] board, entry, session in
+        guard entry.run == nil else { throw entry.isNot("failed or destroyed") }
+        try board.start(entry, for: session, origin)
+      }
+    },
+    Builtin("dropStreamGraph(name, [includeTables|includesTables=false])") { call in
+      try drop(try call.fullName(0, .graph), call)
+    },
+    Builtin("purgeStreamGraphRecords(name)") { call in
+      try change(call) { board, entry, session in
+        guard entry.isDestroyed, entry.run == nil else { throw entry.isNot("destroyed") }
+        try board.purge(entry.name, at: session.site)
+      }
+    },
+    Builtin("setOrcaCheckpointConfig(name, configMap)") { call in
+      try change(call) { [values = EmbeddedValue(call[1].copy())] board, known, session in
+        var entry: GraphEntry = known
+        try entry.record.settings.read(values.cell, keys: GraphSettings.checkpointKeys)
+        try board.save(entry, at: session.site)
+        guard let run = entry.run else { return }
+        guard let pause = entry.record.settings.checkpointPause else { return run.checkpointTimer?.pause() ?? () }
+        run.checkpointTimer?.resume(every: pause)
+        if run.anchor == nil { session.notify("weir: the checkpoints of \(entry.name) begin with its next start") }
+      }
+    },
+  ]
+
+  static let tables: [Builtin] =
+    [
+      ("", "source"), ("Keyed", "keyedSource"), ("LatestKeyed", "latestKeyedSource"), ("Ha", "haSource"),
+      ("HaKeyed", "haKeyedSource"),
+    ]
+    .compactMap { kind, name in StepMethod.all[name].map { creator(of: kind, like: $0) } } + [
+      Builtin("appendOrcaStreamTable(name, data)") { call in
+        try call.session.apply("append!", [try call.graphTable(), EmbeddedValue(call[1].copy())])
+        return .missing
+      },
+      Builtin("useOrcaStreamTable(name, func, args...)") { call in try use([try call.graphTable()], call) },
+      Builtin("dropOrcaStreamTable(name)") { call in
+        let session: SessionContext = call.session
+        let name: String = try call.fullName(0, .table)
+        let board: GraphBoard = try GraphBoard.of(session)
+        _ = try call.graphTable()
+        try board.changing(in: session) {
+          try board.requireUnused(name)
+          try GraphTables.of(session).drop(name, in: session)
+        }
+        return .missing
+      },
+    ]
+
+  static let engines: [Builtin] = [
+    Builtin("useOrcaStreamEngine(name, func, args...)") { call in try use(try call.graphEngines().values, call) },
+    Builtin("warmupOrcaStreamEngine(name, data)") { call in
+      let engines: [EmbeddedValue] = try call.graphEngines().values
+      guard engines.count == 1 else {
+        throw KernelError.unsupported("an engine after `parallelize` cannot be warmed up")
+      }
+      try call.session.apply("warmupStreamEngine", [engines[0], EmbeddedValue(call[1].copy())])
+      return .missing
+    },
+    Builtin("stopTimerEngine(engine)") { call in
+      try call.timer().pause()
+      return .missing
+    },
+    Builtin("resumeTimerEngine(engine)") { call in
+      try call.timer().resume()
+      return .missing
+    },
+    Builtin("orcaObj(name)") { call in
+      guard let variables = GraphVariables.current.value else {
+        throw KernelError.value("orcaObj: only the functions of a stream graph have shared variables")
+      }
+      return try variables.value(try call.string(0)).cell.copy()
+    },
+    Builtin("getUdfEngineVariable(engine, name)") { call in
+      let name: String = try call.string(1)
+      let found: GraphEngines = try call.graphEngines()
+      let variables: GraphVariables = found.run.variables
+      let own: String = ScriptStep.key(of: name, in: found.names.first ?? "")
+      return try variables.copy(of: variables.has(own) ? own : name, in: call.session)
+    },
+  ]
+
+  static func drop(_ name: String, _ call: borrowing Call) throws -> Cell {
+    let session: SessionContext = call.session
+    let withTables: Bool = try call.bool(1, default: false)
+    let board: GraphBoard = try GraphBoard.of(session)
+    try board.changing(in: session) { try board.drop(name, withTables: withTables, in: session) }
+    return .missing
+  }
+
+  /// Changes the graph that the first argument names.
+  @inline(never)
+  private static func change(
+    _ call: borrowing Call, _ body: (GraphBoard, GraphEntry, SessionContext) throws -> Void
+  ) throws -> Cell {
+    let session: SessionContext = call.session
+    let name: String = try call.fullName(0, .graph)
+    let board: GraphBoard = try GraphBoard.of(session)
+    try board.changing(in: session) { try body(board, try board.entry(name, for: session), session) }
+    return .missing
+  }
+
+  private static func creator(of kind: String, like method: StepMethod) -> Builtin {
+    Builtin("createOrca\(kind)StreamTable(\(method.parameters))") { call in
+      let session: SessionContext = call.session
+      let step: GraphStep = try GraphMethods.step(method, call, from: 0)
+      let shape: TableSnapshot = try GraphTables.declaredShape(try step.values(in: session), in: session)
+      _ = try GraphTables.of(session).provide(step, shape, in: session)
+      return try call.graphTable().cell.copy()
+    }
+  }
+
+  /// Calls the second argument with each object and the further arguments. Several results are a tuple.
+  private static func use(_ objects: [EmbeddedValue], _ call: borrowing Call) throws -> Cell {
+    let function: Function = try call.function(1)
+    var rest: [EmbeddedValue] = []
+    for index in 2..<max(2, call.count) { rest.append(EmbeddedValue(call[index].copy())) }
+    let results: [EmbeddedValue] = try objects.map { [session = call.session] in
+      try session.apply(function, [$0] + rest)
+    }
+    return (results.count == 1 ? results[0] : .tuple(results)).cell.copy()
+  }
+}
+
+/// The parallel copies of a named engine, or its timer.
+private struct GraphEngines {
+  let run: GraphRun
+  let names: [String]
+  let values: [EmbeddedValue]
+}
+
+extension GraphEntry {
+  func isNot(_ wanted: String) -> KernelError { .value("the stream graph \(name) is \(status), and not \(wanted)") }
+
+  func running() throws -> GraphRun {
+    guard let run else { throw isNot("running") }
+    return run
+  }
+}
+
+extension Call {
+  /// The graph that the first argument names.
+  func entry() throws -> GraphEntry { try GraphBoard.of(session).entry(try fullName(0, .graph), for: session) }
+
+  fileprivate func graphTable() throws -> EmbeddedValue {
+    try GraphTables.of(session).table(try fullName(0, .table), in: session)
+  }
+
+  fileprivate func graphEngines() throws -> GraphEngines {
+    let name: String = try fullName(0, .engine)
+    let board: GraphBoard = try GraphBoard.of(session)
+    for entry in board.all where !entry.isDestroyed {
+      guard let index = entry.record.definition.steps.firstIndex(where: { $0.name == name && $0.method.isEngine })
+      else { continue }
+      let run: GraphRun = try board.entry(entry.name, for: session).running()
+      let engines: [GraphRun.Engine] = run.engines.filter { $0.step == index }
+      let timer: [EmbeddedValue]? = run.timers[index].map { [EmbeddedValue($0.copiedForAssignment())] }
+      return GraphEngines(run: run, names: engines.map(\.name), values: timer ?? engines.map(\.value))
+    }
+    throw KernelError(.name, "there is no engine \(name)", hint: "`setEngineName` names an engine of a graph")
+  }
+
+  /// The timer that the first argument is, or names.
+  fileprivate func timer() throws -> GraphTimer {
+    let value: EmbeddedValue = self[0].stringValue == nil ? EmbeddedValue(self[0].copy()) : try graphEngines().values[0]
+    guard value.cell.heapKind == .resource, let timer = value.cell.object as? GraphTimer else {
+      throw expected(0, "an engine of `timerEngine`")
+    }
+    return timer
+  }
+}

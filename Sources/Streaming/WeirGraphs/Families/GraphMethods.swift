@@ -1,0 +1,203 @@
+import WeirRuntime
+import WeirTables
+
+/// A `StreamGraph` of a script: a definition that its methods extend.
+final class GraphObject: HeapObject, MethodReceiver, TextRepresentable {
+  var definition: GraphDefinition
+
+  init(_ definition: GraphDefinition) { self.definition = definition }
+
+  var displayText: String { "<Instance of Class '::StreamGraph'>" }
+  func copiedForAssignment() -> Cell { Cell(object: self, kind: .resource) }
+  func method(_ name: String) -> Function? { GraphMethods.ofGraphs[name] }
+}
+
+/// A `DStream` of a script: the rows that one step of a graph passes on.
+final class StreamObject: HeapObject, MethodReceiver, TextRepresentable {
+  let graph: GraphObject
+  let index: Int
+
+  init(_ graph: GraphObject, _ index: Int) {
+    self.graph = graph
+    self.index = index
+  }
+
+  var displayText: String { "<Instance of Class '::DStream'>" }
+  func copiedForAssignment() -> Cell { Cell(object: self, kind: .resource) }
+  func method(_ name: String) -> Function? { GraphMethods.ofStreams[name] }
+}
+
+/// The methods of graphs and streams. They are in no catalog, so scripts can use their names.
+enum GraphMethods {
+  /// Bounds the depth of the recursion along a chain, and the number of engines.
+  private static let stepsMax: Int = 2000
+
+  /// The names of all methods. The lowerer asks for each method call, so this parses no signature.
+  static let names: Set<String> = Set(StepMethod.all.keys).union(StepMethod.unbuilt)
+    .union((graphMethods + streamMethods).map(\.name))
+
+  static let ofGraphs: [String: Function] = functions(graphMethods, adding: \.isOfGraph)
+  static let ofStreams: [String: Function] = functions(streamMethods) { method in
+    if case .variable = method.role { true } else { !method.isOfGraph }
+  }
+
+  private static func functions(_ own: [Builtin], adding isIncluded: (StepMethod) -> Bool) -> [String: Function] {
+    var all: [Builtin] = own
+    for method in StepMethod.all.values where isIncluded(method) {
+      let parameters: String = method.parameters.isEmpty ? "" : ", " + method.parameters
+      all.append(
+        Builtin("\(method.name)(self\(parameters))") { call in
+          method.role == .ruleChange ? try changeRule(method, call) : try add(method, call)
+        })
+    }
+    var functions: [String: Function] = [:]
+    for builtin in all { functions[builtin.name] = BuiltinFunction(builtin) }
+    for name in StepMethod.unbuilt {
+      functions[name] = UnbuiltFunction(name: name, advice: "Weir has no such table or engine")
+    }
+    return functions
+  }
+
+  private static let graphMethods: [Builtin] = [
+    Builtin("name(self)") { call in .string(try call.graph().definition.name) },
+    Builtin("str(self)") { call in .string(try call.graph().definition.outline) },
+    Builtin("toGraphviz(self)") { call in .string(try call.graph().definition.graphviz) },
+    Builtin("submit(self, [checkpointConfig])") { call in
+      var settings: GraphSettings = GraphSettings()
+      if call.has(1), !call[1].isVoid { try settings.read(call[1], keys: GraphSettings.checkpointKeys) }
+      try GraphBoard.of(call.session).submit(try call.graph().definition, settings, call)
+      return .missing
+    },
+    Builtin("dropGraph(self, [includeTables|includesTables=false])") { call in
+      try GraphCatalog.drop(try call.graph().definition.name, call)
+    },
+  ]
+
+  private static let streamMethods: [Builtin] = [
+    Builtin("fork(self, count)") { call in
+      let count: Int = try call.int(1)
+      guard (1...stepsMax).contains(count) else { throw call.invalid(1, "must be from 1 to \(stepsMax)") }
+      return EmbeddedValue.tuple(Array(repeating: EmbeddedValue(call[0].copy()), count: count)).cell.copy()
+    },
+    Builtin("setEngineName(self, name)") { call in
+      let stream: StreamObject = try call.stream(0)
+      let name: String = try call.fullName(1, .engine, isNew: true)
+      guard stream.graph.definition.steps[stream.index].method.isEngine else {
+        throw KernelError.value("setEngineName: the step before it is no engine")
+      }
+      guard !stream.graph.definition.engineNames.contains(name) else {
+        throw KernelError(.name, "setEngineName: the engine \(name) already exists")
+      }
+      stream.graph.definition.steps[stream.index].name = name
+      return call[0].copy()
+    },
+    Builtin("getOutputSchema(self)") { call in
+      let stream: StreamObject = try call.stream(0)
+      var definition: GraphDefinition = stream.graph.definition
+      try definition.captureVariables(of: call.session)
+      let session: SessionContext = SessionFactory.helper(of: call.session, output: SilentOutput())
+      try session.receive(Definitions(of: call.session))
+      let plan: GraphPlan = try session.enterFromOutside { try GraphPlan(definition, upTo: stream.index, in: session) }
+      guard let shape = plan.shapes[stream.index] else { return .void }
+      return try EmbeddedValue.table(like: shape).cell.copy()
+    },
+  ]
+
+  /// Reads the arguments of a call that begin at an index.
+  static func step(_ method: StepMethod, _ call: borrowing Call, from first: Int) throws -> GraphStep {
+    var step: GraphStep = GraphStep(method: method)
+    if case .variable(let function) = method.role {
+      let value: EmbeddedValue = try call.session.forward(restOf: call, to: function)
+      return GraphStep(
+        method: method, name: try call.string(1), arguments: [try GraphArgument("value", value.cell, in: call.session)])
+    }
+    for index in first..<call.count where call.has(index) {
+      let parameter: String = call.parameterName(index)
+      switch (parameter, method.role) {
+      case ("rightStream", _): break
+      case ("engineName", _): step.name = try call.fullName(index, .engine)
+      case ("name", _) where method.name != "sink" || isStreamTable(call[index]):
+        step.name = try call.fullName(index, .table, isNew: true)
+      case ("func", _):
+        step.arguments.append(try GraphArgument(parameter, .function(try call.function(index)), in: call.session))
+      default:
+        var settings: GraphSettings = GraphSettings()
+        if parameter == "dict" { try settings.read(call[index], keys: GraphSettings.subscriptionKeys) }
+        // A null stands for an argument that is left out.
+        guard !call[index].isVoid || ["args", "key"].contains(parameter) else { break }
+        step.arguments.append(try GraphArgument(parameter, call[index], in: call.session))
+      }
+    }
+    return step
+  }
+
+  /// Whether the destination of `sink` is a table of stream graphs, and not a function or another table.
+  private static func isStreamTable(_ destination: borrowing Cell) -> Bool {
+    guard let text = destination.stringValue, !text.contains("/") else { return false }
+    return [nil, GraphSchema.table.rawValue[...]].contains(text.split(separator: ".").dropLast().last)
+  }
+
+  private static func add(_ method: StepMethod, _ call: borrowing Call) throws -> Cell {
+    let graph: GraphObject = try call.graph()
+    var step: GraphStep = try step(method, call, from: 1)
+    if !method.isOfGraph { step.inputs = [try call.stream(0).index] }
+    if call.hasParameter("rightStream") {
+      let right: StreamObject = try call.stream(1)
+      guard right.graph === graph else { throw call.invalid(1, "must be a stream of the same graph") }
+      step.inputs.append(right.index)
+    }
+    let steps: [GraphStep] = graph.definition.steps
+    guard steps.count < stepsMax else { throw KernelError.range("a stream graph has at most \(stepsMax) steps") }
+    if case .variable = method.role, steps.contains(where: { $0.name == step.name && !$0.method.isNode }) {
+      throw call.invalid(1, "is the name of another shared variable")
+    }
+    step.number = steps.count(where: \.method.isNode)
+    graph.definition.steps.append(step)
+    guard method.isNode || !step.inputs.isEmpty else { return call[0].copy() }
+    return StreamObject(graph, steps.count).copiedForAssignment()
+  }
+
+  /// Changes a rule of the submitted graph, and stores the change in place of earlier ones for its key.
+  private static func changeRule(_ method: StepMethod, _ call: borrowing Call) throws -> Cell {
+    let session: SessionContext = call.session
+    let name: String = try call.graph().definition.name
+    var change: GraphStep = try step(method, call, from: 1)
+    let board: GraphBoard = try GraphBoard.of(session)
+    try board.changing(in: session) {
+      var entry: GraphEntry = try board.entry(name, for: session)
+      let definition: GraphDefinition = entry.record.definition
+      let run: GraphRun = try entry.running()
+      let index: Int? = definition.steps.firstIndex { $0.name == change.name && $0.method.name == "ruleEngine" }
+      guard let index, let engine = run.engines.first(where: { $0.step == index }) else {
+        throw KernelError(.name, "\(name) has no rule engine \(change.name)")
+      }
+      change.arguments = try change.arguments.map { try $0.closed(over: engine.value.shape(), in: session) }
+      try GraphWiring.changeRule(change, try change.values(in: session), of: definition, run, in: session)
+      let earlier: Int? = definition.steps.firstIndex {
+        $0.method.role == .ruleChange && $0.name == change.name && $0.arguments[0].stored == change.arguments[0].stored
+      }
+      if let earlier {
+        entry.record.definition.steps[earlier] = change
+      } else {
+        entry.record.definition.steps.append(change)
+      }
+      try board.save(entry, at: session.site)
+    }
+    return .bool(true)
+  }
+}
+
+extension Call {
+  /// The graph of the receiver.
+  fileprivate func graph() throws -> GraphObject {
+    if self[0].heapKind == .resource, let graph = self[0].object as? GraphObject { return graph }
+    return try stream(0).graph
+  }
+
+  fileprivate func stream(_ index: Int) throws -> StreamObject {
+    guard self[index].heapKind == .resource, let stream = self[index].object as? StreamObject else {
+      throw expected(index, "a stream of a graph")
+    }
+    return stream
+  }
+}

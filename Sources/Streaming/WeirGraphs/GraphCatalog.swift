@@ -1,0 +1,27 @@
+import WeirRuntime
+import WeirStreams
+import WeirTables
+
+/// The built-in functions of stream graphs.
+package enum GraphCatalog {
+  package static var `extension`: LanguageExtension {
+    let hooks: GraphHooks = GraphHooks { name in
+      GraphMethods.names.contains(name)
+    } table: { catalog, name, session in
+      let fullName: String = GraphSchema.table.name(name, in: catalog)
+      guard !fullName.contains("/") else { return nil }
+      return try GraphTables.of(session).find(fullName, in: session)?.cell.copy()
+    }
+    let functions: [Builtin] = (control + tables + engines + status).map(\.givingWay)
+    return Extension(topics: [FunctionTopic("Stream graphs", functions).forEveryone], hooks: [.graphs(hooks)])
+  }
+
+  /// Starts the graphs that the clients of a server have submitted. Errors are reported, and leave their files.
+  /// - Parameter sessions: makes remote sessions.
+  package static func resumeGraphs(at site: Site, sessions: SessionFactory) {
+    let session: SessionContext = sessions.makeSession(at: site)
+    do { try session.enterFromOutside { try GraphBoard.of(session).resume(in: session) } } catch {
+      site.settings.notify("weir: the stream graphs cannot be loaded: \(ScriptError(error, at: .none).text)")
+    }
+  }
+}

@@ -1,0 +1,107 @@
+import Synchronization
+import WeirHost
+import WeirRuntime
+import WeirStreams
+import WeirTables
+
+/// The engines, subscriptions and timers of a graph, from its start to its stop.
+final class GraphRun: @unchecked Sendable {
+  // Unchecked: only `GraphWiring` changes the variables, before other tasks see the object.
+
+  struct Engine {
+    /// The index of its step; nil for an engine that only connects steps.
+    let step: Int?
+    let name: String
+    let value: EmbeddedValue
+  }
+
+  struct Checkpoint {
+    /// Nil for one that has failed.
+    let generation: Int?
+    /// Local milliseconds.
+    let started: Int
+    let ended: Int
+    let error: String
+  }
+
+  let variables: GraphVariables = GraphVariables()
+  /// Stops the functions of the graph.
+  let cancellation: Cancellation = Cancellation()
+  var engines: [Engine] = []
+  var subscriptions: [GraphSubscription] = []
+  /// The timers by the indices of their steps.
+  var timers: [Int: GraphTimer] = [:]
+  /// The types of the results of each step, such as `[TIMESTAMP,DOUBLE]`.
+  var resultTypes: [String] = []
+  /// The engine of `SavedVariables`; nil for a run without checkpoints.
+  var anchor: Engine?
+  private(set) var checkpointTimer: GraphTimer?
+  private let history: Mutex<[Checkpoint]> = Mutex([])
+
+  private static let checkpointsMax: Int = 1000
+  private static let patienceMilliseconds: Int = 3000
+
+  /// The latest checkpoints of the timer, oldest first.
+  var checkpoints: [Checkpoint] { history.withLock { $0 } }
+
+  /// The names of the engines and the topics of the subscriptions.
+  func members(at site: Site) -> [String] { engines.map(\.name) + subscriptions.map { $0.topic(at: site) } }
+
+  func startTimers(of graph: String, _ settings: GraphSettings, in session: SessionContext) throws {
+    for timer in timers.values { try timer.start(at: session.site) }
+    guard let anchor, let pause = settings.checkpointPause else { return }
+    let hub: StreamHub = try StreamHub.of(session)
+    let clock: any Clock = session.host.clock
+    checkpointTimer = GraphTimer(graph, every: pause, cancellation: Cancellation()) { [unowned self] in
+      let started: Int = Int(clock.localNanoseconds() / 1_000_000)
+      var generation: Int?
+      var reason: String = ""
+      // The hub reports a failure.
+      do { generation = try hub.takeCheckpoint(of: anchor.value) } catch { reason = ScriptError(error, at: .none).text }
+      let ended: Int = Int(clock.localNanoseconds() / 1_000_000)
+      history.withLock { history in
+        history.append(Checkpoint(generation: generation, started: started, ended: ended, error: reason))
+        if history.count > Self.checkpointsMax { history.removeFirst() }
+      }
+    }
+    try checkpointTimer?.start(at: session.site)
+  }
+
+  func endTimers() {
+    for timer in timers.values { timer.end() }
+    checkpointTimer?.end()
+  }
+
+  /// Ends the subscriptions, takes a last checkpoint if there are any, and drops the engines. The tables stay.
+  func end(in session: SessionContext) throws {
+    let site: Site = session.site
+    let hub: StreamHub = try StreamHub.of(session)
+    endTimers()
+    hub.setOwner(nil, of: members(at: site))
+    // A function that does not return would keep its subscription from ending.
+    let watch: GraphTimer = GraphTimer("stop", every: Self.patienceMilliseconds, cancellation: Cancellation()) {
+      self.cancellation.request()
+    }
+    try watch.start(at: site)
+    defer { watch.end() }
+    for subscription in subscriptions {
+      // Without a checkpoint, no start would deliver the rows that wait behind a buffer.
+      let isFlushed: Bool = subscription.isInner && anchor == nil
+      watch.resume(every: Self.patienceMilliseconds * (isFlushed ? 20 : 1))
+      try hub.endSubscription(subscription.topic(at: site), isFlushed: isFlushed)
+    }
+    try hub.drop(engines.map(\.value), from: EngineBoard.of(session))
+  }
+}
+
+/// A subscription of a graph to one of its tables.
+struct GraphSubscription {
+  let table: String
+  let action: String
+  /// The offset at which it begins while it has stored none.
+  var firstOffset: Int
+  /// Whether its table is a buffer.
+  var isInner: Bool = false
+
+  func topic(at site: Site) -> String { StreamHub.topic(of: table, action: action, at: site) }
+}

@@ -1,0 +1,110 @@
+import WeirHost
+import WeirRuntime
+import WeirStreams
+import WeirTables
+
+/// The function of `map`, `udfEngine` or `sink`, in a session of its own.
+final class ScriptStep: BatchFunction {
+  private let session: SessionContext
+  private let function: Function
+  private let variables: GraphVariables
+  /// The keys of the engine's own variables, which the function gets before the rows.
+  private let ownKeys: [String]
+  /// Whether a later step needs the result.
+  var isResultUsed: Bool = true
+
+  init(_ engine: String, _ values: StepValues, _ variables: GraphVariables, in author: SessionContext) throws {
+    guard let given = (values["func"] ?? values["name"])?.cell.function else {
+      throw KernelError.type("`func` must be a function")
+    }
+    session = SessionFactory.helper(of: author, output: author.output)
+    function = try PortableCall(sharing: given, of: author).makeFunction(in: session)
+    self.variables = variables
+    ownKeys = try values.strings("variableNames").map { Self.key(of: $0, in: engine) }
+    let first: Vector? = values["initialValues"]?.cell.vector
+    guard ownKeys.count == first?.count ?? 0 else {
+      throw KernelError.value("`initialValues` must have one value for each of `variableNames`")
+    }
+    try author.checkArgumentCount(function, ownKeys.count + 1)
+    for (index, key) in ownKeys.enumerated() {
+      if let first { try variables.declare(key, EmbeddedValue(first.cell(at: index)), in: author) }
+    }
+  }
+
+  static func key(of variable: String, in engine: String) -> String { engine + "." + variable }
+
+  /// - Returns: nil if the function returns nothing.
+  func call(_ rows: TableSnapshot) throws -> TableSnapshot? {
+    let slab: ArgumentSlab = ArgumentSlab(count: ownKeys.count + 1)
+    for (index, key) in ownKeys.enumerated() { slab[index] = try variables.value(key).cell.copy() }
+    slab[ownKeys.count] = .table(try Table(names: rows.names, columns: rows.columns.map { $0.sharingHeader() }))
+    let result: Cell = try GraphVariables.current.withValue(variables) {
+      try session.callFromOutside(function, slab.cells, count: ownKeys.count + 1)
+    }
+    for (index, key) in ownKeys.enumerated() { variables.set(key, EmbeddedValue(slab[index].copy())) }
+    guard isResultUsed, !result.isVoid, !result.isMissing else { return nil }
+    if let table = result.table { return try table.snapshotForQuery() }
+    guard let dictionary = result.dictionary, let names = try dictionary.keys.literals() else {
+      throw KernelError.type("`func` must return a table or a dictionary, got \(ValueDescription.short(result))")
+    }
+    let members: Vector = try dictionary.values
+    let columns: [Vector] = try names.indices.map { index in
+      let member: Cell = members.cell(at: index)
+      if let vector = member.vector { return vector }
+      return try Vector.repeating(member, count: 1)
+    }
+    return try Table(names: names, columns: columns).snapshot
+  }
+
+  func results(for rows: TableSnapshot) throws -> [Vector] { try call(rows)?.columns ?? [] }
+}
+
+/// Removes the rows that have no key, before `parallelize` distributes the others.
+final class NullKeyFilter: BatchFunction {
+  private let column: Int
+
+  init(column: Int) { self.column = column }
+
+  func results(for rows: TableSnapshot) throws -> [Vector] {
+    let keys: Vector = rows.columns[column]
+    guard keys.hasNull else { return rows.columns }
+    let kept: [Int] = (0..<rows.rowCount).filter { !keys.isNull(at: $0) }
+    return try rows.columns.map { try $0.gather(kept) }
+  }
+}
+
+/// The receiver of the results of an engine that no step follows.
+final class UnusedResults: BatchFunction {
+  func results(for rows: TableSnapshot) -> [Vector] { [] }
+}
+
+/// The member of a graph's pipeline that saves the shared variables. It gets no rows.
+final class SavedVariables: BatchFunction {
+  private let variables: GraphVariables
+  private let session: SessionContext
+
+  init(_ variables: GraphVariables, of author: SessionContext) {
+    self.variables = variables
+    session = SessionFactory.helper(of: author, output: author.output)
+  }
+
+  func results(for rows: TableSnapshot) -> [Vector] { [] }
+  func encode() throws -> [Vector] { try session.enterFromOutside { try variables.encode(in: session) } }
+  func decode(_ columns: [Vector]) throws {
+    try session.enterFromOutside { try variables.decode(columns, in: session) }
+  }
+}
+
+/// Shows what the functions of a graph print, after the name of the graph.
+final class GraphOutput: OutputSink {
+  private let name: String
+
+  init(_ name: String) { self.name = name }
+
+  func show(_ value: borrowing Cell, in session: SessionContext) {}
+
+  func print(_ text: String, value: borrowing Cell, in session: SessionContext) {
+    guard !TrialRun.isUnderWay else { return }
+    session.printInBackground(name + (text.utf8.contains(UInt8(ascii: "\n")) ? ":\n" : ": ") + text)
+  }
+}

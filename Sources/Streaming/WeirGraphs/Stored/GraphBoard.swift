@@ -1,0 +1,238 @@
+import Synchronization
+import WeirHost
+import WeirRuntime
+import WeirStreams
+import WeirTables
+
+/// A submitted graph.
+struct GraphEntry: @unchecked Sendable {
+  // Unchecked: the values of a stored definition do not change, and each session unpacks its own copies.
+
+  var record: GraphRecord
+  /// The functions and settings of its author; nil for a graph of an earlier process.
+  var author: (definitions: Definitions, sessions: SessionFactory)?
+  var run: GraphRun?
+  /// The reason why its last start has failed.
+  var failure: String?
+
+  var name: String { record.name }
+  var isDestroyed: Bool { record.wish == .destroyed }
+}
+
+/// The stream graphs of a site. Each has a file, but only a server starts graphs by itself: those of its clients.
+final class GraphBoard: SiteService, Sendable {
+  /// Held while a graph is started, stopped or changed.
+  private let lock: RecursiveLock = RecursiveLock()
+  private let entries: Mutex<[String: GraphEntry]> = Mutex([:])
+  /// The errors of the files that cannot be read, by the names of their graphs; nil before the folder is read.
+  private let damage: Mutex<[String: String]?> = Mutex(nil)
+
+  static func of(_ session: SessionContext) throws -> GraphBoard {
+    let board: GraphBoard = session.site.services.service { GraphBoard() }
+    try board.load(GraphFolder(of: session.site))
+    return board
+  }
+
+  private func load(_ folder: GraphFolder) throws {
+    guard damage.withLock({ $0 == nil }) else { return }
+    try lock.withLock {
+      guard damage.withLock({ $0 == nil }) else { return }
+      var errors: [String: String] = [:]
+      for name in try folder.names(.graph) {
+        do { put(GraphEntry(record: try GraphRecord.read(folder.path(name, .graph), on: folder.disk))) } catch {
+          errors[name] = ScriptError(error, at: .none).text
+        }
+      }
+      damage.withLock { $0 = errors }
+    }
+  }
+
+  /// In alphabetical order.
+  var all: [GraphEntry] { entries.withLock { Array($0.values) }.sorted { $0.name < $1.name } }
+  var unreadable: [String: String] { damage.withLock { $0 ?? [:] } }
+
+  private func put(_ entry: GraphEntry) {
+    // The former entry is released after the lock.
+    _ = entries.withLock { $0.updateValue(entry, forKey: entry.name) }
+  }
+
+  /// - Throws: `.name` if there is no such graph, and `<NoPrivilege>` for that of another user.
+  func entry(_ name: String, for session: SessionContext) throws -> GraphEntry {
+    if let reason = unreadable[name] {
+      throw KernelError(.io, "\(name) cannot be read: \(reason)", hint: "an administrator can drop it")
+    }
+    guard let entry = entries.withLock({ $0[name] }) else {
+      throw KernelError(.name, "there is no stream graph \(name)", hint: "`getStreamGraphMeta()` lists them")
+    }
+    guard session.controls(entry) else {
+      throw KernelError.noPrivilege("The stream graph \(name) is that of another user")
+    }
+    return entry
+  }
+
+  /// Runs a change as the only one.
+  func changing(in session: SessionContext, _ body: () throws -> Void) throws {
+    guard !StreamHub.isInsidePipeline, GraphVariables.current.value == nil else {
+      throw KernelError(
+        .value, "a handler, or a function of a stream graph, cannot change stream graphs", hint: "use `submitJob`")
+    }
+    try GraphFolder.prepareWriting(at: session.site)
+    try lock.withLock(body)
+  }
+
+  /// Writes the record of an entry, and then shows the entry.
+  func save(_ entry: GraphEntry, at site: Site) throws {
+    try GraphFolder(of: site).write(entry.record.bytes, entry.name, .graph)
+    put(entry)
+  }
+
+  // MARK: Starting
+
+  /// Starts a new definition. It resumes the checkpoint of an earlier graph of that name, unless that was dropped.
+  func submit(_ given: GraphDefinition, _ settings: GraphSettings, _ call: borrowing Call) throws {
+    let session: SessionContext = call.session
+    let origin: WarningOrigin = WarningOrigin(call)
+    var definition: GraphDefinition = given
+    try definition.captureVariables(of: session)
+    try changing(in: session) {
+      let former: GraphEntry? = entries.withLock { $0[given.name] }
+      if former?.isDestroyed == false || unreadable[given.name] != nil { _ = try entry(given.name, for: session) }
+      guard former?.run == nil else {
+        throw KernelError(
+          .name, "the stream graph \(given.name) already exists",
+          hint: "stop it to submit a changed one with its checkpoint, or drop it to start afresh")
+      }
+      let now: Int = Int(session.host.clock.localNanoseconds() / 1_000_000)
+      var record: GraphRecord = GraphRecord(
+        owner: try GraphOwner(of: session), definition: definition, settings: settings, created: now)
+      if let earlier = former?.record, earlier.wish != .destroyed {
+        record.created = earlier.created
+        record.isSaved = earlier.isSaved
+        record.subscriptions = earlier.subscriptions
+      }
+      let entry: GraphEntry = GraphEntry(
+        record: record, author: (Definitions(of: session), SessionFactory(inheriting: session)))
+      try launch(entry, replacing: former, isSubmitted: true, for: session, origin)
+    }
+  }
+
+  /// Starts a graph that is stopped, failed or destroyed. After an error, a graph that was not destroyed has failed.
+  func start(_ known: GraphEntry, for session: SessionContext, _ origin: WarningOrigin) throws {
+    do {
+      try known.record.owner.requireActive(at: session.site)
+      guard known.author != nil || known.record.definition.isStored else {
+        throw KernelError.value("\(known.name) has a value that has ended with its process; submit the graph again")
+      }
+      try launch(known, replacing: known, isSubmitted: false, for: session, origin)
+    } catch {
+      var failed: GraphEntry = known
+      failed.failure = ScriptError(error, at: .none).text
+      if !known.isDestroyed { put(failed) }
+      throw error
+    }
+  }
+
+  private func launch(
+    _ given: GraphEntry, replacing former: GraphEntry?, isSubmitted: Bool, for caller: SessionContext,
+    _ origin: WarningOrigin
+  ) throws {
+    for other in all where other.name != given.name && !other.isDestroyed {
+      guard let name = other.record.definition.engineNames.first(where: given.record.definition.engineNames.contains)
+      else { continue }
+      throw KernelError(.name, "the engine \(name) already exists, in \(other.name)")
+    }
+    let start: GraphStart = try GraphStart(given, replacing: former, isSubmitted: isSubmitted, for: caller)
+    put(try start.perform(origin))
+  }
+
+  /// Opens all tables, and starts the graphs of clients. A failure is reported, and the graph is kept.
+  func resume(in session: SessionContext) throws {
+    let site: Site = session.site
+    func report(_ subject: String, _ body: () throws -> Void) {
+      do { try body() } catch { site.settings.notify("weir: \(subject): \(ScriptError(error, at: .none).text)") }
+    }
+    for (name, reason) in unreadable.sorted(by: { $0.key < $1.key }) {
+      site.settings.notify("weir: the stream graph \(name) cannot be loaded, and is kept: \(reason)")
+    }
+    for name in try GraphFolder(of: site).names(.table) {
+      report("the stream table \(name) cannot be opened") { _ = try GraphTables.of(session).find(name, in: session) }
+    }
+    for entry in all where entry.run == nil && entry.record.wish == .running && entry.record.owner.isRemote {
+      report("the stream graph \(entry.name) cannot start, and is kept") {
+        try lock.withLock { try start(entry, for: session, WarningOrigin(session, at: .none)) }
+      }
+    }
+  }
+
+  // MARK: Stopping
+
+  /// Stops a graph. The wish is stored first, so that a crash in between does not start it again.
+  func stop(_ known: GraphEntry, as wish: GraphRecord.Wish, in session: SessionContext) throws {
+    var entry: GraphEntry = known
+    entry.record.wish = wish
+    entry.failure = nil
+    try save(entry, at: session.site)
+    try entry.run?.end(in: session)
+    entry.run = nil
+    put(entry)
+  }
+
+  func drop(_ name: String, withTables: Bool, in session: SessionContext) throws {
+    if unreadable[name] != nil, session.isAdministrator { return try purge(name, at: session.site) }
+    let entry: GraphEntry = try entry(name, for: session)
+    let declared: [GraphStep] = entry.record.definition.steps.filter { $0.method.role != .sourceByName }
+    let tables: [String] = withTables ? Set(declared.compactMap(\.table)).sorted() : []
+    for table in tables {
+      try requireUnused(table, except: name)
+      guard try GraphTables.of(session).find(table, in: session) != nil else { continue }
+      for access in [TableAccess.read, .drop] { try session.shared.require(access, to: table) }
+    }
+    try stop(entry, as: .destroyed, in: session)
+    try GraphStart.forgetProgress(of: name, entry.record.subscriptions, in: session)
+    for table in tables { try GraphTables.of(session).drop(table, in: session) }
+  }
+
+  func purge(_ name: String, at site: Site) throws {
+    for kind in [GraphFolder.Kind.checkpoint, .graph] { try GraphFolder(of: site).remove(name, kind) }
+    _ = entries.withLock { $0.removeValue(forKey: name) }
+    damage.withLock { $0?[name] = nil }
+  }
+
+  /// The graphs that read or write a table.
+  func users(of table: String) -> [GraphEntry] {
+    all.filter { !$0.isDestroyed && $0.record.definition.tables.contains(table) }
+  }
+
+  func requireUnused(_ table: String, except graph: String = "") throws {
+    guard let user = users(of: table).first(where: { $0.name != graph }) else { return }
+    throw KernelError.value("the stream table \(table) cannot be dropped, because \(user.name) uses it")
+  }
+
+  // MARK: Service
+
+  func checkRemoval(of name: String) throws {
+    if users(of: name).contains(where: { $0.run != nil }) { try requireUnused(name) }
+  }
+
+  func settle() {}
+
+  func stopSources(isWanted: Bool) {
+    for run in all.compactMap(\.run) {
+      if !isWanted { run.cancellation.request() }
+      run.endTimers()
+    }
+  }
+
+  func finish(isWanted: Bool) -> [ScriptError] { [] }
+
+  /// The hub and the board of engines have ended the parts of the runs.
+  func close() -> [ScriptError] {
+    _ = entries.withLock { exchange(&$0, with: [:]) }
+    damage.withLock { $0 = nil }
+    return []
+  }
+}
+
+extension SessionContext {
+  func controls(_ entry: GraphEntry) -> Bool { isAdministrator || controlsClients(of: entry.record.owner.name) }
+}

@@ -1,0 +1,75 @@
+import WeirHost
+import WeirLog
+import WeirRuntime
+import WeirStorage
+import WeirTables
+
+/// The folder `streamGraphs` of a home. It has a file `NAME.graph` and a folder `NAME.checkpoint` for each graph, and a
+/// file `NAME.table` for each of their tables. The rows are with those of all persisted stream tables.
+package struct GraphFolder: Sendable {
+  enum Kind: String { case graph, table, checkpoint }
+
+  let disk: any Disk
+  private let inventory: Inventory
+  private let directory: String
+
+  package init(in home: String, on disk: any Disk) {
+    self.disk = disk
+    inventory = Inventory(of: home, on: disk)
+    directory = FilePath.join(home, "streamGraphs")
+  }
+
+  init(of site: Site) { self.init(in: site.settings.directory, on: site.host.disk) }
+
+  func path(_ name: String, _ kind: Kind) -> String { FilePath.join(directory, name + "." + kind.rawValue) }
+
+  /// The full names of the graphs or tables, in alphabetical order.
+  func names(_ kind: Kind) throws -> [String] {
+    try disk.paths(in: directory, of: .file).filter { $0.hasSuffix("." + kind.rawValue) }
+      .map { String(FilePath.name(of: $0).dropLast(kind.rawValue.count + 1)) }.sorted()
+  }
+
+  /// Takes the lock of the home, so that no second process runs the same graphs.
+  static func prepareWriting(at site: Site) throws {
+    guard !site.settings.isReadOnly else {
+      throw KernelError(.immutable, "stream graphs cannot be changed: the home directory is only read (--read-only)")
+    }
+    if site.settings.controller == nil { _ = try site.databases.home.open() }
+  }
+
+  /// Replaces a file atomically. Only its owner can read it, because the arguments of a step may be passwords.
+  func write(_ bytes: [UInt8], _ name: String, _ kind: Kind) throws {
+    let path: String = path(name, kind)
+    try onDisk {
+      try disk.makeDurableDirectories(directory)
+      _ = try disk.open(path + ".tmp", .ownerOnly)
+    }
+    let mark: FormatMark = kind == .graph ? GraphRecord.mark : GraphTableRecord.mark
+    try disk.commit(ManifestFile.framed(bytes, kind: mark), to: path)
+    inventory.add(path, of: Self.owner(name, kind), as: .presence)
+  }
+
+  func remove(_ name: String, _ kind: Kind) throws {
+    let path: String = path(name, kind)
+    if kind != .checkpoint { try inventory.remove(path) }
+    try onDisk {
+      guard try disk.exists(path) else { return }
+      try disk.removeTree(path)
+      try disk.syncCommit(in: directory)
+    }
+  }
+
+  private static func owner(_ name: String, _ kind: Kind) -> String { "the stream \(kind.rawValue) \(name)" }
+
+  package func check(_ check: HomeCheck) throws {
+    for kind in [Kind.graph, .table] {
+      for name in try names(kind) {
+        let path: String = path(name, kind)
+        try DefinitionCheck.attempt(path, of: Self.owner(name, kind), check) {
+          if kind == .graph { _ = try GraphRecord.read(path, on: disk) }
+          if kind == .table { _ = try GraphTableRecord.read(path, on: disk) }
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,180 @@
+import WeirAdmin
+import WeirHost
+import WeirLog
+import WeirRuntime
+import WeirTables
+
+/// The user who has made a graph or a table, with the settings of that user's session.
+struct GraphOwner {
+  /// A random id of the graph or table.
+  var id: String { header.id }
+  var name: String { header.identity.name }
+  /// Whether a client of a server has made it.
+  let isRemote: Bool
+  private let header: JobHeader
+  private let bytes: [UInt8]
+
+  init(of session: SessionContext) throws {
+    var random: SeededRandom = session.site.host.entropy.makeRandom(for: "stream graph")
+    let digits: [String] = (0..<8).map { _ in String(String(random.next() % 0x10000 + 0x10000, radix: 16).dropFirst()) }
+    let id: String = digits[0] + digits[1...5].joined(separator: "-") + digits[6] + digits[7]
+    let request: JobRequest = JobRequest(PortableCall(of: try Parcel(.void), as: session), description: "")
+    try self.init(JobHeader.encode(id: id, request, at: session.site).bytes, isRemote: session.isRemote, FilePlace(id))
+  }
+
+  init(from decoder: inout ByteDecoder) throws {
+    let place: FilePlace = decoder.next
+    try self.init(try decoder.counted(), isRemote: try decoder.number(UInt8.self) != 0, place)
+  }
+
+  private init(_ bytes: [UInt8], isRemote: Bool, _ place: FilePlace) throws {
+    self.bytes = bytes
+    self.isRemote = isRemote
+    header = try bytes.withUnsafeBytes { bytes in
+      var decoder: ByteDecoder = ByteDecoder(bytes, at: place)
+      return try JobHeader(&decoder)
+    }
+  }
+
+  func encode(into encoder: inout ByteEncoder) {
+    encoder.add(counted: bytes)
+    encoder.add(UInt8(isRemote ? 1 : 0))
+  }
+
+  /// - Throws: `.value` if the owner's account is gone or locked, or if the site may not write.
+  func requireActive(at site: Site) throws {
+    if let reason = header.obstacle(at: site) { throw KernelError.value(reason) }
+  }
+
+  /// Makes sessions of the owner. They follow the rules for clients if the owner or `caller` is one.
+  func sessions(beside caller: SessionContext) throws -> SessionFactory {
+    let blank: SessionContext = SessionFactory(forClient: caller).makeSession(at: caller.site)
+    _ = try header.request(calling: try Parcel(.void), as: blank)
+    blank.isRemote = isRemote || caller.isRemote
+    return SessionFactory(inheriting: blank)
+  }
+}
+
+/// The file of a graph.
+struct GraphRecord {
+  /// The state that its owner has asked for.
+  enum Wish: UInt8 { case running, stopped, destroyed }
+
+  static let mark: FormatMark = "weirgrf1"
+
+  var owner: GraphOwner
+  var definition: GraphDefinition
+  var settings: GraphSettings
+  /// Local milliseconds.
+  var created: Int
+  var wish: Wish = .running
+  /// Whether its last run has had checkpoints.
+  var isSaved: Bool = false
+  /// The subscriptions of its last run.
+  var subscriptions: [GraphSubscription] = []
+
+  var name: String { definition.name }
+
+  var bytes: [UInt8] {
+    var encoder: ByteEncoder = ByteEncoder()
+    owner.encode(into: &encoder)
+    encoder.add(name)
+    encoder.add(numbers: [created, Int(wish.rawValue), isSaved ? 1 : 0])
+    let keys: [String] = settings.given.keys.sorted()
+    encoder.add(keys)
+    encoder.add(numbers: keys.map { settings[$0] })
+    encoder.add(subscriptions.map(\.table))
+    encoder.add(subscriptions.map(\.action))
+    encoder.add(numbers: subscriptions.map(\.firstOffset))
+    encoder.add(arguments: definition.variables)
+    for step in definition.steps { encoder.add(step: step) }
+    return encoder.bytes
+  }
+
+  static func read(_ path: String, on disk: any Disk) throws -> GraphRecord {
+    try ManifestFile.read(path, kind: mark, on: disk) { decoder in
+      let owner: GraphOwner = try GraphOwner(from: &decoder)
+      let name: String = try decoder.text()
+      let numbers: [Int] = try decoder.numbers()
+      guard numbers.count == 3, let wish = UInt8(exactly: numbers[1]).flatMap(Wish.init(rawValue:)) else {
+        throw decoder.next.newer("an unknown state of a stream graph")
+      }
+      var record: GraphRecord = GraphRecord(
+        owner: owner, definition: GraphDefinition(name: name), settings: GraphSettings(), created: numbers[0],
+        wish: wish, isSaved: numbers[2] != 0)
+      for (key, value) in zip(try decoder.names(), try decoder.numbers()) { record.settings.given[key] = value }
+      for (names, offset) in zip(zip(try decoder.names(), try decoder.names()), try decoder.numbers()) {
+        record.subscriptions.append(GraphSubscription(table: names.0, action: names.1, firstOffset: offset))
+      }
+      record.definition.variables = try decoder.arguments(in: path)
+      while !decoder.isAtEnd {
+        record.definition.steps.append(try decoder.step(after: record.definition.steps.count, in: path))
+      }
+      return record
+    }
+  }
+}
+
+/// The file of a stream table: its owner, and the step that has created it, with the argument `table` for its columns.
+struct GraphTableRecord {
+  static let mark: FormatMark = "weirgtb1"
+
+  let owner: GraphOwner
+  let step: GraphStep
+
+  var bytes: [UInt8] {
+    var encoder: ByteEncoder = ByteEncoder()
+    owner.encode(into: &encoder)
+    encoder.add(step: step)
+    return encoder.bytes
+  }
+
+  static func read(_ path: String, on disk: any Disk) throws -> GraphTableRecord {
+    try ManifestFile.read(path, kind: mark, on: disk) { decoder in
+      GraphTableRecord(owner: try GraphOwner(from: &decoder), step: try decoder.step(after: 0, in: path))
+    }
+  }
+}
+
+extension ByteEncoder {
+  fileprivate mutating func add(numbers: [Int]) {
+    add(UInt64(numbers.count))
+    for number in numbers { add(Int64(number)) }
+  }
+
+  fileprivate mutating func add(arguments: [GraphArgument]) {
+    add(arguments.map(\.name))
+    for argument in arguments { add(counted: argument.stored) }
+  }
+
+  fileprivate mutating func add(step: GraphStep) {
+    add(step.method.name)
+    add(step.name)
+    add(Int64(step.number))
+    add(numbers: step.inputs)
+    add(arguments: step.arguments)
+  }
+}
+
+extension ByteDecoder {
+  fileprivate mutating func numbers() throws -> [Int] {
+    var numbers: [Int] = []
+    for _ in 0..<(try count()) { numbers.append(Int(try number(Int64.self))) }
+    return numbers
+  }
+
+  fileprivate mutating func arguments(in path: String) throws -> [GraphArgument] {
+    var arguments: [GraphArgument] = []
+    for name in try names() { arguments.append(GraphArgument(name, stored: try counted(), in: path)) }
+    return arguments
+  }
+
+  fileprivate mutating func step(after count: Int, in path: String) throws -> GraphStep {
+    guard let method = StepMethod.all[try text()] else { throw next.newer("an unknown step of a stream graph") }
+    var step: GraphStep = GraphStep(method: method, name: try text(), number: Int(try number(Int64.self)))
+    step.inputs = try numbers()
+    guard step.inputs.allSatisfy((0..<count).contains) else { throw next.damaged("a step has an unknown input") }
+    step.arguments = try arguments(in: path)
+    return step
+  }
+}

@@ -1,0 +1,129 @@
+import WeirHost
+import WeirRuntime
+import WeirStreams
+import WeirTables
+
+/// One start of a graph, in a new session of its owner. A start that fails removes what it has created.
+final class GraphStart {
+  private var entry: GraphEntry
+  private let former: GraphEntry?
+  /// Whether the definition is a new one of the caller.
+  private let isSubmitted: Bool
+  private let caller: SessionContext
+  private let session: SessionContext
+  private let run: GraphRun = GraphRun()
+  private let folder: GraphFolder
+  private var wiring: GraphWiring?
+  private var hasWrittenRecord: Bool = false
+
+  init(_ entry: GraphEntry, replacing former: GraphEntry?, isSubmitted: Bool, for caller: SessionContext) throws {
+    self.isSubmitted = isSubmitted
+    self.entry = entry
+    self.former = former
+    self.caller = caller
+    folder = GraphFolder(of: caller.site)
+    let sessions: SessionFactory = try entry.author?.sessions ?? entry.record.owner.sessions(beside: caller)
+    session = sessions.makeSession(at: caller.site, output: GraphOutput(entry.name), cancellation: run.cancellation)
+    if let author = entry.author { try session.receive(author.definitions) }
+  }
+
+  /// Whether no earlier run has left a state to go on from.
+  private var isFresh: Bool { former?.isDestroyed != false }
+  private var isSaved: Bool { entry.record.settings.hasCheckpoints }
+  private var resumes: Bool { !isFresh && isSaved && former?.record.isSaved == true }
+
+  /// - Returns: the running graph.
+  func perform(_ origin: WarningOrigin) throws -> GraphEntry {
+    do {
+      try caller.cancellation.whileFollowed(by: run.cancellation) {
+        let plan: GraphPlan = try makePlan(origin)
+        try session.enterAsOwner { try build(plan, origin) }
+      }
+    } catch {
+      do { try undo() } catch {
+        caller.notify("weir: a failed start of \(entry.name) has left parts: \(ScriptError(error, at: .none).text)")
+      }
+      throw error
+    }
+    entry.run = run
+    entry.failure = nil
+    return entry
+  }
+
+  /// Makes the plan, and then encodes a new definition in the session of its author.
+  private func makePlan(_ origin: WarningOrigin) throws -> GraphPlan {
+    let plan: GraphPlan = try session.enterFromOutside {
+      try session.principal.acting { try GraphPlan(entry.record.definition, in: session) }
+    }
+    guard isSubmitted else { return plan }
+    // Most names in metrics are columns, and a variable of the same name may be large.
+    var needed: Set<String> = []
+    for step in plan.definition.steps {
+      let inputs: [TableSnapshot] = step.inputs.compactMap { plan.shapes[$0] }
+      for argument in step.arguments {
+        needed.formUnion(try argument.names().filter { name in inputs.allSatisfy { $0.columnIndex(name) == nil } })
+      }
+    }
+    entry.record.definition.variables.removeAll { $0.stored.isEmpty && !needed.contains($0.name) }
+    if let reason = try entry.record.definition.store(in: caller), caller.isRemote {
+      try origin.warn(
+        .unstoredJob, "the stream graph \(entry.name) will not survive a restart: \(reason)",
+        hint: "let its functions open or load what they need")
+    }
+    return plan
+  }
+
+  private func build(_ plan: GraphPlan, _ origin: WarningOrigin) throws {
+    let directory: String? = isSaved ? folder.path(entry.name, .checkpoint) : nil
+    let earlier: [GraphSubscription] = former?.record.subscriptions ?? []
+    let wiring: GraphWiring = GraphWiring(plan, run, savingIn: directory, in: session)
+    self.wiring = wiring
+    try wiring.openTables()
+    if let directory {
+      if !resumes { try folder.remove(entry.name, .checkpoint) }
+      try onDisk { try folder.disk.makeDurableDirectories(directory) }
+    }
+    try wiring.createEngines()
+    let replayed: [String] = try wiring.planSubscriptions(resuming: resumes ? earlier : [])
+    if !resumes, !replayed.isEmpty, !isFresh || wiring.hasResults {
+      try origin.warn(
+        .repeatedResults,
+        "\(entry.name) has no checkpoint, so it reads \(replayed.joined(separator: " and ")) again, and may repeat results",
+        hint: "submit it with `{\"enable\": true}`, or set `subscription.sourceOffset` to -1")
+    }
+    if !resumes, isFresh || isSaved || former?.record.isSaved == true {
+      let hub: StreamHub = try StreamHub.of(session)
+      for subscription in earlier + run.subscriptions { try hub.forgetOffset(of: subscription.topic(at: session.site)) }
+    }
+    entry.record.wish = .running
+    entry.record.isSaved = isSaved
+    entry.record.subscriptions = run.subscriptions
+    hasWrittenRecord = true
+    try folder.write(entry.record.bytes, entry.name, .graph)
+    try wiring.subscribe()
+    try run.startTimers(of: entry.name, entry.record.settings, in: session)
+    try StreamHub.of(session).setOwner(entry.record.owner.name, of: run.members(at: session.site))
+    if !isSaved { try folder.remove(entry.name, .checkpoint) }
+  }
+
+  /// Uses another session, because that of the run may be cancelled.
+  private func undo() throws {
+    guard let wiring else { return }
+    let cleaner: SessionContext = SessionFactory(inheriting: session).makeSession(at: session.site)
+    try cleaner.enterAsOwner {
+      if !hasWrittenRecord { run.subscriptions = [] }
+      try run.end(in: cleaner)
+      if isFresh { try Self.forgetProgress(of: entry.name, run.subscriptions, in: cleaner) }
+      if hasWrittenRecord, let former { try folder.write(former.record.bytes, entry.name, .graph) }
+      if hasWrittenRecord, former == nil { try folder.remove(entry.name, .graph) }
+      for table in wiring.createdTables { try GraphTables.of(cleaner).drop(table, in: cleaner) }
+    }
+  }
+
+  /// Removes the checkpoint and the offsets of a graph that does not run.
+  static func forgetProgress(of name: String, _ subscriptions: [GraphSubscription], in session: SessionContext) throws {
+    try GraphFolder(of: session.site).remove(name, .checkpoint)
+    let hub: StreamHub = try StreamHub.of(session)
+    for subscription in subscriptions { try hub.forgetOffset(of: subscription.topic(at: session.site)) }
+  }
+}

@@ -1,0 +1,128 @@
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+/// The stream tables of graphs. Each is shared under its full name, and is opened at its first use in a process.
+final class GraphTables: SiteService, Sendable {
+  /// Held while a table is opened, created or dropped.
+  private let lock: RecursiveLock = RecursiveLock()
+
+  static func of(_ session: SessionContext) -> GraphTables { session.site.services.service { GraphTables() } }
+
+  /// The table as the user of the session may have it; nil if there is none.
+  func find(_ name: String, in session: SessionContext) throws -> EmbeddedValue? {
+    if let table = session.shared.value(name) { return EmbeddedValue(table) }
+    try lock.withLock {
+      guard session.shared.value(name) == nil, let record = try record(name, at: session.site) else { return }
+      try open(record, beside: session)
+    }
+    guard let table = session.shared.value(name) else { return nil }
+    return EmbeddedValue(table)
+  }
+
+  /// - Throws: `.name` if there is no such table.
+  func table(_ name: String, in session: SessionContext) throws -> EmbeddedValue {
+    guard let table = try find(name, in: session) else {
+      throw KernelError(.name, "there is no stream table \(name)", hint: "`getOrcaStreamTableMeta()` lists them")
+    }
+    return table
+  }
+
+  func record(_ name: String, at site: Site) throws -> GraphTableRecord? {
+    let folder: GraphFolder = GraphFolder(of: site)
+    let path: String = folder.path(name, .table)
+    return try onDisk { try folder.disk.exists(path) } ? try GraphTableRecord.read(path, on: folder.disk) : nil
+  }
+
+  /// The columns of `colNames` and `colTypes`.
+  static func declaredShape(_ values: StepValues, in session: SessionContext) throws -> TableSnapshot {
+    let size: EmbeddedValue = EmbeddedValue(.pair(try Pairing.pair(.int(1), .int(0))))
+    return try session.apply("table", [size] + [values["colNames"], values["colTypes"]].compactMap(\.self)).shape()
+  }
+
+  static func requireColumnCount(of table: TableSnapshot, for rows: TableSnapshot) throws {
+    guard table.columns.count != rows.columns.count else { return }
+    throw KernelError.shape("the table has the columns \(text(of: table)), but would get \(text(of: rows))")
+  }
+
+  private static func text(of shape: TableSnapshot) -> String {
+    "(" + zip(shape.names, shape.columns).map { $0 + " " + Table.typeName($1) }.joined(separator: ", ") + ")"
+  }
+
+  /// Creates the table of a step, or checks that the existing one fits.
+  /// - Returns: whether the table is new.
+  func provide(_ step: GraphStep, _ shape: TableSnapshot, in session: SessionContext) throws -> Bool {
+    try lock.withLock {
+      if let table = try find(step.name, in: session) {
+        try Self.check(table, for: step, shape, in: session)
+        return false
+      }
+      try GraphFolder.prepareWriting(at: session.site)
+      try session.shared.require(.create, to: step.name)
+      let hasRows: Bool = try session.apply("existsStreamTable", [.text(step.name)]).cell.asInt64() != 0
+      var own: GraphStep = GraphStep(method: step.method, name: step.name, arguments: step.arguments)
+      own.arguments.append(try GraphArgument("table", try EmbeddedValue.table(like: shape).cell, in: session))
+      for index in own.arguments.indices { try own.arguments[index].store(in: session) }
+      let record: GraphTableRecord = GraphTableRecord(owner: try GraphOwner(of: session), step: own)
+      // The record comes first, so that a crash leaves no rows without an owner.
+      let folder: GraphFolder = GraphFolder(of: session.site)
+      try folder.write(record.bytes, step.name, .table)
+      do { try open(record, beside: session) } catch {
+        try folder.remove(step.name, .table)
+        throw error
+      }
+      return !hasRows
+    }
+  }
+
+  private static func check(
+    _ table: EmbeddedValue, for step: GraphStep, _ wanted: TableSnapshot, in session: SessionContext
+  ) throws {
+    try session.shared.require(step.inputs.isEmpty ? .read : .insert, to: step.name)
+    let shape: TableSnapshot = try table.shape()
+    try requireColumnCount(of: shape, for: wanted)
+    if step.inputs.isEmpty, text(of: shape).lowercased() != text(of: wanted).lowercased() {
+      throw KernelError.value("the table exists with the columns \(text(of: shape)), and not \(text(of: wanted))")
+    }
+    let keys: [String] = try step.values(in: session).strings("keyColumn")
+    guard !keys.isEmpty, let existing = table.cell.table else { return }
+    guard Set(keys.map { $0.lowercased() }) == Set(existing.key?.columns.map { $0.lowercased() } ?? []) else {
+      throw KernelError.value("the table exists, and does not have the key (\(keys.joined(separator: ", ")))")
+    }
+  }
+
+  /// Shares and persists a table as its owner.
+  private func open(_ record: GraphTableRecord, beside caller: SessionContext) throws {
+    try GraphFolder.prepareWriting(at: caller.site)
+    let session: SessionContext = try record.owner.sessions(beside: caller).makeSession(at: caller.site)
+    try session.enterAsOwner {
+      var values: StepValues = try record.step.values(in: session)
+      values["tableName"] = .text(record.step.name)
+      guard !record.step.method.isReplicated else {
+        try session.forward(values, to: "haStreamTable")
+        return
+      }
+      let arguments: [EmbeddedValue] = ["keyColumn", "timeColumn", "table"].compactMap { values[$0] }
+      let function: String = ["streamTable", "keyedStreamTable", "latestKeyedStreamTable"][arguments.count - 1]
+      values["table"] = try session.apply(function, arguments)
+      try session.forward(values, to: "enableTableShareAndPersistence")
+    }
+  }
+
+  /// Removes a table with its rows.
+  func drop(_ name: String, in session: SessionContext) throws {
+    try lock.withLock {
+      if try find(name, in: session) != nil { try session.apply("dropStreamTable", [.text(name)]) }
+      try GraphFolder(of: session.site).remove(name, .table)
+    }
+  }
+
+  func checkRemoval(of name: String) {}
+  func settle() {}
+  func finish(isWanted: Bool) -> [ScriptError] { [] }
+}
+
+extension SessionContext {
+  /// Runs `body` with the rights of this session's user, within a call of another session.
+  func enterAsOwner(_ body: () throws -> Void) throws { try enterFromOutside { try principal.acting(body) } }
+}

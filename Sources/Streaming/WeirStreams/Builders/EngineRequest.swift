@@ -1,0 +1,39 @@
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+/// The settings that a builder of pipelines gives to the call that creates one engine.
+///
+///     let request = EngineRequest(for: "bars", isTrial: true)
+///     _ = try request.during { try createTheEngine() }
+///     let columns = request.resultColumns
+package final class EngineRequest: @unchecked Sendable {
+  // Unchecked: one task uses it.
+
+  private static let current: TaskLocal<EngineRequest> = TaskLocal<EngineRequest>()
+
+  private let name: String
+  /// Whether the call only sets `resultColumns`, and creates no engine.
+  let isTrial: Bool
+  /// The place of the snapshots in the data directory, which the file rules of clients do not restrict.
+  private let directory: String?
+  /// The columns of the results, without rows; VOID where only real rows can tell the type.
+  package internal(set) var resultColumns: [Vector] = []
+
+  package init(for name: String, isTrial: Bool = false, savingIn directory: String? = nil) {
+    self.name = name
+    self.isTrial = isTrial
+    self.directory = directory
+  }
+
+  package func during(_ body: () throws -> Cell) throws -> Cell { try Self.current.withValue(self, body) }
+
+  static func of(_ name: String) -> EngineRequest? { current.value.flatMap { $0.name == name ? $0 : nil } }
+
+  /// No number of rows triggers a checkpoint. The builder calls `StreamHub.takeCheckpoint`.
+  func snapshots(in session: SessionContext) throws -> EngineSnapshots? {
+    try directory.map {
+      try EngineSnapshots(of: name, in: $0, every: .max, rules: session.legacy, on: session.site.host)
+    }
+  }
+}

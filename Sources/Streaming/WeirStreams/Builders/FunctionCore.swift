@@ -1,0 +1,53 @@
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+/// The computation of an engine that another module defines. One task calls it at a time.
+package protocol BatchFunction: AnyObject {
+  /// Returns the columns of the results, or none.
+  func results(for rows: TableSnapshot) throws -> [Vector]
+  func encode() throws -> [Vector]
+  func decode(_ columns: [Vector]) throws
+}
+
+extension BatchFunction {
+  package func encode() -> [Vector] { [] }
+  package func decode(_ columns: [Vector]) {}
+
+  /// Creates an engine that passes each batch through this function.
+  /// - Parameter directory: the place of its snapshots; nil if it is only saved with other engines.
+  package func makeEngine(
+    _ name: String, input: TableSnapshot, results: [Vector], to output: EmbeddedValue?,
+    savingIn directory: String? = nil, in session: SessionContext
+  ) throws -> EmbeddedValue {
+    var definition: StreamEngine.Definition = StreamEngine.Definition(
+      name: name, kind: .function, inputs: [input],
+      output: try output.map { try EngineOutput(to: $0) } ?? EngineOutput(),
+      origin: WarningOrigin(session, at: .none))
+    definition.snapshots = try EngineRequest(for: name, savingIn: directory).snapshots(in: session)
+    let engine: StreamEngine = try StreamEngine(definition, FunctionCore(self, results), in: session)
+    try EngineBoard.of(session).add(engine)
+    return EmbeddedValue(.engine(engine))
+  }
+}
+
+/// The core around a `BatchFunction`. It is no `SavedCore`, because the effects of a function cannot be undone.
+final class FunctionCore: EngineCore, SavedStates {
+  let resultColumns: [Vector]
+  let leadingColumnCount: Int = 0
+  let metricCount: Int = 0
+  let groupCount: Int = 0
+  private let function: any BatchFunction
+
+  init(_ function: any BatchFunction, _ resultColumns: [Vector]) {
+    self.function = function
+    self.resultColumns = resultColumns
+  }
+
+  func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws {
+    try results.add(try function.results(for: rows))
+  }
+
+  func encode() throws -> [Vector] { try function.encode() }
+  func decode(_ columns: [Vector]) throws { try function.decode(columns) }
+}

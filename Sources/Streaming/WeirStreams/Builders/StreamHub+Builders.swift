@@ -1,0 +1,67 @@
+import WeirHost
+import WeirRuntime
+import WeirSyntax
+import WeirTables
+
+// The operations with which a builder of pipelines treats its engines and subscriptions as one object.
+extension StreamHub {
+  /// Whether the task runs a handler or an engine, and so cannot wait for a pipeline.
+  package static var isInsidePipeline: Bool { isInsideNode }
+
+  /// The topic of a subscription to a table of this site.
+  package static func topic(of table: String, action: String, at site: Site) -> String {
+    topic(table, action, publisher: publisher(site))
+  }
+
+  /// Reserves engines and topics for a user and the administrators; nil ends that.
+  package func setOwner(_ owner: String?, of names: [String]) {
+    monitor.withLock { for name in names { owners[name] = owner } }
+  }
+
+  func requireControl(of name: String) throws {
+    guard AccessGate.isActive, let owner = monitor.withLock({ owners[name] }), let caller = Principal.current,
+      caller.identity.name != owner, (caller.policy as? UserDirectory)?.isAdministrator(caller.identity) == false
+    else { return }
+    throw KernelError.noPrivilege("\(name) belongs to a stream graph of another user")
+  }
+
+  /// Makes engines one pipeline, so that one checkpoint has them all.
+  package func unite(_ engines: [EmbeddedValue]) {
+    let nodes: [PipelineNode] = engines.compactMap { $0.cell.engine?.pipelineNode }
+    monitor.withLock { for node in nodes.dropFirst() { pipelines.link(nodes[0], to: node) } }
+  }
+
+  /// Takes a checkpoint of the pipeline of an engine, and waits for it.
+  /// - Returns: its generation.
+  /// - Throws: the reason of its failure.
+  package func takeCheckpoint(of engine: EmbeddedValue) throws -> Int {
+    guard let node = engine.cell.engine?.pipelineNode else { throw KernelError.type("an engine was expected") }
+    let count: Int = monitor.withLock { node.status.count }
+    node.isDue.store(true, ordering: .relaxed)
+    try awaitCheckpoints(of: node)
+    return try monitor.withLock {
+      guard node.status.count > count, let record = node.record else {
+        throw KernelError(.runtime, node.status.error.isEmpty ? "the pipeline did not come to rest" : node.status.error)
+      }
+      return record.generation
+    }
+  }
+
+  /// Ends a subscription, if it exists, and keeps its offset.
+  /// - Parameter isFlushed: whether its queued rows are handled first.
+  package func endSubscription(_ topic: String, isFlushed: Bool) throws {
+    if isFlushed { try flush(topic) }
+    _ = try unsubscribe(topic, because: "its stream graph has stopped")
+  }
+
+  package func forgetOffset(of topic: String) throws { _ = try removeOffset(of: topic) }
+
+  /// Drops engines. No checkpoint has only a part of them.
+  package func drop(_ values: [EmbeddedValue], from board: EngineBoard) throws {
+    let engines: [StreamEngine] = values.compactMap { $0.cell.engine }
+    // The receivers of dispatch engines take their last rows first.
+    try wait(looksAtClock: true) { engines.allSatisfy { $0.lanes.allSatisfy(\.isIdle) } }
+    monitor.withLock { for engine in engines { pipelines.remove(engine.pipelineNode) } }
+    for engine in engines where board.own(engine.name) === engine { try board.remove(engine.name) }
+  }
+}

@@ -1,0 +1,114 @@
+"""`weir serve` stores the stream graphs of its clients, and keeps them from other users."""
+
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from damaged_home import flip, succeed, weir
+from test_serve_cluster import eventually
+from test_serve_jobs import connect, start
+
+GRAPH = """
+def twice(x): 2 * x
+def tally(rows) {
+  seen = orcaObj("seen")
+  before = seen["n"]
+  seen["n"] += size(rows)
+  return select id, total, before + 1 + rowNo(id) as n from rows
+}
+step = 1
+g = createStreamGraph("sums").sharedDict("seen", ["n"], [0])
+out = g.source("ticks", `id`v, [INT, INT], asyncWrite=false)
+  .reactiveStateEngine(<[id, cumsum(twice(v) * step) as total]>).udfEngine(tally).keyedSink("totals", `id)
+g.submit({"enable": true, "interval": 10000})
+"""
+ACCOUNTS = 'createUser("ann", "secret1"); createUser("bo", "secret2")'
+
+
+def feed(session, *ids: int) -> None:
+    session.run(f'appendOrcaStreamTable("ticks", table({list(ids)} as id, {list(ids)} as v)); flushStreaming()')
+
+
+def results(session) -> list[list[int]]:
+    return session.run("select total, n from orca_table.totals").values.tolist()
+
+
+def status(session) -> list[str]:
+    return list(session.run("getStreamGraphMeta().status"))
+
+
+def test_a_graph_resumes_after_kills(server):
+    session, _ = start(server, "")
+    session.run(GRAPH)
+    feed(session, 1, 2)
+    eventually(lambda: list(session.run("getOrcaCheckpointJobInfo().status")) == ["SUCCESS"])
+    assert session.run('exec isValid(checkpointAge) from getStreamTopology() where kind = "graph"').all()
+    feed(session, 3)
+    session, _ = start(server, "")
+    feed(session, 4)
+    assert results(session) == [[2, 1], [6, 2], [12, 3], [20, 4]]
+    # Only the row after the checkpoint was read again.
+    assert list(session.run("getStreamingStat().subWorkers.processedMsgCount")) == [2]
+
+    session.run('stopStreamGraph("sums")')
+    feed(session, 5)
+    session, _ = start(server, "")
+    assert status(session) == ["stopped"]
+    session.run('startStreamGraph("sums"); flushStreaming()')
+    assert results(session)[-1] == [30, 5]
+    assert "checkpoint]" not in server.log.read_text() and "results]" not in server.log.read_text()
+
+
+def test_a_graph_belongs_to_its_owner(server):
+    admin, _ = start(server, ACCOUNTS)
+    connect(server, "ann", "secret1").run(GRAPH)
+    for _ in range(2):
+        ann, bo = connect(server, "ann", "secret1"), connect(server, "bo", "secret2")
+        feed(ann, 1)
+        assert results(ann) == [[2, 1]] and status(ann) == ["running"] and status(bo) == []
+        for text in [
+            'stopStreamGraph("sums")',
+            'dropStreamGraph("sums", true)',
+            "select * from orca_table.totals",
+            'appendOrcaStreamTable("ticks", table([9] as id, [9] as v))',
+            'dropStreamEngine("sums_engine_1")',
+            'getStreamEngine("sums_engine_1")',
+            'unsubscribeTable(, "orca_table.ticks", "sums_engine_1_0")',
+            'g = createStreamGraph("spy"); g.sourceByName("totals").sink("copy"); g.submit()',
+            GRAPH,
+        ]:
+            with pytest.raises(RuntimeError, match="NoPrivilege"):
+                bo.run(text)
+        admin.run('grant("bo", TABLE_READ, "orca_table.totals")')
+        assert results(bo) == [[2, 1]]
+        admin, _ = start(server, ACCOUNTS)
+
+    admin, _ = start(server, "")
+    assert status(admin) == ["failed"] and "its owner ann has no account" in server.log.read_text()
+    admin.run(ACCOUNTS + '; resubmitStreamGraph("sums")')
+    assert status(admin) == ["running"]
+
+
+def test_a_damaged_graph_is_kept_and_reported(server):
+    session, _ = start(server, "")
+    session.run(GRAPH)
+    server.stop()
+    home = server.directory / "home"
+    succeed("verify", home)
+    flip(home / "streamGraphs/orca_graph.sums.graph")
+    assert "orca_graph.sums" in weir("verify", home).stderr
+    session, _ = start(server, "")
+    assert status(session) == ["failed"] and "cannot be loaded, and is kept" in server.log.read_text()
+    session.run('dropStreamGraph("sums")')
+    assert status(session) == []
+
+
+def test_the_stored_sample_resumes(server):
+    (home := server.directory / "home").mkdir(exist_ok=True)
+    sample = Path(__file__).parents[1] / "StoredFormats/graphs/home.tar.gz"
+    subprocess.run(["tar", "-xzC", home, "-f", sample], check=True)
+    session, _ = start(server, "")
+    session.run('startStreamGraph("sums")')
+    feed(session, 3)
+    assert results(session) == [[2, 1], [6, 2], [12, 3]]
