@@ -178,7 +178,10 @@ final class GraphBoard: SiteService, Sendable {
   }
 
   func drop(_ name: String, withTables: Bool, in session: SessionContext) throws {
-    if unreadable[name] != nil, session.isAdministrator { return try purge(name, at: session.site) }
+    // The owner of a damaged or lost file is unknown.
+    if session.isAdministrator, entries.withLock({ $0[name] == nil }), try GraphFolder(of: session.site).knows(name) {
+      return try purge(name, at: session.site)
+    }
     let entry: GraphEntry = try entry(name, for: session)
     let declared: [GraphStep] = entry.record.definition.steps.filter { $0.method.role != .sourceByName }
     let tables: [String] = withTables ? Set(declared.compactMap(\.table)).sorted() : []

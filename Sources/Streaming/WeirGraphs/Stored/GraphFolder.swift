@@ -29,6 +29,12 @@ package struct GraphFolder: Sendable {
       .map { String(FilePath.name(of: $0).dropLast(kind.rawValue.count + 1)) }.sorted()
   }
 
+  /// Whether a graph has a file, or had one until it was lost.
+  func knows(_ graph: String) throws -> Bool {
+    let path: String = path(graph, .graph)
+    return try onDisk { try disk.exists(path) } || inventory.entry(of: path) != nil
+  }
+
   /// Takes the lock of the home, so that no second process runs the same graphs.
   static func prepareWriting(at site: Site) throws {
     guard !site.settings.isReadOnly else {
