@@ -3,10 +3,15 @@ import CLibrary
 /// A lock of the operating system on an open file: it ends with the process, however that ends.
 final class LocalFileLock: FileLock {
   private let descriptor: Int32
+  private let owner: pid_t = getpid()
 
   private init(_ descriptor: Int32) { self.descriptor = descriptor }
 
-  deinit { close(descriptor) }
+  deinit {
+    // A forked child shares the lock through its copy of the descriptor. It must neither keep the lock nor end it.
+    if getpid() == owner { flock(descriptor, LOCK_UN) }
+    close(descriptor)
+  }
 
   /// Locks the file and writes the process id into it, for the error message of other processes.
   static func take(_ path: String) throws(HostError) -> LockAttempt {
