@@ -57,7 +57,15 @@ def test_days_around_the_leap_day_that_1900_lacks(tmp_path: Path) -> None:
 def test_dates_as_text_get_a_notice(tmp_path: Path) -> None:
     write(tmp_path, S=[["d"], ["2024/03/15"]])
     rows, notices = load(tmp_path)
-    assert rows == [{"d": "2024/03/15"}] and "give its type in a `schema`" in notices
+    assert rows == [{"d": "2024/03/15"}] and "'2024/03/15' is stored as text" in notices
+
+
+def test_a_format_applies_to_strings_and_not_to_date_cells(tmp_path: Path) -> None:
+    write(tmp_path, S=[["d", "n"], [date(2024, 3, 14), 20240314], ["15/03/2024", 20240315]])
+    assert "'15/03/2024' are stored as text" in (notices := load(tmp_path)[1]) and '"dd/MM/yyyy"' in notices
+    schema = 'table(`d`n as name, `DATE`DATE as type, ["dd/MM/yyyy", "yyyyMMdd"] as format)'
+    days = [{"d": day, "n": day} for day in ("2024-03-14", "2024-03-15")]
+    assert load(tmp_path, f'loadText("a.xlsx", , {schema})') == (days, "")
 
 
 @pytest.mark.parametrize(

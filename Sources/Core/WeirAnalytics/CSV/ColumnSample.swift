@@ -15,6 +15,8 @@ struct ColumnSample {
   private var spacedLengths: UInt32 = 0
   private(set) var evidence = SampleEvidence()
   private var dates = WrittenDate()
+  /// The patterns that fit all strings of a workbook's column.
+  private(set) var textDates: WrittenDate = WrittenDate()
   /// How many cells are texts, and the hashes of the distinct ones; nil where nobody asks.
   private var texts: (count: Int, hashes: Set<Int>)?
   private let rules: SampleRules
@@ -40,6 +42,11 @@ struct ColumnSample {
     let isValue: Bool = own != .text
     if isString { own = .text } else if rules.isSheet, own == .digitDate { own = .integer }
     dates.add(isString ? UnsafeBufferPointer(start: nil, count: 0) : bytes)
+    if isString {
+      textDates.add(bytes)
+      evidence.firstString = evidence.firstString ?? .init(field)
+      if isValue { evidence.valueAsText = evidence.valueAsText ?? .init(field) }
+    }
     if LooseDate.beginsWithShortYear(bytes) {
       evidence.shortYear = evidence.shortYear ?? .init(field)
       evidence.shortYearCount += 1
@@ -77,6 +84,7 @@ struct ColumnSample {
     provesDecimalComma = provesDecimalComma || other.provesDecimalComma
     provesDecimalPoint = provesDecimalPoint || other.provesDecimalPoint
     dates.add(other.dates)
+    textDates.add(other.textDates)
     if let more = other.texts {
       texts = ((texts?.count ?? 0) + more.count, (texts?.hashes ?? []).union(more.hashes))
     }

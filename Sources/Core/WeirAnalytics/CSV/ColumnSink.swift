@@ -184,7 +184,7 @@ extension ColumnSink {
       {
         return nil
       }
-      fits = storeTemporal(try temporal(bytes, format.zone) ?? .null, row)
+      fits = storeTemporal(try temporal(bytes, pattern(of: field, format), format.zone) ?? .null, row)
     case .symbol:
       storeCode(symbolCode(field), row)
       return nil
@@ -199,12 +199,19 @@ extension ColumnSink {
     }
     if bytes.isEmpty || fits && isSampled { return nil }
     if !fits, !CellLoss.isMissing(bytes, as: column.type) { note(field) }
-    return try countLoss(of: field, fits: fits)
+    return try countLoss(of: field, pattern(of: field, format), fits: fits)
   }
 
-  private mutating func countLoss(of field: TextField, fits: Bool) throws -> CellLoss? {
+  /// The pattern of a cell. A date cell of a workbook has none, whatever the strings of its column look like.
+  private func pattern(of field: TextField, _ format: TextFormat) -> TemporalPattern? {
+    guard let pattern = column.pattern, format.isSheet, !field.isQuoted else { return column.pattern }
+    let kind: CellKind = CellKind(field.trimmed)
+    return kind != .digitDate && kind.type.isTemporal ? nil : pattern
+  }
+
+  private mutating func countLoss(of field: TextField, _ pattern: TemporalPattern?, fits: Bool) throws -> CellLoss? {
     let loss = try CellLoss(
-      field.trimmed, isNull: !fits, as: column.type, scale: column.scale, pattern: column.pattern,
+      field.trimmed, isNull: !fits, as: column.type, scale: column.scale, pattern: pattern,
       decimalComma: column.hasDecimalComma)
     if let loss { losses.add(loss, start: field.start, length: field.count) }
     return loss
@@ -253,9 +260,11 @@ extension ColumnSink {
     return double(text).flatMap { Int64(exactly: $0.rounded(.towardZero)) }
   }
 
-  private func temporal(_ bytes: UnsafeBufferPointer<UInt8>, _ zone: TimeZone?) throws -> Int64? {
+  private func temporal(
+    _ bytes: UnsafeBufferPointer<UInt8>, _ pattern: TemporalPattern?, _ zone: TimeZone?
+  ) throws -> Int64? {
     guard !bytes.isEmpty else { return nil }
-    if let pattern = column.pattern {
+    if let pattern {
       return try pattern.parse(bytes).map { try TemporalConversion.convert($0, from: pattern.type, to: column.type) }
     }
     if let value = TemporalParser.parse(bytes, as: column.type, isExact: isSampled, zone: zone) { return value }
@@ -299,7 +308,7 @@ extension ColumnSink {
       let element = TextField(start: position, count: part.count, end: field.end)
       let value = try scalar(element.text)
       try values.append(value)
-      loss = try countLoss(of: element, fits: !value.isNull) ?? loss
+      loss = try countLoss(of: element, column.pattern, fits: !value.isNull) ?? loss
       position += part.count + 1
     }
     offsets.append(values.count)

@@ -24,6 +24,9 @@ struct SampleEvidence {
   var first: Example?
   /// The cell that made the column one of strings.
   var stray: Example?
+  /// The first string of a workbook, and the first one that looks like a number, a date or a boolean.
+  var firstString: Example?
+  var valueAsText: Example?
   /// The first number such as `1.234` or `1,234`, whose mark may be decimal or stand before thousands.
   var ambiguous: Example?
   /// The first timestamp with an offset from UTC other than zero.
@@ -41,6 +44,8 @@ struct SampleEvidence {
   mutating func add(_ other: SampleEvidence) {
     first = first ?? other.first
     stray = stray ?? other.stray
+    firstString = firstString ?? other.firstString
+    valueAsText = valueAsText ?? other.valueAsText
     ambiguous = ambiguous ?? other.ambiguous
     shifted = shifted ?? other.shifted
     padded = padded ?? other.padded

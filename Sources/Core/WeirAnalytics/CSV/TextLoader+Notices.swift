@@ -90,6 +90,13 @@ extension ColumnSample {
           + "with \(choices)"
       )
     }
+    if let cell = evidence.firstString, case let formats = textDates.fittingFormats, !formats.isEmpty {
+      return (
+        cell,
+        "\(start) dates such as '\(cell.text)' are stored as text; to read dates, give a `schema` with their type, "
+          + "and a column `format` with \(formats.map { "\"\($0)\"" }.joined(separator: " or "))"
+      )
+    }
     if kind != .text, !provesDecimalComma, !provesDecimalPoint, let cell = evidence.ambiguous {
       return (
         cell,
@@ -106,7 +113,9 @@ extension ColumnSample {
         ($0, "`\(name)` keeps the spaces around cells such as '\($0.text)'; `strip` removes them")
       }
     }
-    return (cell, "\(start) of the cell '\(cell.text)'; to read values, give its type in a `schema`")
+    let isValue: Bool = cell.address == evidence.valueAsText?.address
+    let reason: String = isValue ? "the cell '\(cell.text)' is stored as text" : "of the cell '\(cell.text)'"
+    return (cell, "\(start) \(reason); to read values, give its type in a `schema`")
   }
 
   /// Whether a text is a number with signs but no letters around it, such as `$5` or `(0.5)`.

@@ -41,8 +41,9 @@ struct WrittenDate {
   }
 
   /// The patterns that fit, where month and day could change places.
-  var choices: [String] {
-    fitting.nonzeroBitCount > 1
-      ? WrittenDate.formats.indices.filter { fitting >> UInt64($0) & 1 == 1 }.map { WrittenDate.formats[$0] } : []
+  var choices: [String] { fitting.nonzeroBitCount > 1 ? fittingFormats : [] }
+
+  var fittingFormats: [String] {
+    WrittenDate.formats.indices.filter { fitting >> UInt64($0) & 1 == 1 }.map { WrittenDate.formats[$0] }
   }
 }
