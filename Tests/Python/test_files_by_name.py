@@ -3,6 +3,7 @@
 import datetime as dt
 import gzip
 import random
+import subprocess
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
@@ -15,7 +16,7 @@ import pyarrow.parquet as pq
 import pytest
 
 import weir
-from conftest import Server
+from conftest import BINARY, Server
 
 
 @pytest.fixture
@@ -322,3 +323,23 @@ def test_the_rules_of_a_server_hold(server: Server, tmp_path_factory: pytest.Tem
     assert server.rows(f'exec sum(v) from "{inside}"') == [[1]]
     for name in (outside, outside / "a.csv", outside / "*.csv", inside / "b.csv"):
         assert "only below a directory of --allow-files" in server.sql(f'exec sum(v) from "{name}"')["desc"]
+
+
+@pytest.mark.parametrize(
+    ("script", "lines"),
+    [
+        ('select count(*) as n from "s_*.csv" group by filename', ["filename,n", "s_1.csv,2", "s_2.csv,1"]),
+        ('select *, filename from "s_*.csv" where v > 1', ["v,filename", "2,s_1.csv", "3,s_2.csv"]),
+        ('p = "s_*.csv"; select * from p where filename like "%2.csv"', ["v", "3"]),
+        ('select * from (select filename, v from "s_*.csv") where v = 3', ["filename,v", "s_2.csv,3"]),
+        ('e = select v, filename from "s_*.csv" where filename = "x"; cols(select * from e)', ["2"]),
+        ('filename = "mine"; select v, filename from "s_2.csv"', ["v,filename", "3,mine"]),
+        ('select filename from "own.csv"', ["filename", "theirs"]),
+    ],
+)
+def test_filename_gives_the_file_of_a_row(tmp_path, script, lines):
+    for name, text in {"s_1": "v\n1\n2\n", "s_2": "v\n3\n", "own": "filename,v\ntheirs,1\n"}.items():
+        (tmp_path / f"{name}.csv").write_text(text)
+    command = [BINARY, "--home", "home", "--mode", "csv", "-c", script]
+    run = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=60)
+    assert (run.stdout.splitlines(), run.stderr) == (lines, "")

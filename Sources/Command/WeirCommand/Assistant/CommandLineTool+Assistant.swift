@@ -32,6 +32,7 @@ extension CommandLineTool {
       guard tool.settings.home == nil else { return try tool.serveAssistant(options) }
       let home = try SystemProcess.makeTemporaryDirectory(prefix: "weir-mcp-")
       tool.settings.home = home
+      tool.site.isHomeTemporary = true
       let status = Result { try tool.serveAssistant(options) }
       try host.disk.removeTree(home)
       return try status.get()

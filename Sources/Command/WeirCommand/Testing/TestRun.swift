@@ -78,6 +78,7 @@ struct TestRun {
     do {
       let home = try SystemProcess.makeTemporaryDirectory(prefix: "weir-test-")
       settings.site.home = home
+      settings.site.isHomeTemporary = true
       file = test(unit, names, settings, &status)
       try tool.host.disk.removeTree(home)
     } catch {

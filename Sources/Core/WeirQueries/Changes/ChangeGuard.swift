@@ -9,6 +9,8 @@ final class ChangeGuard {
   private let span: SourceSpan
   /// The plan that was checked last, and the parts of its conditions that may be numbers.
   private var checked: (plan: QueryPlan, suspects: [PlannedExpression])?
+  /// The plan that has chosen rows last, and its conditions that a null may pass.
+  private var compared: (plan: QueryPlan, tests: [NullComparison])?
 
   init(conditions: [Expression], settings: [UpdateStatement.Setting] = [], at span: SourceSpan) {
     self.conditions = conditions
@@ -32,6 +34,16 @@ final class ChangeGuard {
     try session.warn(
       .changedMeaning, at: dashes.span, "`--` begins a comment here, but was two minus signs in Weir 0.4",
       hint: "write `//` for a comment, or `a - -b` to subtract")
+  }
+
+  /// Checks the rows that the conditions of a query have left.
+  /// - Throws: as `NullComparison.check`.
+  func checkNulls(_ query: QueryExecution) throws {
+    guard query.rows.rowCount > 0, query.session.site.settings.configuration.isNullLowest else { return }
+    if compared?.plan !== query.plan {
+      compared = (query.plan, query.statement.conditions.flatMap(\.conjuncts).compactMap(NullComparison.init))
+    }
+    for test in compared?.tests ?? [] { try test.check(query) }
   }
 
   /// Checks the values of conditions that may be numbers.

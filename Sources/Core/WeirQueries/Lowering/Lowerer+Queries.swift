@@ -286,6 +286,13 @@ extension Lowerer {
       }
     } catch { return failed(ScriptError(error, at: span)) }
     if hasTimeSeriesClause(statement) {
+      if let table = statement.source.flatMap({ unknownTable(in: $0, scope) }), let series = session.timeSeries {
+        // The text may run with another data directory than that of its check.
+        if recorder != nil { return lowerInDialect(written, series, scope, at: span) }
+        if let missing = lowerMissingDatabase(table, scope) as? MissingDatabaseNode {
+          return failed(ScriptError(missing: .database, "Database not exist: \(missing.database)", at: missing.span))
+        }
+      }
       return failed(
         .unsupported, "only time-series tables have the clauses of this query", at: span,
         hint: intervalHint(statement.window))
@@ -300,7 +307,8 @@ extension Lowerer {
     defer { checkedStatement = checked }
     let commonTables = lowerCommonTables(of: statement, scope)
     withoutReading(scope) { capture(collector, scope, at: span) }
-    let source = statement.source.map { lowerSource($0, scope) }
+    var source = statement.source.map { lowerSource($0, scope) }
+    if outer == nil { source = source.map { namingFiles($0, of: statement, collector, scope) } }
     let others = statement.setOperations.map { lowerSelect($0.query, scope, outer: outer, at: $0.query.span) }
     statement.inline(commonTables)
     let query = QueryNode(
@@ -321,6 +329,18 @@ extension Lowerer {
   private func hasTimeSeriesClause(_ statement: SelectStatement) -> Bool {
     statement.window != nil || !statement.partition.isEmpty || !statement.range.isEmpty || statement.every != nil
       || statement.fill != nil
+  }
+
+  /// The first table of the form `t` or `d.t` whose first word has no meaning yet.
+  private func unknownTable(in source: TableSource, _ scope: Scope) -> Expression? {
+    switch source.kind {
+    case .table(let table):
+      if case .select(let query) = table.kind { return query.source.flatMap { unknownTable(in: $0, scope) } }
+      let word: String? = if case .member(let base, _) = table.kind { base.plainName } else { table.plainName }
+      return word.map { hidesTable($0, scope) } == false ? table : nil
+    case .join(_, let left, let right, _, _), .product(let left, let right):
+      return unknownTable(in: left, scope) ?? unknownTable(in: right, scope)
+    }
   }
 
   /// How `interval(2m)` behind the source is written for other tables.

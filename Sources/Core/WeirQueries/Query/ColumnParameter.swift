@@ -26,7 +26,10 @@ struct ColumnParameter {
       throw ScriptError(
         .range, "the parameter is out of the range of the column `\(column)`, which is \(type.name)", at: span)
     }
-    return value
+    guard value.elementType == .double, type != .double else { return value }
+    if value.isScalar { return try Vector.repeating(value, count: 1).restored(as: type)?.cell(at: 0) ?? value.copy() }
+    guard let restored = try value.vector?.restored(as: type) else { return value }
+    return .vector(restored)
   }
 
   private static func holds(_ type: ElementType, _ value: borrowing Cell) throws -> Bool {
@@ -45,6 +48,20 @@ struct ColumnParameter {
     guard let values = value.vector, !values.storage.isNested else { return true }
     let converted = try values.converted(to: type, scale: 0)
     return !converted.hasNull || (0..<values.count).allSatisfy { !converted.isNull(at: $0) || values.isNull(at: $0) }
+  }
+}
+
+extension Vector {
+  /// DOUBLE values in the type of their column, if that loses nothing; else nil. Data frames hold integers with missing
+  /// values as doubles, and any missing value as NaN.
+  package func restored(as target: ElementType) throws -> Vector? {
+    guard type == .double, !storage.isNested else { return nil }
+    let isWhole: Bool = target.category == .integral
+    guard isWhole || target.isLiteral || target.isTemporal || target == .bool else { return nil }
+    let numbers: UnsafeBufferPointer<Double> = UnsafeBufferPointer(start: pointer(Double.self), count: count)
+    let limit: Double = isWhole ? Double(UInt64(1) << UInt64(8 * target.storage.width - 1)) : 0
+    guard numbers.allSatisfy({ $0 == .null || abs($0) < limit && $0 == $0.rounded() }) else { return nil }
+    return isWhole ? try converted(to: target, scale: 0) : try .nulls(target, count: count)
   }
 }
 

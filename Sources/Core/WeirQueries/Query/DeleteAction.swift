@@ -42,8 +42,8 @@ final class DeleteAction: Action {
 
   override func run(_ frame: Frame) throws -> Completion {
     try frame.session.changingRows {
-try frame.running(at: span) { try frame.inStatement(if: isCompound) { try change(frame) } }
-}
+      try frame.running(at: span) { try frame.inStatement(if: isCompound) { try change(frame) } }
+    }
   }
 
   private func change(_ frame: Frame) throws -> Completion {
@@ -118,6 +118,7 @@ try frame.running(at: span) { try frame.inStatement(if: isCompound) { try change
     if statement.grouping == nil {
       let execution = QueryExecution(try plans.plan(changing: rows, frame, isPartitioned: isPartitioned), rows, frame)
       try execution.filterSource()
+      try plans.changeGuard?.checkNulls(execution)
       return execution.rows.parts[0]
     }
     // `context by … having`: the rows that `having` leaves.

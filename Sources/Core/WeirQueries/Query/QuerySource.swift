@@ -224,7 +224,7 @@ package final class JoinSource {
     if let window {
       result = try WindowJoinExecution(window, join, frame, window.scope).rows(at: span)
     } else {
-      try join.checkOrder(at: span)
+      try join.checkKeys(at: span)
       join.leftMask = try JoinSource.mask(terms.left, of: left, frame)
       join.rightMask = try JoinSource.mask(terms.right, of: right, frame)
       for key in terms.computedKeys {

@@ -18,6 +18,8 @@ struct SourceColumn {
   /// See `KeyComparisons`.
   let isFolderKey: Bool
   let keyLabel: ColumnLabel?
+  /// See `FileNaming`.
+  let isFileName: Bool
   /// Index into the lists of rows; all columns of one table share theirs, however often tables are joined.
   var part: Int
 
@@ -27,6 +29,7 @@ struct SourceColumn {
     hasLists = vector.storage == .array
     isFolderKey = KeyComparisons.isKey(vector)
     keyLabel = KeyComparisons.spelledLabel(of: vector)
+    isFileName = vector.label === ColumnLabel.fileName
     self.part = part
   }
 
@@ -36,6 +39,7 @@ struct SourceColumn {
     hasLists = false
     isFolderKey = column.stored.map { KeyComparisons.isKey($0.rows.shape.columns[$0.index]) } ?? false
     keyLabel = column.stored.flatMap { KeyComparisons.spelledLabel(of: $0.rows.shape.columns[$0.index]) }
+    isFileName = column.stored.map { $0.rows.shape.columns[$0.index].label === ColumnLabel.fileName } ?? false
     self.part = part
   }
 
@@ -45,6 +49,7 @@ struct SourceColumn {
     hasLists = own.hasLists
     isFolderKey = own.isFolderKey
     keyLabel = own.keyLabel
+    isFileName = own.isFileName
     part = other.part
   }
 
@@ -155,6 +160,7 @@ package struct SourceRows {
     self.columns = columns
     self.parts = parts
     self.rowCount = rowCount
+    if columns.last?.isFileName == true { hidden = [columns.count - 1] }
     guard names.contains(where: InstantColumn.isName) else { return }
     instants = InstantColumn.pairs(among: names)
     hidden = Set(names.indices.filter { InstantColumn.isName(names[$0]) })

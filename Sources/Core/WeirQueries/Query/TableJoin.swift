@@ -169,14 +169,45 @@ extension TableJoin {
     }
     if call.has(4), !call[4].isVoid { join.leftMask = try SelectionVector.mask(call[4], count: left.rowCount) }
     if call.has(5), !call[5].isVoid { join.rightMask = try SelectionVector.mask(call[5], count: right.rowCount) }
-    try join.checkOrder(at: call.span)
+    try join.checkKeys(at: call.span)
     return .table(try join.rows().table())
   }
 }
 
 extension TableJoin {
+  /// Warns of keys by which wrong rows match.
+  func checkKeys(at span: SourceSpan) throws {
+    let searchesTime: Bool = method == .asof || method.hasWindow
+    if searchesTime { try checkTimeIsLast(at: span) }
+    for key in keys.dropLast(searchesTime ? 1 : 0) {
+      if right.columns[key.right].type == .date { try checkMidnight(key.left, of: left, at: span) }
+      if left.columns[key.left].type == .date { try checkMidnight(key.right, of: right, at: span) }
+    }
+    try checkOrder(at: span)
+  }
+
+  /// Warns of `aj(t, q, `time`sym)`. A sequence number may follow a date, or other keys and a time.
+  private func checkTimeIsLast(at span: SourceSpan) throws {
+    let types: [ElementType] = keys.map { left.columns[$0.left].type }
+    guard let last = types.last, !last.isTemporal, let time = types.lastIndex(where: \.isTemporal),
+      last.isLiteral || time == 0 && types[time] != .date && types[time] != .month
+    else { return }
+    try session.reportHabit(
+      .asofKey, at: span,
+      "`\(method.rawValue)` takes its last key `\(left.names[keys[keys.count - 1].left])` for the time, "
+        + "so only equal values of `\(left.names[keys[time].left])` match",
+      hint: "put the time last among the keys")
+  }
+
+  private func checkMidnight(_ column: Int, of rows: SourceRows, at span: SourceSpan) throws {
+    guard DateComparison.timestamps.contains(rows.columns[column].type), rows.rowCount > 0,
+      session.isWanted(.midnightMatch, at: span), DateComparison.hasTimeOfDay(.vector(try rows.column(column)))
+    else { return }
+    try DateComparison.warnOfMidnight(rows.names[column], at: span, in: session)
+  }
+
   /// Warns when the right table of an as-of or window join is not sorted by time within each key.
-  func checkOrder(at span: SourceSpan) throws {
+  private func checkOrder(at span: SourceSpan) throws {
     guard method == .asof || method.hasWindow, right.rowCount > 1, let time = keys.last?.right,
       session.state.isCheckDue(at: span)
     else { return }

@@ -47,8 +47,8 @@ final class UpdateTableAction: Action {
 
   override func run(_ frame: Frame) throws -> Completion {
     try frame.session.changingRows {
-try frame.running(at: span) { try frame.inStatement(if: isCompound) { try change(frame) } }
-}
+      try frame.running(at: span) { try frame.inStatement(if: isCompound) { try change(frame) } }
+    }
   }
 
   private func change(_ frame: Frame) throws -> Completion {
@@ -289,6 +289,7 @@ try frame.running(at: span) { try frame.inStatement(if: isCompound) { try change
     guard let grouping = statement.grouping else {
       let execution = QueryExecution(try plan(source, conditions, frame), source, frame)
       try execution.filterSource()
+      try plans.changeGuard?.checkNulls(execution)
       if isPart, execution.rows.rowCount == 0 { return ([], []) }
       let columns = try zip(statement.settings, execution.plan.writtenItems).map { setting, value in
         let name = try UpdateTableAction.columnName(setting.column)

@@ -21,7 +21,7 @@ struct WindowJoinExecution {
 
   /// - Parameter span: the location of the join.
   func rows(at span: SourceSpan) throws -> SourceRows {
-    try join.checkOrder(at: span)
+    try join.checkKeys(at: span)
     frame.session.profile?.note(join.way)
     let last = join.keys[join.keys.count - 1]
     let windows = try WindowJoin(

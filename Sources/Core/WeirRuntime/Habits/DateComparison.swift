@@ -5,10 +5,11 @@ import WeirTables
 ///
 /// The language compares the stored count of days or months. Scripts use that on purpose, as in `time > 1700000000000`
 /// or `day > 0`. So a number is reported only when it is no plausible count. A check reads a few elements at most.
-enum DateComparison {
+package enum DateComparison {
   /// The years 1980 to 2399, in days since 1970.
   private static let plausibleDays = 3652.0..<157_054.0
   private static let sampleCountMax = 16
+  package static let timestamps: [ElementType] = [.datetime, .timestamp, .nanotimestamp]
 
   /// Checks the operands of a binary operator.
   @inline(__always)
@@ -17,17 +18,35 @@ enum DateComparison {
     _ frame: Frame
   ) throws {
     guard left.tag != right.tag, operation.isComparison else { return }
-    if !right.isHeap { try check(left, at: leftNode.span, against: right, at: rightNode.span, frame) }
-    if !left.isHeap { try check(right, at: rightNode.span, against: left, at: leftNode.span, frame) }
+    let isEquality: Bool = operation == .equal || operation == .notEqual
+    if !right.isHeap { try check(left, at: leftNode.span, against: right, at: rightNode.span, isEquality, frame) }
+    if !left.isHeap { try check(right, at: rightNode.span, against: left, at: leftNode.span, isEquality, frame) }
+  }
+
+  /// Whether one of the first timestamps of a vector lies after midnight.
+  package static func hasTimeOfDay(_ times: borrowing Cell) -> Bool {
+    guard times.vector != nil, timestamps.contains(times.elementType) else { return false }
+    let unitsPerDay: Int64 = TemporalConversion.nanosecondsPerDay / times.elementType.nanosecondsPerUnit
+    return hasSample(times) { !$0.isNull && $0.rawInteger % unitsPerDay != 0 }
+  }
+
+  /// Reports timestamps that are tested for equality with dates.
+  package static func warnOfMidnight(_ times: String, at span: SourceSpan, in session: SessionContext) throws {
+    try session.reportHabit(
+      .midnightMatch, at: span, "`\(times)` has a time of day, so it equals a DATE only at midnight",
+      hint: "for the whole day, compare `date(\(times))`")
   }
 
   /// - Parameter numbers: a scalar, or the list or pair of `in` and `between`.
   @inline(never)
   static func check(
     _ dates: borrowing Cell, at span: SourceSpan, against numbers: borrowing Cell, at numberSpan: SourceSpan,
-    _ frame: Frame
+    _ isEquality: Bool, _ frame: Frame
   ) throws {
     guard !dates.isChain, !numbers.isChain, !frame.state.pointee.isHelper else { return }
+    if isEquality, numbers.elementType == .date, hasTimeOfDay(dates), frame.state.isCheckDue(at: span) {
+      return try warnOfMidnight(frame.session.text(of: span), at: span, in: frame.session)
+    }
     let type = dates.elementType
     guard type.isTemporal, !type.isTimeOfDay, !numbers.elementType.isTemporal,
       hasSample(numbers, where: { isImplausible($0, as: type) }),

@@ -31,7 +31,8 @@ package final class HabitCallNode: Node {
     let left = try first.eval(frame)
     let right = try second.eval(frame)
     if !isConcat {
-      try DateComparison.check(left, at: first.span, against: right, at: second.span, frame)
+      let isEquality: Bool = function.declaration.tests == .isMember
+      try DateComparison.check(left, at: first.span, against: right, at: second.span, isEquality, frame)
     } else if right.heapKind == .vector {
       try frame.session.reportHabit(
         .sqlHabit,

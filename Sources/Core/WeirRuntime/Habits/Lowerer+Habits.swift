@@ -6,6 +6,11 @@ import WeirTables
 extension Lowerer {
   /// Checks one expression, without its parts. The expressions of a query come here when it runs, with its columns.
   package func reportHabits(in expression: Expression, _ columns: QueryColumns?) {
+    reportWrittenHabits(in: expression, columns)
+    checkBoundValues(in: expression) { reportWrittenHabits(in: $0, columns) }
+  }
+
+  private func reportWrittenHabits(in expression: Expression, _ columns: QueryColumns?) {
     if case .constants(let constants) = expression.kind {
       return reportApostrophe(constants, isInQuery: columns != nil, at: expression.span)
     }

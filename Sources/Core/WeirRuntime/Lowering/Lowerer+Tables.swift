@@ -27,7 +27,8 @@ extension Lowerer {
       let columns = create.columns.compactMap(columnType)
       guard columns.count == create.columns.count else { return EmptyAction(span: span) }
       return CreateTableAction(
-        columns, place: place(name, scope, at: create.name.span), ifNotExists: create.ifNotExists, span: span)
+        columns, place: place(name, scope, at: create.name.span), ifNotExists: create.ifNotExists,
+        lastingName: scope.isTopLevel && create.kind == .table ? name : nil, span: span)
     case .alterTable(let alter):
       let name = alter.table.parts.dropFirst().reduce(
         Expression(.name(Name(alter.table.parts[0].text)), span: alter.table.parts[0].span)

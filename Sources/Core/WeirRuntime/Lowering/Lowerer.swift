@@ -58,6 +58,8 @@ package final class Lowerer {
   /// Whether functions and SQL that DolphinDB does not have are errors.
   package let isPortable: Bool
   let isReceived: Bool
+  /// See `checkBoundValues`.
+  var isCheckingBoundValues: Bool = false
   /// See `noteTrial`.
   var triedSpan = SourceSpan.none
   /// The innermost statement or query that is being lowered; nil unless `isPortable`.

@@ -1,5 +1,16 @@
 import WeirTables
 
+/// A table of files, which can give the file of each row.
+package protocol FileNaming: AnyObject {
+  /// The table with a column `filename` that `*` leaves out, unless the files have a column of that name.
+  func withFileNames() throws -> Cell
+}
+
+extension ColumnLabel {
+  /// Marks the column that `FileNaming` adds, in the shape of its table. The text is the name of the column.
+  package static let fileName: ColumnLabel = ColumnLabel("filename")
+}
+
 /// A string used as a table: the files that it names, or a hint.
 package enum TextAsTable {
   /// The table of the files that a value after `from` names; nil for other values, and for a word that names no file.

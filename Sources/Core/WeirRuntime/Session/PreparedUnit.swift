@@ -23,9 +23,13 @@ package final class PreparedUnit {
   private var hasExactForms = false
   /// Whether a query that is the last statement may show a `SpilledResult`.
   private let maySpill: Bool
+  private let boundValues: BoundValues
+  /// False if the last run has had only queries without side effects, or has failed before its first statement.
+  package private(set) var mayHaveWritten: Bool = false
 
   private struct Lowered {
     let actions: [Action]
+    let onlyReads: Bool
     let hasExactForms: Bool
     /// See `KeyParameters`.
     let replacements: [String: String]
@@ -48,6 +52,7 @@ package final class PreparedUnit {
     var unit = try read()
     parameters = unit.parameters
     variables = unit.parameters.variableNames
+    boundValues = BoundValues(variables)
     if let plainText = unit.parameters.plainText {
       source = session.addSource(plainText, name: name)
       unit = try read()
@@ -92,6 +97,10 @@ package final class PreparedUnit {
   ///   - value: gives the value for an index: first those of each `?`, then those of `parameters.names`. It sets its
   ///     second argument to the `ExactForm`, if there is one. It may be called twice for an index.
   package func run(in session: SessionContext, _ value: (Int, inout Cell) throws -> Cell) throws {
+    let outerEntry: SourceText? = session.entry
+    session.entry = outerEntry ?? source
+    defer { session.entry = outerEntry }
+    mayHaveWritten = false
     do {
       try session.runningText {
         while try !attempt(in: session, hasExactForms: hasExactForms, value) { hasExactForms = true }
@@ -120,10 +129,18 @@ package final class PreparedUnit {
         Self.areEqual(values[first], values[second])
           && (!hasExactForms || Self.areEqual(values[count + first], values[count + second]))
       }
+      let outerValues: BoundValues? = exchange(&session.boundValues, with: count > 0 ? boundValues : nil)
+      let outerCells: UnsafeMutablePointer<Cell>? = exchange(&boundValues.cells, with: values)
+      defer {
+        session.boundValues = outerValues
+        boundValues.cells = outerCells
+      }
       for part in parts.indices {
         do {
           try session.interruptibly {
-            try session.run(try actions(of: part, hasExactForms, replacements, session), frame)
+            let actions: [Action] = try actions(of: part, hasExactForms, replacements, session)
+            if lowered[part]?.onlyReads != true { mayHaveWritten = true }
+            try session.run(actions, frame)
           }
         } catch {
           // The error may come from a table or database that was missing when the nodes were made.
@@ -164,8 +181,9 @@ package final class PreparedUnit {
       Lowerer(session: session).queries.allowSpilledResult(of: last.node, isExported: false)
     }
     lowered[part] = Lowered(
-      actions: actions, hasExactForms: hasExactForms, replacements: replacements, meanings: meanings,
-      database: session.timeSeriesDatabase, catalog: session.schemaCatalog)
+      actions: actions, onlyReads: session.onlyReads(parts[part]), hasExactForms: hasExactForms,
+      replacements: replacements, meanings: meanings, database: session.timeSeriesDatabase,
+      catalog: session.schemaCatalog)
     return actions
   }
 }

@@ -104,6 +104,10 @@ package final class SessionContext: TableReader {
   let lossReceiver: LossReceiver
   /// The outermost running text: a script, an entry at the prompt, or a request.
   var entry: SourceText?
+  /// The parameters of the innermost running `PreparedUnit`.
+  var boundValues: BoundValues?
+  /// Whether the host program removes the home, although it has named it.
+  package var hasTemporaryHome: Bool = false
   /// Whether the running statement reads rows that its user may only have the right to change.
   package var changesRows = false
   /// An option of the command among `scriptArguments`, until the script is seen to read them.

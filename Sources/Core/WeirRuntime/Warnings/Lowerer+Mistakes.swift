@@ -7,6 +7,11 @@ extension Lowerer {
   func checkMistakes(in expression: Expression, _ scope: Scope, _ columns: QueryColumns?) {
     noteIntent(of: expression, scope)
     checkHours(in: expression, scope, columns)
+    checkOperator(of: expression, columns)
+    checkBoundValues(in: expression) { checkOperator(of: $0, columns) }
+  }
+
+  private func checkOperator(of expression: Expression, _ columns: QueryColumns?) {
     switch expression.kind {
     case .binary(.matrixMultiply, _, let right) where right.isNumber:
       warn(.pythonHabit, at: expression.span, "`**` is the matrix product, and not a power", hint: "write `pow(x, y)`")
@@ -102,7 +107,7 @@ extension Lowerer {
       else { return }
     }
     // The plans of queries build divisions of their own.
-    guard session.text(of: span).utf8.contains(UInt8(ascii: "/")) else { return }
+    guard session.text(of: span).utf8.contains(UInt8(ascii: "/")), !session.meansWholeQuotient(at: span) else { return }
     warn(.integerDivision, at: span, OperandCheck.divisionText, hint: OperandCheck.divisionHint)
   }
 

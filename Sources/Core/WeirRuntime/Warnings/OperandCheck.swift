@@ -44,7 +44,8 @@ enum OperandCheck {
   static func checkDivision(_ left: borrowing Cell, _ right: borrowing Cell, at span: SourceSpan, _ frame: Frame) throws
   {
     guard left.raw.isInteger, right.raw.isInteger, !left.isNull, right.rawInteger > 0,
-      left.rawInteger % right.rawInteger != 0, frame.state.isCheckDue(at: span)
+      left.rawInteger % right.rawInteger != 0, frame.state.isCheckDue(at: span),
+      !frame.session.meansWholeQuotient(at: span)
     else { return }
     try frame.session.reportHabit(.integerDivision, at: span, divisionText, hint: divisionHint)
   }
@@ -122,9 +123,11 @@ enum OperandCheck {
       frame.state.isCheckDue(at: span), frame.columns == nil || position < 0
     else { return }
     if position < 0 {
-      guard index is ConstantNode else { return }
+      let isParameter: Bool = index is LocalNode && "?$".contains(frame.session.text(of: index.span).first ?? " ")
+      guard index is ConstantNode || isParameter else { return }
       return try frame.session.reportHabit(
-        .indexRange, at: span, "a negative index does not count from the end, so the result is null",
+        isParameter ? .parameterHabit : .indexRange, at: span,
+        "a negative index does not count from the end, so the result is null",
         hint: "write `last(x)` or `x[size(x) - \(-position)]`")
     }
     guard position == vector.count, !(index is BinaryNode), !(index is KernelOperatorNode) else { return }

@@ -65,8 +65,11 @@ extension SessionContext {
   }
 
   func wants(_ loss: Loss, at span: SourceSpan) -> Bool {
-    loss.count > 0 && !TrialRun.isUnderWay
-      && isWanted(GivenWarnings.Key(warning: loss.kind, span: span, subject: loss.target))
+    let key: GivenWarnings.Key = GivenWarnings.Key(warning: loss.kind, span: span, subject: loss.target)
+    guard loss.count > 0, !TrialRun.isUnderWay, isWanted(key) else { return false }
+    guard cutsClockReading(loss, at: span) else { return true }
+    givenWarnings.settle(key)
+    return false
   }
 
   /// Runs an `update` or `delete`. With accounts, its warnings quote data only for the user `admin`.
@@ -108,6 +111,11 @@ extension SessionContext {
   package func silences(_ warning: Warning, at span: SourceSpan) -> Bool {
     if site.settings.configuration.disabledWarnings.contains(warning) { return true }
     return sources[span].map { givenWarnings.comments(of: $0).silences(warning, at: span) } ?? false
+  }
+
+  /// Whether a warning has neither been given nor silenced, so that a costly check for it is worth its time.
+  package func isWanted(_ warning: Warning, at span: SourceSpan) -> Bool {
+    span != .none && isWanted(GivenWarnings.Key(warning: warning, span: span))
   }
 
   func isWanted(_ key: GivenWarnings.Key) -> Bool {
@@ -155,6 +163,10 @@ extension SourceLibrary {
 extension Lowerer {
   /// Gives a warning about the text. When warnings are errors, the unit does not run.
   package func warn(_ warning: Warning, at span: SourceSpan, _ text: String, hint: String) {
+    if isCheckingBoundValues, warning != .parameterHabit {
+      if session.isWanted(.init(warning: warning, span: span)) { warn(.parameterHabit, at: span, text, hint: hint) }
+      return
+    }
     if let recorder {
       guard session.isWanted(.init(warning: warning, span: span)) else { return }
       return recorder.warn(

@@ -28,7 +28,7 @@ final class LockManager: @unchecked Sendable {
     case unlimited
     /// Waits for three minutes.
     case limited
-    /// As `limited`, but fails at once if the other task writes to one of the same partitions.
+    /// As `limited`, but fails after the task's `BusyTimeout` if the other task writes to one of the same partitions.
     case notForWriters
   }
 
@@ -91,20 +91,26 @@ final class LockManager: @unchecked Sendable {
 
   private func wait(_ request: Request, _ patience: Patience, until deadline: Deadline, in path: String) throws {
     var isFirstWait = true
+    let busyMilliseconds: Int = patience == .notForWriters ? BusyTimeout.ofTask.value?.milliseconds ?? 0 : 0
+    let busyEnd: Deadline? = busyMilliseconds > 0 ? Deadline(milliseconds: busyMilliseconds) : nil
+    let deadline: Deadline = max(deadline, busyEnd ?? deadline)
     while true {
       let obstacles = self.obstacles(of: request).filter { $0.isGranted || !waits($0, for: request.task) }
       guard let first = obstacles.first else { return }
+      var end: Deadline = deadline
       for holder in obstacles where holder.isGranted {
         guard holder.task != request.task else { throw TableLock.reentered }
         let partition = request.claims.exclusive.intersection(holder.claims.exclusive).compactMap(\.partitionPath).min()
-        if patience == .notForWriters, let partition { throw LockManager.inUse(path, partition, by: holder) }
+        guard patience == .notForWriters, let partition else { continue }
+        guard let busyEnd, !busyEnd.isOver else { throw LockManager.inUse(path, partition, by: holder) }
+        end = busyEnd
       }
       if waits(request, for: request.task, throughQueue: false) { throw TableLock.deadlock }
       if deadline.isOver { throw LockManager.inUse(path, "", by: first) }
       // With this wait, an earlier request may now be waiting for one that stands behind it.
       if exchange(&isFirstWait, with: false) { monitor.wakeAll() }
       try Interruption.explaining { () throws(WaitFailure) in
-        try monitor.waitInterruptibly(for: "a lock of \(path)", until: deadline)
+        try monitor.waitInterruptibly(for: "a lock of \(path)", until: end)
       }
     }
   }
@@ -134,6 +140,15 @@ final class LockManager: @unchecked Sendable {
       "<ChunkInTransaction>The openChunks operation failed because the chunk '\(chunk)' is currently locked and in use by transaction \(holder.ticket). RefId:S00002"
     ).caused(by: .writeConflict)
   }
+}
+
+/// The time for which a task waits for another writer of its partitions. Without one, the write fails at once.
+package final class BusyTimeout: Sendable {
+  package static let ofTask: TaskLocal<BusyTimeout> = TaskLocal()
+
+  let milliseconds: Int
+
+  package init(milliseconds: Int) { self.milliseconds = milliseconds }
 }
 
 /// The locks of one request.

@@ -36,11 +36,15 @@ extension Parser {
     if isAt(.subtract), mode.newlinesEnd, !continuesInAllReleases(current) { leadingMinus = index }
   }
 
-  /// The `Statement.formerEnd` of the statement that ends here. With a later clause, it had no former reading.
+  /// The `Statement.formerEnd` of the statement that ends here. With a later clause, it had no former reading. With a
+  /// comparison, the line is the rest of a condition, and had no use as a statement.
   mutating func takeFormerEnd() -> UInt32? {
     guard let minus = leadingMinus.take(), minus < index else { return nil }
     let hasClause = tokens[minus..<index].contains { Self.clauseWords.contains($0.keyword) || $0.keyword == .by }
-    return hasClause ? nil : tokens[minus].start
+    let compares: Bool = tokens[minus..<index].contains {
+      $0.kind == .assign || BinaryOperator($0.kind)?.level == .comparison || $0.keyword == .between || $0.keyword == .in
+    }
+    return hasClause || compares ? nil : tokens[minus].start
   }
 
   /// The functions that conditions use between two operands.
@@ -79,7 +83,9 @@ extension Parser {
       default: break
       }
       if depth < 0 { return false }
-      if depth == 0, [.from, .select, .exec, .delete, .update].contains(token.keyword) { return token.keyword == .from }
+      if depth == 0, [.from, .select, .exec, .delete, .update].contains(token.keyword) {
+        return token.keyword == .from
+      }
     }
     return false
   }

@@ -31,6 +31,8 @@ package struct Loss: Sendable {
       case .lostFraction: ("value is rounded for", "values are rounded for")
       case .lostTime: ("time is truncated for", "times are truncated for")
       case .lostRows: ("row is discarded by", "rows are discarded by")
+      case .replacedRows: ("row is replaced by a later row for", "rows are replaced by later rows for")
+      case .unixSeconds: ("time lies in January 1970 in", "times lie in January 1970 in")
       case .keptType: ("value is converted to a string for", "values are converted to strings for")
       default: ("value does not fit", "values do not fit")
       }

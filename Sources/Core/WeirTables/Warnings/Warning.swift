@@ -51,4 +51,11 @@ package enum Warning: String, CaseIterable, Sendable {
   case digitCharacters = "digit-characters"
   case fewerColumns = "fewer-columns"
   case openTransaction = "open-transaction"
+  case temporaryTable = "temporary-table"
+  case replacedRows = "replaced-rows"
+  case unixSeconds = "unix-seconds"
+  case nullComparison = "null-comparison"
+  case asofKey = "asof-key"
+  case midnightMatch = "midnight-match"
+  case parameterHabit = "parameter-habit"
 }

@@ -28,7 +28,7 @@ extension FileParts {
 ///
 /// The engine asks for one column of one part at a time, and each read of a file has a fixed cost. So the table reads
 /// ahead the columns that it expects next, up to a limit, and forgets each column when it has handed it out.
-final class FileTable: SegmentedTable, PartitionView {
+final class FileTable: SegmentedTable, PartitionView, FileNaming {
   private struct Read {
     let part: Int
     var columns: [Int]
@@ -71,19 +71,27 @@ final class FileTable: SegmentedTable, PartitionView {
   private static let splitRowsMin = 1 << 16
 
   /// - Parameter listed: the paths of all files, if only some are opened. They decide the keys and their types.
-  init(_ files: any FileParts, among listed: [String] = [], threads: any Threads) throws {
+  init(_ files: any FileParts, among listed: [String] = [], threads: any Threads, namesFiles: Bool = false) throws {
     self.files = files
     self.threads = threads
     paths = files.paths
     state = Mutex(State())
     query = QueryNeeds()
     // A column of the files hides a key of its name.
-    let found = files.hasFolderKeys ? try FolderKeys.columns(of: listed + paths) : []
-    let own = found.filter { files.shape.columnIndex($0.name) == nil }
+    let all: [String] = listed + files.paths
+    let found = files.hasFolderKeys ? try FolderKeys.columns(of: all) : []
+    var own = found.filter { files.shape.columnIndex($0.name) == nil }
+    if namesFiles { own.append((ColumnLabel.fileName.text, try StringVector(all).cast(to: .symbol), all)) }
     keys = own.map { $0.values.slice(listed.count, files.paths.count) }
-    shape = try TableSnapshot(
-      names: files.shape.names + own.map(\.name),
-      columns: files.shape.columns + own.map { try KeyComparisons.emptyColumn(for: $0.values, $0.texts) })
+    let added: [Vector] = try own.map { try KeyComparisons.emptyColumn(for: $0.values, $0.texts) }
+    if namesFiles { added.last?.label = .fileName }
+    shape = try TableSnapshot(names: files.shape.names + own.map(\.name), columns: files.shape.columns + added)
+  }
+
+  /// - Precondition: all listed files are opened.
+  func withFileNames() throws -> Cell {
+    guard shape.columnIndex(ColumnLabel.fileName.text) == nil else { return copiedForAssignment() }
+    return try FileTable(files, threads: threads, namesFiles: true).copiedForAssignment()
   }
 
   private init(_ table: FileTable, for query: QueryNeeds) {

@@ -152,6 +152,13 @@ struct InnerJoinExecution {
         }
       }
       let vectors = key.condition == nil ? try evaluate() : try frame.tolerating(evaluate)
+      if let vectors, vectors.0.type == .date || vectors.1.type == .date,
+        DateComparison.hasTimeOfDay(.vector(vectors.0.type == .date ? vectors.1 : vectors.0))
+      {
+        try frame.session.reportHabit(
+          .midnightMatch, at: key.span, "a timestamp with a time of day equals a DATE only at midnight",
+          hint: "for the whole day, join on `date(…)` of the timestamp")
+      }
       if let vectors, key.condition == nil || JoinKeys.agreeWithEquality(vectors.0, vectors.1) {
         used.append((key, vectors.0, vectors.1))
         if vectors.0.type.isTemporal, vectors.0.type != vectors.1.type { filters += [key.condition].compactMap(\.self) }

@@ -23,9 +23,12 @@ final class CreateTableAction: Action {
   let columns: [TableColumnType]
   let place: Place
   let ifNotExists: Bool
+  /// The name of a table that its user may expect to be stored; nil for a temporary or local one.
+  let lastingName: String?
 
-  init(_ columns: [TableColumnType], place: Place, ifNotExists: Bool, span: SourceSpan) {
+  init(_ columns: [TableColumnType], place: Place, ifNotExists: Bool, lastingName: String?, span: SourceSpan) {
     self.columns = columns
+    self.lastingName = lastingName
     self.place = place
     self.ifNotExists = ifNotExists
     super.init(span: span)
@@ -34,6 +37,9 @@ final class CreateTableAction: Action {
   override func run(_ frame: Frame) throws -> Completion {
     if ifNotExists, place.cell(frame).pointee.table != nil { return .normal }
     do {
+      if let lastingName {
+        try frame.session.warnOfTemporaryTable(lastingName, startsWithTime: columns.first?.type == .timestamp, at: span)
+      }
       try place.assign(
         frame, .table(try Table(names: columns.map(\.name), columns: try columns.map { try $0.nulls(0) })))
     } catch { throw placed(error) }

@@ -172,7 +172,9 @@ struct ExpressionBinder {
         if literal.text.withBytes({ clock.precision.dropsDigits(of: $0) }) { CutTimes.ofTask.value?.note(literal.text) }
         return .constant(.integer(ticks), .timestamp)
       }
-      guard let caller else { throw KernelError.value("`\(literal.text)` is not a timestamp").hinting(KernelError.timestampHint) }
+      guard let caller else {
+        throw KernelError.value("`\(literal.text)` is not a timestamp").hinting(KernelError.timestampHint)
+      }
       return try self.constant(try caller.session.evaluate(CodeObject(.expression(expression))))
     }
   }
@@ -228,6 +230,10 @@ struct ExpressionBinder {
   ) throws -> VectorExpression {
     if let quantified = try quantified(operation, left, right) { return quantified }
     if operation.kernel.isComparison {
+      if operation == .equal || operation == .notEqual {
+        try warnOfMidnight(left, comparedWith: right)
+        try warnOfMidnight(right, comparedWith: left)
+      }
       return try comparison(operation, bindKeepingKind(left), bindKeepingKind(right))
     }
     var joins =

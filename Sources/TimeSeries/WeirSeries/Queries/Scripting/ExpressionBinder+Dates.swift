@@ -26,6 +26,14 @@ extension ExpressionBinder {
     return try constant(time)
   }
 
+  /// Warns of `ts = 2024.03.15`, with a DATE of the script.
+  func warnOfMidnight(_ column: Expression, comparedWith day: Expression) throws {
+    guard let session = caller?.statementSession, !session.prefersTimeSeries, let name = column.seriesName,
+      try scriptTime(day)?.elementType == .date, try isColumn(column), try bind(column).type.form == .time
+    else { return }
+    try DateComparison.warnOfMidnight(name.text, at: column.span, in: session)
+  }
+
   /// The value of a DATE or DATETIME that a literal or variable gives, and that small integers may shift.
   @inline(never)
   private func scriptTime(_ expression: Expression) throws -> Cell? {

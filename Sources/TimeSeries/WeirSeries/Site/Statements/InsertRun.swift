@@ -93,7 +93,11 @@ final class InsertRun {
       try (convertedDrafts + drafts).forEach(requireUnchanged)
     }
     try site.store(rowCount, in: database, further: options) {
-      try site.lock.released(convertValues)
+      let check: InsertCheck = InsertCheck(zone: site.zone(of: owner.session))
+      try site.lock.released {
+        try convertValues()
+        try check.report(parts)
+      }
       isChecked = true
       return parts
     }

@@ -1,0 +1,43 @@
+import WeirSyntax
+import WeirTables
+
+extension SessionContext {
+  /// The built-ins that are volatile only because another call may give another result.
+  private static let volatileReaders: Set<String> = ["loadTable", "loadText", "schema", "rand", "randNormal", "normal"]
+
+  /// Whether statements certainly change nothing: they are queries that call only built-ins without side effects.
+  func onlyReads(_ statements: [Statement]) -> Bool {
+    var words: NameCollector = NameCollector()
+    for statement in statements {
+      switch statement.kind {
+      case .expression(let expression):
+        // A function may run its metacode, which may be any statement.
+        if expression.hasPart(where: { if case .metacode = $0.kind { true } else { false } }) { return false }
+        words.visit(statement)
+      case .show, .describe: words.visit(statement)
+      case .createStream(let create) where create.isExplained: continue
+      default: return false
+      }
+    }
+    guard !words.hasFunctionBody, !words.hasTemplate, !words.hasQualifiedName else { return false }
+    return !words.names.contains(where: mayHoldCode) && words.calledNames.allSatisfy(hasNoSideEffect)
+  }
+
+  private func mayHoldCode(_ name: String) -> Bool {
+    guard let value = globals.value(name) else { return functions[name] != nil }
+    return value.function != nil || value.tuple != nil || value.dictionary?.valueType == .any || value.heapKind == .code
+  }
+
+  private func hasNoSideEffect(_ written: String) -> Bool {
+    guard !ScriptParameters.isVariableName(written), !methodNames.contains(written) else { return false }
+    // A query may write a function in another case. A word that only time-series queries know has no side effect.
+    let name: String = Lowerer(session: self).functionName(inAnyCase: written) ?? written
+    guard let called = function(named: written) ?? function(named: name) else { return true }
+    guard let builtin = catalog.function(called.name), called === builtin, !builtin.changesArguments else {
+      return false
+    }
+    let declaration: Builtin = builtin.declaration
+    if declaration.explainsQueries || JoinMethod(rawValue: name) != nil { return true }
+    return !declaration.callsArguments && (declaration.stability != .volatile || Self.volatileReaders.contains(name))
+  }
+}
