@@ -152,6 +152,16 @@ def streams(trip, session):
     trip.run("drop stream d.s")
 
 
+def arrow_appends(trip, session):
+    keys = pa.array([key for key, _ in trip.rows], pa.timestamp("us", "UTC"))
+    # The least integer of a type is null in Arrow's data, so integers need a wider type.
+    if "int" in trip.kind:
+        values = pa.array(map(Decimal, trip.values), pa.decimal128(20, 0))
+    else:
+        values = pa.array(trip.values, pa.timestamp("us", "America/New_York") if trip.kind == "timestamp" else None)
+    session.append("d.o", pa.table({"ts": keys, "v": values}))
+
+
 WAYS = {
     "literals": literals,
     "parameters": parameters,
@@ -178,6 +188,28 @@ def test_values_within_the_process(zone, way, tmp_path):
             trip = Trip(runner(session), kind, values, tmp_path)
             WAYS[way](trip, session)
             assert trip.lost() == [], kind
+
+
+@pytest.mark.parametrize("zone", [None, *ZONES])
+def test_values_that_arrow_appends(zone, tmp_path):
+    with weir.connect(timezone=zone) as session:
+        for kind, values in VALUES.items():
+            # The empty string of a frame is null, with a notice.
+            trip = Trip(runner(session), kind, [value for value in values if value not in ("", b"")], tmp_path)
+            arrow_appends(trip, session)
+            assert trip.lost() == [], kind
+
+
+@pytest.mark.parametrize("config", [{}, {"spillThreshold": 1e-7}])
+def test_append_keeps_the_repeated_hour_beside_local_times(config, capsys):
+    instants = [1729980000000 + 900000 * n for n in range(24)]
+    zoned = pa.table({"ts": pa.array(instants, pa.timestamp("ms", "UTC"))})
+    local = pa.table({"ts": pa.array([dt.datetime(2024, 10, 28, 1)], pa.timestamp("ms"))})
+    with weir.connect(timezone="Europe/Berlin", config=config) as session:
+        session.run("create database d keep 36500; create table d.t (ts timestamp, v int)")
+        assert session.append("d.t", [zoned, local]) == 25
+        assert session.run("exec cast(ts as bigint) from d.t").to_list() == [*instants, 1730073600000]
+    assert capsys.readouterr().err == ""
 
 
 @pytest.mark.parametrize("zone", ZONES)

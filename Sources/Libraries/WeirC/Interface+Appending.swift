@@ -9,9 +9,11 @@ import WeirTables
 
 /// A `weir_appender`.
 private final class ForeignAppender: ForeignObject, @unchecked Sendable {
-  // Unchecked: only the thread of the session uses `append`.
+  // Unchecked: only the thread of the session uses `append`, and writes `instantColumns` while the caller waits.
   let session: ForeignSession
   private let append: BatchAppend
+  /// Nil before the first batch.
+  private var instantColumns: Set<String>?
   private let hasFailed = Atomic(false)
   /// A larger batch is copied in parts.
   private static let partRows = 1 << 16
@@ -24,15 +26,17 @@ private final class ForeignAppender: ForeignObject, @unchecked Sendable {
   /// - Returns: false at the end of the stream.
   func addBatch(of stream: UnsafeMutablePointer<ArrowArrayStream>) throws -> Bool {
     do {
-      let times: ArrowTimes = try session.arrowTimes()
+      if instantColumns == nil { try perform { [self] in instantColumns = try append.instantColumns(in: $0) } }
+      var times: ArrowTimes = try session.arrowTimes()
+      var utcColumns: Set<String> = []
+      times.takesInstants = { [instantColumns] column in
+        guard instantColumns?.contains(column.lowercased()) == true else { return false }
+        utcColumns.insert(column.lowercased())
+        return true
+      }
       return try ArrowReader.readBatch(of: stream, rowsMax: Self.partRows, times: times, on: ForeignWorkspace.host) {
         let part = Value($0.copy())
-        let task: ForeignTask = try start { [append] session in
-          try append.add(part, in: session)
-          return nil
-        }
-        _ = task.wait(until: .never)
-        _ = try task.outcome?.get()
+        try perform { [append, utcColumns] in try append.add(part, utcColumns: utcColumns, in: $0) }
       }
     } catch {
       hasFailed.store(true, ordering: .relaxed)
@@ -42,6 +46,16 @@ private final class ForeignAppender: ForeignObject, @unchecked Sendable {
 
   func startCommit() throws -> ForeignTask {
     try start { [append] in ForeignValue(Value(.long(Int64(try append.commit(in: $0))))) }
+  }
+
+  /// Runs `work` on the thread of the session, and waits for it.
+  private func perform(_ work: @escaping (Session) throws -> Void) throws {
+    let task: ForeignTask = try start { session in
+      try work(session)
+      return nil
+    }
+    _ = task.wait(until: .never)
+    _ = try task.outcome?.get()
   }
 
   private func start(_ work: @escaping ForeignTask.Work) throws -> ForeignTask {

@@ -7,6 +7,8 @@ package struct ArrowTimes {
   private let notify: (String) -> Void
   /// Gets the losses that need a notice only where time-series tables are used.
   private(set) var noteLoss: ((ImportLoss) -> Void)?
+  /// Is asked for each column of times with a zone whether its target stores instants. It is then read in UTC.
+  package var takesInstants: (_ column: String) -> Bool = { _ in false }
 
   /// - Parameter zone: the name of the session's zone; nil if it has named none.
   package init(zone: String?, notify: @escaping (String) -> Void) {
@@ -27,7 +29,7 @@ package struct ArrowTimes {
     let subject = column.isEmpty ? "a value" : "the column `\(column)`"
     let exception = column.isEmpty ? " (this does not concern a parameter of a time-series statement)" : ""
     if let own = field.zone {
-      if let zone {
+      if let zone = takesInstants(column) ? "UTC" : zone {
         field.format = field.format.prefix(4) + zone
       } else if ArrowZone.utcNames.contains(own) {
         noteLoss?(.utcZone)

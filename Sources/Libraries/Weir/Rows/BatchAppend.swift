@@ -21,6 +21,8 @@ package final class BatchAppend {
   private var names: [String] = []
   private var types: [BatchColumnType] = []
   private var rows: SpilledRows?
+  /// For each column of a time-series table that has had times, whether they are collected in UTC.
+  private var isUTC: [String: Bool] = [:]
   /// A part of this size is held beside the memory of the append itself.
   private static let bytesMax = 64 << 20
 
@@ -47,7 +49,16 @@ package final class BatchAppend {
     return .table(target)
   }
 
-  package func add(_ batch: Value, in session: Session) throws {
+  /// The names of the columns that store instants, in small letters. Only time-series tables have such columns.
+  package func instantColumns(in session: Session) throws -> Set<String> {
+    try session.context.enterFromOutside {
+      guard case .series(let name) = try target(in: session) else { return [] }
+      return try RecordTarget(name, in: session.context).timeColumns
+    }
+  }
+
+  /// - Parameter utcColumns: those of the `instantColumns` that the batch has in UTC, and not in the session's zone.
+  package func add(_ batch: Value, utcColumns: Set<String> = [], in session: Session) throws {
     guard let given = batch.content.table?.snapshot, !given.columns.isEmpty else {
       throw KernelError.type("a table with columns is expected, got a \(batch.form)")
     }
@@ -62,8 +73,27 @@ package final class BatchAppend {
       guard given.names == names else {
         throw KernelError.shape("a batch has the columns \(given.names), but the first one has \(names)")
       }
-      try rows?.append(try names.indices.map { try types[$0].admitting(given.columns[$0], named: names[$0]) })
+      try rows?.append(
+        try names.indices.map { index in
+          let column: Vector = try types[index].admitting(given.columns[index], named: names[index])
+          return try inCommonZone(column, named: names[index].lowercased(), utcColumns, session)
+        })
     }
+  }
+
+  /// Converts the times of a batch to the zone of the first batch with times in that column.
+  private func inCommonZone(
+    _ column: Vector, named name: String, _ utcColumns: Set<String>, _ session: Session
+  ) throws
+    -> Vector
+  {
+    guard DateComparison.timestamps.contains(column.type) else { return column }
+    let wantsUTC: Bool = isUTC[name] ?? utcColumns.contains(name)
+    isUTC[name] = wantsUTC
+    guard wantsUTC != utcColumns.contains(name), case .series(let table) = try target(in: session) else {
+      return column
+    }
+    return try RecordTarget(table, in: session.context).converting(column, toUTC: wantsUTC)
   }
 
   /// - Returns: the number of added rows.
@@ -84,12 +114,12 @@ package final class BatchAppend {
         }
         return try spilled?.append(to: table, arranged) ?? table.append(try arranged(try rows.all()))
       case .series(let name):
-        let site = SeriesSite.of(context)
+        let utcColumns: Set<String> = Set(isUTC.filter(\.value).keys)
         if let spilled {
-          try site.insert(spilled, into: name, in: context)
+          try SeriesSite.of(context).insert(spilled, utcColumns: utcColumns, into: name, in: context)
         } else {
           let all = TableSnapshot(differentNames: names, columns: try rows.all())
-          try site.insert(.ordinary(all), into: name, columns: names, in: context)
+          try RecordTarget(name, in: context).insert(all, utcColumns: utcColumns)
         }
         return context.matchedRowCount
       }

@@ -1,3 +1,4 @@
+import WeirQueries
 import WeirRuntime
 import WeirSeries
 import WeirStorage
@@ -73,7 +74,8 @@ extension RowTarget {
           .name, "`\(name)` has no column `\(column)`", hint: "its columns are \(shape.names.joined(separator: ", "))")
       }
       // Nulls alone have an arbitrary type.
-      if values.storage.isNested || !(0..<values.count).allSatisfy(values.isNull) { found[index] = values }
+      guard values.storage.isNested || !(0..<values.count).allSatisfy(values.isNull) else { continue }
+      found[index] = try values.restored(as: shape.columns[index].type) ?? values
     }
     let columns: [Vector] = try zip(found, shape.columns).map { try $0 ?? $1.nulls(given.rowCount) }
     // The tables skip a row without a partition, as scripts expect.

@@ -24,13 +24,15 @@ struct BulkInsert {
     session.matchedRowCount = rows.rowCount
     guard rows.rowCount > 0 else { return }
     try site.store(rows.rowCount, in: target.database) {
-      try site.lock.released { [try part(rows, for: target, columns: columns)] }
+      try site.lock.released { [try checkedPart(rows, for: target, columns: columns)] }
     }
   }
 
   /// Adds the result of a query, whose timestamps are in UTC.
   /// - Parameter results: the columns of the query; empty for the rows of an ordinary table.
-  func insert(_ rows: TableSnapshot, of results: [SeriesColumn], into target: SeriesSite.Found, columns: [String]?)
+  func insert(
+    _ rows: TableSnapshot, of results: [SeriesColumn], into target: SeriesSite.Found, columns: [String]?
+  )
     throws
   {
     var (insert, rows, names) = (self, rows, columns ?? rows.names)
@@ -47,6 +49,16 @@ struct BulkInsert {
       if given.zone.isUTC { insert.utcColumns.insert(name) }
     }
     try insert.insert(rows, into: target, columns: columns)
+  }
+
+  private func checkedPart(
+    _ rows: TableSnapshot, for target: SeriesSite.Found, columns: [String]?
+  ) throws
+    -> InsertPart
+  {
+    let made: InsertPart = try part(rows, for: target, columns: columns)
+    try InsertCheck(zone: zone).report([made])
+    return made
   }
 
   fileprivate func part(_ rows: TableSnapshot, for target: SeriesSite.Found, columns: [String]?) throws -> InsertPart {
@@ -129,11 +141,15 @@ struct BulkInsert {
 
 extension SeriesSite {
   /// Adds spilled rows by the names of their columns, in one commit.
+  /// - Parameter utcColumns: see `BulkInsert`.
   /// - Throws: `.memory` for rows that neither fit into memory nor can be written as segments.
-  package func insert(_ rows: SpilledResult, into table: QualifiedName, in session: SessionContext) throws {
+  package func insert(
+    _ rows: SpilledResult, utcColumns: Set<String>, into table: QualifiedName, in session: SessionContext
+  ) throws {
     let count: Int? = try withLock(on: scope(of: [table], in: session), reads: false) {
       let target: Found = try insertTarget(table, in: session)
-      let insert = BulkInsert(self, session)
+      var insert = BulkInsert(self, session)
+      insert.utcColumns = utcColumns
       return try load(partCount: rows.partCount, into: target) { index in
         let part = TableSnapshot(differentNames: rows.names, columns: try rows.part(index))
         return try insert.part(part, for: target, columns: rows.names)
@@ -141,8 +157,8 @@ extension SeriesSite {
     }
     if let count { return session.matchedRowCount = count }
     do {
-      try insert(.ordinary(try rows.table().snapshot), into: table, columns: rows.names, in: session)
-    } catch where error.isOutOfMemory {
+      try RecordTarget(table, in: session).insert(try rows.table().snapshot, utcColumns: utcColumns)
+    } catch  where error.isOutOfMemory {
       throw KernelError(
         .memory, "out of memory: late rows, and rows for a table with a stream or subscription, must fit into memory",
         hint: "append them in several calls")
@@ -155,7 +171,8 @@ extension NewRows {
   /// - Throws: `.value` or `.range` for a row without a valid timestamp.
   init(_ given: [Int: Vector], of columns: [SeriesColumn], count: Int, _ precision: TimePrecision) throws {
     guard let times = given[0], !times.hasNull else {
-      throw KernelError(.value, "the timestamp in the first column of a row must not be missing or null", rule: .timestampValue)
+      throw KernelError(
+        .value, "the timestamp in the first column of a row must not be missing or null", rule: .timestampValue)
     }
     let ticks = times.pointer(Int64.self)
     guard !(0..<times.count).contains(where: { ticks[$0] < 0 }) else { throw KernelError.timeOutOfRange }

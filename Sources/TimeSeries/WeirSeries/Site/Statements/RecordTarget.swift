@@ -13,6 +13,8 @@ package struct RecordTarget {
   private let name: QualifiedName
   /// The names of the VARBINARY columns and tags, in small letters. Their values are `BinaryText`.
   package let binaryColumns: Set<String>
+  /// The names of the TIMESTAMP columns and tags, in small letters.
+  package let timeColumns: Set<String>
   /// Whether times without a zone are in UTC.
   package let showsUTC: Bool
 
@@ -29,7 +31,16 @@ package struct RecordTarget {
     self.session = session
     self.name = name
     binaryColumns = Set(columns.filter { $0.type.kind == .varbinary }.map { $0.name.lowercased() })
+    timeColumns = Set(columns.filter { $0.type.form == .time }.map { $0.name.lowercased() })
     showsUTC = site.zone(of: session).isUTC
+  }
+
+  /// Converts times of the session's clocks to UTC, or back.
+  package func converting(_ times: Vector, toUTC: Bool) throws -> Vector {
+    let zone: TimeZone = site.zone(of: session)
+    guard toUTC else { return try ZoneConversion.convert(times, from: .utc, to: zone) }
+    if !zone.showsOnce(times) { site.site.notifyOnce([zone.ambiguityNotice]) }
+    return try ZoneConversion.convert(times, from: zone, to: .utc)
   }
 
   /// Adds rows. Their columns are found by name.
