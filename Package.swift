@@ -214,7 +214,7 @@ var targets: [Target] = [
     "WeirC", in: "Libraries", standard,
     imports: [
       "CWeir", "Weir", "WeirCommand", "WeirArrow", "WeirBuiltins", "WeirRuntime", "WeirTables", "WeirHost",
-      "WeirServer", "WeirSyntax", "WeirAnalytics", "WeirDistributed", "WeirQueries",
+      "WeirServer", "WeirSyntax", "WeirAnalytics", "WeirDistributed", "WeirQueries", "WeirStorage",
     ],
     links: isShared ? ["CTermcap", "COlderGlibc"] : [], linker: isShared ? [sharedLibrary] : []),
 

@@ -2,12 +2,19 @@
 
 import datetime as dt
 import itertools
+import multiprocessing
+import os
 import re
 import sqlite3
+import subprocess
+import sys
+import threading
 import unittest
 import uuid
 import warnings
+from concurrent.futures import ThreadPoolExecutor, wait
 from decimal import Decimal
+from pathlib import Path
 
 import dbapi20
 import pandas as pd
@@ -184,10 +191,106 @@ def test_a_warning_can_be_an_error(plain):
     assert caught.value.name == "column-order"
 
 
-def test_commit_warns_of_a_table_that_is_not_stored(tmp_path):
+def test_a_table_that_is_not_stored_gets_a_warning(tmp_path):
     with dbapi.connect(tmp_path) as connection, pytest.warns(dbapi.Warning, match="`t` is in memory"):
-        connection.execute("create table t (a int)")
-        connection.commit()
+        connection.execute("drop table if exists t; create table t (a int)")
+
+
+def test_rollback_passes_after_any_query_of_built_ins(db):
+    db.commit()
+    db.execute(
+        "select ROUND(x) as x, upper(s) as s, isnull(v) as n, date(ts) as d, now() as at from t where v > ?", [1]
+    )
+    db.execute("with u as (select * from t) select count(*) from u where v in (select max(v) from u)")
+    db.execute("explain select * from t")
+    with pytest.raises(dbapi.ProgrammingError):
+        db.execute("insert into t values (")
+    db.rollback()
+
+
+@pytest.mark.parametrize(
+    "query",
+    ["select TABLEINSERT(u, 1) from u", "each(tableInsert{u}, 1 2)", "g[0](1)", "g[0][1]", "explain(<delete from u>)"],
+)
+def test_rollback_fails_after_an_expression_that_writes(plain, query):
+    plain.execute("u = table([1] as a); g = (tableInsert{u}, 0)")
+    plain.commit()
+    plain.execute(query)
+    with pytest.raises(dbapi.NotSupportedError):
+        plain.rollback()
+
+
+ON_DISK = """r = table(1:0, `k`v`s`day, [INT, INT, STRING, DATE])
+p = database("dfs://d", VALUE, [1]).createPartitionedTable(r, `t, `k)"""
+
+
+@pytest.mark.parametrize("table", ["r", "p"])
+def test_missing_values_of_pandas_become_null(plain, table):
+    plain.execute(ON_DISK)
+    nan, insert = float("nan"), f"insert into {table} values (?, ?, ?, ?)"
+    rows = [(1.0, 2.0, "a", nan), (1.0, nan, nan, nan)]
+    for row in rows:
+        plain.execute(insert, row)
+    plain.executemany(insert, rows)
+    plain.session.append(table, pd.DataFrame(rows, columns=["k", "v", "s", "day"]))
+    assert plain.execute(f"select * from {table}").fetchall() == [(1, 2, "a", None), (1, None, None, None)] * 3
+
+
+def test_a_mapping_may_have_more_keys(db):
+    row = {"ts": 1000, "v": 1, "value": object()}
+    db.executemany("insert into t (ts, v) values ($ts, $v)", [row])
+    db.executemany("update t set v = v + $v", [row])
+    assert db.execute("select v from t where v > $v and nvl(s, '') != '$value'", row).fetchall() == [(2,)]
+    with pytest.raises(dbapi.ProgrammingError, match="has no value"):
+        db.execute("select v from t where v > $w", row)
+
+
+def test_to_sql_names_append(db):
+    with pytest.raises(Exception, match=r"session\.append"):
+        pd.DataFrame({"v": [1]}).to_sql("t", db)
+
+
+def test_a_second_writer_of_a_partition_waits_for_its_timeout(tmp_path):
+    started, may_end = threading.Event(), threading.Event()
+    insert = 'insert into loadTable("dfs://d", "t") (k, v) values (1, 2)'
+    with dbapi.connect(tmp_path) as first, dbapi.connect(tmp_path, timeout=60) as patient:
+        first.execute(ON_DISK)
+        first.execute(insert)
+        first.session.register("slowly", lambda v: (started.set(), may_end.wait(60), v + 1)[2], per_row=True)
+        with dbapi.connect(tmp_path, timeout=0.05) as hasty, ThreadPoolExecutor(2) as pool:
+            update = pool.submit(first.execute, "update p set v = slowly(v)")
+            assert started.wait(60)
+            write = pool.submit(patient.execute, insert)
+            try:
+                with pytest.raises(dbapi.OperationalError) as caught:
+                    hasty.execute(insert)
+                assert not wait([write], 0.1).done
+            finally:
+                may_end.set()
+        assert isinstance(caught.value, dbapi.DataError) and caught.value.cause == "write-conflict"
+        assert (update.result().rowcount, write.result().rowcount) == (1, 1)
+        assert first.execute("select v from p").fetchall() == [(3,), (2,)]
+
+
+def test_a_forked_pool_does_not_keep_the_lock(tmp_path):
+    connection = dbapi.connect(tmp_path)
+    connection.execute(USE + "create table t (ts timestamp, v int)")
+    with multiprocessing.get_context("fork").Pool(1):
+        connection.close()
+        with dbapi.connect(tmp_path) as again:
+            assert again.execute("insert into d.t values (now, 1)").rowcount == 1
+
+
+def test_a_function_of_atexit_from_before_the_import_can_write(tmp_path):
+    program = f"""import atexit
+atexit.register(lambda: connection.execute("insert into t values (now, 7)"))
+import weir.dbapi
+connection = weir.dbapi.connect("home")
+connection.execute("{USE} create table t (ts timestamp, v int)")"""
+    environment = os.environ | {"PYTHONPATH": str(Path(dbapi.__file__).parents[2])}
+    subprocess.run([sys.executable, "-c", program], cwd=tmp_path, env=environment, check=True, timeout=60)
+    with dbapi.connect(tmp_path / "home") as connection:
+        assert connection.execute("select v from d.t").fetchall() == [(7,)]
 
 
 @pytest.mark.parametrize("is_series", [False, True])

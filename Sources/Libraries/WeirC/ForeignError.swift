@@ -36,6 +36,7 @@ final class ForeignError: @unchecked Sendable {
     (.missingLibrary, "missing-library"), (.noPrivilege, "no-privilege"), (.wrongLogin, "wrong-login"),
     (.notBuilt, "not-implemented"), (.unknownDateFormat, "unknown-date-format"),
     (.missing(.superTable), "missing-table"), (.missing(.tag), "missing-column"),
+    (.writeConflict, "write-conflict"),
   ]
 
   deinit { pointer.deallocate() }

@@ -4,6 +4,7 @@ import WeirAnalytics
 import WeirArrow
 import WeirHost
 import WeirRuntime
+import WeirStorage
 
 /// A `weir_task`: one use of a session.
 final class ForeignTask: ForeignObject, @unchecked Sendable {
@@ -34,6 +35,10 @@ final class ForeignTask: ForeignObject, @unchecked Sendable {
 final class ForeignSession: ForeignObject, @unchecked Sendable {
   // Unchecked: the monitor guards the variables, but `session`, which only the session's thread uses.
   let lastError = Mutex<ForeignError?>(nil)
+  /// See `weir_set_busy_timeout`.
+  let busyTimeout: Mutex<BusyTimeout> = Mutex(BusyTimeout(milliseconds: 0))
+  /// See `weir_set_temporary_home`.
+  let hasTemporaryHome: Atomic<Bool> = Atomic(false)
   /// Marks the values that come from this session.
   let origin = ForeignOrigin()
   let drain: WorkspaceDrain
@@ -68,6 +73,7 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
     rowOrigin = session.context.rowOrigin
     drain = workspace.drain
     site = shared.site
+    hasTemporaryHome.store(workspace.isHomeTemporary, ordering: .relaxed)
     let inherited: TimeZone? = parent?.zone.withLock { $0 }
     session.context.timeSeriesZone = inherited
     zone.withLock { $0 = inherited }
@@ -195,7 +201,8 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
         // `run` has reset the cancellation, and with it a request that came just before.
         guard !monitor.withLock({ task.isCancelled }) else { throw Interruption.error }
         for loss in importLosses.withLock({ exchange(&$0, with: []) }) { session.context.importObserver?.note(loss) }
-        return try work(session)
+        session.context.hasTemporaryHome = hasTemporaryHome.load(ordering: .relaxed)
+        return try BusyTimeout.ofTask.withValue(busyTimeout.withLock { $0 }) { try work(session) }
       }
     }
     zone.withLock { $0 = session?.context.timeSeriesZone }

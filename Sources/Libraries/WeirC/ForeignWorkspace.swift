@@ -19,7 +19,7 @@ final class ForeignWorkspace: @unchecked Sendable {
   let drain = WorkspaceDrain()
   let print: @Sendable (String) -> Void
   private let home: String
-  private let isHomeTemporary: Bool
+  let isHomeTemporary: Bool
   private let isWriter: Bool
   private let notify: @Sendable (String) -> Void
 

@@ -2,6 +2,7 @@ import CWeir
 import Weir
 import WeirHost
 import WeirRuntime
+import WeirStorage
 import WeirTables
 
 // The functions of weir.h for sessions and tasks. The header documents them.
@@ -52,6 +53,16 @@ package func weir_close(_ session: OpaquePointer?) {
 
 @c @implementation
 package func weir_interrupt(_ session: OpaquePointer?) { ForeignSession.of(session)?.cancel(nil) }
+
+@c @implementation
+package func weir_set_busy_timeout(_ session: OpaquePointer?, _ milliseconds: Int32) {
+  ForeignSession.of(session)?.busyTimeout.withLock { $0 = BusyTimeout(milliseconds: Int(milliseconds)) }
+}
+
+@c @implementation
+package func weir_set_temporary_home(_ session: OpaquePointer?) {
+  ForeignSession.of(session)?.hasTemporaryHome.store(true, ordering: .relaxed)
+}
 
 /// - Parameter prepare: reads the arguments on the caller's thread, and gives the work for the session's thread.
 private func start(_ pointer: OpaquePointer?, _ prepare: (ForeignOrigin) throws -> ForeignTask.Work) -> OpaquePointer {

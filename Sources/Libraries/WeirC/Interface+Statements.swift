@@ -18,6 +18,7 @@ private final class ForeignStatement: ForeignObject, @unchecked Sendable {
   private var unit: PreparedUnit?
   let maySpill: Bool
   let changedRows = Atomic<Int64>(-1)
+  let mayHaveWritten: Atomic<Bool> = Atomic(false)
 
   init(_ text: String, in session: ForeignSession, maySpill: Bool) {
     self.maySpill = maySpill
@@ -37,6 +38,8 @@ private final class ForeignStatement: ForeignObject, @unchecked Sendable {
       }
     }
     changedRows.store(-1, ordering: .relaxed)
+    mayHaveWritten.store(true, ordering: .relaxed)
+    defer { mayHaveWritten.store(unit?.mayHaveWritten ?? false, ordering: .relaxed) }
     return try session.withVariables(variables) {
       let unit = try self.unit ?? PreparedUnit(text, name: "script", in: session.context, maySpill: maySpill)
       self.unit = unit
@@ -80,6 +83,11 @@ package func weir_prepare_large(
 @c @implementation
 package func weir_changed_rows(_ statement: OpaquePointer?) -> Int64 {
   ForeignStatement.of(statement)?.changedRows.load(ordering: .relaxed) ?? -1
+}
+
+@c @implementation
+package func weir_may_have_written(_ statement: OpaquePointer?) -> Bool {
+  ForeignStatement.of(statement)?.mayHaveWritten.load(ordering: .relaxed) ?? false
 }
 
 private func prepare(

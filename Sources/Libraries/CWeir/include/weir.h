@@ -79,7 +79,7 @@ typedef struct weir_error {
   /* The reason, for code that reacts to it; NULL for most errors. Unlike messages, these names never change:
    * "missing-database", "missing-table", "missing-column" (all three of time-series statements), "unknown-name",
    * "disk-full", "spill-failure", "changed-input", "forbidden-path", "missing-library", "no-privilege", "wrong-login",
-   * "not-implemented", "unknown-date-format", and "host-function" after weir_fail. */
+   * "not-implemented", "unknown-date-format", "write-conflict", and "host-function" after weir_fail. */
   const char *cause;
   int32_t number; /* the argument of weir_fail_with; else 0 */
 } weir_error;
@@ -121,6 +121,11 @@ bool weir_is_drained(weir_session *session);
 void weir_close(weir_session *session);
 /* Stops the running script, which fails with the kind "interrupted". Later scripts are not affected. */
 void weir_interrupt(weir_session *session);
+/* Lets later writes of the session wait so long for another writer of their partitions, before they fail with the
+ * cause "write-conflict". A new session does not wait. */
+void weir_set_busy_timeout(weir_session *session, int milliseconds);
+/* Tells the session that the program will remove its home, so that it does not warn of tables that are not stored. */
+void weir_set_temporary_home(weir_session *session);
 
 /* Callers of one session take turns. `result` may be NULL. */
 
@@ -178,6 +183,9 @@ int weir_prepare(weir_session *session, const char *script, weir_statement **sta
 int weir_prepare_large(weir_session *session, const char *script, weir_statement **statement);
 /* The rows that the last run has inserted, updated or deleted with its last statement; -1 for any other statement. */
 int64_t weir_changed_rows(weir_statement *statement);
+/* False if the last run has certainly changed nothing: it has had only queries that call built-in functions without
+ * side effects, or it has failed before its first statement. */
+bool weir_may_have_written(weir_statement *statement);
 /* Runs a statement, as weir_run does a script. The name of a value is "?" for the next `?`, or "$name"; any other name
  * makes a variable that exists only during the run. `names` may be NULL when all are "?". */
 int weir_execute(weir_statement *statement, const char *const *names, weir_value *const *values, size_t count,

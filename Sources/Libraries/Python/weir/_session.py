@@ -59,6 +59,8 @@ class Session:
         self._task_count = 0
         self._is_shut_down = False
         self._has_ended = False
+        if workspace.worker_home:
+            lib.weir_set_temporary_home(handle)
         workspace.functions.add(self._functions)
         _open_sessions.add(self)
         _workers.at_end(_close_all)
@@ -525,7 +527,6 @@ def sql(query: str, parameters: Parameters = (), timeout: float | None = None) -
     return to_python(default_session()._sql(Query(query, parameters), caller_variables(), timeout))
 
 
-@atexit.register
 def _close_all() -> None:
     """Runs while Python still serves callbacks. Afterwards no workspace calls it."""
     for session in list(_open_sessions):
@@ -534,3 +535,23 @@ def _close_all() -> None:
         except Error as error:
             print(f"weir: {error}", file=sys.stderr)
     _homes.remove_homes_of_ended_workers()
+
+
+class _LastAtExit:
+    """Closes the sessions after all functions of `atexit`, which may still write rows, as that of `logging` does.
+
+    `atexit` releases its functions when it has called the last one, and before the interpreter begins to end.
+    """
+
+    # A forked child may release the functions of its parent without calling them.
+    _is_called: bool = False
+
+    def __call__(self) -> None:
+        self._is_called = True
+
+    def __del__(self) -> None:
+        if self._is_called:
+            _close_all()
+
+
+atexit.register(_LastAtExit())

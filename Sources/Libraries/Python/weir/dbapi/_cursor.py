@@ -8,15 +8,18 @@ from typing import Any, Protocol
 
 from .. import _native
 from .._batches import is_table
+from .._errors import Error
 from .._native import Handle, Statement, lib
 from .._query import Parameters, Query
 from .._session import Session
 from .._values import PART_ROWS, Table, Vector, rows_of, to_python
 from ._errors import InterfaceError, ProgrammingError, translated
-from ._many import checked, execute_many
+from ._many import checked, execute_many, used
 from ._types import Column, described
 
 Row = tuple[Any, ...]
+
+_NO_SQLITE: str = "Weir has no `sqlite_master`; instead of `to_sql`, call `connection.session.append(table, frame)`"
 
 
 class _Connection(Protocol):
@@ -91,7 +94,7 @@ class Cursor:
         self._reset()
         session = self.connection.session
         with translated(), session._noticing():
-            query = Query(operation, () if parameters is None else checked(parameters))
+            query = Query(operation, () if parameters is None else used(checked(parameters), operation))
             if (
                 query.values
                 and all(isinstance(value, tuple) for _, value in query.values)
@@ -99,7 +102,12 @@ class Cursor:
             ):
                 raise ProgrammingError("the parameters are a list of rows; use `executemany`", "arguments")
             query.warn({})
-            statement, value = self.connection._run(query)
+            try:
+                statement, value = self.connection._run(query)
+            except Error as error:
+                if error.kind == "name" and "sqlite_master" in query._words:
+                    raise ProgrammingError(f"{_NO_SQLITE}\n{error}", "name", _NO_SQLITE) from None
+                raise
             self._result = _Result(value) if value else None
             self.rowcount = self._result.count if self._result else lib.weir_changed_rows(statement)
         return self

@@ -5,6 +5,7 @@ from __future__ import annotations
 import datetime
 import decimal
 import itertools
+import math
 import re
 import uuid
 from collections.abc import Collection, Iterable, Iterator, Mapping, Set
@@ -35,6 +36,15 @@ def checked(parameters: Parameters) -> Parameters:
     return parameters
 
 
+def used(parameters: Parameters, text: str) -> Parameters:
+    """The parameters without the keys of a mapping that the statement does not name."""
+    if type(parameters) in (tuple, list) or not isinstance(parameters, Mapping):
+        return parameters
+    pairs: Iterator[tuple[str, str]] = itertools.pairwise(("", *tokens(text)))
+    names: set[str] = {word.rpartition("$")[2] for before, word in pairs if before == "$" or "$" in word}
+    return {name: value for name, value in parameters.items() if str(name) in names}
+
+
 def execute_many(session: Session, text: str, rows: Iterable[Parameters]) -> int:
     """Returns the number of changed rows, or -1 for a statement that has no such number."""
     total, prepared, statement = 0, None, Statement()
@@ -55,7 +65,7 @@ def _runs(session: Session, text: str, rows: Iterator[Parameters]) -> Iterator[_
         or words.count("values") != 1
         or tokens(match[1])[-1].lower() != "values"
     ):
-        yield from ((text, checked(row)) for row in rows)
+        yield from ((text, used(checked(row), text)) for row in rows)
         return
     markers = [marker.strip() for marker in match[2].split(",")]
     head, group = match[1] + " ", f"({', '.join('?' * len(markers))})"
@@ -74,7 +84,7 @@ def _runs(session: Session, text: str, rows: Iterator[Parameters]) -> Iterator[_
 def _values(row: Any, number: int, markers: list[str]) -> tuple[object, ...]:
     """A copy of the values in the order of the markers. A generator may reuse its row."""
     if type(row) is not tuple and isinstance(checked(row), Mapping):
-        if {f"${name}" for name in row} == set(markers):
+        if {f"${name}" for name in row} >= set(markers):
             return tuple(row[marker[1:]] for marker in markers)
         given = f"the names {list(row)}"
     elif len(row) == len(markers) == markers.count("?"):
@@ -90,6 +100,10 @@ def _columns(rows: list[tuple[object, ...]]) -> list[object] | None:
     for index in range(len(rows[0])):
         values: list[Any] = [row[index] for row in rows]
         samples = {type(value): value for value in values if value is not None}
+        if float in samples and len(samples) > 1:
+            # pandas has NaN for a missing value of any type.
+            values = [None if type(value) is float and math.isnan(value) else value for value in values]
+            samples = {type(value): value for value in values if value is not None}
         if samples.keys() == {int, float}:
             if any(type(value) is int and abs(value) > 2**53 for value in values):
                 return None
