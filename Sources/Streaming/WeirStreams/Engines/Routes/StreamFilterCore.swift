@@ -59,7 +59,7 @@ final class StreamFilterCore: RoutingCore {
   }
 
   func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws {
-    let wanted = try rules.map { try self.rows(for: $0, of: rows) }
+    let wanted = try rules.map { try self.rows(for: $0, of: rows, results) }
     guard schemas.isEmpty else { return try giveInOrder(wanted, rows, clock) }
     var branches = Branches()
     for (rule, wanted) in zip(rules, wanted) where !wanted.isEmpty {
@@ -69,7 +69,7 @@ final class StreamFilterCore: RoutingCore {
     try branches.throwFirst()
   }
 
-  private func rows(for rule: Rule, of rows: TableSnapshot) throws -> [Int] {
+  private func rows(for rule: Rule, of rows: TableSnapshot, _ results: EngineResults) throws -> [Int] {
     var wanted = Array(0..<rows.rowCount)
     if !rule.ranges.isEmpty {
       let inRange = try rule.ranges.map { range in
@@ -86,11 +86,15 @@ final class StreamFilterCore: RoutingCore {
       wanted.removeAll { !values.contains(ByteKey(rows.columns[conditionColumn].cell(at: $0).stringValue ?? "")) }
     case .table(let key): wanted.removeAll { rows.columns[1].text(at: $0) != key }
     case .expression(let program):
-      let holds = try program.run(rows.columns, BatchGroups(rowCount: rows.rowCount))[0]
-      if let chosen = try RowConditions.rows(holds) {
-        let chosen = Set(chosen)
-        wanted.removeAll { !chosen.contains($0) }
+      var chosen: Set<Int>? = []
+      try results.failures.isolating(rows.rowCount) { row in
+        let columns: [Vector] = row.map { row in rows.columns.map { $0.slice(row, 1) } } ?? rows.columns
+        let holds = try program.run(columns, BatchGroups(rowCount: row == nil ? rows.rowCount : 1))[0]
+        let passed: [Int]? = try RowConditions.rows(holds)
+        guard let row else { return chosen = passed.map { Set($0) } }
+        if passed?.isEmpty != true { chosen?.insert(row) }
       }
+      if let chosen { wanted.removeAll { !chosen.contains($0) } }
     }
     return wanted
   }

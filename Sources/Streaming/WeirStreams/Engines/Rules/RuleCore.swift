@@ -90,7 +90,8 @@ final class RuleCore: SavedCore {
     for row in 0..<rows.rowCount {
       let one = EngineResults()
       try one.add(columns.map { $0.slice(row, 1) })
-      try callback.write(one, of: self, rowCount: 1, since: 0, clock)
+      // An error must not refuse the batch, whose earlier rows the callback has seen.
+      do { try callback.write(one, of: self, rowCount: 1, since: 0, clock) } catch { try results.failures.note(error) }
     }
   }
 
