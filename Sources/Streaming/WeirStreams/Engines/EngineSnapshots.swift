@@ -22,7 +22,7 @@ final class EngineSnapshots {
   private var rowsSinceLast = 0
   /// The id of the last message that the engine took; -1 when it got rows without one.
   private var lastMessage: Int64 = -1
-  /// Whether a script has made that id since the engine was created.
+  /// Whether a script has made that id.
   private var hasOwnID = false
 
   /// The last entry of a stored signature is this text and the format of the rules.
@@ -137,6 +137,8 @@ final class EngineSnapshots {
     }
     let numbers = try (0..<columns[0].count).map { try columns[0].cell(at: $0).asInt64() }
     lastMessage = numbers[0]
+    // The checkpoint would have replaced any other id with the offset of its source.
+    hasOwnID = lastMessage >= 0 && record.offsets.count == 1 && Int64(record.offsets[0].handled) != lastMessage
     try node.hub.completeOffsets(of: record)
     node.hub.monitor.withLock {
       node.record = record
