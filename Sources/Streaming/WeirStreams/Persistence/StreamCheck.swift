@@ -55,6 +55,7 @@ package enum StreamCheck {
     }
     if returnedCount > 0 {
       rescue.report("\(returnedCount) of those rows are back, so give its subscriptions their offsets explicitly")
+      rescue.report("rows that were sent again in the meantime are there twice, also in a keyed table")
     }
     guard let first = lost.first else {
       if copies.isEmpty { rescue.report("its log is written anew, with all rows") }
