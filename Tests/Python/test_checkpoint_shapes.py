@@ -48,6 +48,20 @@ SHAPES = {
         SIX_ROWS,
         EIGHT,
     ),
+    "a failing condition of a filter": (
+        'resume(streamFilter(`fork, ticks, [{"condition": <v > checked(time)>, "handler": total(`e, totals, 100)}]))',
+        SIX_ROWS,
+        "[1,2,3,4,5,6,7]",
+    ),
+    "a failing callback of a rule": (
+        """e = total(`e, totals, 100)
+        def hit(row) { checked(row.time[0]); forward(`e, select time, v from row) }
+        ruled = table(1:0, `time`v`rule, [TIMESTAMP, LONG, INT])
+        resume(createRuleEngine(`r, dict([""], [[<v > 0>]]), ticks, `time`v, ruled, callback=hit,
+          snapshotDir=getHomeDir(), snapshotIntervalInMsgCount=100))""",
+        SIX_ROWS,
+        "[1,2,3,4,5,6,7]",
+    ),
     "a computed name": (
         "e = total(`e1, totals, 100)\nsubscribeTable(, `inner, `a, 0, forward{`e + 1}, true)\nresume(inner)",
         SIX_ROWS,
@@ -123,3 +137,41 @@ def test_ids_that_a_script_makes_stay(tmp_path: Path) -> None:
     feed(4)
     getSnapshotMsgId(e)"""
     assert run(tmp_path, START.format(mode="async") + script)[0] == "1003"
+
+
+def test_ids_that_a_script_makes_stay_after_a_restart(tmp_path: Path) -> None:
+    script = """e = total(`e, totals, 1); f = total(`f, others, 1)
+    def shifted(rows, id) { for (name in iif(id == 0, `e`f, [`f])) appendMsg(getStreamEngine(name), rows, id + 1000) }
+    subscribeTable(, `ticks, `a, size(ticks), shifted, true, handlerNeedMsgId=true)
+    feed(2)
+    [getSnapshotMsgId(e), getSnapshotMsgId(f)]"""
+    answers = [run(tmp_path, START.format(mode="async") + script)[0] for _ in range(2)]
+    assert answers == ["[1000,1001]", "[1000,1003]"]
+
+
+def test_a_conflict_stops_no_checkpoints_without_a_replay(tmp_path: Path) -> None:
+    script = """e = total(`e, totals, 1)
+    stored = database("dfs://d", VALUE, 1..2).createPartitionedTable(others, `pt, `v)
+    stored.append!(table([timestamp(0)] as time, [1l] as v))
+    def store(t, rows, id) { appendMsg(getStreamEngine(`e), rows, id); t.append!(rows) }
+    subscribeTable(, `inner, `a, 0, store{stored}, true, handlerNeedMsgId=true)
+    def feeding(x) { tableInsert(objByName(`inner), timestamp(0), 1); flushStreaming(); return x }
+    update stored set time = feeding(time) where v = 1 context by v
+    failed = exec sum(failedMsgCount) from getStreamingStat().subWorkers
+    first = size(inner)
+    for (i in 1..3) { tableInsert(inner, timestamp(i), 1); flushStreaming() }
+    [failed > 0, getSnapshotMsgId(e) == first + 2]"""
+    assert run(tmp_path, START.format(mode="async") + script)[0] == "[true,true]"
+
+
+def test_a_synchronous_append_waits_for_rows_that_a_worker_takes(tmp_path: Path) -> None:
+    script = """share streamTable(ticks) as timed
+    go
+    subscribeTable(, `inner, `a, 0, totals, true)
+    subscribeTable(, `timed, `a, 0, inner, true, batchSize=100, throttle=1)
+    subscribeTable(, `ticks, `a, 0, def(rows) { sleep(1300) }, true)
+    subscribeTable(, `ticks, `b, 0, def(rows) { sleep(800); objByName(`others).append!(rows) }, true)
+    tableInsert(timed, timestamp(0), 1)
+    { tableInsert(ticks, timestamp(0), 1); sizes = [size(others), size(totals)] }
+    sizes"""
+    assert run(tmp_path, START.format(mode="sync") + script)[0].endswith("[1,1]")

@@ -82,6 +82,11 @@ extension StreamHub {
     monitor.withLock { for member in node.pipeline?.nodes ?? [] where member.engine != nil { member.loss = text } }
   }
 
+  /// Keeps the last checkpoint, if a restart can replay the batch. Otherwise that would only lose the later states.
+  func noteIncompleteBatch(_ error: any Error, at node: PipelineNode) {
+    if monitor.withLock({ node.pipeline?.mayReplay == true }) { noteLoss(error, at: node) }
+  }
+
   // MARK: Engines
 
   /// Runs a call of an engine as a part of its pipeline, and then a checkpoint that has become due.
@@ -102,7 +107,7 @@ extension StreamHub {
     var failure: (any Error)?
     do { try PipelineNode.current.withValue(node, body) } catch {
       failure = error
-      if PipelineOutputs.mayHaveLostResults(error) { noteLoss(error, at: node) }
+      if PipelineOutputs.mayHaveLostResults(error) { noteIncompleteBatch(error, at: node) }
     }
     var checked: Pipeline?
     let run: CheckpointRun? = monitor.withLock {

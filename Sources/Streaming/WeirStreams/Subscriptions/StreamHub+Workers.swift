@@ -167,11 +167,13 @@ extension StreamHub {
   /// - Parameters:
   ///   - isFlushing: also for rows that wait for others.
   ///   - givesUp: ends the delivery early. Called under the monitor, before each step.
-  func deliverHere(isFlushing: Bool = false, givesUp: (() -> Bool)? = nil) {
+  ///   - isStandIn: whether the thread is a worker's.
+  func deliverHere(isFlushing: Bool = false, isStandIn: Bool = false, givesUp: (() -> Bool)? = nil) {
     if let current = StreamWorker.current.value { return current.owesDelivery.store(true, ordering: .relaxed) }
     if isFlushing { monitor.withLock { schedule.synchronousFlusherCount += 1 } }
     defer { if isFlushing { endSynchronousFlush() } }
     let worker = StreamWorker(appending: SessionContext.ofTask.value)
+    worker.isStandIn = isStandIn
     StreamWorker.current.withValue(worker) {
       var flushedSteps = 0
       while let (subscription, step) = nextStepHere(worker, givesUp) {
@@ -188,7 +190,7 @@ extension StreamHub {
     worker.owesDelivery.store(false, ordering: .relaxed)
     StreamWorker.current.value = nil
     defer { StreamWorker.current.value = worker }
-    deliverHere()
+    deliverHere(isStandIn: true)
   }
 
   private func endSynchronousFlush() {
@@ -211,7 +213,7 @@ extension StreamHub {
       while true {
         guard worker.appender?.cancellation.isRequested != true, givesUp?() != true else { return nil }
         if let next = schedule.takeStep(forAppender: worker, at: now) { return next }
-        guard schedule.hasBusyBacklog else { return nil }
+        guard schedule.hasBusyBacklog || schedule.hasBusyStandIn && !worker.isStandIn else { return nil }
         // A busy handler may be waiting for room in this lane.
         if lanes.contains(where: \.isThisTask) {
           schedule.leaveBacklogToServers()
@@ -266,7 +268,7 @@ extension StreamHub {
       let error = ScriptError(error, at: .none)
       // Such a batch has reached only a part of the pipeline, and would pass in a replay.
       if PipelineOutputs.mayHaveLostResults(error) || error.kind == .interrupted && subscription.hasDurableSource {
-        noteLoss(error, at: node)
+        noteIncompleteBatch(error, at: node)
       }
       report(error, of: subscription)
       return .failed(rows, error, at: host.clock.localNanoseconds())

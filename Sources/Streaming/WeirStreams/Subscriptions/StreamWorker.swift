@@ -13,6 +13,8 @@ final class StreamWorker: @unchecked Sendable {
   let number: Int
   /// The session whose rows these are, for a thread that appends them.
   let appender: SessionContext?
+  /// Whether a worker acts as an appender. It may take the rows of a script, which then waits for it.
+  var isStandIn = false
   var isStarted = false
   /// The number of subscriptions that it was chosen for.
   var subscriptionCount = 0

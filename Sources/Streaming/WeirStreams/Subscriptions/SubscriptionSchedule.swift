@@ -118,6 +118,8 @@ final class SubscriptionSchedule {
   /// Whether a subscription that another thread serves has further rows for the threads that append.
   var hasBusyBacklog: Bool { busy.contains { $0.hasWork(isFlushing: synchronousFlusherCount > 0) } }
 
+  var hasBusyStandIn: Bool { busy.contains { $0.server?.isStandIn == true } }
+
   /// Makes the threads of the busy subscriptions deliver these rows after their steps.
   func leaveBacklogToServers() {
     for subscription in busy { subscription.server?.owesDelivery.store(true, ordering: .relaxed) }
