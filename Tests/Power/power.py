@@ -34,6 +34,7 @@ from workload import Workload
 WORKLOADS: dict[str, Workload] = {
     "olap": tables.dfs("OLAP"),
     "tsdb": tables.dfs("TSDB"),
+    "keys": tables.keys(),
     "mvcc": tables.mvcc(),
     "catalog": tables.catalog(),
     "stream": tables.stream("asynWrite=false, flushMode=1"),

@@ -56,6 +56,28 @@ def dfs(engine: str) -> Workload:
     return Workload(steps, queries, write, 'select * from loadTable("dfs://k", `later) order by id')
 
 
+def keys() -> Workload:
+    """Small writes by key: compact files, deltas, and their merges."""
+    table = 'loadTable("dfs://k", `t)'
+
+    def rows(first: int, count: int) -> str:
+        return f'i = {first} + 0..{count - 1}; r = table(i % 2 as p, i as id, "s" + i as s, i * 0.5 as v); '
+
+    creation = 'database("dfs://k", VALUE, 0..1, engine="PKEY").createPartitionedTable(r, `t, `p, primaryKey=`p`id); 0'
+    steps: list[Action | Durable] = [rows(0, 200) + f"{table}.tableInsert(r)"]
+    for key in (3, 4, 3, 199):
+        steps.append(f"update {table} set v = v + 1, s = s + `x where id = {key}")
+        steps.append(rows(195 + key, 4) + f"{table}.tableInsert(r)")
+    steps += [f"delete from {table} where id = 3", f"update {table} set v = -v"]
+    return Workload(
+        steps,
+        [f"select count(*), sum(id), sum(v), sum(strlen(s)) from {table} where id < 1000 group by p order by p"],
+        rows(1000, 2) + f"{table}.tableInsert(r)",
+        f"select * from {table} where id >= 1000",
+        setup=[rows(0, 1) + creation],
+    )
+
+
 def mvcc() -> Workload:
     opened = 'a = loadMvccTable("FILES/m", `a); b = loadMvccTable("FILES/m", `b); '
     changes = [

@@ -306,7 +306,8 @@ def test_the_remains_of_a_drop_that_raced_in_an_earlier_release(name: str) -> No
     """A writer's manifest has outlived its database, or a renamed table has lost its manifest."""
     run(DFS + DFS.replace("://m", "://other"))
     shutil.rmtree("home/.inventory")
-    file(f"dfs/m/{name}").unlink()
+    for path in Path("home/dfs/m").glob(f"{name}*"):
+        path.unlink()
     assert "dfs://m: lost" in succeed("recover", "home", "new")
     assert values(U if name == "1.manifest" else U.replace("://m", "://other"), "new") == [10, 20]
     for home in ("home", "new"):
@@ -346,7 +347,9 @@ def test_a_log_that_is_cut_under_a_server_replaces_no_copy(server: Server, patte
     assert str(file(pattern)) in weir("backup", "copy", "--home", "home").stderr
 
 
-@pytest.mark.parametrize("name", ["1", "2", "3", "6", "bulk", "cluster", "topics", "accounts", "pending", "inventory"])
+@pytest.mark.parametrize(
+    "name", ["1", "2", "3", "6", "8", "bulk", "cluster", "topics", "accounts", "pending", "inventory"]
+)
 def test_an_intact_home_is_copied_whole(name: str) -> None:
     with tarfile.open(SAMPLES / name / "home.tar.gz") as archive:
         archive.extractall("home")

@@ -55,7 +55,8 @@ import WeirHost
 
   /// False for the manifests, their spare copies and the marks, which writes replace.
   private static func holdsRows(_ path: String) -> Bool {
-    ![".manifest", ".end", "/length", ".tbl"].contains { path.hasSuffix($0) } && !path.contains("/.inventory/")
+    ![".manifest", ".spare", ".end", "/length", ".tbl"].contains { path.hasSuffix($0) }
+      && !["/.inventory/", "/series/spare"].contains { path.contains($0) }
   }
 
   /// After an orderly end each log loses its last sectors, or one sector becomes zeros.

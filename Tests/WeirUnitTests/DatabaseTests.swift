@@ -133,6 +133,29 @@ import WeirTables
     #expect(seen == [before, after])
   }
 
+  /// The spare copy that a crash leaves has all its files, also after the sweep of the next process.
+  @Test(arguments: [0, 3, 5]) func theSpareManifestNamesNoMissingFile(change: Int) throws {
+    let example = try Self.make(on: MemoryDisk())
+    let before = try Self.contents(example)
+    try Self.changes[change](example)
+    let states = [before, try Self.contents(example)]
+    for step in 1... {
+      let memory = MemoryDisk()
+      try autoreleased { _ = try Self.make(on: memory) }
+      memory.inject(DiskFaults(lastChange: step))
+      do { try Self.changes[change](try Self.open(on: memory)) } catch let error as KernelError {
+        #expect(error.kind == .io, "\(error.text)")
+      }
+      let isWhole = memory.changeCount < step
+      memory.losePower(seed: UInt64(step))
+      if step % 2 == 0 { _ = try Self.open(on: memory).database.add(values: Self.ints([5]), at: 0) }
+      let manifest = "/home/weir/dfs/stock/1.manifest"
+      try memory.write(try memory.contents(of: manifest + ".spare"), to: manifest)
+      #expect(states.suffix(isWhole ? 1 : 2).contains(try Self.contents(try Self.open(on: memory))), "step \(step)")
+      if isWhole { return }
+    }
+  }
+
   /// A call that fails and leaves the process running: the table goes on with what is on disk.
   @Test(arguments: changes.indices.sampled(every: 3))
   func refusedCallsLeaveTheTableWhole(change: Int) throws {
@@ -225,7 +248,7 @@ import WeirTables
       }
     }
     try collect("/home/weir/dfs")
-    #expect(files.count >= 8)
+    #expect(files.count >= 6)
     for path in files {
       let bytes = try memory.contents(of: path)
       for place in stride(from: 0, to: bytes.count, by: max(1, bytes.count / 40)) {
@@ -309,8 +332,7 @@ import WeirTables
     for value in 0..<300 { try table.append(DatabaseTests.rows([1], [value])) }
     let listing = try table.listing(withBytes: false)[0]
     #expect(listing.rowCount == 302)
-    // The partition column needs none.
-    #expect(listing.fileCount <= 2 * 9)
+    #expect(listing.fileCount <= 9)
     let folder = "/home/weir/dfs/stock/1/1.table"
     #expect(try memory.list(folder).count == listing.fileCount)
     let values = try table.rows(in: ["1"]).columns[1]
@@ -333,7 +355,7 @@ import WeirTables
     #expect(error?.cause == .diskFull)
     #expect(memory.usedBytes == used)
     try table.append(rows(6000))
-    #expect(try table.listing(withBytes: false)[0].fileCount == 4)
+    #expect(try table.listing(withBytes: false)[0].fileCount == 2)
     #expect(try table.rows(in: ["1"]).rowCount == 11_002)
     try table.dropPartitions(["1"])
     #expect(memory.usedBytes < used)

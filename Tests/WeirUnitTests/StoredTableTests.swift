@@ -277,7 +277,7 @@ import WeirTables
     let disk = MemoryDisk()
     let expected = try Self.smallTable(disk)
     let folder = try disk.list("/data/tables/t").filter { $0 != "lock" }.map { "/data/tables/t/" + $0 }
-    #expect(folder.count == 4)
+    #expect(folder.count == 5)
     var refused = 0
     for path in folder + ["/data/tables/t.tbl", "/data/tables/t.sym"] {
       let bytes = try disk.contents(of: path)

@@ -27,20 +27,20 @@ package enum ManifestFile {
   package static func read<Value>(
     _ path: String, kind: FormatMark, on disk: any Disk, _ body: (inout ByteDecoder) throws -> Value
   ) throws -> Value {
-    try read(path, kind: kind, orEarlier: nil, on: disk) { decoder, _ in try body(&decoder) }
+    try read(path, kind: kind, on: disk) { decoder, _ in try body(&decoder) }
   }
 
-  /// Reads a file that has the mark `kind`, or that of its earlier version.
+  /// Reads a file that has the mark `kind`, or that of an earlier version.
   /// - Throws: `.io` for a file that is missing, damaged, of another kind or of a newer version.
   package static func read<Value>(
-    _ path: String, kind: FormatMark, orEarlier earlier: FormatMark?, on disk: any Disk,
+    _ path: String, kind: FormatMark, orEarlier earlier: FormatMark..., on disk: any Disk,
     _ body: (inout ByteDecoder, _ isEarlier: Bool) throws -> Value
   ) throws -> Value {
     let bytes = try onDisk { try disk.contents(of: path) }
     return try bytes.withUnsafeBytes { bytes in
       var header = ByteDecoder(bytes, at: FilePlace(path))
       let mark = try header.run(kind.bytes.count)
-      let isEarlier = earlier?.bytes.elementsEqual(mark) ?? false
+      let isEarlier = earlier.contains { $0.bytes.elementsEqual(mark) }
       guard try isEarlier || kind.matches(mark, in: path) else {
         throw FilePlace(path).damaged("it is no file of this kind")
       }

@@ -323,9 +323,18 @@ package final class QueryPlans {
 
   /// The partitions that the conditions leave.
   func partitions(of view: any PartitionView, name: String?, _ frame: Frame) throws -> [Int] {
+    try PartitionPruning.partitions(view, try query(overShapeOf: view, name: name, frame))
+  }
+
+  /// The view without the blocks that the conditions exclude.
+  func narrowed(_ view: any PartitionView, name: String?, _ frame: Frame) throws -> any PartitionView {
+    let query: QueryExecution = try query(overShapeOf: view, name: name, frame)
+    return try view.narrowed(by: try PartitionPruning.conjuncts(view, query).compactMap(\.test))
+  }
+
+  private func query(overShapeOf view: any PartitionView, name: String?, _ frame: Frame) throws -> QueryExecution {
     let source = SourceRows(view.shape, name: name)
-    let plan = try plan(for: source, frame.session, isPartitioned: true)
-    return try PartitionPruning.partitions(view, QueryExecution(plan, source, frame))
+    return QueryExecution(try plan(for: source, frame.session, isPartitioned: true), source, frame)
   }
 
   /// The tests that the conditions would make of these columns if the table had no others.

@@ -120,7 +120,10 @@ final class UpdateTableAction: Action {
     let choose = { try chooser.partitions(of: $0, name: self.qualifier, prunes: prunes) }
     frame.session.matchedRowCount = 0
     if !movesRows, let table = table as? DatabaseTable {
-      return try table.edit(operation, choosing: choose) { try update($0, names, frame) }
+      return try table.edit(operation, choosing: choose) { editor in
+        if prunes { try editor.narrow { try plans.narrowed($0, name: qualifier, frame) } }
+        try update(editor, names, frame)
+      }
     }
     let lists: ListRule = table is PartitionedTable ? .refused : .free
     try table.update(movesRows ? .moveRows : operation, choosing: choose) { snapshot in
@@ -142,7 +145,7 @@ final class UpdateTableAction: Action {
       var snapshot = try TableSnapshot(names: targets.map { shape.names[$0] }, columns: columns)
       try checkLosses(values, rows, snapshot, frame)
       for (setting, column) in zip(statement.settings, values) { try store(column, rows, setting, .free, &snapshot) }
-      return .replace(Dictionary(uniqueKeysWithValues: zip(targets, snapshot.columns)))
+      return .replace(Dictionary(uniqueKeysWithValues: zip(targets, snapshot.columns)), rows: rows)
     }
     let change = StoredChange(editor, name: qualifier, plans, frame) { partition, rows, values in
       try stored(values, at: rows, in: try targets.map(partition.column))

@@ -27,10 +27,12 @@ final class DatabaseCheck {
   func run() throws {
     var found: DatabaseState?
     if isInHome { check.cover(path) }
-    try check.attempt(of: "the database \(isInHome ? Database.name(ofFolder: path) : path)") {
+    let owner: String = "the database \(isInHome ? Database.name(ofFolder: path) : path)"
+    let copy: SpareManifest = SpareManifest(of: manifest, on: disk)
+    try check.attempt(of: owner) {
       found = try state()
     } rescue: { [self] rescue in
-      if try rescue.correct(manifest: manifest) { return found = try state() }
+      if try check.repair(copy, rescue, read: { found = try state() }) { return }
       try Database.removeFiles(in: path, on: disk)
       try Inventory(of: check.directory, on: disk).remove(manifest)
       try rescue.leaveOut(consequence: "lost with all its tables")
@@ -40,6 +42,7 @@ final class DatabaseCheck {
     for (name, table) in state.tables.sorted(by: { $0.value < $1.value }) {
       try checkTable(table, named: name, state)
     }
+    try check.checkSpare(copy, of: owner)
   }
 
   /// A spare copy of the manifest may be older than the newest tables.
@@ -71,11 +74,12 @@ final class DatabaseCheck {
 
   private func checkTable(_ table: Int, named name: String, _ database: DatabaseState) throws {
     let (owner, file) = ("the table \(name) of \(database.directory)", Database.manifestPath(of: table, in: path))
+    let copy: SpareManifest = SpareManifest(of: file, on: disk)
     var found: DatabaseTableVersion?
     try check.attempt(of: owner) {
       found = try version(of: table)
     } rescue: { [self] rescue in
-      if try rescue.correct(manifest: file) { return found = try version(of: table) }
+      if try check.repair(copy, rescue, read: { found = try version(of: table) }) { return }
       var next = try state()
       next?.tables[name] = nil
       next?.pending[table] = nil
@@ -84,6 +88,7 @@ final class DatabaseCheck {
       try rescue.leaveOut(consequence: "lost with all its partitions")
     }
     guard var next = found else { return }
+    try check.checkSpare(copy, of: owner)
     let levels: [DatabaseLevel] = try check.rescue.map { try completeScheme(for: next, $0) } ?? []
     var isChanged = false
     for partition in next.partitions.all {
@@ -104,9 +109,9 @@ final class DatabaseCheck {
   private func damagedSegments(of partition: DatabasePartition, in table: Int, owner: String) throws -> [Int] {
     var bad: [Int] = []
     for (index, segment) in partition.segments.enumerated() {
-      for file in segment.files.values.sorted(by: { $0.path < $1.path }) where !check.checkedFiles.contains(file.path) {
+      for (file, columns) in segment.storedFiles where !check.checkedFiles.contains(file.path) {
         try check.attempt(of: owner) {
-          do { try file.verify() } catch {
+          do { try file.verify(columns) } catch {
             // A writer may have merged the file into another one since.
             let present = try version(of: table)?.partitions[partition.path]?.files ?? []
             if present.contains(where: { $0.path == file.path }) { throw error }

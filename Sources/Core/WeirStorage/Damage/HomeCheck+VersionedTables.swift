@@ -11,17 +11,20 @@ extension HomeCheck {
     }
     guard !files.isEmpty else { return }
     for path in files + [place.symbols, place.manifest] { cover(path) }
-    try attempt(of: "the MVCC table \(place.name)") {
+    let owner: String = "the MVCC table \(place.name)"
+    let copy: SpareManifest = place.manifestWithSpare(on: disk)
+    try attempt(of: owner) {
       guard try place.isThere(on: disk) else { return try TableFiles.requireNoRows(place, disk) }
       let manifest = try verifyColumns(of: place)
       let length = try TableFiles.endMark(of: manifest, place, disk)
       try FramedFile.verify(log: place.log(manifest.logNumber), upTo: length, on: disk)
     } rescue: { [self] rescue in
-      _ = try rescue.correct(manifest: place.manifest)
+      _ = try repair(copy, rescue) { _ = try TableManifest.read(place, on: disk) }
       guard try failure(of: { try rescueLog(of: place, rescue) }) != nil else { return }
-      for path in files { try disk.removeTree(path) }
+      for path in files + [copy.spare] { try disk.removeTree(path) }
       try rescue.leaveOut(place.symbols, place.manifest, consequence: "lost with all its rows")
     }
+    if try place.isThere(on: disk) { try checkSpare(copy, of: owner) }
   }
 
   private func verifyColumns(of place: TablePlace) throws -> TableManifest {

@@ -4,21 +4,21 @@ import WeirTables
 extension Database {
   /// Deletes the remains of incomplete writes: files that no manifest lists, and empty directories. Other files stay,
   /// because a local database may share its directory with them.
-  ///
-  /// Must run before any write: no manifest lists its files yet.
-  func recover() throws {
-    guard !isReadOnly else { return }
+  /// - Precondition: this process has not written to the database: no manifest would list the files of a running write.
+  func sweep() throws {
     let numbers = Set(current.tables.values)
     var known: Set<String> = []
     var directories: Set<String> = []
     var unreadable: Set<String> = []
-    for number in numbers {
+    for number in numbers.sorted() {
       let version: DatabaseTableVersion
       do { version = try readVersion(of: number) } catch let error as KernelError where error.kind == .io {
         // The table keeps all its files, and reports the error when it is opened.
         unreadable.insert(Database.folder(of: number))
         continue
       }
+      // After a crash, the spare copy may name files that are about to be removed.
+      try onDisk { try SpareManifest(of: manifestPath(of: number), on: disk).renew() }
       for partition in version.partitions.all {
         let files = partition.files
         guard !files.isEmpty else { continue }
@@ -30,11 +30,11 @@ extension Database {
         }
       }
     }
+    let pending = current.pending.keys.filter { !unreadable.contains(Database.folder(of: $0)) }.sorted()
+    if !pending.isEmpty { settle(pending) { try readVersion(of: $0) } }
     try Sweep(disk: disk, tables: numbers, database: self, usedDirectories: directories) {
       known.contains($0) || !unreadable.isEmpty && unreadable.contains(FilePath.name(of: FilePath.parent(of: $0)))
     }.run(in: path)
-    let pending = current.pending.keys.filter { !unreadable.contains(Database.folder(of: $0)) }.sorted()
-    if !pending.isEmpty { settle(pending) { try readVersion(of: $0) } }
   }
 
   /// Moves the pending versions of tables into their own manifests.
@@ -45,9 +45,9 @@ extension Database {
       for table in tables where name(of: table) != nil {
         try version(table).write(to: manifestPath(of: table), on: disk)
       }
-      try change { state in for table in tables { state.pending[table] = nil } }
+      try commit { state in for table in tables { state.pending[table] = nil } }
     } catch {
-      // The versions are committed, and readers find them where they are. The next opening tries again.
+      // The versions are committed, and readers find them where they are. The sweep of the next process tries again.
     }
   }
 
@@ -86,7 +86,12 @@ extension Database {
       }
     }
     try removeFolders(below: path)
-    try disk.removeTree(manifestPath(of: table, in: path))
+    try removeManifest(of: table, in: path, on: disk)
+  }
+
+  static func removeManifest(of table: Int, in path: String, on disk: any Disk) throws {
+    let manifest: String = manifestPath(of: table, in: path)
+    for file in [manifest + SpareManifest.suffix, manifest] { try disk.removeTree(file) }
   }
 
   /// The name of the database in a folder of `dfs`, for one whose manifest cannot tell it.
@@ -106,7 +111,8 @@ extension Database {
       guard try disk.list(path).contains(where: Sweep.isManifestOfTable) else { return false }
       throw KernelError(
         .io,
-        "the file '\(manifest)' is missing, but tables of the database are there: restore it from a copy", hint: "`weir recover` rescues the tables, and `dropDatabase` removes them", cause: .corruption)
+        "the file '\(manifest)' is missing, but tables of the database are there: restore it from a copy",
+        hint: "`weir recover` rescues the tables, and `dropDatabase` removes them", cause: .corruption)
     }
   }
 
@@ -203,11 +209,14 @@ private struct Sweep {
     try disk.remove(path)
   }
 
-  /// A manifest of a table that there is not, or one that was being written.
-  private func isLeftover(_ name: String) -> Bool {
-    if let number = Sweep.number(name, before: ".manifest") { return !tables.contains(number) }
-    return [Database.manifestName, Database.droppedName].contains { name == $0 + ".tmp" }
-      || Sweep.number(name, before: ".manifest.tmp") != nil
+  /// Whether a file is the manifest of a dropped table, one that was being written, or the spare copy of either.
+  private func isLeftover(_ file: String) -> Bool {
+    let isDraft: Bool = file.hasSuffix(".tmp")
+    let complete: Substring = file.dropLast(isDraft ? ".tmp".count : 0)
+    let isSpare: Bool = complete.hasSuffix(SpareManifest.suffix)
+    let name: String = String(complete.dropLast(isSpare ? SpareManifest.suffix.count : 0))
+    if let number = Sweep.number(name, before: ".manifest") { return isDraft || !tables.contains(number) }
+    return [Database.manifestName, Database.droppedName].contains(name) && (isDraft || isSpare && database == nil)
   }
 
   func highestTable(_ directory: String, isTop: Bool = true) throws(HostError) -> Int {

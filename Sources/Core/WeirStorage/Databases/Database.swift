@@ -5,7 +5,7 @@ import WeirTables
 /// A partitioned database on disk: its partition levels and its tables.
 ///
 /// Its directory has `database.manifest`, a manifest for each table, and below the path of a partition a directory for
-/// each table with its column files: `20180801/Key0/1.table/c3.17` is file 17 of column 3 of table 1.
+/// each table with its `PartitionFile`s, such as `20180801/Key0/1.table/c3.17`.
 package final class Database: Sendable {
   /// The path as scripts name it, such as `dfs://trades`.
   package let directory: String
@@ -18,6 +18,9 @@ package final class Database: Sendable {
   private let changing = Monitor()
   private let phase: Mutex<Phase>
   private let hasDurablePath = Atomic(false)
+  /// Held during the sweep, and taken before `changing`.
+  private let sweeping: Monitor = Monitor()
+  private let isSwept: Atomic<Bool>
   /// Runs the functions by which tables tell their partitions.
   var call: PartitionFunction.Caller { home.call }
   var threads: any Threads { home.threads }
@@ -35,6 +38,8 @@ package final class Database: Sendable {
 
   init(_ place: DatabasePlace, _ state: DatabaseState, _ phase: Phase, home: DatabaseHome, lock: (any FileLock)?) {
     self.phase = Mutex(phase)
+    // Files in the directory of a new database may belong to readers of a dropped one.
+    isSwept = Atomic(phase == .draft || home.isReadOnly)
     (directory, path, disk) = (place.directory, place.path, home.disk)
     (isReadOnly, newValues, self.home, self.lock) = (home.isReadOnly, home.newValues, home, lock)
     self.state = Mutex(state)
@@ -90,17 +95,6 @@ package final class Database: Sendable {
   func manifestPath(of table: Int) -> String { Database.manifestPath(of: table, in: path) }
   static func manifestPath(of table: Int, in path: String) -> String { FilePath.join(path, "\(table).manifest") }
 
-  func filePath(_ labels: [String], table: Int, column: Int, file: Int) -> String {
-    Database.filePath(column: column, file: file, in: Database.folderPath(labels, table: table, in: path))
-  }
-
-  /// The directory of a table's files in a partition.
-  static func folderPath(_ labels: [String], table: Int, in path: String) -> String {
-    (labels + [folder(of: table)]).reduce(path) { FilePath.join($0, $1) }
-  }
-
-  static func filePath(column: Int, file: Int, in folder: String) -> String { "\(folder)/c\(column).\(file)" }
-
   func partitionPath(_ labels: [String]) -> String { labels.reduce(path) { FilePath.join($0, $1) } }
   /// What a partition's directory calls the files of a table.
   static func folder(of table: Int) -> String { "\(table).table" }
@@ -119,6 +113,16 @@ package final class Database: Sendable {
     try DatabaseTableVersion(of: table, current, in: path, on: disk)
   }
 
+  /// Runs `sweep` before the first change of any file, so that a process that only queries visits no other partition.
+  /// Concurrent writers wait for it. After an error, the next write tries again.
+  func sweepOnce() throws {
+    guard !isSwept.load(ordering: .acquiring) else { return }
+    try sweeping.withLock {
+      if !isSwept.load(ordering: .acquiring) { try sweep() }
+      isSwept.store(true, ordering: .releasing)
+    }
+  }
+
   /// Makes the names that earlier processes left durable. A process that only reads pays for no sync.
   func prepareForWriting() throws(HostError) {
     guard !hasDurablePath.load(ordering: .acquiring) else { return }
@@ -128,6 +132,7 @@ package final class Database: Sendable {
 
   /// Commits the creation or the drop of the database by renaming its manifest. The caller syncs the directory.
   func enter(_ next: Phase) throws {
+    try sweepOnce()
     try changing.withLock {
       let names = [Database.manifestName, Database.droppedName].map { FilePath.join(path, $0) }
       if next == .dropped, lock == nil { try home.inventory.remove(names[0]) }
@@ -150,7 +155,13 @@ package final class Database: Sendable {
   /// - Parameter inDoubt: called before an error whose outcome is unknown.
   func change<Result>(_ change: (inout DatabaseState) throws -> Result, inDoubt: () -> Void = {}) throws -> Result {
     try requireWritable()
-    return try changing.withLock {
+    try sweepOnce()
+    return try commit(change, inDoubt: inDoubt)
+  }
+
+  /// As `change`, for the sweep itself and for callers that have passed it.
+  func commit<Result>(_ change: (inout DatabaseState) throws -> Result, inDoubt: () -> Void = {}) throws -> Result {
+    try changing.withLock {
       try requireThere()
       let phase = phase.withLock { $0 }
       var next = state.withLock { $0 }
@@ -158,14 +169,16 @@ package final class Database: Sendable {
       next.number += 1
       try onDisk { try prepareForWriting() }
       let manifest = FilePath.join(path, phase == .draft ? Database.droppedName : Database.manifestName)
+      // The inventory has the spare copy for a database of the home.
+      let hasSpare: Bool = lock != nil && phase == .present
       do {
-        try next.write(to: manifest, on: disk)
+        try next.write(to: manifest, withSpare: hasSpare, on: disk)
       } catch {
         // It may have been replaced all the same: the one before takes its place, or else what is there is true.
         var back = state.withLock { $0 }
         back.number = next.number + 1
         var isUndone = true
-        do { try back.write(to: manifest, on: disk) } catch {
+        do { try back.write(to: manifest, withSpare: hasSpare, on: disk) } catch {
           do { back = try DatabaseState(reading: manifest, on: disk) } catch { back.number = next.number + 1 }
           isUndone = back.number < next.number
         }

@@ -206,7 +206,9 @@ private final class TableRestore {
   private func isUnchanged(_ old: [ReplacedRows.Part], _ rows: [Vector]) throws -> Bool {
     guard case .partitions(isForced: false, _) = request.mode, hasSamePaths else { return false }
     do {
-      for part in old { for file in view.partitions[part.partition].files { try file.verify() } }
+      for part in old {
+        for (file, columns) in view.partitions[part.partition].storedFiles { try file.verify(columns) }
+      }
     } catch  where ErrorCause.of(error) == .corruption { return false }
     return try liveColumns(old).elementsEqual(rows) { try $0.count == $1.count && $0.storedBytes() == $1.storedBytes() }
   }

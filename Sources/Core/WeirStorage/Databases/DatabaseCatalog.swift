@@ -119,7 +119,6 @@ package final class DatabaseCatalog: Sendable {
     let taken = try take(place)
     let state = try DatabaseState(reading: FilePath.join(place.path, Database.manifestName), on: home.disk)
     let database = Database(place, state, .present, home: home, lock: taken)
-    try database.recover()
     self.state.withLock { $0.databases[place.path] = database }
     return database
   }
@@ -289,9 +288,9 @@ package final class DatabaseCatalog: Sendable {
           let manifest = FilePath.join(FilePath.join(folder, name), Database.manifestName)
           guard try home.disk.exists(manifest) else { return nil }
           do {
-          let state = try DatabaseState(reading: manifest, on: home.disk)
-          return withRetention && state.retention == nil ? nil : state.directory
-          } catch where ErrorCause.of(error) == .corruption {
+            let state = try DatabaseState(reading: manifest, on: home.disk)
+            return withRetention && state.retention == nil ? nil : state.directory
+          } catch  where ErrorCause.of(error) == .corruption {
             // Opening the database reports the damage.
             return withRetention ? nil : Database.name(ofFolder: name)
           }
@@ -339,7 +338,7 @@ package final class DatabaseCatalog: Sendable {
       let manifest = FilePath.join(place.path, Database.manifestName)
       do {
         guard try existing(directory) == nil, try home.inventory.entry(of: manifest) != nil else { return false }
-      } catch where ErrorCause.of(error) == .corruption && !home.isReadOnly {
+      } catch  where ErrorCause.of(error) == .corruption && !home.isReadOnly {
         // This is the damage that the drop removes.
       }
       guard !home.isReadOnly else { return false }
@@ -416,14 +415,14 @@ package final class DatabaseCatalog: Sendable {
   /// - Returns: its number if its manifest is corrupt or missing, and otherwise nil.
   func damagedTable(_ name: String, in database: Database) throws -> Int? {
     guard let number = database.tableNumber(name) else { return nil }
-    do { _ = try table(name, in: database) } catch where ErrorCause.of(error) == .corruption { return number }
+    do { _ = try table(name, in: database) } catch  where ErrorCause.of(error) == .corruption { return number }
     return nil
   }
 
   /// Removes the files of a damaged table that the database does not name.
   func discard(damaged number: Int, in database: Database) {
     do { try Database.removeFiles(of: number, in: database.path, on: home.disk) } catch {
-      // The files count for nothing. The next opening of the database removes them.
+      // The files count for nothing. The sweep of the next process removes them.
     }
   }
 
@@ -487,8 +486,8 @@ package final class DatabaseCatalog: Sendable {
     let manifest = table.database.manifestPath(of: table.number)
     lock.withLock { state.withLock { if $0.tables[manifest] === table { $0.tables[manifest] = nil } } }
     table.drop()
-    do { try home.disk.remove(manifest) } catch {
-      // The file counts for nothing. The next opening of the database removes it.
+    do { try Database.removeManifest(of: table.number, in: table.database.path, on: home.disk) } catch {
+      // The file counts for nothing. The sweep of the next process removes it.
     }
   }
 

@@ -3,15 +3,11 @@ import WeirHost
 import WeirLog
 import WeirTables
 
-/// A file with one column of some rows of a partition, written once. It is deleted with the last reference to this
-/// object, unless the table still lists it.
+/// One column of a segment, read from its `PartitionFile`. A compact file has other columns too.
 final class DatabaseFile: Sendable {
-  let number: Int
-  let identity: ColumnFile.Identity
-  let path: String
-  /// The number of directories between the database and the file. They are removed with their last file.
-  private let depth: Int
-  private let disk: any Disk
+  let stored: PartitionFile
+  /// The number of the column.
+  private let columnNumber: Int
   private let isKept: Atomic<Bool>
   private let loaded = LoadedColumn()
   /// The strings of a packed column of symbols or strings.
@@ -29,12 +25,14 @@ final class DatabaseFile: Sendable {
     weak var dictionary: TextDictionary?
   }
 
-  /// A file that the table has.
-  init(number: Int, identity: ColumnFile.Identity, path: String, depth: Int, on disk: any Disk) {
-    (self.number, self.identity, self.path, self.disk) = (number, identity, path, disk)
-    self.depth = depth
-    isKept = Atomic(true)
+  /// - Parameter isKept: whether the table lists the column already.
+  init(column: Int, in stored: PartitionFile, isKept: Bool) {
+    columnNumber = column
+    self.stored = stored
+    self.isKept = Atomic(isKept)
   }
+
+  var path: String { stored.path }
 
   /// A column in the form in which it is written.
   enum Content {
@@ -48,42 +46,7 @@ final class DatabaseFile: Sendable {
     }
   }
 
-  /// Writes a new file. Its bytes may not be durable yet.
-  init(writing column: Content, number: Int, path: String, depth: Int, on disk: any Disk) throws {
-    do {
-      identity = try DatabaseFile.write(column, to: path, on: disk)
-    } catch {
-      DatabaseFile.remove(path, on: disk)
-      throw error
-    }
-    (self.number, self.path, self.disk) = (number, path, disk)
-    self.depth = depth
-    isKept = Atomic(false)
-  }
-
-  deinit {
-    guard !isKept.load(ordering: .acquiring) else { return }
-    DatabaseFile.remove(path, on: disk)
-    EmptyDirectories.remove(FilePath.parent(of: path), depth: depth, on: disk)
-  }
-
-  private static func write(_ column: Content, to path: String, on disk: any Disk) throws -> ColumnFile.Identity {
-    switch column {
-    case .plain(let encoded): return try ColumnFile.write(encoded, to: path, on: disk, syncs: false)
-    case .packed(let bytes, let identity):
-      try onDisk {
-        let file = try disk.open(path, .truncate)
-        try bytes.withUnsafeBytes { try ColumnFile.write($0, to: file, at: 0) }
-      }
-      return identity
-    }
-  }
-
-  /// What cannot be removed now is, when the database is opened the next time.
-  private static func remove(_ path: String, on disk: any Disk) {
-    // The last reference may go under any `Mutex`.
-    do { try Simulation.keepingTurn { try disk.remove(path) } } catch { return }
-  }
+  deinit { if isKept.load(ordering: .acquiring) { stored.keep() } }
 
   /// Keeps the file: the table lists it now, or may list it after a write of the manifest that failed halfway.
   func keep() { isKept.store(true, ordering: .releasing) }
@@ -95,10 +58,7 @@ final class DatabaseFile: Sendable {
   func column() throws -> Vector {
     let column = try loaded.column {
       try reading { file in
-        guard let packed = try packed(file) else {
-          let column = try ColumnFile.read(file, path, symbols: nil, identity: identity)
-          return (column, isMapped: file.bytes.count >= ColumnFile.mappedBytesMin)
-        }
+        guard let packed = try packed(file) else { return try stored.plainColumn(in: file) }
         return (try values(in: [0..<packed.count], of: packed, file), isMapped: false)
       }
     }
@@ -192,7 +152,7 @@ final class DatabaseFile: Sendable {
 
   private func packed(_ file: MappedFile) throws -> PackedColumn? {
     if let known = footer.withLock({ $0 }) { return known }
-    let packed = try PackedColumn(file, path, identity: identity)
+    let packed = try stored.packed(columnNumber, in: file)
     footer.withLock { $0 = .some(packed) }
     return packed
   }
@@ -202,17 +162,9 @@ final class DatabaseFile: Sendable {
   }
 
   private func reading<Value>(_ body: (MappedFile) throws -> Value) throws -> Value {
-    do { return try body(try onDisk { try disk.map(path) }) } catch let error as KernelError {
-      guard try !onDisk({ try disk.exists(path) }) else { throw error }
+    do { return try body(try stored.image(of: columnNumber)) } catch let error as KernelError {
+      guard try !stored.exists() else { throw error }
       throw error.hinting(KernelError.recoveryHint).caused(by: .changedInput)
     }
   }
-
-  /// Checks the bytes on the disk, also if the column is in memory.
-  func verify() throws {
-    guard try onDisk({ try disk.exists(path) }) else { throw FilePlace(path).missing }
-    try ColumnFile.verify(path, on: disk, identity: identity)
-  }
-
-  func byteCount() throws -> Int { try onDisk { try disk.status(of: path)?.size ?? 0 } }
 }

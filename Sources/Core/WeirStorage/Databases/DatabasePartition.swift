@@ -1,3 +1,6 @@
+import Synchronization
+import WeirHost
+import WeirLog
 import WeirTables
 
 /// Some rows of a partition: those of one write, and of earlier writes merged with it.
@@ -5,7 +8,7 @@ import WeirTables
 /// Each row of a partition has a slot: its number among the added rows of all segments. A segment of a write by key may
 /// be a delta. Its first `replacingCount` rows are then new versions of rows in earlier segments, and have their slots.
 struct DatabaseSegment: Sendable {
-  /// The number of rows in each column file.
+  /// The number of rows in each column.
   let rowCount: Int
   /// By the number of the column. A column that is younger than the rows has none, and one whose values the partition
   /// itself tells. A delta also has a file under `slotsColumn`.
@@ -18,6 +21,16 @@ struct DatabaseSegment: Sendable {
   static let slotsColumn = Int(UInt32.max)
 
   var addedCount: Int { rowCount - replacingCount }
+
+  /// The files on the disk in the order of their numbers, each with the columns that the segment has in it.
+  var storedFiles: [(file: PartitionFile, columns: [Int])] {
+    var found: [Int: (file: PartitionFile, columns: [Int])] = [:]
+    for column in files.keys.sorted() {
+      guard let file = files[column]?.stored else { continue }
+      found[file.number, default: (file, [])].columns.append(column)
+    }
+    return found.keys.sorted().compactMap { found[$0] }
+  }
 
   /// The slots of the replacing rows, as a LONG vector.
   /// - Throws: `.io` for a missing or damaged file.
@@ -35,7 +48,8 @@ struct DatabaseSegment: Sendable {
 final class DatabasePartition: Sendable {
   /// The label at each level; empty for a table that is not partitioned.
   let labels: [String]
-  let segments: [DatabaseSegment]
+  /// The number of rows that a query sees.
+  let rowCount: Int
   /// How often it was written to.
   let version: Int
   let path: String
@@ -44,14 +58,73 @@ final class DatabasePartition: Sendable {
   /// The columns that `DatabaseRows` computes from several segments.
   let derived = DerivedColumns()
 
-  init(labels: [String], segments: [DatabaseSegment], version: Int) {
-    (self.labels, self.segments, self.version) = (labels, segments, version)
-    path = labels.joined(separator: "/")
-    encoded = DatabaseTableVersion.encode(labels, segments, version: version)
+  private let state: Mutex<Segments>
+
+  /// The segments of a manifest get their objects at the first use, because most queries read few partitions.
+  private enum Segments {
+    case encoded(table: Int, database: String, disk: any Disk)
+    case decoded([DatabaseSegment])
   }
 
-  /// The number of rows that a query sees.
-  var rowCount: Int { segments.reduce(0) { $0 + $1.addedCount } }
+  init(labels: [String], segments: [DatabaseSegment], version: Int) {
+    self.labels = labels
+    self.version = version
+    path = labels.joined(separator: "/")
+    rowCount = segments.reduce(0) { $0 + $1.addedCount }
+    state = Mutex(.decoded(segments))
+    var encoder: ByteEncoder = ByteEncoder()
+    encoder.add(labels)
+    encoder.add(UInt64(version))
+    encoder.add(UInt32(segments.count))
+    for segment in segments { segment.encode(into: &encoder) }
+    encoded = encoder.bytes
+  }
+
+  /// Reads the entry in a manifest.
+  /// - Throws: `.io` for bytes that are no entry.
+  init(_ decoder: inout ByteDecoder, of table: Int, in database: String, on disk: any Disk) throws {
+    var start: ByteDecoder = decoder
+    let entry = try Self.decode(&decoder, in: nil)
+    encoded = Array(try start.run(decoder.next.offset - start.next.offset))
+    labels = entry.labels
+    version = entry.version
+    path = entry.labels.joined(separator: "/")
+    rowCount = entry.segments.reduce(0) { $0 + $1.addedCount }
+    state = Mutex(.encoded(table: table, database: database, disk: disk))
+  }
+
+  private static func decode(
+    _ decoder: inout ByteDecoder, in folder: PartitionFolder?
+  ) throws -> (labels: [String], version: Int, segments: [DatabaseSegment]) {
+    let labels: [String] = try decoder.names()
+    let version: Int = try decoder.count()
+    var segments: [DatabaseSegment] = []
+    for _ in 0..<(try decoder.number(UInt32.self)) { segments.append(try DatabaseSegment.decode(&decoder, in: folder)) }
+    return (labels, version, segments)
+  }
+
+  var segments: [DatabaseSegment] {
+    state.withLock { state in
+      switch state {
+      case .decoded(let segments): return segments
+      case .encoded(let table, let database, let disk):
+        let segments: [DatabaseSegment] = decoded(in: PartitionFolder(labels, table: table, in: database, on: disk))
+        state = .decoded(segments)
+        return segments
+      }
+    }
+  }
+
+  private func decoded(in folder: PartitionFolder) -> [DatabaseSegment] {
+    encoded.withUnsafeBytes { bytes in
+      var decoder: ByteDecoder = ByteDecoder(bytes, at: FilePlace(folder.path))
+      do { return try Self.decode(&decoder, in: folder).segments } catch {
+        preconditionFailure("the entry was checked with its manifest")
+      }
+    }
+  }
+
+  var storedFiles: [(file: PartitionFile, columns: [Int])] { segments.flatMap(\.storedFiles) }
   var hasDeltas: Bool { segments.contains { $0.replacingCount > 0 } }
   var files: [DatabaseFile] { segments.flatMap { $0.files.values } }
 }

@@ -126,6 +126,24 @@ final class DatabaseRows: PartitionRows {
     return withExtendedLifetime(order) { positions.map { indices[$0] } }
   }
 
+  /// The segments, rows and slots of some rows.
+  func storedRows(at positions: [Int]) throws -> [SlotLookup.Match] {
+    let segments: [DatabaseSegment] = partition.segments
+    let ranges: [Block] = readRanges
+    let ends: [Int] = ranges.reduce(into: []) { $0.append(($0.last ?? 0) + $1.rows.count) }
+    let firstSlots: [Int] = segments.reduce(into: [0]) { $0.append($0[$0.count - 1] + $1.addedCount) }
+    let slots: [Vector] = try segments.map { try $0.slots() }
+    defer { withExtendedLifetime(slots) {} }
+    return try storedIndices(of: positions).map { index in
+      let number: Int = ends.partitionPoint(where: { $0 <= index })
+      let segment: Int = ranges[number].segment
+      let row: Int = ranges[number].rows.upperBound - (ends[number] - index)
+      let added: Int = row - segments[segment].replacingCount
+      let slot: Int = added < 0 ? slots[segment].positions[row] : firstSlots[segment] + added
+      return SlotLookup.Match(segment: segment, row: row, slot: slot)
+    }
+  }
+
   /// The stored rows of one segment after those of the one before.
   private func stored(_ index: Int) throws -> Vector {
     if let value = definition.constantColumn(index, partition.labels, reader.levels, count: storedCount) {
@@ -153,6 +171,13 @@ extension DatabaseRows {
     let segment: Int
     /// Rows of the segment.
     let rows: Range<Int>
+  }
+
+  /// The runs of stored rows that are read.
+  private var readRanges: [Block] {
+    zip(partition.segments, chosen).enumerated().flatMap { number, pair in
+      (pair.1 ?? [0..<pair.0.rowCount]).map { Block(segment: number, rows: $0) }
+    }
   }
 
   /// The blocks with their superseded rows; a block may have no other rows.
@@ -233,9 +258,7 @@ extension DatabaseRows {
       case let files = partition.segments.compactMap({ $0.files[column.number] }), files.count == chosen.count,
       try files.contains(where: { try $0.packed()?.type == column.type })
     else { return nil }
-    let ranges = chosen.indices.flatMap { segment in
-      (chosen[segment] ?? [0..<partition.segments[segment].rowCount]).map { Block(segment: segment, rows: $0) }
-    }
+    let ranges: [Block] = readRanges
     let ends = ranges.reduce(into: [Int]()) { $0.append(($0.last ?? 0) + $1.rows.count) }
     var wanted = [[Int]](repeating: [], count: files.count)
     let places = try storedIndices(of: positions).map { row in

@@ -41,7 +41,8 @@ struct DatabaseState: Sendable {
     scheme.kind == .hash && scheme.hash == .unsignedRemainder ? hashCode : UInt8(scheme.kind.rawValue)
   }
 
-  func write(to path: String, on disk: any Disk) throws {
+  func write(to path: String, withSpare: Bool = false, on disk: any Disk) throws {
+    if withSpare { return try SpareManifest(of: path, on: disk).replace(kind: DatabaseState.kind, with: try encoded()) }
     try ManifestFile.replace(path, kind: DatabaseState.kind, with: try encoded(), on: disk)
   }
 

@@ -21,11 +21,12 @@ extension DatabaseTable {
     guard try AccessGate.permits(.describe, to: secured) else { return [] }
     let name = name ?? ""
     return try view().partitions.map { partition in
-      let bytes = withBytes ? try partition.files.reduce(0) { try $0 + $1.byteCount() } : nil
+      let files: [PartitionFile] = partition.storedFiles.map(\.file)
+      let bytes = withBytes ? try files.reduce(0) { try $0 + $1.byteCount() } : nil
       return PartitionListing(
         path: partition.path, directory: database.partitionPath(partition.labels),
         folder: Database.folder(of: number), table: name, version: partition.version, rowCount: partition.rowCount,
-        fileCount: partition.files.count, byteCount: bytes)
+        fileCount: files.count, byteCount: bytes)
     }
   }
 

@@ -115,6 +115,7 @@ package final class DatabaseTable: HeapObject, Sendable {
   /// - Precondition: `publishing` is held until the step is adopted.
   func prepare(_ change: (inout DatabaseTableVersion) throws -> Void) throws -> Step {
     try requireThere()
+    try database.sweepOnce()
     try onDisk { try database.prepareForWriting() }
     let before = current
     var next = before

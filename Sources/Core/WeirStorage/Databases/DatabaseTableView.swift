@@ -14,6 +14,8 @@ struct DatabaseTableView: PartitionView {
   private var hasUnplaced: Bool
   /// The bounds of a query, by which `open` leaves blocks out. `rowCount(of:)` counts them all the same.
   private var filter: BlockFilter?
+  /// The row counts that `countOpenedRows` has found, by the index of the partition.
+  private var openedCounts: [Int: Int] = [:]
 
   /// - Parameter call: runs partition functions.
   init(
@@ -79,7 +81,7 @@ struct DatabaseTableView: PartitionView {
   var countsAsLong: Bool { partitions.count > 1 }
   func place(of partition: Int, at level: Int) -> Int { ranks[partition].places[level] }
   func path(of partition: Int) -> String { partitions[partition].path }
-  func rowCount(of partition: Int) -> Int { partitions[partition].rowCount }
+  func rowCount(of partition: Int) -> Int { openedCounts[partition] ?? partitions[partition].rowCount }
   var takesBounds: Bool { partitions.contains { $0.rowCount >= 2 * PackedColumn.blockRows } }
 
   func narrowed(to bounds: [ColumnBound]) throws -> any PartitionView {
@@ -88,7 +90,14 @@ struct DatabaseTableView: PartitionView {
     return view
   }
 
-  func open(_ partition: Int) throws -> any PartitionRows {
+  /// Makes `rowCount(of:)` of some partitions count only the rows that `open` gives.
+  mutating func countOpenedRows(in chosen: [Int]) throws {
+    for partition in chosen where filter != nil { openedCounts[partition] = try open(partition).rowCount }
+  }
+
+  func open(_ partition: Int) throws -> any PartitionRows { try openedRows(of: partition) }
+
+  func openedRows(of partition: Int) throws -> DatabaseRows {
     let chosen = try filter.map { try partitions[partition].segments.map($0.rows(of:)) }
     return try DatabaseRows(partitions[partition], definition, databaseLevels, chosen: chosen, isOfQuery: true)
   }

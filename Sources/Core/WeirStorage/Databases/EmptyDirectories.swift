@@ -20,7 +20,7 @@ enum EmptyDirectories {
   }
 
   /// Removes a directory and then its parents, as long as they are empty. One that cannot be removed now is removed
-  /// when its database is opened the next time.
+  /// by the sweep of the next process.
   /// - Parameter depth: the most directories to remove.
   static func remove(_ directory: String, depth: Int, on disk: any Disk) {
     claims.withLock { claims in

@@ -4,8 +4,8 @@ import WeirTables
 package enum PartitionEdit {
   /// The rows that stay, ascending.
   case keep([Int])
-  /// New values of columns, by their index.
-  case replace([Int: Vector])
+  /// New values of columns, by their index, and the rows in which they may differ: ascending, or nil for all.
+  case replace([Int: Vector], rows: [Int]?)
 }
 
 /// Rewrites partitions of a table on disk one by one. Readers see none of the changes before all are committed.
@@ -16,7 +16,7 @@ package enum PartitionEdit {
 package final class PartitionEditor {
   /// The partitions that are locked for the change, ascending.
   package let partitions: [Int]
-  fileprivate let before: DatabaseTableView
+  fileprivate private(set) var before: DatabaseTableView
   fileprivate var write: PartitionWrite
 
   fileprivate init(_ view: DatabaseTableView, _ partitions: [Int], _ write: PartitionWrite) {
@@ -28,12 +28,29 @@ package final class PartitionEditor {
   /// The table as it was before the change.
   package var view: any PartitionView { before }
 
+  /// Lets an update by key read only some blocks. `view` and `change` then have only the rows of these.
+  /// - Parameter narrowed: applies the bounds of the statement to a view.
+  /// - Precondition: no partition has been changed.
+  package func narrow(_ narrowed: (any PartitionView) throws -> any PartitionView) throws {
+    precondition(write.isEmpty, "an edit is narrowed after its first change")
+    // Other tables write whole columns anyway.
+    guard before.definition.dropsDuplicates, before.takesBounds, let view = try narrowed(before) as? DatabaseTableView
+    else { return }
+    before = view
+    try before.countOpenedRows(in: partitions)
+  }
+
   /// Writes the new files of a partition, which may be changed once.
   package func change(_ partition: Int, _ edit: (any PartitionRows) throws -> PartitionEdit) throws {
     try Interruption.check()
-    switch try edit(try before.rows(of: partition)) {
-    case .keep(let rows): try write.keep(rows, of: before, partition)
-    case .replace(let columns): try write.replaceColumns(of: before, partition) { columns[$0] }
+    let isNarrowed: Bool = before.rowCount(of: partition) < before.partitions[partition].rowCount
+    let source: DatabaseRows = try isNarrowed ? before.openedRows(of: partition) : before.rows(of: partition)
+    switch try edit(source) {
+    case .keep(let rows):
+      precondition(!isNarrowed, "a delete has read only some rows")
+      try write.keep(rows, of: before, partition)
+    case .replace(let columns, let rows):
+      try PartitionUpdate(view: before, place: partition, source: source, columns: columns, rows: rows).run(&write)
     }
   }
 }
@@ -73,7 +90,8 @@ extension DatabaseTable {
         start = rows.upperBound
         try editor.change(partition) { _ in
           if kept != nil { return .keep(RowOrder.take(rows, from: &rest)) }
-          return .replace(changed.reduce(into: [:]) { $0[$1] = next.columns[$1].slice(rows.lowerBound, rows.count) })
+          return .replace(
+            changed.reduce(into: [:]) { $0[$1] = next.columns[$1].slice(rows.lowerBound, rows.count) }, rows: nil)
         }
       }
     }

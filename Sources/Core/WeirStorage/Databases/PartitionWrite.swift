@@ -9,7 +9,8 @@ struct PartitionWrite {
   private let levels: [DatabaseLevel]
   /// By path; nil for a partition that is left without rows.
   private var changed: [String: DatabasePartition?] = [:]
-  private var files: [DatabaseFile] = []
+  /// The new files, including those that a later segment of this write has absorbed.
+  private var written: [PartitionFile] = []
   /// Those in which something is new.
   private var directories: Set<String> = []
   /// Directories that are known to exist.
@@ -93,14 +94,9 @@ struct PartitionWrite {
       segments.removeLast(absorbed.count)
       let firstSlot = segments.reduce(0) { $0 + $1.addedCount }
       let merged = try delta.merged(after: absorbed, firstSlot: firstSlot, reader(of: labels))
-      var segment = try segment(
+      let segment = try segment(
         of: try sorted(merged.columns, from: merged.slots.count), labels,
-        width: absorbed.reduce(width) { max($0, self.width(of: $1)) })
-      if !merged.slots.isEmpty {
-        let content = try DatabaseFile.Content(try .positions(merged.slots))
-        segment.files[DatabaseSegment.slotsColumn] = try write(content, column: DatabaseSegment.slotsColumn, labels)
-        segment.replacingCount = merged.slots.count
-      }
+        width: absorbed.reduce(width) { max($0, self.width(of: $1)) }, slots: merged.slots)
       segments.append(segment)
     }
     let path = labels.joined(separator: "/")
@@ -108,7 +104,7 @@ struct PartitionWrite {
   }
 
   /// How many columns the rows of a segment came with.
-  private func width(of segment: DatabaseSegment) -> Int {
+  func width(of segment: DatabaseSegment) -> Int {
     (definition.columns.indices.last { segment.files[definition.columns[$0].number] != nil } ?? -1) + 1
   }
 
@@ -163,10 +159,8 @@ struct PartitionWrite {
       return try replace(
         partition, try sorted(try definition.columns.indices.map { try replaced[$0] ?? source.column($0) }))
     }
-    var files = partition.segments[0].files
-    for (index, column) in replaced.sorted(by: { $0.key < $1.key }) {
-      files[definition.columns[index].number] = try write(column, index, partition.labels)
-    }
+    let columns = replaced.sorted { $0.key < $1.key }.map { (definition.columns[$0.key], $0.value) }
+    let files = partition.segments[0].files.merging(try write(columns, partition.labels)) { _, new in new }
     let segment = DatabaseSegment(rowCount: partition.rowCount, files: files)
     changed[partition.path] = DatabasePartition(
       labels: partition.labels, segments: [segment], version: partition.version + 1)
@@ -204,7 +198,7 @@ struct PartitionWrite {
       var count = LossCount(to: new.type, scale: new.scale, isCast: true)
       try count.add(given, result: values)
       for loss in count.losses(in: "column `\(new.name)`") { try loss.report() }
-      segments[index].files[new.number] = try write(values, new, partition.labels)
+      segments[index].files[new.number] = try write([(new, values)], partition.labels)[new.number]
     }
     return DatabasePartition(labels: partition.labels, segments: segments, version: partition.version + 1)
   }
@@ -221,7 +215,7 @@ struct PartitionWrite {
   }
 
   /// Compares the bytes of fixed-width columns; other columns count as different.
-  private static func areEqual(_ column: Vector, _ other: Vector) -> Bool {
+  static func areEqual(_ column: Vector, _ other: Vector) -> Bool {
     guard let column = column as? FixedVector, let other = other as? FixedVector, column.count == other.count,
       column.storage == other.storage
     else { return false }
@@ -240,50 +234,71 @@ struct PartitionWrite {
 
   // MARK: Files
 
-  /// - Parameter width: how many of the columns get files; the others are nulls.
-  private mutating func segment(of columns: [Vector], _ labels: [String], width: Int = .max) throws -> DatabaseSegment {
-    var files: [Int: DatabaseFile] = [:]
-    let (own, threads) = (definition.columns, threads(forRows: columns.first?.count ?? 0))
-    let all = own.indices.filter { $0 < width && definition.levelTelling($0, levels) == nil }
+  /// - Parameters:
+  ///   - width: how many of the columns are stored; the others are nulls.
+  ///   - slots: of the first rows, for a delta.
+  private mutating func segment(
+    of columns: [Vector], _ labels: [String], width: Int = .max, slots: [Int] = []
+  ) throws -> DatabaseSegment {
+    let own: [DatabaseColumn] = definition.columns
+    let stored: [Int] = own.indices.filter { $0 < width && definition.levelTelling($0, levels) == nil }
+    let files: [Int: DatabaseFile] = try write(stored.map { (own[$0], columns[$0]) }, labels, slots: slots)
+    return DatabaseSegment(rowCount: columns.first?.count ?? 0, files: files, replacingCount: slots.count)
+  }
+
+  /// Writes columns of one segment. The small ones share a `CompactFile`.
+  /// - Returns: the files by the numbers of their columns.
+  private mutating func write(
+    _ columns: [(column: DatabaseColumn, values: Vector)], _ labels: [String], slots: [Int] = []
+  ) throws -> [Int: DatabaseFile] {
+    let rowCount: Int = columns.first?.values.count ?? 0
+    let threads: any Threads = threads(forRows: rowCount)
     // Strings take far longer than numbers, so they are encoded side by side.
-    let stored = all.filter { columns[$0].storage == .string } + all.filter { columns[$0].storage != .string }
-    // The files are written in one order, and only a few wait in memory.
-    let step = 2 * threads.parallelism
-    for first in stride(from: 0, to: stored.count, by: step) {
-      let some = Array(stored[first...].prefix(step))
-      let contents = try threads.mapParallel(some.count) {
-        try DatabaseFile.Content(try own[some[$0]].own(columns[some[$0]]))
+    let ordered = columns.filter { $0.values.storage == .string } + columns.filter { $0.values.storage != .string }
+    var files: [Int: DatabaseFile] = [:]
+    var small: [PartitionFile.Part] = []
+    var smallBytes: Int = 0
+    func add(_ part: PartitionFile.Part) throws {
+      guard CompactFile.takes(part.content, rowCount: rowCount) else { return try write([part], labels, into: &files) }
+      if smallBytes >= CompactFile.bytesMax {
+        try write(exchange(&small, with: []), labels, into: &files)
+        smallBytes = 0
       }
-      for (index, content) in zip(some, contents) {
-        files[own[index].number] = try write(content, column: own[index].number, labels)
-      }
+      small.append(part)
+      smallBytes += part.content.byteCount
     }
-    return DatabaseSegment(rowCount: columns.first?.count ?? 0, files: files)
+    // The files are written in one order, and only a few large columns wait in memory.
+    let step: Int = 2 * threads.parallelism
+    for first in stride(from: 0, to: ordered.count, by: step) {
+      let some = Array(ordered[first...].prefix(step))
+      let contents: [DatabaseFile.Content] = try threads.mapParallel(some.count) {
+        try DatabaseFile.Content(try some[$0].column.own(some[$0].values))
+      }
+      for (source, content) in zip(some, contents) { try add((source.column.number, content)) }
+    }
+    if !slots.isEmpty { try add((DatabaseSegment.slotsColumn, try DatabaseFile.Content(try .positions(slots)))) }
+    if !small.isEmpty { try write(small, labels, into: &files) }
+    return files
   }
 
-  private mutating func write(_ values: Vector, _ index: Int, _ labels: [String]) throws -> DatabaseFile {
-    try write(values, definition.columns[index], labels)
-  }
-
-  private mutating func write(_ values: Vector, _ column: DatabaseColumn, _ labels: [String]) throws -> DatabaseFile {
-    try write(try DatabaseFile.Content(try column.own(values)), column: column.number, labels)
-  }
-
-  private mutating func write(_ content: DatabaseFile.Content, column: Int, _ labels: [String]) throws -> DatabaseFile {
+  /// Writes one file, and enters its columns in `files`.
+  private mutating func write(
+    _ parts: [PartitionFile.Part], _ labels: [String], into files: inout [Int: DatabaseFile]
+  ) throws {
     try Interruption.check()
-    let (database, number) = (table.database, table.takeFileNumber())
-    let path = database.filePath(labels, table: table.number, column: column, file: number)
-    let (directory, depth) = (FilePath.parent(of: path), labels.count + 1)
-    EmptyDirectories.claim(directory)
+    let database: Database = table.database
+    try database.sweepOnce()
+    let folder: PartitionFolder = PartitionFolder(labels, table: table.number, in: database.path, on: database.disk)
+    EmptyDirectories.claim(folder.path)
     let outcome = Result {
-      if made.insert(directory).inserted { try makeDirectory(directory, of: labels) }
-      return try DatabaseFile(writing: content, number: number, path: path, depth: depth, on: database.disk)
+      if made.insert(folder.path).inserted { try makeDirectory(folder.path, of: labels) }
+      return try PartitionFile(writing: parts, number: table.takeFileNumber(), in: folder)
     }
-    EmptyDirectories.release(directory)
-    if case .failure = outcome { EmptyDirectories.remove(directory, depth: depth, on: database.disk) }
-    let file = try outcome.get()
-    files.append(file)
-    return file
+    EmptyDirectories.release(folder.path)
+    if case .failure = outcome { folder.removeIfEmpty() }
+    let file: PartitionFile = try outcome.get()
+    written.append(file)
+    for part in parts { files[part.column] = DatabaseFile(column: part.column, in: file, isKept: false) }
   }
 
   private mutating func makeDirectory(_ directory: String, of labels: [String]) throws {
@@ -327,7 +342,7 @@ struct PartitionWrite {
   func sync() throws {
     try Interruption.check()
     // All files are written before the first is synced: what one sync brings to the disk, the others do not have to.
-    try onDisk { try table.database.disk.sync(files.map(\.path) + directories.sorted()) }
+    try onDisk { try table.database.disk.sync(written.map(\.path) + directories.sorted()) }
   }
 
   func apply(to version: inout DatabaseTableVersion) {

@@ -74,7 +74,7 @@ extension TableFiles {
     case .files(let files):
       let gone = filesGone(with: files)
       do {
-        try ManifestFile.replace(place.manifest, kind: TableManifest.kind, with: try files.manifest.encoded(), on: disk)
+        try place.replaceManifest(with: try files.manifest.encoded(), on: disk)
         adopt(files)
         remove(gone)
         if files.dropsSymbols { symbols.removeAll() }

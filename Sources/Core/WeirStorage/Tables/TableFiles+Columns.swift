@@ -120,7 +120,7 @@ extension TableFiles {
   private func replaceManifest(by next: TableManifest, _ written: [String]) throws {
     let (old, new) = (try manifest.encoded(), try next.encoded())
     do {
-      try ManifestFile.replace(place.manifest, kind: TableManifest.kind, with: new, on: disk)
+      try place.replaceManifest(with: new, on: disk)
     } catch {
       isUncertain = true
       if putsBack(old) {
@@ -139,7 +139,7 @@ extension TableFiles {
   private func putsBack(_ old: [UInt8]) -> Bool {
     do {
       let present = try ManifestFile.read(place.manifest, kind: TableManifest.kind, on: disk) { try Array($0.rest()) }
-      if present != old { try ManifestFile.replace(place.manifest, kind: TableManifest.kind, with: old, on: disk) }
+      if present != old { try place.replaceManifest(with: old, on: disk) }
       return true
     } catch { return false }
   }

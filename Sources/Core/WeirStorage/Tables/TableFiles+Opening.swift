@@ -65,7 +65,7 @@ extension TableFiles {
     let log = try RecordLog.create(place.log(manifest.logNumber), on: disk, identity: manifest.logIdentity)
     // The symbols' name has to be there before the manifest's.
     try onDisk { try disk.sync(manifest.columnNumbers.sorted().map(place.column) + [place.folder, place.directory]) }
-    try ManifestFile.replace(place.manifest, kind: TableManifest.kind, with: try manifest.encoded(), on: disk)
+    try place.replaceManifest(with: try manifest.encoded(), on: disk)
     return TableFiles(place, lock, on: disk, manifest, log, symbols, limits)
   }
 
@@ -149,7 +149,7 @@ extension TableFiles {
     guard decoded.identity == manifest.identity, decoded.logNumber != manifest.logNumber else {
       throw start.damaged("the manifest in it is that of another table")
     }
-    try ManifestFile.replace(place.manifest, kind: TableManifest.kind, with: next, on: disk)
+    try place.replaceManifest(with: next, on: disk)
   }
 
   /// The rows of a column that are in files.
@@ -172,6 +172,8 @@ extension TableFiles {
   private static func removeLeftovers(_ place: TablePlace, _ manifest: TableManifest, _ disk: any Disk) throws {
     let used = Set(manifest.columnNumbers.map(place.column) + [place.log(manifest.logNumber)])
     try onDisk {
+      let copy: SpareManifest = place.manifestWithSpare(on: disk)
+      if try copy.exists() { try copy.renew() }
       for file in try disk.list(place.folder)
       where TablePlace.isOwn(file) && !used.contains(FilePath.join(place.folder, file)) {
         try disk.remove(FilePath.join(place.folder, file))

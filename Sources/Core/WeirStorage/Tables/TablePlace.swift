@@ -20,6 +20,15 @@ struct TablePlace: Sendable, Equatable {
   var symbols: String { FilePath.join(directory, name + ".sym") }
   var folder: String { FilePath.join(directory, name) }
 
+  func manifestWithSpare(on disk: any Disk) -> SpareManifest {
+    SpareManifest(of: manifest, at: FilePath.join(folder, "manifest" + SpareManifest.suffix), on: disk)
+  }
+
+  /// Replaces the manifest and its spare copy.
+  func replaceManifest(with contents: [UInt8], on disk: any Disk) throws {
+    try manifestWithSpare(on: disk).replace(kind: TableManifest.kind, with: contents)
+  }
+
   /// The lock file: the process that holds its lock may use the table.
   var lock: String { FilePath.join(folder, "lock") }
 

@@ -1,0 +1,66 @@
+import WeirLog
+
+// The entry of a segment in the manifest has its number of rows, and a list of columns with their files. Consecutive
+// columns in one compact file share an item of that list.
+extension DatabaseSegment {
+  /// The mark after the list of a delta. The number of its replacing rows follows.
+  private static let deltaMark: FormatMark = "weirdlt1"
+  /// Set in the number of a compact file. The number of the item's columns follows its identity.
+  private static let compactBit: UInt64 = 1 << 63
+
+  func encode(into encoder: inout ByteEncoder) {
+    var items: [(first: Int, count: Int, file: PartitionFile)] = []
+    for column in files.keys.sorted() {
+      guard let file = files[column]?.stored else { continue }
+      if let last = items.last, last.file === file, last.first + last.count == column {
+        items[items.count - 1].count += 1
+      } else {
+        items.append((column, 1, file))
+      }
+    }
+    encoder.add(UInt64(rowCount))
+    encoder.add(UInt32(items.count))
+    for (first, count, file) in items {
+      encoder.add(UInt32(first))
+      encoder.add(UInt64(file.number) | (file.isCompact ? Self.compactBit : 0))
+      encoder.add(file.identity)
+      if file.isCompact { encoder.add(UInt32(count)) }
+    }
+    guard replacingCount > 0 else { return }
+    encoder.add(Self.deltaMark.bytes)
+    encoder.add(UInt64(replacingCount))
+  }
+
+  /// - Parameter folder: nil to check the entry and read its counts, which leaves `files` empty.
+  /// - Throws: `.io` for bytes that are no entry.
+  static func decode(_ decoder: inout ByteDecoder, in folder: PartitionFolder?) throws -> DatabaseSegment {
+    var segment: DatabaseSegment = DatabaseSegment(rowCount: try decoder.count(), files: [:])
+    var known: [UInt64: PartitionFile] = [:]
+    var isDelta: Bool = false
+    for _ in 0..<(try decoder.number(UInt32.self)) {
+      let first: Int = Int(try decoder.number(UInt32.self))
+      let word: UInt64 = try decoder.number()
+      let identity: ColumnFile.Identity = try decoder.number()
+      let isCompact: Bool = word & compactBit != 0
+      let columns: Range<Int> = first..<first + (isCompact ? Int(try decoder.number(UInt32.self)) : 1)
+      isDelta = isDelta || columns.contains(slotsColumn)
+      guard let folder else { continue }
+      let file: PartitionFile =
+        known[word]
+        ?? PartitionFile(
+          number: Int(word & ~compactBit), identity: identity, column: isCompact ? nil : first, in: folder)
+      if isCompact { known[word] = file }
+      for column in columns { segment.files[column] = DatabaseFile(column: column, in: file, isKept: true) }
+    }
+    guard isDelta else { return segment }
+    let place: FilePlace = decoder.next
+    guard try deltaMark.matches(try decoder.run(deltaMark.bytes.count), in: place.path) else {
+      throw place.newer("an unknown kind of segment")
+    }
+    segment.replacingCount = try decoder.count()
+    guard (1...max(segment.rowCount, 1)).contains(segment.replacingCount) else {
+      throw place.damaged("a segment of \(segment.rowCount) rows replaces \(segment.replacingCount)")
+    }
+    return segment
+  }
+}
