@@ -16,7 +16,16 @@ from damaged_home import NEW, OBJECTS, SEARCH, WHOLE, WRITE, contents, flip, suc
 from sampling import sampled
 
 # These files only serve checks, or hold no rows. docs/recovery.md says that their damage may go unnoticed.
-AUXILIARY = [".inventory/*", "*.end", "series/length", "series/reserve", "*/index.log", "*.offset"]
+AUXILIARY = [
+    ".inventory/*",
+    "*.end",
+    "series/length",
+    "series/reserve",
+    "*/index.log",
+    "*.offset",
+    "*.spare",
+    "series/spare*",
+]
 FOLDERS = [
     *("dfs", "dfs/m", "dfs/m/1", "series", "wide", "wide/i/w/shard_00000001", "persistence/ticks", "search"),
     *("functionViews", "marketHoliday"),
@@ -90,6 +99,7 @@ def trial(sample: Path, name: str, harm: Callable[[Path], None]) -> None:
         assert without_locks(copy) == without_locks(sample / "copy")
 
     rescued, refusing, _ = use(new, writes=True)
+    assert rescued == WHOLE or not name.endswith((".manifest", ".tbl")), report
     assert not refusing & rescued.keys()
     for stored, rows in WHOLE.items():
         assert rescued.get(stored) == rows or stored in affected, (stored, report)

@@ -81,6 +81,7 @@ OTHERS = {
     physical.backup_home: 0.5,
     physical.restore_home: 0.7,
     full_disk: 2,
+    physical.lose_manifest: 0.4,
 }
 OPERATIONS = {operation.__name__: operation for operation in WRITES | OTHERS}
 WEIGHTS = {operation.__name__: weight for operation, weight in (WRITES | OTHERS).items()}

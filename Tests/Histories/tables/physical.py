@@ -113,6 +113,27 @@ def restore_home(state: State) -> bool:
     return True
 
 
+def lose_manifest(state: State) -> bool:
+    """Damages the manifest of a table while no process runs. `weir recover` has to bring all rows back."""
+    directory = state.process.directory
+    manifests = sorted(directory.glob("home/dfs/*/[0-9]*.manifest"))
+    if not manifests:
+        return False
+    state.process.stop()
+    manifest = state.chance.choice(manifests)
+    state.process.script.append(f"// {manifest.relative_to(directory)} is cut, and `weir recover` replaces the home")
+    manifest.write_bytes(manifest.read_bytes()[: state.chance.choice([0, 12, 30])])
+    command = [BINARY, "recover", "home", "rescued"]
+    ended = subprocess.run(command, cwd=directory, capture_output=True, text=True, timeout=60)
+    if ended.returncode != 0 or "lost" in ended.stdout:
+        raise state.mismatch("loses data", f"weir recover: {ended.stdout}{ended.stderr}")
+    shutil.rmtree(directory / "home")
+    (directory / "rescued").rename(directory / "home")
+    start_again(state, kill=False)
+    state.attempt("", state.scopes())
+    return True
+
+
 def verify_home(state: State) -> None:
     """Ends the process, and checks the files of the home."""
     state.process.stop()

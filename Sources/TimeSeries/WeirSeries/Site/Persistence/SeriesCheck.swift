@@ -33,6 +33,13 @@ package final class SeriesCheck {
     try OutboxFile.verify(in: home, check)
     // One rescue follows all checks.
     var isIntact = try check.attempt(of: owner, series.readJournal) { _ in }
+    let spare: JournalSpare = JournalSpare(directory: folder, disk: check.disk)
+    var gap: String?
+    if !isIntact, let rescue = check.rescue {
+      gap = try spare.restoreImage(check, rescue)
+      isIntact = try check.attempt(of: owner, series.readJournal) { _ in } && gap == nil
+    }
+    try spare.check(check)
     isIntact = try series.verifySegments() && isIntact
     if isIntact, let open {
       isIntact = try check.attempt(of: owner) {
@@ -44,7 +51,7 @@ package final class SeriesCheck {
       }
     }
     guard !isIntact, let rescue = check.rescue else { return }
-    try open?(check.directory, false) { try SeriesRescue($0, check, rescue).run() }
+    try open?(check.directory, false) { try SeriesRescue($0, check, rescue).run(gapAtEnd: gap) }
   }
 
   package static func addUnlisted(in home: DatabaseHome) throws {

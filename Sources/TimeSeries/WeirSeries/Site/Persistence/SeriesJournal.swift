@@ -54,11 +54,11 @@ final class SeriesJournal {
 
   // MARK: Files
 
-  private static func path(_ directory: String, _ number: Int) -> String {
+  static func path(_ directory: String, _ number: Int) -> String {
     FilePath.join(directory, "journal\(number).log")
   }
 
-  private static func number(_ name: String) -> Int? {
+  static func number(_ name: String) -> Int? {
     guard name.hasPrefix("journal"), name.hasSuffix(".log") else { return nil }
     return Int(name.dropFirst(7).dropLast(4))
   }
@@ -72,12 +72,14 @@ final class SeriesJournal {
   private static func newest(_ directory: String, _ disk: any Disk) throws -> Int? {
     let names = try onDisk { try disk.exists(directory) ? try disk.list(directory) : [] }
     if let newest = names.compactMap(number).max() { return newest }
-    guard names.contains(where: { $0 == markName || SegmentDirectory.number($0) != nil }) else { return nil }
+    guard names.contains(where: { $0 == markName || SegmentDirectory.number($0) ?? JournalSpare.number($0) != nil })
+    else { return nil }
     let lost = try readMark(directory, disk).map { "journal\($0.fileNumber).log" } ?? "journal*.log"
     throw KernelError(
       .io,
       "the file '\(FilePath.join(directory, lost))' is missing, but other files of time-series databases are there: "
-        + "restore it from a copy, or remove the directory '\(directory)'", hint: "`weir recover` rescues the other data", cause: .corruption)
+        + "restore it from a copy, or remove the directory '\(directory)'",
+      hint: "`weir recover` rescues the other data", cause: .corruption)
   }
 
   private static func readMark(_ directory: String, _ disk: any Disk) throws -> LogEndMark? {
@@ -96,14 +98,18 @@ final class SeriesJournal {
   static func exists(in directory: String, on disk: any Disk) throws -> Bool { try newest(directory, disk) != nil }
 
   /// Makes a file with an image and nothing else, which is no journal yet.
-  /// - Parameter image: adds the records of the image.
+  /// - Parameters:
+  ///   - hasSpare: whether the image gets a `JournalSpare`.
+  ///   - image: adds the records of the image.
   static func draft(
-    in directory: String, _ disk: any Disk, _ image: ((UnsafeRawBufferPointer) throws -> Void) throws -> Void
+    in directory: String, _ disk: any Disk, hasSpare: Bool = true,
+    _ image: ((UnsafeRawBufferPointer) throws -> Void) throws -> Void
   ) throws -> SharedLog {
     let log = try SharedLog.create(FilePath.join(directory, draftName), on: disk, identity: identity, version: version)
     try image { try log.append($0) }
     try JournalRecord.imageEnd.encoded().withUnsafeBytes { try log.append($0) }
     try log.sync()
+    if hasSpare { try JournalSpare(directory: directory, disk: disk).draft(from: log) }
     return log
   }
 
@@ -116,7 +122,7 @@ final class SeriesJournal {
   /// Begins a journal without databases.
   static func create(in directory: String, on disk: any Disk) throws -> SeriesJournal {
     try onDisk { try disk.makeDurableDirectories(directory) }
-    let log = try draft(in: directory, disk) { _ in }
+    let log = try draft(in: directory, disk, hasSpare: false) { _ in }
     try name(log, 0, in: directory, disk)
     let journal = SeriesJournal(directory, disk, log, number: 0, imageBytes: log.byteCount)
     journal.isNameDurable = false
@@ -153,6 +159,22 @@ final class SeriesJournal {
   /// An image is synced before its file gets the name of a journal, so no crash leaves a part of one.
   private static func cutImage(at end: FilePlace) -> KernelError {
     end.damaged("it ends within its image of the databases, so a part of it is missing")
+  }
+
+  /// Checks the start of a journal or of its spare, up to the end of the image.
+  /// - Throws: `.io` for a missing file, and for a damaged or incomplete image.
+  static func requireImage(in path: String, on disk: any Disk) throws {
+    let found: Int = try SharedLog.version(of: path, on: disk, newest: version)
+    var position: LogPosition?
+    var isWhole: Bool = false
+    do {
+      try SharedLog.look(path, on: disk, identity: identity, version: found, from: &position) { bytes, _ in
+        isWhole = isWhole || bytes.first == JournalRecord.Kind.imageEnd.rawValue
+      }
+    } catch  where isWhole {
+      // The damage is in a later record.
+    }
+    guard isWhole else { throw cutImage(at: FilePlace(path, position?.byteOffset ?? 0)) }
   }
 
   /// How far a process has read a journal.
@@ -225,7 +247,7 @@ final class SeriesJournal {
 
   /// Replaces a damaged journal by an empty one.
   static func recreate(in directory: String, on disk: any Disk) throws -> SeriesJournal {
-    for name in try disk.list(directory) where number(name) != nil || name == markName {
+    for name in try disk.list(directory) where number(name) ?? JournalSpare.number(name) != nil || name == markName {
       try disk.remove(FilePath.join(directory, name))
     }
     return try create(in: directory, on: disk)
@@ -233,8 +255,9 @@ final class SeriesJournal {
 
   private func removeOthers() throws(HostError) {
     for name in try disk.list(directory) {
-      let isOld = SeriesJournal.number(name).map { $0 < number } ?? (name == SeriesJournal.draftName)
-      if isOld { try disk.remove(FilePath.join(directory, name)) }
+      let isDraft: Bool = name == SeriesJournal.draftName || name == JournalSpare.draftName
+      let isOld: Bool = SeriesJournal.number(name).map { $0 < number } ?? isDraft
+      if JournalSpare.number(name).map({ $0 != number }) ?? isOld { try disk.remove(FilePath.join(directory, name)) }
     }
   }
 
@@ -372,8 +395,11 @@ final class SeriesJournal {
   /// Removes the draft, which may fill the disk.
   func abandonRenewal() {
     (later, retryBytes) = (nil, log.byteCount + log.byteCount / 8)
-    do { try disk.remove(FilePath.join(directory, SeriesJournal.draftName)) } catch {
-      // There may be no draft. The next opening removes one that stays.
+    do {
+      try disk.removeTree(FilePath.join(directory, SeriesJournal.draftName))
+      try JournalSpare(directory: directory, disk: disk).abandon(number + 1)
+    } catch {
+      // The next opening removes the files that stay.
     }
   }
 
@@ -385,6 +411,7 @@ final class SeriesJournal {
     defer { later = nil }
     for record in later ?? [] { try record.withUnsafeBytes { try draft.append($0) } }
     if hasSyncedLater { try draft.sync() }
+    try onDisk { try JournalSpare(directory: directory, disk: disk).name(number + 1) }
     try SeriesJournal.name(draft, number + 1, in: directory, disk)
     log = draft
     number += 1
@@ -397,7 +424,8 @@ final class SeriesJournal {
   func removeFiles(before number: Int) -> Bool {
     do { try disk.syncDirectory(directory) } catch { return false }
     do {
-      for name in try disk.list(directory) where SeriesJournal.number(name).map({ $0 < number }) == true {
+      for name in try disk.list(directory) {
+        guard let own = SeriesJournal.number(name) ?? JournalSpare.number(name), own < number else { continue }
         try disk.remove(FilePath.join(directory, name))
       }
     } catch {

@@ -38,7 +38,8 @@ final class SeriesRescue {
     log.didFindGap = { [unowned self] in noteGap($0, isOpenEnded: $1) }
   }
 
-  func run() throws {
+  /// - Parameter gapAtEnd: the text for a loss of the last records that the journal itself does not show.
+  func run(gapAtEnd: String?) throws {
     guard let home = site.home else { preconditionFailure("only a home can be rescued") }
     let folder = site.directory(home)
     try site.lock.withLock(on: .all) {
@@ -48,6 +49,7 @@ final class SeriesRescue {
       try site.replaying(home) { hasJournal = try SeriesJournal.read(in: folder, on: home.disk, by: log, take) }
       site.segments.endReplay(removesItsFiles: false)
       if isInImage { endImage() }
+      if let gapAtEnd { try log.noteGap(gapAtEnd) }
       if !hasJournal { rescue.report("lost with all tables, because \(rescue.reason)", of: SeriesCheck.owner) }
       reportGaps()
       losses.report(to: rescue)
