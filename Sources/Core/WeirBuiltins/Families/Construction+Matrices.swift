@@ -101,6 +101,13 @@ extension StandardCatalog {
       if let snapshot = call[index].table?.snapshot, snapshot.columns.contains(where: { $0.type == .symbol }) {
         throw KernelError.type("Failed to append a table object to a matrix.")
       }
+      // Each element of a columnar tuple is a column, as in any other tuple.
+      if let tuple = call[index].tuple, tuple.isColumnar, try tuple.collapsed() === tuple {
+        columns += try (0..<tuple.count).map {
+          try tuple.cell(at: $0).vector ?? .repeating(tuple.cell(at: $0), count: 1)
+        }
+        continue
+      }
       columns += try columnsOf(call[index]) ?? { throw call.expected(index, "vectors, a matrix or a table") }()
     }
     let matrix = try MatrixAssembly.matrix(ofColumns: columns)

@@ -5,6 +5,11 @@ import WeirTables
 extension StandardCatalog {
   static let members: [Builtin] = [
     Builtin("member(obj|X, keys|Y)") { call in
+      if call[1].vector != nil, call[0].table != nil || call[0].dictionary != nil {
+        // Numbers would select the rows of a table.
+        if call[0].table != nil { _ = try call.strings(1) }
+        return try Indexing.read(call[0], call[1])
+      }
       let name = try call.string(1)
       if let instance = call[0].instance { return try instance.member(name) }
       if let table = try call.session.table(name, ofDatabase: call[0]) { return table }

@@ -87,7 +87,7 @@ enum Ordering {
       columns = try MetacodeChange.columns(call[1], of: snapshot, call.session)
     } else {
       columns = try call.strings(1).map { name in
-        guard let column = snapshot.columnIndex(name) else {
+        guard let column = snapshot.existingColumnIndex(name) else {
           throw KernelError(.name, "\(call.name): the table has no column `\(name)`", hint: snapshot.columnsHint)
         }
         return snapshot.columns[column]

@@ -323,7 +323,7 @@ enum Layout {
     var groups = [Array(0..<snapshot.rowCount)]
     if call.has(2), !call[2].isVoid {
       let keys = try call.strings(2).map { name -> Vector in
-        guard let column = snapshot.columnIndex(name) else {
+        guard let column = snapshot.existingColumnIndex(name) else {
           throw KernelError(.name, "rollingPanel: the table has no column `\(name)`")
         }
         return snapshot.columns[column]

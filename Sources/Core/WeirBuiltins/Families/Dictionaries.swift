@@ -84,7 +84,7 @@ extension StandardCatalog {
     let dictionary = try call.dictionary(0)
     let keys = try call.vectorOrScalar(2)
     let isSingle = call[2].isScalar
-    let parameters = try isSingle ? oneElement(call[3]) : call[3].vector ?? oneElement(call[3])
+    let parameters = try isSingle ? oneElement(call[3]) : elements(of: call[3], forKeys: keys.count)
     guard keys.count == parameters.count || parameters.count == 1 else {
       throw KernelError.shape("\(call.name): \(keys.count) keys and \(parameters.count) parameters")
     }
@@ -108,6 +108,17 @@ extension StandardCatalog {
     if let value = present { return try called(try call.function(1), value, parameter, call.session) }
     guard call.has(4), !call[4].isVoid else { return parameter }
     return try called(try call.function(4), parameter, .missing, call.session)
+  }
+
+  /// The parameters for a vector of keys. A table with a row for each key gives its rows, as dictionaries.
+  private static func elements(of value: borrowing Cell, forKeys count: Int) throws -> Vector {
+    guard value.table?.snapshot.rowCount == count else { return try value.vector ?? oneElement(value) }
+    let rows: AnyVector = AnyVector(capacity: count)
+    for row in 0..<count {
+      try Interruption.check(atRow: row)
+      rows.push(try Indexing.read(value, .int(row)))
+    }
+    return rows
   }
 
   private static func oneElement(_ value: borrowing Cell) throws -> Vector {

@@ -40,8 +40,10 @@ extension StandardCatalog {
       }
       return .vector(try values.finish())
     },
-    Builtin("slice(obj, rowIndex|index, [colIndex])") { call in
-      call.has(2) ? try Indexing.read(call[0], call[1], call[2]) : try Indexing.read(call[0], call[1])
+    Builtin("slice(obj, [rowIndex|index], [colIndex])") { call in
+      guard call.count > 1 else { throw KernelError.arguments("slice: `rowIndex` or `colIndex` must be given") }
+      // An empty argument selects a whole dimension, as between brackets.
+      return try Indexing.read(call[0], indexes: call.arguments + 1, count: call.count - 1)
     },
   ]
 }

@@ -48,7 +48,7 @@ extension StandardCatalog {
       let columns = try replacements(call)
       let table = try call.table(0)
       let snapshot = table.unnotedSnapshot
-      let replaced = names.compactMap { name in snapshot.columnIndex(name).map { snapshot.columns[$0] } }
+      let replaced = names.compactMap { name in snapshot.existingColumnIndex(name).map { snapshot.columns[$0] } }
       guard !(columns + replaced).contains(where: { $0.type.isDecimal }) else {
         throw KernelError.unsupported("replaceColumn!: columns of DECIMAL cannot be replaced")
       }

@@ -205,7 +205,7 @@ final class InsertAction: Action {
   private func places(in snapshot: TableSnapshot) throws -> [Int?] {
     var places: [Int?] = snapshot.names.map { _ in nil }
     for (place, name) in columns.enumerated() {
-      guard let index = snapshot.columnIndex(name) else {
+      guard let index = snapshot.existingColumnIndex(name) else {
         throw KernelError(
           .name, "there is no column `\(name)`", hint: Suggestion.hint(forColumn: name, among: snapshot.names))
       }

@@ -47,7 +47,7 @@ package struct TableJoin {
   }
 
   private static func index(of name: String, in source: SourceRows, _ side: String) throws -> Int {
-    if let index = source.index(of: name) { return index }
+    if let index = source.index(of: name) ?? ColumnFinder.matrixColumn(name, among: source.names) { return index }
     throw KernelError(
       .name, "the \(side) table has no column `\(name)`", hint: Suggestion.hint(forColumn: name, among: source.names))
   }

@@ -39,8 +39,15 @@ extension Lowerer {
         let words = constraint(of: column, besides: ["comment", "compress", "indexes"])
         return words.map { "the `\($0)` of `\(column.name.text)`" }
       },
-      partitionColumns: create.partitionedBy.map { $0.plainName ?? TreePrinter.metacode.text($0) }, options: options,
+      partitionColumns: create.partitionedBy.map(partitionColumn),
+      options: options,
       ifNotExists: create.ifNotExists, span: span)
+  }
+
+  /// The name of a partitioning column, or the text of a call such as `f(column)`.
+  private func partitionColumn(_ expression: Expression) -> String {
+    if case .quotedColumn(let name) = expression.kind { return name }
+    return expression.plainName ?? TreePrinter.metacode.text(expression)
   }
 
   /// Nil for what is not on disk.

@@ -19,7 +19,7 @@ extension Parser {
     switch token.kind {
     case .leftParenthesis: return canCall(base) ? try parseCall(of: base) : nil
     case .leftBracket: return canIndex(base) ? try parseIndex(of: base) : nil
-    case .leftBrace: return isAdjacent(token) && canApplyPartially(base) ? try parsePartial(of: base) : nil
+    case .leftBrace: return opensPartial(after: base) ? try parsePartial(of: base) : nil
     case .dot: return try parseMember(of: base)
     case .colon: return isTemplateCall(of: base) ? parseTemplate(of: base) : nil
     case .identifier:
@@ -54,6 +54,15 @@ extension Parser {
     case .lambda, .template, .partial, .methodPartial, .operatorFunction: return false
     default: return [.rightParenthesis, .rightBracket].contains(tokens[index - 1].kind)
     }
+  }
+
+  /// Whether the `{` here begins a partial application. After a blank it does so only in an argument, where no block
+  /// can begin.
+  private func opensPartial(after base: Expression) -> Bool {
+    if isAdjacent(current) { return canApplyPartially(base) }
+    // `function(x) { … }` of other languages has an error of its own.
+    if case .call = base.kind { return false }
+    return mode.isArgument && !isLambdaBrace() && canApplyPartially(base)
   }
 
   private func canApplyPartially(_ base: Expression) -> Bool {

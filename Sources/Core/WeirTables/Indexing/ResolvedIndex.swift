@@ -80,17 +80,29 @@ extension ResolvedIndex {
     if type == .bool {
       return .range(start: 0, count: !index.isNull && index.rawInteger != 0 ? extent : 0, isBackwards: false)
     }
-    guard type.category == .integral || type == .void else { throw notAnIndex(index) }
-    return .position(index.isNull ? -1 : Int(index.rawInteger))
+    return .position(try position(index))
+  }
+
+  /// The position that a whole number names, also one of type FLOAT or DOUBLE; -1 for null.
+  private static func position(_ index: borrowing Cell) throws -> Int {
+    guard index.isScalar else { throw notAnIndex(index) }
+    let type: ElementType = index.elementType
+    if type.category == .integral || type == .void { return index.isNull ? -1 : Int(index.rawInteger) }
+    guard type.category == .floating else { throw notAnIndex(index) }
+    guard let whole = index.isNull ? -1 : Int(exactly: try index.asDouble()) else {
+      throw KernelError.type("a \(type.name) that is not a whole number cannot be an index")
+        .hinting("round it with `floor`, `ceil` or `int`")
+    }
+    return whole
   }
 
   /// `a:b` without its end; reversed when `b < a`. A null end is open.
   private static func pair(_ elements: Vector, extent: Int) throws -> ResolvedIndex {
-    guard elements.type.category == .integral || elements.type == .void else {
+    guard elements.type.category == .integral || elements.type.category == .floating || elements.type == .void else {
       throw KernelError.type("a pair of \(elements.type.name) is not an index")
     }
-    let start = elements.isNull(at: 0) ? 0 : Int(try elements.cell(at: 0).asInt64())
-    let end = elements.isNull(at: 1) ? max(extent, start) : Int(try elements.cell(at: 1).asInt64())
+    let start = elements.isNull(at: 0) ? 0 : try position(elements.cell(at: 0))
+    let end = elements.isNull(at: 1) ? max(extent, start) : try position(elements.cell(at: 1))
     let (length, overflow) = end.subtractingReportingOverflow(start)
     guard !overflow, length != Int.min else { throw KernelError.range("the index \(start):\(end) is too long") }
     if length >= 0 { return .range(start: start, count: length, isBackwards: false) }
@@ -114,12 +126,7 @@ extension ResolvedIndex {
         }
         filled = count
       }
-    case .any:
-      return try (0..<count).mapRows { row in
-        let cell = index.cell(at: row)
-        guard cell.isScalar, cell.isVoid || cell.elementType.category == .integral else { throw notAnIndex(cell) }
-        return cell.isNull ? -1 : Int(cell.rawInteger)
-      }
+    case .any, .float, .double: return try (0..<count).mapRows { try position(index.cell(at: $0)) }
     default: break
     }
     throw notAnIndex(.vector(index))

@@ -20,6 +20,18 @@ package struct ColumnFinder {
     return lowercased?[name.lowercased()]
   }
 
+  /// The index of a column that has to exist.
+  package mutating func existingIndex(of name: String) -> Int? {
+    index(of: name) ?? ColumnFinder.matrixColumn(name, among: names)
+  }
+
+  /// The index of `C0` for the name `col0`. Releases of DolphinDB differ in which of these names `table` gives to the
+  /// columns of a matrix.
+  package static func matrixColumn(_ name: String, among names: [String]) -> Int? {
+    guard name.hasPrefix("col"), let number = UInt(name.dropFirst(3)) else { return nil }
+    return names.firstIndex(of: "C\(number)")
+  }
+
   private static func firstIndices(_ names: [String]) -> [String: Int] {
     Dictionary(zip(names, 0...)) { first, _ in first }
   }

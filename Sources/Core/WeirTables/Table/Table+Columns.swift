@@ -2,7 +2,7 @@
 extension Table {
   /// - Throws: `.name` when there is no such column.
   package static func require(_ name: String, in snapshot: TableSnapshot) throws -> Int {
-    guard let index = snapshot.columnIndex(name) else { throw noColumn(name, in: snapshot) }
+    guard let index = snapshot.existingColumnIndex(name) else { throw noColumn(name, in: snapshot) }
     return index
   }
 
@@ -11,7 +11,7 @@ extension Table {
   static func require(all names: [String], in snapshot: TableSnapshot) throws -> [Int] {
     var finder = ColumnFinder(snapshot.names)
     return try names.map { name in
-      guard let index = finder.index(of: name) else { throw noColumn(name, in: snapshot) }
+      guard let index = finder.existingIndex(of: name) else { throw noColumn(name, in: snapshot) }
       return index
     }
   }
@@ -53,6 +53,7 @@ extension Table {
   }
 
   static func rename(_ changes: [(old: String, new: String)], in snapshot: inout TableSnapshot) throws {
+    let changes: [(old: String, new: String)] = Array(zip(snapshot.ownNames(changes.map(\.old)), changes.map(\.new)))
     var names = snapshot.names
     for (index, change) in zip(try require(all: changes.map(\.old), in: snapshot), changes) {
       names[index] = change.new
@@ -81,7 +82,7 @@ extension Table {
   }
 
   static func drop(_ names: [String], from snapshot: inout TableSnapshot) throws {
-    if names.contains(where: { snapshot.key?.contains($0) == true }) {
+    if snapshot.ownNames(names).contains(where: { snapshot.key?.contains($0) == true }) {
       throw KernelError.value("Can't drop a key column. RefId: S05015")
     }
     let dropped = Set(try require(all: names, in: snapshot))
@@ -97,7 +98,7 @@ extension Table {
       throw KernelError.shape("\(columns.count) columns for \(names.count) names")
     }
     try update(.replace("replaceColumn!")) { snapshot in
-      try Table.requireNoKey(names, in: snapshot)
+      try Table.requireNoKey(snapshot.ownNames(names), in: snapshot)
       var next = snapshot.columns
       var finder = ColumnFinder(snapshot.names)
       for (name, column) in zip(names, columns) {
@@ -105,7 +106,7 @@ extension Table {
           throw KernelError.shape("All columns must be of the same length. RefId:S02010")
             .hinting("`\(name)` has \(column.count) values, and the table has \(snapshot.rowCount) rows")
         }
-        guard let index = finder.index(of: name) else { throw Table.noColumn(name, in: snapshot) }
+        guard let index = finder.existingIndex(of: name) else { throw Table.noColumn(name, in: snapshot) }
         next[index] = column.sharingHeader()
       }
       snapshot.columns = next

@@ -89,12 +89,17 @@ package struct TableSnapshot: Sendable {
     ColumnFinder.scan(names, for: name)
   }
 
-  /// The index of a column that has to exist. `col0` also finds `C0`: releases of DolphinDB differ in which of these
-  /// names `table` gives to the columns of a matrix.
+  /// The index of a column that has to exist; see `ColumnFinder.matrixColumn`.
   package func existingColumnIndex(_ name: String) -> Int? {
-    if let index = columnIndex(name) { return index }
-    guard name.hasPrefix("col"), let number = UInt(name.dropFirst(3)) else { return nil }
-    return names.firstIndex(of: "C\(number)")
+    columnIndex(name) ?? ColumnFinder.matrixColumn(name, among: names)
+  }
+
+  /// The names with `C0` in place of `col0`, where that is the column's own name.
+  package func ownNames(_ written: [String]) -> [String] {
+    written.map { name in
+      guard let index = ColumnFinder.matrixColumn(name, among: names), columnIndex(name) == nil else { return name }
+      return names[index]
+    }
   }
 
   /// Keeps the rows with these numbers, in this order.

@@ -201,7 +201,7 @@ private struct AccessChange {
       return
     }
     limit = nil
-    var names = call.has(2) && !call[2].isVoid ? try call.strings(2) : ["*"]
+    var names = call.has(2) && !call[2].isVoid ? try call[2].function.map { [$0.name] } ?? call.strings(2) : ["*"]
     if right.hasPrefix("SCHEMA") {
       // A schema is another name of a database.
       right = "DB" + right.dropFirst("SCHEMA".count)

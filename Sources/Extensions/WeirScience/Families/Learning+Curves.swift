@@ -58,7 +58,9 @@ private enum DensityArguments {
     try model.set("cov", try density.factor.cell())
     try model.set("weights", .vector(try FixedVector.ofDoubles(density.weights)))
     try model.set("bandwidth", .double(bandwidth))
-    if let predict = call.session.function(named: "gaussianKdePredict") { try model.set("predict", .function(predict)) }
+    if let predict = call.session.catalog.function("gaussianKdePredict") {
+      try model.set("predict", .function(predict))
+    }
     return .dictionary(model)
   }
 
@@ -88,9 +90,7 @@ private enum PiecewiseArguments {
   static func model(_ call: borrowing Call) throws -> Cell {
     let problem = try problem(call)
     let pieces = try call.positiveInt(2, default: 1)
-    guard pieces <= min(piecesMax, problem.x.count) else {
-      throw call.invalid(2, "must be at most the number of points")
-    }
+    guard pieces <= piecesMax else { throw call.invalid(2, "must be at most \(piecesMax)") }
     let (low, high) = (problem.x.min() ?? 0, problem.x.max() ?? 0)
     guard low < high else { throw call.invalid(0, "must have different values") }
     let inner = pieces == 1 ? [] : try breaks(call, problem, pieces, low, high)
@@ -107,7 +107,7 @@ private enum PiecewiseArguments {
     try model.set("lapackDriver", .string(try call.string(6, default: "gelsd")))
     try model.set("numParameters", .int(fit.coefficients.count))
     try model.set("modelName", .string("Piecewise Linear Regression"))
-    if let predict = call.session.function(named: "pwlfPredict") { try model.set("predict", .function(predict)) }
+    if let predict = call.session.catalog.function("pwlfPredict") { try model.set("predict", .function(predict)) }
     return .dictionary(model)
   }
 
