@@ -121,7 +121,8 @@ package enum CellLoss: Int, CaseIterable {
         return nil
       }
     } else {
-      guard !type.hasDate || bytes.count >= 10, let clock = TemporalParser.parse(bytes, as: .nanotime),
+      guard !type.hasDate || bytes.count >= 10,
+        let clock = TemporalParser.parse(bytes, as: .nanotime) ?? DigitTime(bytes, for: type)?.nanoseconds,
         clock % type.nanosecondsPerUnit != 0
       else {
         return nil

@@ -268,6 +268,7 @@ extension ColumnSink {
       return try pattern.parse(bytes).map { try TemporalConversion.convert($0, from: pattern.type, to: column.type) }
     }
     if let value = TemporalParser.parse(bytes, as: column.type, isExact: isSampled, zone: zone) { return value }
+    if !isSampled, let time = DigitTime(bytes, for: column.type) { return try time.value(as: column.type) }
     guard hasDate, !isSampled || column.type != .month, let day = LooseDate.parse(bytes) else { return nil }
     return try TemporalConversion.convert(day, from: .date, to: column.type)
   }

@@ -96,7 +96,7 @@ extension TextLoader {
   func error(_ cell: TextField, _ piece: Int, _ column: TextColumn, _ advice: String) -> KernelError {
     .value(
       "'\(path)', line \(line(of: cell.start, piece)): '\(cell.text)' is not a valid \(column.type.name), the type of "
-        + "`\(names[column.index])`; \(advice)")
+        + "`\(column.name.isEmpty ? names[column.index] : column.name)`; \(advice)")
   }
 
   /// The line of a file, or the row of a sheet.
