@@ -310,6 +310,8 @@ final class DynamicCallNode: Node {
   let arguments: [ArgumentNode]
   /// A function of the same name as the variable that is called, for when the variable holds none.
   let fallback: Function?
+  /// The session's variable that hides `fallback`. `undef` may have removed it since the call was lowered.
+  private let hidingVariable: GlobalNode?
   /// The call as bound to the last function. A loop calls the same function repeatedly.
   private var lastCall: Node?
   /// `lastCall`, run without counting a reference to it.
@@ -323,12 +325,14 @@ final class DynamicCallNode: Node {
     self.callee = Operand(callee)
     self.arguments = arguments
     self.fallback = fallback
+    hidingVariable = fallback == nil ? nil : callee as? GlobalNode
     super.init(span: span)
   }
 
   override var isCall: Bool { true }
 
   override func eval(_ frame: Frame) throws -> Cell {
+    if hidingVariable?.isUndefined(in: frame) == true { return try callAnew(.void, frame) }
     let function = try callee.load(frame)
     if function.raw.kindByte == HeapKind.function.byte, function.raw.bits == lastBits, let lastReference {
       function.release()

@@ -14,6 +14,7 @@ final class FunctionArgumentNode: Node {
   }
 
   override func eval(_ frame: Frame) throws -> Cell {
+    if (variable as? GlobalNode)?.isUndefined(in: frame) == true { return try function.eval(frame) }
     let value = try variable.eval(frame)
     return value.heapKind == .function ? value : try function.eval(frame)
   }

@@ -77,6 +77,11 @@ package final class GlobalNode: Node {
     super.init(span: span)
   }
 
+  /// Whether neither the session nor a shared object has this name.
+  func isUndefined(in frame: Frame) -> Bool {
+    frame.sessionVariables[slot].isMissing && frame.session.shared.value(name) == nil
+  }
+
   package override func eval(_ frame: Frame) throws -> Cell {
     let cell = frame.sessionVariables + slot
     if cell.pointee.isMissing {

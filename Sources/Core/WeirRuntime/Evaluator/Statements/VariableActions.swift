@@ -35,7 +35,12 @@ final class UndefAction: Action {
     let session = frame.session
     guard let names else {
       for name in session.globals.definedNames { session.globals.remove(name) }
-      session.functions.removeAll()
+      // A unit defines its functions before it runs, and those that follow this statement are meant to stay.
+      session.functions = session.functions.filter { _, function in
+        let place: SourceSpan? =
+          (function as? ScriptFunction)?.definition.span ?? (function as? ClassObject)?.definition.span
+        return scope.isTopLevel && place.map { $0.file == span.file && $0.start > span.start } == true
+      }
       session.modules.opened = [:]
       session.modules.carried = [:]
       return .normal
