@@ -161,7 +161,7 @@ extension RowProgramBuilder {
     _ callee: Expression, _ arguments: [Expression?], _ names: ProgramNames, at span: SourceSpan
   ) throws -> Expression {
     let values = ([callee] + arguments).map { Argument(value: $0) }
-    return try plain(Expression(.call(Expression(.name(Name("each")), span: span), values), span: span), names)
+    return try plain(Expression(.call(Expression(.name(Name(builtin: "each")), span: span), values), span: span), names)
   }
 
   /// - Throws: `.unsupported` in an engine without states for each group of rows.
@@ -177,7 +177,7 @@ extension RowProgramBuilder {
   private func unmarked(_ function: Function, _ callee: Expression) -> Expression? {
     guard function is BuiltinFunction, function.name.hasSuffix("!") else { return nil }
     let name = String(function.name.dropLast())
-    return session.catalog.function(name) == nil ? nil : Expression(.name(Name(name)), span: callee.span)
+    return session.catalog.function(name) == nil ? nil : Expression(.name(Name(builtin: name)), span: callee.span)
   }
 
   /// A call such as `rowMax([a, b])` or `rowWavg(matrix(a, b), weights)`, whose rows may be made of several columns.
@@ -254,7 +254,7 @@ extension RowProgramBuilder {
 
   private static func call(_ name: String, _ arguments: [Expression]) -> Expression {
     Expression(
-      .call(Expression(.name(Name(name)), span: arguments[0].span), arguments.map { Argument(value: $0) }),
+      .call(Expression(.name(Name(builtin: name)), span: arguments[0].span), arguments.map { Argument(value: $0) }),
       span: arguments[0].span)
   }
 

@@ -35,7 +35,8 @@ package final class RowQuery {
         if !keys.isEmpty, !asContext, item.expression.isConstantVector {
           // The value of each group, not one for each of its rows.
           item.expression = Expression(
-            .call(Expression(.name(Name("toArray"))), [Argument(value: item.expression)]), span: item.expression.span)
+            .call(Expression(.name(Name(builtin: "toArray"))), [Argument(value: item.expression)]),
+            span: item.expression.span)
         }
         statement.items.append(item)
       }

@@ -60,7 +60,7 @@ package final class WindowJoinProgram {
       }
       guard PlainCall.isRowCount(part) else { return nil }
       let column = Expression(.quotedColumn(source.names[leftCount]), span: part.span)
-      return Expression(.call(Expression(.name(Name("size"))), [Argument(value: column)]), span: part.span)
+      return Expression(.call(Expression(.name(Name(builtin: "size"))), [Argument(value: column)]), span: part.span)
     }
     for code in codes {
       for item in code.items {

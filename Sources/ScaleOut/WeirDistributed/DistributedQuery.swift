@@ -312,7 +312,7 @@ final class DistributedQuery {
       var value = item.value.expression
       if PlainCall(value).flatMap({ shape.binder.lowerer.function(named: $0.name) })?.isAggregate != true {
         guard try item.value.isColumnOfEachRow(shape) else { return nil }
-        let last = Expression(.name(Name("last")), span: value.span)
+        let last = Expression(.name(Name(builtin: "last")), span: value.span)
         value = Expression(.call(last, [Argument(value: value)]), span: value.span)
       }
       outer.items.append(column(value, as: item.names[0]))

@@ -52,7 +52,7 @@ struct LiftedSubquery {
       {
         item = Expression(.quotedColumn(name), span: query.span)
         if result.step.shape.isScalar {
-          item = Expression(.call(Expression(.name(Name("first"))), [Argument(value: item)]), span: query.span)
+          item = Expression(.call(Expression(.name(Name(builtin: "first"))), [Argument(value: item)]), span: query.span)
         }
       }
       reader.items = [SelectItem(expression: item, span: query.span)]

@@ -181,7 +181,7 @@ package enum DataSourceArguments {
       throw call.invalid(
         3, "must be times that the column `\(name)` of type \(type.name) can be compared with, got \(times.name)")
     }
-    return Expression(.call(Expression(.name(Name("nanotime"))), [Argument(value: column)]))
+    return Expression(.call(Expression(.name(Name(builtin: "nanotime"))), [Argument(value: column)]))
   }
 
   /// The conditions that tell the partitions of a scheme.
@@ -207,7 +207,7 @@ package enum DataSourceArguments {
       guard (1...(1 << 16)).contains(buckets) else { throw call.invalid(3, "must end with the number of partitions") }
       let count = try assembly.expression(.int(Int(buckets)))
       let bucket = Expression(
-        .call(Expression(.name(Name("hashBucket"))), [Argument(value: column), Argument(value: count)]))
+        .call(Expression(.name(Name(builtin: "hashBucket"))), [Argument(value: column), Argument(value: count)]))
       return try (0..<Int(buckets)).map { [Expression(.binary(.equal, bucket, try assembly.expression(.int($0))))] }
     case .value, .list: return try (0..<scheme.count).map { [Expression(.binary(.equal, column, try value($0)))] }
     }

@@ -127,7 +127,7 @@ private struct QueryAssembly {
     guard QueryAssembly.given(call, index) else { throw KernelError.arguments("\(call.name): a table is needed") }
     if let name = call[index].stringValue {
       let argument = Expression(.constant(.string(StringLiteral(name, style: .double))))
-      return Expression(.call(Expression(.name(Name("objByName"))), [Argument(value: argument)]))
+      return Expression(.call(Expression(.name(Name(builtin: "objByName"))), [Argument(value: argument)]))
     }
     return try assembly.expression(call[index], name: call[index].table == nil ? nil : call.argumentName(index))
   }

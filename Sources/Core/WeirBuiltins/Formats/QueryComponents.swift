@@ -51,7 +51,7 @@ enum QueryComponents {
     guard case .table(let table)? = query.source?.kind else { return nil }
     guard case .name(let name) = table.kind else { return table }
     let text = Expression(.constant(.string(StringLiteral(name.text, style: .double))))
-    return Expression(.call(Expression(.name(Name("objByName"))), [Argument(value: text)]))
+    return Expression(.call(Expression(.name(Name(builtin: "objByName"))), [Argument(value: text)]))
   }
 
   private static func flag(_ kind: GroupingKind) -> Int {

@@ -222,7 +222,7 @@ struct ConditionRewrite {
   }
 
   private func membership(_ test: QuantifiedComparison, in list: Expression, at span: SourceSpan) -> Expression {
-    let function: Expression = Expression(.name(Name(test.quantifier == .any ? "in" : "notIn")), span: span)
+    let function: Expression = Expression(.name(Name(builtin: test.quantifier == .any ? "in" : "notIn")), span: span)
     return Expression(.infix(test.operands[0], function: function, list), span: span)
   }
 

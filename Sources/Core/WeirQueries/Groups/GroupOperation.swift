@@ -32,7 +32,8 @@ package final class GroupOperation {
     var called = node
     if case .index(let target, let indices) = expression.kind, indices.count == 1 {
       let arguments = [Argument(value: target), Argument(value: indices[0])]
-      called = try binder.bind(Expression(.call(Expression(.name(Name("at"))), arguments), span: node.span)).node
+      called = try binder.bind(Expression(.call(Expression(.name(Name(builtin: "at"))), arguments), span: node.span))
+        .node
     }
     let parts = (called as? CallNode)?.parts ?? (called as? UnaryCallNode)?.parts ?? (called as? HabitCallNode)?.parts
     guard let parts, let function = parts.function as? BuiltinFunction,

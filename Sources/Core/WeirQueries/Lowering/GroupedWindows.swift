@@ -177,7 +177,7 @@ struct GroupedWindows {
       let list = QuantifiedComparison(expression)?.list, list.plainName != nil, !isFixed(list), !namesResult(list)
     {
       // `all(x)` has the values of the group.
-      let collect: Expression = Expression(.name(Name("toArray")), span: list.span)
+      let collect: Expression = Expression(.name(Name(builtin: "toArray")), span: list.span)
       let lists: Expression = column(Expression(.call(collect, [Argument(value: list)]), span: list.span))
       let test: Expression.Kind = .binary(comparison, try overGroups(left), try right.replacingOperands { _ in lists })
       return Expression(test, span: expression.span)

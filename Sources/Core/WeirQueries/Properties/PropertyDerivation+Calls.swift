@@ -5,6 +5,7 @@ import WeirTables
 // Calls of built-in functions and script functions.
 extension PropertyDerivation {
   func function(named name: Name) -> Function? {
+    if name.binding == .builtin { return binder.lowerer.languageFunction(name.text) }
     if let functions = body?.functions { return name.isQualified ? nil : functions[name.text] }
     guard name.isQualified else { return binder.lowerer.function(named: name.text) }
     return (bound(Expression(.name(name)))?.node as? ConstantNode)?.value.function

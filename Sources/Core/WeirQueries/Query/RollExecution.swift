@@ -203,7 +203,7 @@ private struct MovingCall {
     }
     var changed = arguments
     let column = Expression(.quotedColumn(query.source.names.first ?? ""), span: span)
-    let size = Expression(.name(Name("size", isFunction: true)), span: span)
+    let size = Expression(.name(Name(builtin: "size", isFunction: true)), span: span)
     changed[place].value = Expression(.call(size, [Argument(value: column)]), span: span)
     if let least = parameters.index(of: "minPeriods"), least >= arguments.count {
       let one = Expression.integer(1, at: span)

@@ -154,7 +154,7 @@ private final class WindowParts {
     collected.map { value in
       let columns = value.inputs.map { Argument(value: Expression(.quotedColumn(names[$0]), span: value.span)) }
       return Expression(
-        .call(value.function ?? Expression(.name(Name("last")), span: value.span), columns), span: value.span)
+        .call(value.function ?? Expression(.name(Name(builtin: "last")), span: value.span), columns), span: value.span)
     }
   }
 
@@ -165,7 +165,7 @@ private final class WindowParts {
       guard let name = part.columnName else { return nil }
       if name.hasPrefix("\u{1}"), let index = Int(name.dropFirst()) { return values[index] }
       return isOverRows
-        ? Expression(.call(Expression(.name(Name("last"))), [Argument(value: part)]), span: part.span) : nil
+        ? Expression(.call(Expression(.name(Name(builtin: "last"))), [Argument(value: part)]), span: part.span) : nil
     }).rewrite(expression)
   }
 }

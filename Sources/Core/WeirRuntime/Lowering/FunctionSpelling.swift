@@ -1,10 +1,12 @@
 import WeirSyntax
 
 /// Queries call functions in any case, `SELECT SUM(qty)`. Such calls get the name by which the function is defined,
-/// before anything else looks at the query.
+/// before anything else looks at the query. Calls of a function that hides a built-in are marked at the same time.
 package struct FunctionSpelling {
   /// The names that are written in another case, with the right ones.
   private let spellings: [String: String]
+  /// The built-ins that functions of the script hide.
+  private let hidden: [String: Function]
 
   /// Nil when all names are right.
   /// - Parameter names: all that occur in the query.
@@ -13,8 +15,13 @@ package struct FunctionSpelling {
     for name in names where lowerer.function(named: name) == nil && lowerer.variable(name, scope, at: .none) == nil {
       if let spelling = lowerer.functionName(inAnyCase: name), spelling != name { spellings[name] = spelling }
     }
-    guard !spellings.isEmpty else { return nil }
+    var hidden: [String: Function] = [:]
+    for name in names.union(spellings.values) where lowerer.hidesBuiltin(name) {
+      hidden[name] = lowerer.languageFunction(name)
+    }
+    guard !spellings.isEmpty || !hidden.isEmpty else { return nil }
     self.spellings = spellings
+    self.hidden = hidden
   }
 
   package var rewriter: TreeRewriter {
@@ -26,6 +33,10 @@ package struct FunctionSpelling {
   /// An operation whose function is written in another case; nil for any other expression.
   private func renamed(_ kind: Expression.Kind) -> Expression.Kind? {
     switch kind {
+    // `count(*)` is a form of SQL, and no call of the script's function.
+    case .call(let function, let arguments)
+    where function.plainName == "count" && arguments.first?.value?.isStar == true:
+      nil
     case .call(let function, let arguments): renamed(function).map { .call($0, arguments) }
     case .partial(let function, let arguments): renamed(function).map { .partial($0, arguments) }
     case .prefix(let function, let operand): renamed(function).map { .prefix(function: $0, operand) }
@@ -41,14 +52,21 @@ package struct FunctionSpelling {
 
   private func renamed(_ function: Expression) -> Expression? {
     guard case .name(let name) = function.kind else { return nil }
+    if name.binding == .builtin {
+      return hidden[name.text].map { Expression(.embedded(EmbeddedValue(.function($0))), span: function.span) }
+    }
     return renamed(name).map { Expression(.name($0), span: function.span) }
   }
 
   private func renamed(_ name: Name) -> Name? {
-    guard !name.isQualified, let spelling = spellings[name.text] else { return nil }
+    guard !name.isQualified, name.binding == .written else { return nil }
     var renamed = name
-    renamed.text = spelling
-    return renamed
+    if let spelling = spellings[name.text] {
+      renamed.text = spelling
+    } else if hidden[name.text] != nil {
+      renamed.binding = .hiding
+    }
+    return renamed == name ? nil : renamed
   }
 }
 

@@ -132,6 +132,10 @@ extension Lowerer {
     guard case .name(let name) = callee.kind else {
       return DynamicCallNode(lower(callee, scope), argumentNodes(arguments, scope), fallback: nil, span: span)
     }
+    let isRowCount: Bool = name.text == "count" && arguments.first?.value?.isStar == true
+    if name.binding == .builtin || isRowCount, hidesBuiltin(name.text), let builtin = languageFunction(name.text) {
+      return staticCall(builtin, arguments, scope, at: span)
+    }
     let known =
       name.isQualified ? qualifiedFunction(name, at: callee.span) : functionNode(name.text, scope, at: callee.span)
     if !name.isFunction, !name.isQualified, let variable = variable(name.text, scope, at: callee.span) {
@@ -166,7 +170,7 @@ extension Lowerer {
     _ callee: Expression, _ arguments: [Argument], _ scope: Scope, at span: SourceSpan
   ) -> Node? {
     guard case .template(let base, let template) = callee.kind, template.kind == .groupby, arguments.count == 2,
-      let groupby = function(named: "groupby")
+      let groupby = hidesBuiltin("groupby") ? languageFunction("groupby") : function(named: "groupby")
     else { return nil }
     // Of several templates the first splits the arguments.
     if case .template = base.kind { return nil }
@@ -189,7 +193,8 @@ extension Lowerer {
 
   func staticCall(_ function: Function, _ arguments: [Argument], _ scope: Scope, at span: SourceSpan) -> Node {
     // The variables of a function have no names when it runs.
-    if function.name == "undef", !scope.isTopLevel, arguments.count == 1, let name = arguments[0].constantText,
+    if function.name == "undef", function is BuiltinFunction, !scope.isTopLevel, arguments.count == 1,
+      let name = arguments[0].constantText,
       let slot = scope.slot(of: name)
     {
       return ForgetLocalNode(LocalNode(slot: slot, name: name, span: span), span: span)

@@ -5,12 +5,15 @@ extension Lowerer {
   /// A named function at the top of the script. It sees its parameters, its own variables and functions; of the
   /// session's variables it sees none.
   func defineFunction(_ definition: FunctionDefinition, _ name: String) {
-    if module == nil, session.catalog.reserves(name) {
-      report(
-        ScriptError(
-          .name, "the built-in function `\(name)` cannot be redefined: choose another name", at: definition.name?.span ?? definition.span)
-      )
-      return
+    if module == nil, !isReceived, session.catalog.reserves(name) {
+      let span: SourceSpan = definition.name?.span ?? definition.span
+      guard !isPortable || recorder != nil else {
+        return report(
+          ScriptError(.name, "the built-in function `\(name)` cannot be redefined: choose another name", at: span))
+      }
+      warn(
+        .hiddenBuiltin, at: span, "this function hides the built-in function `\(name)`",
+        hint: "a DolphinDB server rejects it: choose another name")
     }
     let function = ScriptFunction(
       name: module?.qualified(name) ?? name, parameters: parameters(definition),

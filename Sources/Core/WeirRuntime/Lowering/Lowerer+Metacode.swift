@@ -18,8 +18,15 @@ extension Lowerer {
       : collector.allNames.sorted().compactMap { name in
         functionOfModules(named: name).map { (name: name, function: $0) }
       }
+    let builtins: [(name: String, function: Function)] =
+      module == nil
+      ? []
+      : collector.allNames.sorted().compactMap { name in
+        (function(named: name) as? BuiltinFunction).flatMap { session.catalog.reserves(name) ? (name, $0) : nil }
+      }
     let macros = MacroNames.collect(content).sorted().map { (name: $0, node: lowerName(Name($0), scope, at: span)) }
-    return MetacodeNode(content, captured: captured, functions: functions, macros: macros, span: span)
+    return MetacodeNode(
+      content, captured: captured, functions: functions, builtins: builtins, macros: macros, span: span)
   }
 
   private func localPlace(_ name: String, _ scope: Scope, at span: SourceSpan) -> Place? {

@@ -6,6 +6,9 @@ extension Lowerer {
   /// otherwise at run time. `docs/language.md` has this order, which holds for every clause.
   func lowerName(_ name: Name, _ scope: Scope, at span: SourceSpan) -> Node {
     if name.isQualified { return qualifiedFunction(name, at: span) }
+    if name.binding == .builtin, let builtin = languageFunction(name.text) {
+      return ConstantNode(.function(builtin), span: span)
+    }
     if name.isFunction {
       if let function = functionNode(name.text, scope, at: span) { return function }
       return unknownFunction(name.text, scope, at: span)

@@ -171,7 +171,9 @@ package final class Lowerer {
 
   /// The function called `name`: of the module that is defined, of one in use, of the unit, the session or the catalog.
   package func function(named name: String) -> Function? {
-    functionOfModules(named: name) ?? rootFunction(named: name)
+    // See `Name.key`.
+    if name.hasPrefix("::") { return function(named: String(name.dropFirst(2))) }
+    return functionOfModules(named: name) ?? rootFunction(named: name)
   }
 
   /// The function called `name` of the module that is defined, or of one in use.
@@ -196,9 +198,13 @@ package final class Lowerer {
     {
       return builtin
     }
-    return unitFunctions[name] ?? session.functions[name] ?? session.builtinOrOlderView(named: name)
-      ?? session.receivedFunction(
-        named: name) ?? session.storedFunction(named: name)
+    if let own = unitFunctions[name] ?? session.functions[name] ?? session.receivedFunction(named: name) { return own }
+    return session.builtinOrOlderView(named: name) ?? session.storedFunction(named: name)
+  }
+
+  /// Whether a function of the script hides a built-in of DolphinDB's manual.
+  func hidesBuiltin(_ name: String) -> Bool {
+    (function(named: name) as? ScriptFunction)?.name == name && session.catalog.reserves(name)
   }
 
   /// The modules in use that have a function `name`, when there are several and none is meant.

@@ -17,17 +17,20 @@ final class MetacodeNode: Node {
   let captured: [(name: String, place: Place)]
   /// The functions of modules that are named inside.
   let functions: [(name: String, function: Function)]
+  /// The built-ins that are named inside, in a module or in stored code. The caller's functions must not hide them.
+  let builtins: [(name: String, function: Function)]
   /// The variables behind `_$x` and `_$$x`.
   let macros: [(name: String, node: Node)]
   private let literal: CodeLiteral?
 
   init(
     _ content: Metacode, captured: [(name: String, place: Place)], functions: [(name: String, function: Function)],
-    macros: [(name: String, node: Node)], span: SourceSpan
+    builtins: [(name: String, function: Function)], macros: [(name: String, node: Node)], span: SourceSpan
   ) {
     self.content = content
     self.captured = captured
     self.functions = functions
+    self.builtins = builtins
     self.macros = macros
     let attributes = captured.filter { if case .field = $0.place.kind { true } else { false } }
     literal = macros.isEmpty ? CodeLiteral(attributeNames: Set(attributes.map(\.name))) : nil
@@ -37,6 +40,9 @@ final class MetacodeNode: Node {
   override func eval(_ frame: Frame) throws -> Cell {
     var variables: CapturedVariables = [:]
     for (name, function) in functions { variables[name] = EmbeddedValue(.function(function)) }
+    for (name, builtin) in builtins where frame.session.functions[name] is ScriptFunction {
+      variables[name] = EmbeddedValue(.function(builtin))
+    }
     for (name, place) in captured where !place.cell(frame).pointee.isMissing {
       variables[name] = EmbeddedValue(try WholeTableNode.whole(place.cell(frame).pointee.copy()))
     }

@@ -127,10 +127,10 @@ package enum QueryDialect: String, CaseIterable, Sendable {
     var result = values.count.isMultiple(of: 2) ? values[values.count - 1] : Expression(.constant(.null))
     for place in stride(from: (values.count - 3) / 2 * 2 + 1, through: 1, by: -2) {
       let isEqual = Expression(
-        .call(Expression(.name(Name("eq"))), [Argument(value: values[0]), Argument(value: values[place])]))
+        .call(Expression(.name(Name(builtin: "eq"))), [Argument(value: values[0]), Argument(value: values[place])]))
       result = Expression(
         .call(
-          Expression(.name(Name("iif"))),
+          Expression(.name(Name(builtin: "iif"))),
           [Argument(value: isEqual), Argument(value: values[place + 1]), Argument(value: result)]), span: span)
     }
     return result

@@ -200,6 +200,10 @@ extension SessionContext {
     else {
       throw KernelError.type("only a function that a script defines under a name can be kept, got `\(function.name)`")
     }
+    guard !catalog.reserves(name) else {
+      throw KernelError(
+        .name, "a function view cannot have the name of the built-in function `\(name)`", hint: "choose another name")
+    }
     try requireControl(ofView: name, by: "addFunctionView")
     let collector = DependencyCollector(self, owner: principal.identity.name)
     try collector.add(script, as: name)

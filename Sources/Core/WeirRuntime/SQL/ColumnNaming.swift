@@ -36,7 +36,8 @@ package struct ColumnNaming {
     case .index(let target, _): return name(target)
     case .isNull(let operand, let isNegated): return combined(isNegated ? "isNotNull" : "isNull", [operand])
     case .filtered(let function, _): return name(function)
-    case .over(let function, _): return PlainCall(function.withoutFilter.call)?.name ?? name(function)
+    case .over(let function, _):
+      return PlainCall(function.withoutFilter.call).map { Name(qualified: $0.name).text } ?? name(function)
     case .caseWhen: return "case"
     case .cast(let operand, _): return combined("cast", [operand])
     case .constant(.string(let literal)): return literal.text

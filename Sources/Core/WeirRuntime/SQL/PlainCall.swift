@@ -39,7 +39,7 @@ package struct PlainCall {
     guard let call = WrittenCall(expression), case .name(let name) = call.callee.kind, name.modulePath.isEmpty,
       let arguments = call.positional
     else { return nil }
-    self.name = name.text
+    self.name = name.key
     self.arguments = arguments
   }
 

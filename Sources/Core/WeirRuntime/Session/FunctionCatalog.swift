@@ -84,7 +84,8 @@ package final class FunctionCatalog: Sendable {
     }
   }
 
-  /// Whether a script cannot define a function or class of this name: it is a built-in of DolphinDB's manual.
+  /// Whether the name is that of a built-in of DolphinDB's manual. No class or function view can have it, and a
+  /// function of a script gets a warning.
   func reserves(_ name: String) -> Bool {
     positions[name].map { !declarations[$0].givesWay && !isUnlisted(name) } ?? false
   }

@@ -197,8 +197,10 @@ package final class SessionContext: TableReader {
   /// Finds a function by name: a function of a module in use or of the script, else a built-in. `a::b::f` is a function
   /// of the module `a::b`.
   package func function(named name: String) -> Function? {
+    // See `Name.key`.
+    if name.hasPrefix("::") { return function(named: String(name.dropFirst(2))) }
     for module in modules.imported { if let function = module.functions[name] { return function } }
-    return functions[name] ?? moduleFunction(name) ?? builtinOrOlderView(named: name) ?? receivedFunction(named: name)
+    return functions[name] ?? moduleFunction(name) ?? receivedFunction(named: name) ?? builtinOrOlderView(named: name)
       ?? storedFunction(named: name) ?? catalog.unbuilt.function(name)
   }
 

@@ -9,6 +9,26 @@ package struct Name: Sendable, Hashable {
   package var isFunction: Bool
   /// `f -x`: a call that may be meant as a subtraction.
   package var isCalledWithMinus = false
+  package var binding: Binding = .written
+
+  /// The meaning of a name that both a built-in and a function of the script may have. No text shows it.
+  package enum Binding: Sendable {
+    /// The ordinary look-up decides.
+    case written
+    /// The engine has made the call, and means the built-in.
+    case builtin
+    /// The script's function hides the built-in.
+    case hiding
+  }
+
+  /// The name by which planners know a function. That of a hiding function is `::sum`, so it matches no built-in.
+  package var key: String { binding == .hiding ? "::" + text : text }
+
+  /// The name of a built-in in a call that the engine makes.
+  package init(builtin text: String, isFunction: Bool = false) {
+    self.init(text, isFunction: isFunction)
+    binding = .builtin
+  }
 
   package init(_ text: String, modulePath: [String] = [], isRoot: Bool = false, isFunction: Bool = false) {
     self.text = text

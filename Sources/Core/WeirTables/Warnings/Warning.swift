@@ -58,4 +58,5 @@ package enum Warning: String, CaseIterable, Sendable {
   case asofKey = "asof-key"
   case midnightMatch = "midnight-match"
   case parameterHabit = "parameter-habit"
+  case hiddenBuiltin = "hidden-builtin"
 }

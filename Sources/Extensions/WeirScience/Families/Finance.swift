@@ -150,7 +150,7 @@ extension ScienceCatalog {
     try model.set("modelName", .string(call.name))
     try model.set("params", .vector(try FixedVector.ofDoubles(found.point)))
     try model.set("fminResult", .dictionary(report))
-    if let predict = call.session.function(named: "nssPredict") { try model.set("predict", .function(predict)) }
+    if let predict = call.session.catalog.function("nssPredict") { try model.set("predict", .function(predict)) }
     return .dictionary(model)
   }
 

@@ -50,7 +50,7 @@ extension ClusterCatalog {
     Builtin("submitOnNode(node, func, args...)") { call in
       let (cluster, session) = (try call.cluster(), call.session)
       _ = try cluster.node(try call.string(0)).requireLife()
-      guard let remoteCall = session.function(named: "rpc") else {
+      guard let remoteCall = session.catalog.function("rpc") else {
         throw KernelError(.name, "there is no function `rpc`")
       }
       let arguments = (0..<call.count).map { EmbeddedValue(call[$0].copy()) }
