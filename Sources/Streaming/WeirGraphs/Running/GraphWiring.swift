@@ -233,13 +233,32 @@ final class GraphWiring {
           let known: Int? = former.first { $0.table == step.name && $0.action == action }?.firstOffset
           // A crash may have taken the last rows of the table.
           let start: Int = known.map { min($0, end) } ?? first
+          if known == nil, !isInner, let table = session.shared.value(step.name)?.table {
+            try step.explaining(of: plan.definition.name) { try StreamHub.requireOffset(start, in: table) }
+          }
           run.subscriptions.append(
             GraphSubscription(table: step.name, action: action, firstOffset: start, isInner: isInner))
           handlers.append((step, handler, settings))
         }
       }
     }
+    try requireSameReaders(as: former)
     return replayed.sorted()
+  }
+
+  /// A subscription that replaces another one has no offset, so it would pass the restored engines their rows again.
+  private func requireSameReaders(as former: [GraphSubscription]) throws {
+    let before: Set<String> = Set(former.map { $0.topic(at: session.site) })
+    let after: Set<String> = Set(run.subscriptions.map { $0.topic(at: session.site) })
+    let left: Set<String> = Set(former.filter { !after.contains($0.topic(at: session.site)) }.map(\.table))
+    for (subscription, handler) in zip(run.subscriptions, handlers) where left.contains(subscription.table) {
+      guard !before.contains(subscription.topic(at: session.site)) else { continue }
+      try handler.step.explaining(of: plan.definition.name) {
+        throw KernelError(
+          .value, "the checkpoint has the offset of another step after this table",
+          hint: "keep the name or the number of that step, or drop the graph to start afresh")
+      }
+    }
   }
 
   func subscribe() throws {

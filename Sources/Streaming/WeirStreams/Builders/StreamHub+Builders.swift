@@ -13,6 +13,11 @@ extension StreamHub {
     topic(table, action, publisher: publisher(site))
   }
 
+  /// - Throws: `.value` if a subscription could not begin at an offset. The leader decides that for a replicated table.
+  package static func requireOffset(_ offset: Int, in table: Table) throws {
+    if offset >= 0, table.replicator == nil { _ = try firstOffset(offset, of: table, table.snapshot) }
+  }
+
   /// Reserves engines and topics for a user and the administrators; nil ends that.
   package func setOwner(_ owner: String?, of names: [String]) {
     monitor.withLock { for name in names { owners[name] = owner } }
