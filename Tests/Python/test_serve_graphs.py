@@ -112,3 +112,57 @@ def test_the_stored_sample_resumes(server):
     session.run('startStreamGraph("sums")')
     feed(session, 3)
     assert results(session) == [[2, 1], [6, 2], [12, 3]]
+
+
+def test_a_stop_during_a_slow_batch_repeats_no_earlier_result(server):
+    session, _ = start(server, "")
+    session.run("""
+    def slow(rows) { if (2 in rows.v) sleep(2000); return rows }
+    g = createStreamGraph("sums")
+    g.source("ticks", `id`v, [INT, INT]).map(slow).reactiveStateEngine(<cumsum(v) as total>).sink("totals")
+    g.submit({"enable": true})
+    """)
+    feed(session, 1)
+    session.run('appendOrcaStreamTable("ticks", table([2] as id, [2] as v)); stopStreamGraph("sums")')
+    session.run('startStreamGraph("sums"); flushStreaming()')
+    assert list(session.run("exec total from orca_table.totals")) == [1, 3]
+
+
+@pytest.mark.parametrize("harm", [flip, Path.unlink])
+def test_an_administrator_drops_a_damaged_table(server, harm):
+    session, _ = start(server, ACCOUNTS)
+    session.run(GRAPH)
+    feed(session, 1)
+    server.stop()
+    home = server.directory / "home"
+    for name in ["ticks", "totals"]:
+        harm(home / f"streamGraphs/orca_table.{name}.table")
+    session, _ = start(server, ACCOUNTS)
+    if harm is flip:
+        assert status(session) == ["failed"] and list(session.run("getOrcaStreamTableMeta().id")) == ["", ""]
+        bo = connect(server, "bo", "secret2")
+        assert len(bo.run("getOrcaStreamTableMeta()")) == 0
+        with pytest.raises(RuntimeError, match="damaged"):
+            bo.run('dropOrcaStreamTable("ticks")')
+    session.run('dropStreamGraph("sums"); dropOrcaStreamTable("ticks"); dropStreamGraph("sums", true)')
+    assert len(session.run("getOrcaStreamTableMeta()")) == 0
+    session.run(GRAPH)
+    feed(session, 2)
+    assert results(session) == [[4, 1]]
+    server.stop()
+    succeed("verify", home)
+
+
+def test_a_function_that_does_not_return_lets_the_server_start(server):
+    session, _ = start(server, "")
+    session.run("""
+    share table([1] as v) as ready
+    def waiting(rows) { do { sleep(10) } while (not defined("ready", SHARED)); return rows }
+    g = createStreamGraph("sums")
+    g.source("ticks", `id`v, [INT, INT]).map(waiting).sink("totals")
+    g.submit()
+    """)
+    session, _ = start(server, "")
+    assert status(session) == ["failed"] and "have not returned in 20 seconds" in server.log.read_text()
+    session.run('share table([1] as v) as ready; resubmitStreamGraph("sums")')
+    assert status(session) == ["running"]

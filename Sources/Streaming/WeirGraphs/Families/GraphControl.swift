@@ -64,7 +64,7 @@ extension GraphCatalog {
         let session: SessionContext = call.session
         let name: String = try call.fullName(0, .table)
         let board: GraphBoard = try GraphBoard.of(session)
-        _ = try call.graphTable()
+        if try !GraphTables.of(session).checkDrop(of: name, in: session) { _ = try call.graphTable() }
         try board.changing(in: session) {
           try board.requireUnused(name)
           try GraphTables.of(session).drop(name, in: session)

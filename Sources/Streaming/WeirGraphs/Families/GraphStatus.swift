@@ -44,18 +44,26 @@ extension GraphCatalog {
       let board: GraphBoard = try GraphBoard.of(session)
       let names: [String] =
         call.has(0) ? [try call.fullName(0, .table)] : try GraphFolder(of: session.site).names(.table)
-      let records: [GraphTableRecord] = try names.compactMap {
-        try GraphTables.of(session).record($0, at: session.site)
+      var rows: [(name: String, record: GraphTableRecord?)] = []
+      for name in names {
+        guard try session.isAdministrator || AccessGate.permits(.describe, to: session.shared.secured(name)) else {
+          continue
+        }
+        do {
+          if let record = try GraphTables.of(session).record(name, at: session.site) { rows.append((name, record)) }
+        } catch {
+          // A damaged file has no id. A call with its name gets the error.
+          if call.has(0) { throw error }
+          if session.isAdministrator { rows.append((name, nil)) }
+        }
       }
-      var columns: StatusColumns<GraphTableRecord> = StatusColumns(
-        try records.filter {
-          try session.isAdministrator || AccessGate.permits(.describe, to: session.shared.secured($0.step.name))
-        })
-      try columns.text("id") { $0.owner.id }
-      try columns.text("fqn") { $0.step.name }
+      var columns: StatusColumns<(name: String, record: GraphTableRecord?)> = StatusColumns(rows)
+      try columns.text("id") { $0.record?.owner.id ?? "" }
+      try columns.text("fqn") { $0.name }
       try columns.text("site") { _ in session.site.alias }
-      try columns.text("graphRefs") { board.users(of: $0.step.name).map(\.record.owner.id).joined(separator: ",") }
-      try columns.number("raftGroupId", .int) { record in
+      try columns.text("graphRefs") { board.users(of: $0.name).map(\.record.owner.id).joined(separator: ",") }
+      try columns.number("raftGroupId", .int) { row in
+        guard let record = row.record else { return nil }
         guard let group = try record.step.values(in: session)["raftGroup"] else { return 0 }
         return group.cell.stringValue == nil ? Int(try group.cell.asInt64()) : nil
       }

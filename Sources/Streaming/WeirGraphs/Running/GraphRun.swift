@@ -72,6 +72,14 @@ final class GraphRun: @unchecked Sendable {
     checkpointTimer?.end()
   }
 
+  /// Takes a checkpoint. It waits longer for a slow batch than `end`, which cannot save after it has interrupted one.
+  func saveBeforeStop(in session: SessionContext) throws {
+    guard let anchor else { return }
+    let hub: StreamHub = try StreamHub.of(session)
+    // The hub reports a failure, and the next start then resumes the checkpoint before.
+    do { _ = try hub.takeCheckpoint(of: anchor.value) } catch { try session.checkCancellation() }
+  }
+
   /// Ends the subscriptions, takes a last checkpoint if there are any, and drops the engines. The tables stay.
   func end(in session: SessionContext) throws {
     let site: Site = session.site

@@ -112,18 +112,21 @@ final class GraphBoard: SiteService, Sendable {
       }
       let entry: GraphEntry = GraphEntry(
         record: record, author: (Definitions(of: session), SessionFactory(inheriting: session)))
-      try launch(entry, replacing: former, isSubmitted: true, for: session, origin)
+      try launch(entry, replacing: former, by: .submission, for: session, origin)
     }
   }
 
   /// Starts a graph that is stopped, failed or destroyed. After an error, a graph that was not destroyed has failed.
-  func start(_ known: GraphEntry, for session: SessionContext, _ origin: WarningOrigin) throws {
+  func start(
+    _ known: GraphEntry, by occasion: GraphStart.Occasion = .request, for session: SessionContext,
+    _ origin: WarningOrigin
+  ) throws {
     do {
       try known.record.owner.requireActive(at: session.site)
       guard known.author != nil || known.record.definition.isStored else {
         throw KernelError.value("\(known.name) has a value that has ended with its process; submit the graph again")
       }
-      try launch(known, replacing: known, isSubmitted: false, for: session, origin)
+      try launch(known, replacing: known, by: occasion, for: session, origin)
     } catch {
       var failed: GraphEntry = known
       failed.failure = ScriptError(error, at: .none).text
@@ -133,7 +136,7 @@ final class GraphBoard: SiteService, Sendable {
   }
 
   private func launch(
-    _ given: GraphEntry, replacing former: GraphEntry?, isSubmitted: Bool, for caller: SessionContext,
+    _ given: GraphEntry, replacing former: GraphEntry?, by occasion: GraphStart.Occasion, for caller: SessionContext,
     _ origin: WarningOrigin
   ) throws {
     for other in all where other.name != given.name && !other.isDestroyed {
@@ -141,7 +144,7 @@ final class GraphBoard: SiteService, Sendable {
       else { continue }
       throw KernelError(.name, "the engine \(name) already exists, in \(other.name)")
     }
-    let start: GraphStart = try GraphStart(given, replacing: former, isSubmitted: isSubmitted, for: caller)
+    let start: GraphStart = try GraphStart(given, replacing: former, by: occasion, for: caller)
     put(try start.perform(origin))
   }
 
@@ -159,7 +162,7 @@ final class GraphBoard: SiteService, Sendable {
     }
     for entry in all where entry.run == nil && entry.record.wish == .running && entry.record.owner.isRemote {
       report("the stream graph \(entry.name) cannot start, and is kept") {
-        try lock.withLock { try start(entry, for: session, WarningOrigin(session, at: .none)) }
+        try lock.withLock { try start(entry, by: .serverStart, for: session, WarningOrigin(session, at: .none)) }
       }
     }
   }
@@ -168,6 +171,7 @@ final class GraphBoard: SiteService, Sendable {
 
   /// Stops a graph. The wish is stored first, so that a crash in between does not start it again.
   func stop(_ known: GraphEntry, as wish: GraphRecord.Wish, in session: SessionContext) throws {
+    if wish == .stopped { try known.run?.saveBeforeStop(in: session) }
     var entry: GraphEntry = known
     entry.record.wish = wish
     entry.failure = nil
@@ -179,7 +183,8 @@ final class GraphBoard: SiteService, Sendable {
 
   func drop(_ name: String, withTables: Bool, in session: SessionContext) throws {
     // The owner of a damaged or lost file is unknown.
-    if session.isAdministrator, entries.withLock({ $0[name] == nil }), try GraphFolder(of: session.site).knows(name) {
+    let folder: GraphFolder = GraphFolder(of: session.site)
+    if session.isAdministrator, entries.withLock({ $0[name] == nil }), try folder.knows(name, .graph) {
       return try purge(name, at: session.site)
     }
     let entry: GraphEntry = try entry(name, for: session)
@@ -187,8 +192,7 @@ final class GraphBoard: SiteService, Sendable {
     let tables: [String] = withTables ? Set(declared.compactMap(\.table)).sorted() : []
     for table in tables {
       try requireUnused(table, except: name)
-      guard try GraphTables.of(session).find(table, in: session) != nil else { continue }
-      for access in [TableAccess.read, .drop] { try session.shared.require(access, to: table) }
+      _ = try GraphTables.of(session).checkDrop(of: table, in: session)
     }
     try stop(entry, as: .destroyed, in: session)
     try GraphStart.forgetProgress(of: name, entry.record.subscriptions, in: session)

@@ -29,9 +29,9 @@ package struct GraphFolder: Sendable {
       .map { String(FilePath.name(of: $0).dropLast(kind.rawValue.count + 1)) }.sorted()
   }
 
-  /// Whether a graph has a file, or had one until it was lost.
-  func knows(_ graph: String) throws -> Bool {
-    let path: String = path(graph, .graph)
+  /// Whether a graph or table has a file, or had one until it was lost.
+  func knows(_ name: String, _ kind: Kind) throws -> Bool {
+    let path: String = path(name, kind)
     return try onDisk { try disk.exists(path) } || inventory.entry(of: path) != nil
   }
 

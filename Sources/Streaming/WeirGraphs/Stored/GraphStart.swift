@@ -5,10 +5,21 @@ import WeirTables
 
 /// One start of a graph, in a new session of its owner. A start that fails removes what it has created.
 final class GraphStart {
+  enum Occasion {
+    /// A new definition of the caller.
+    case submission
+    /// `startStreamGraph` or `resubmitStreamGraph`.
+    case request
+    /// The start of a server, which accepts no clients meanwhile.
+    case serverStart
+  }
+
+  /// The time for which a starting server waits for the functions of a graph.
+  private static let patienceSeconds: Int = 20
+
   private var entry: GraphEntry
   private let former: GraphEntry?
-  /// Whether the definition is a new one of the caller.
-  private let isSubmitted: Bool
+  private let occasion: Occasion
   private let caller: SessionContext
   private let session: SessionContext
   private let run: GraphRun = GraphRun()
@@ -16,8 +27,8 @@ final class GraphStart {
   private var wiring: GraphWiring?
   private var hasWrittenRecord: Bool = false
 
-  init(_ entry: GraphEntry, replacing former: GraphEntry?, isSubmitted: Bool, for caller: SessionContext) throws {
-    self.isSubmitted = isSubmitted
+  init(_ entry: GraphEntry, replacing former: GraphEntry?, by occasion: Occasion, for caller: SessionContext) throws {
+    self.occasion = occasion
     self.entry = entry
     self.former = former
     self.caller = caller
@@ -50,12 +61,29 @@ final class GraphStart {
     return entry
   }
 
+  /// Makes the plan, which calls the functions of the graph. No client could cancel them while a server starts.
+  private func tryFunctions() throws -> GraphPlan {
+    let watch: GraphTimer = GraphTimer("start", every: Self.patienceSeconds * 1000, cancellation: Cancellation()) {
+      [run] in run.cancellation.request()
+    }
+    if occasion == .serverStart { try watch.start(at: session.site) }
+    defer { watch.end() }
+    do {
+      return try session.enterFromOutside {
+        try session.principal.acting { try GraphPlan(entry.record.definition, in: session) }
+      }
+    } catch {
+      guard occasion == .serverStart, run.cancellation.isRequested else { throw error }
+      throw KernelError(
+        .runtime, "its functions have not returned in \(Self.patienceSeconds) seconds",
+        hint: "`resubmitStreamGraph` waits without a limit")
+    }
+  }
+
   /// Makes the plan, and then encodes a new definition in the session of its author.
   private func makePlan(_ origin: WarningOrigin) throws -> GraphPlan {
-    let plan: GraphPlan = try session.enterFromOutside {
-      try session.principal.acting { try GraphPlan(entry.record.definition, in: session) }
-    }
-    guard isSubmitted else { return plan }
+    let plan: GraphPlan = try tryFunctions()
+    guard occasion == .submission else { return plan }
     // Most names in metrics are columns, and a variable of the same name may be large.
     var needed: Set<String> = []
     for step in plan.definition.steps {

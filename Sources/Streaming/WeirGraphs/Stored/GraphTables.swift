@@ -59,7 +59,7 @@ final class GraphTables: SiteService, Sendable {
       }
       try GraphFolder.prepareWriting(at: session.site)
       try session.shared.require(.create, to: step.name)
-      let hasRows: Bool = try session.apply("existsStreamTable", [.text(step.name)]).cell.asInt64() != 0
+      let hasRows: Bool = try hasFiles(step.name, in: session)
       var own: GraphStep = GraphStep(method: step.method, name: step.name, arguments: step.arguments)
       own.arguments.append(try GraphArgument("table", try EmbeddedValue.table(like: shape).cell, in: session))
       for index in own.arguments.indices { try own.arguments[index].store(in: session) }
@@ -73,6 +73,11 @@ final class GraphTables: SiteService, Sendable {
       }
       return !hasRows
     }
+  }
+
+  /// Whether a table that is not open has rows on disk.
+  private func hasFiles(_ name: String, in session: SessionContext) throws -> Bool {
+    try session.apply("existsStreamTable", [.text(name)]).cell.asInt64() != 0
   }
 
   private static func check(
@@ -109,10 +114,29 @@ final class GraphTables: SiteService, Sendable {
     }
   }
 
+  /// Whether there is a table to drop. Only an administrator can drop one whose files are damaged or lost.
+  /// - Throws: `<NoPrivilege>` if the user may not drop it.
+  func checkDrop(of name: String, in session: SessionContext) throws -> Bool {
+    do {
+      guard try find(name, in: session) != nil else {
+        return try session.isAdministrator && GraphFolder(of: session.site).knows(name, .table)
+      }
+    } catch {
+      guard session.isAdministrator, ScriptError(error, at: .none).kind == .io else { throw error }
+      return true
+    }
+    for access in [TableAccess.read, .drop] { try session.shared.require(access, to: name) }
+    return true
+  }
+
   /// Removes a table with its rows.
   func drop(_ name: String, in session: SessionContext) throws {
     try lock.withLock {
-      if try find(name, in: session) != nil { try session.apply("dropStreamTable", [.text(name)]) }
+      guard try checkDrop(of: name, in: session) else { return }
+      let isOpen: Bool = session.shared.value(name) != nil
+      if try isOpen || hasFiles(name, in: session) {
+        try session.apply("dropStreamTable", [.text(name), EmbeddedValue(.bool(!isOpen))])
+      }
       try GraphFolder(of: session.site).remove(name, .table)
     }
   }
