@@ -32,7 +32,9 @@ extension Lowerer {
       let word = words.operandNames.first(where: { $0.utf8.count == 8 && $0.lowercased() == ColumnLabel.fileName.text }
       ),
       !hidesTable(word, scope), session.functions[word] == nil, !(node is CommonTableNode),
-      !(query.items + query.grouping.flatMap(\.keys)).contains(where: { $0.aliases.contains { $0.text == word } })
+      !(query.items + query.grouping.flatMap(\.keys)).contains(where: {
+        $0.aliases.contains { $0.text.lowercased() == ColumnLabel.fileName.text }
+      })
     else { return source }
     switch written.kind {
     case .constant, .binary: break

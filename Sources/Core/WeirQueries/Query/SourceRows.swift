@@ -19,7 +19,7 @@ struct SourceColumn {
   let isFolderKey: Bool
   let keyLabel: ColumnLabel?
   /// See `FileNaming`.
-  let isFileName: Bool
+  var isFileName: Bool
   /// Index into the lists of rows; all columns of one table share theirs, however often tables are joined.
   var part: Int
 

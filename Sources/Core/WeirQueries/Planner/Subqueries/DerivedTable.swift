@@ -92,6 +92,7 @@ package final class DerivedTable {
     guard let index = column.value?.column else { return .uncomputed(column.name) }
     var copy = query.source.layout.columns[index]
     copy.part = 0
+    copy.isFileName = false
     return copy
   }
 
