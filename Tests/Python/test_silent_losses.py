@@ -86,6 +86,8 @@ def test_code_that_is_meant_stays_quiet(tmp_path: Path, statement: str) -> None:
 def test_a_time_that_is_not_the_clock_is_still_reported(tmp_path: Path) -> None:
     script = "insert into log values (now(), 1); insert into log values (2024.03.15T09:30:00.500, 2)"
     assert weir(tmp_path, SETUP + script).stderr.count("[lost-time]") == 1
+    script = "for (x in [now(), 2024.03.15T09:30:00.500]) insert into log values (x, 1)"
+    assert weir(tmp_path, SETUP + script).stderr.count("[lost-time]") == 1
 
 
 def test_as_errors_the_warnings_leave_their_tables_unchanged(tmp_path: Path) -> None:

@@ -33,7 +33,7 @@ package enum DateComparison {
   /// Reports timestamps that are tested for equality with dates.
   package static func warnOfMidnight(_ times: String, at span: SourceSpan, in session: SessionContext) throws {
     try session.reportHabit(
-      .midnightMatch, at: span, "`\(times)` has a time of day, so it equals a DATE only at midnight",
+      .midnightMatch, at: span, "`\(times)` holds timestamps, which equal a DATE only at midnight",
       hint: "for the whole day, compare `date(\(times))`")
   }
 

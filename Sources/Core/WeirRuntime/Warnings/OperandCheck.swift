@@ -45,8 +45,12 @@ enum OperandCheck {
   {
     guard left.raw.isInteger, right.raw.isInteger, !left.isNull, right.rawInteger > 0,
       left.rawInteger % right.rawInteger != 0, frame.state.isCheckDue(at: span),
-      !frame.session.meansWholeQuotient(at: span)
+      frame.session.isWanted(.integerDivision, at: span)
     else { return }
+    guard !frame.session.meansWholeQuotient(at: span) else {
+      _ = frame.session.givenWarnings.settle(GivenWarnings.Key(warning: .integerDivision, span: span))
+      return
+    }
     try frame.session.reportHabit(.integerDivision, at: span, divisionText, hint: divisionHint)
   }
 

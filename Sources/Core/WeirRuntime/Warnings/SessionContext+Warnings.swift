@@ -66,10 +66,7 @@ extension SessionContext {
 
   func wants(_ loss: Loss, at span: SourceSpan) -> Bool {
     let key: GivenWarnings.Key = GivenWarnings.Key(warning: loss.kind, span: span, subject: loss.target)
-    guard loss.count > 0, !TrialRun.isUnderWay, isWanted(key) else { return false }
-    guard cutsClockReading(loss, at: span) else { return true }
-    givenWarnings.settle(key)
-    return false
+    return loss.count > 0 && !TrialRun.isUnderWay && isWanted(key) && !cutsClockReading(loss, at: span)
   }
 
   /// Runs an `update` or `delete`. With accounts, its warnings quote data only for the user `admin`.
