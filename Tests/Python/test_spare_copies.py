@@ -125,3 +125,24 @@ def test_each_flush_replaces_the_spare_of_the_image() -> None:
     assert spare.name == journal.stem.replace("journal", "spare") and journal.read_bytes().startswith(
         spare.read_bytes()
     )
+
+
+@pytest.mark.parametrize("is_written", [False, True])
+def test_a_table_that_the_spare_of_its_database_lacks_is_rescued(is_written: bool) -> None:
+    """The spare is that of a crash after the table's number was committed. The rescue gets the database itself."""
+    run(CREATE.replace("dfs://m", "local"))
+    run('database("local").createPartitionedTable(table([1] as day), `u, `day).append!(table([1] as day))')
+    shutil.copytree("local", "dropped")
+    run('dropTable(database("dropped"), `u)')
+    shutil.copy("dropped/database.manifest", "local/database.manifest.spare")
+    if is_written:
+        run('loadTable("local", `t).append!(table([1] as day, [1] as v, [1] as w))')
+    overwrite(30, b"XX")(Path("local/database.manifest"))
+    succeed("recover", "local", "new")
+    assert run('sort(database("new").getTables())') == ('["t","u"]\n' if is_written else '["recovered_2","t"]\n')
+
+
+def test_the_first_write_keeps_a_new_directory() -> None:
+    run(CREATE.replace("dfs://m", "local"))
+    script = 't = loadTable("local", `t); mkdir("local/export"); t.append!(select * from t); exists("local/export")'
+    assert run(script).endswith("true\n")

@@ -48,12 +48,15 @@ final class DatabaseCheck {
   /// A spare copy of the manifest may be older than the newest tables.
   private func addUnlistedTables(to state: inout DatabaseState, _ rescue: HomeRescue) throws {
     let highest = try Database.highestTable(in: path, on: disk)
-    guard highest >= state.nextTable else { return }
-    for table in state.nextTable...highest where try disk.exists(Database.manifestPath(of: table, in: path)) {
+    // A table's number is committed before its name.
+    let first: Int = rescue.restoredPaths.contains(manifest) ? 1 : state.nextTable
+    guard highest >= first else { return }
+    for table in first...highest where try disk.exists(Database.manifestPath(of: table, in: path)) {
+      guard !state.tables.values.contains(table) else { continue }
       state.tables["recovered_\(table)"] = table
       rescue.report("its name is lost", of: "the table recovered_\(table) of \(state.directory)")
     }
-    state.nextTable = highest + 1
+    state.nextTable = max(state.nextTable, highest + 1)
     try state.write(to: manifest, on: disk)
   }
 

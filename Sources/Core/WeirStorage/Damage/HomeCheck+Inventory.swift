@@ -62,6 +62,7 @@ extension HomeCheck {
     if entry.kind == .manifest, try repair(manifest: entry, rescue) { return }
     try disk.makeDirectories(FilePath.parent(of: entry.path))
     try disk.replace(entry.path, with: entry.spare)
+    rescue.restoredPaths.insert(entry.path)
     rescue.report("'\(entry.path)' is restored from its spare copy")
   }
 

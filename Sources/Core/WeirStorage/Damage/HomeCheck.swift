@@ -96,6 +96,7 @@ package final class HomeCheck {
     try checkCopy()
     try checkInventory(of: directory)
     try stores()
+    try DatabaseCheck(self, directory).run()
     try PresentFiles(on: disk).walk(directory) { relative, file in
       guard !HomeBackup.isSkipped(relative, isDirectory: file == nil) else { return false }
       let path = path(relative)

@@ -6,6 +6,8 @@ package final class HomeRescue {
   package let skipsBadRecords: Bool
   package let clock: any Clock
   package private(set) var lines: [String] = []
+  /// The manifests that were replaced with a copy that may be older.
+  var restoredPaths: Set<String> = []
   /// The files and folders of the objects that are lost.
   package internal(set) var lostPaths: [String] = []
   private let disk: any Disk

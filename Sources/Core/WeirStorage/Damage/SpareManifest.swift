@@ -99,6 +99,7 @@ extension HomeCheck {
     let doubt: String =
       "; a crash can leave that copy one write behind: then the rows of the last write are missing, and rows that it "
       + "deleted or replaced are back"
+    if !isCurrent { rescue.restoredPaths.insert(copy.manifest) }
     rescue.report("'\(copy.manifest)' is restored from its spare copy" + (isCurrent ? "" : doubt))
     return true
   }

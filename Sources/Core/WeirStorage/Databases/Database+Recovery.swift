@@ -6,6 +6,7 @@ extension Database {
   /// because a local database may share its directory with them.
   /// - Precondition: this process has not written to the database: no manifest would list the files of a running write.
   func sweep() throws {
+    try renewSpare()
     let numbers = Set(current.tables.values)
     var known: Set<String> = []
     var directories: Set<String> = []
@@ -158,7 +159,8 @@ private struct Sweep {
       case .directory where Sweep.number(name, before: ".table") != nil:
         if try removeFiles(path) { try disk.removeDirectory(path) } else { isEmpty = false }
       case .directory where !name.contains("."):
-        let isOurs = isTop ? try holdsTables(path) : true
+        var isOurs = isTop ? try holdsTables(path) : true
+        if isTop, isOurs, try mayBeOfUser(path) { isOurs = false }
         let isLeft = isOurs ? try run(path, isTop: false) : false
         if isLeft { try disk.removeDirectory(path) } else { isEmpty = false }
       case .file where isTop && isLeftover(name): try remove(path)
@@ -193,6 +195,12 @@ private struct Sweep {
       guard !name.contains("."), try holdsTables(path) else { return false }
     }
     return true
+  }
+
+  /// Whether a directory without tables lies in an open local database, where a script may just have made it.
+  private func mayBeOfUser(_ directory: String) throws(HostError) -> Bool {
+    guard database?.lock != nil else { return false }
+    return try highestTable(directory, isTop: false) == 0
   }
 
   private func removeFiles(_ directory: String) throws(HostError) -> Bool {

@@ -27,7 +27,7 @@ package final class Database: Sendable {
   var locks: LockManager { home.locks }
   var entropy: any Entropy { home.entropy }
   /// Of a local database; one under the home directory lives by that one's.
-  private let lock: (any FileLock)?
+  let lock: (any FileLock)?
   private let home: DatabaseHome
 
   enum Phase {
@@ -143,6 +143,14 @@ package final class Database: Sendable {
 
   /// Called when the creation of the database is durable.
   func addToInventory() { changing.withLock { renewInventoryEntry() } }
+
+  /// Brings the copy of the manifest up to date, which a crash may have left one change behind.
+  func renewSpare() throws {
+    try changing.withLock {
+      guard lock != nil, phase.withLock({ $0 == .present }) else { return renewInventoryEntry() }
+      try onDisk { try SpareManifest(of: FilePath.join(path, Database.manifestName), on: disk).renew() }
+    }
+  }
 
   private func renewInventoryEntry() {
     guard lock == nil, phase.withLock({ $0 == .present }) else { return }

@@ -172,12 +172,11 @@ extension TableFiles {
   private static func removeLeftovers(_ place: TablePlace, _ manifest: TableManifest, _ disk: any Disk) throws {
     let used = Set(manifest.columnNumbers.map(place.column) + [place.log(manifest.logNumber)])
     try onDisk {
+      let leftovers: [String] = try disk.list(place.folder).filter(TablePlace.isOwn)
+        .map { FilePath.join(place.folder, $0) }.filter { !used.contains($0) }
       let copy: SpareManifest = place.manifestWithSpare(on: disk)
-      if try copy.exists() { try copy.renew() }
-      for file in try disk.list(place.folder)
-      where TablePlace.isOwn(file) && !used.contains(FilePath.join(place.folder, file)) {
-        try disk.remove(FilePath.join(place.folder, file))
-      }
+      if !leftovers.isEmpty, try copy.exists() { try copy.renew() }
+      for file in leftovers { try disk.remove(file) }
     }
   }
 }
