@@ -173,7 +173,7 @@ extension Lowerer {
   private func lowerFiltered(
     _ call: Expression, _ condition: Expression, _ scope: Scope, at span: SourceSpan
   ) -> Node {
-    guard let plain = PlainCall(call), let function = function(named: plain.name),
+    guard let plain = PlainCall(call), let function = function(of: call, named: plain.name),
       function.isAggregate || !(function is BuiltinFunction)
     else { return failed(.syntax, "`filter` must follow a call of an aggregate function", at: span) }
     let rows = lower(condition, scope)
@@ -196,7 +196,8 @@ extension Lowerer {
     guard let plain = PlainCall(call) else {
       return failed(.syntax, "`over` must follow a call of a function", at: span)
     }
-    if condition != nil, (function(named: plain.name) as? BuiltinFunction)?.declaration.skipsNulls != true {
+    let function: Function? = function(of: call, named: plain.name)
+    if condition != nil, (function as? BuiltinFunction)?.declaration.skipsNulls != true {
       return failed(.unsupported, "`\(plain.name)` over a window takes no `filter`", at: span)
     }
     if let distinct = plain.arguments.first(where: { $0.distinctOperand != nil }) {
@@ -211,7 +212,7 @@ extension Lowerer {
       OverNode.FrameClause(unit: $0.unit, start: lowerBound($0.start, scope), end: lowerBound($0.end, scope))
     }
     return OverNode(
-      plain.name, function(named: plain.name),
+      plain.name, function,
       plain.arguments.map { lower(condition.map($0.nullUnless) ?? $0, scope) },
       partition: clause.partition.map { lower($0, scope) },
       order: clause.order.map { (lower($0.expression, scope), $0) }, frameClause: frameClause,

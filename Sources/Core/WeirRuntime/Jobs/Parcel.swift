@@ -158,10 +158,18 @@ package struct Definitions: Sendable {
   /// The stored code whose names the session has.
   fileprivate let adopted: [StoredUnit]
   fileprivate let carried: [String: StoredUnit]
+  /// See `SessionContext.keptBuiltins`.
+  fileprivate var keptBuiltins: [SourceSpan: [String]]
 
   package init(of session: SessionContext) {
+    keptBuiltins = session.keptBuiltins
+    let hidden: [String] = session.functions.keys.filter(session.catalog.reserves)
     for (name, function) in session.functions {
-      if let script = function as? ScriptFunction { functions[name] = script.definition }
+      if let script = function as? ScriptFunction {
+        functions[name] = script.definition
+        let kept: [String] = hidden.filter { script.code.functions[$0] is BuiltinFunction }
+        if !kept.isEmpty { keptBuiltins[script.definition.span] = kept }
+      }
       if let classObject = function as? ClassObject { classes[name] = classObject.definition }
       if let builtin = function as? BuiltinFunction { builtins[name] = builtin }
     }
@@ -197,6 +205,7 @@ extension SessionContext {
       if let arrived = arrivals[name], arrived != definition.name.span { functions[name] = nil }
       if functions[name] == nil { receivedClasses[name] = definition }
     }
+    keptBuiltins.merge(definitions.keptBuiltins) { $1 }
     for (name, unit) in definitions.carried { modules.carried[name] = unit }
     for unit in definitions.adopted { try adopt(unit) }
   }
@@ -207,6 +216,7 @@ extension SessionContext {
     guard let definition = received.removeValue(forKey: name) else { return nil }
     if let unit = definition.source.storedUnit { return define(name, from: unit, arrival: definition.span) }
     let lowerer = Lowerer(session: self, isReceived: true)
+    lowerer.keptBuiltins = keptBuiltins[definition.span] ?? []
     let function = ScriptFunction(
       name: name, parameters: lowerer.parameters(definition), code: FunctionCode(definition, module: nil))
     // Known before its body is lowered, because it may call itself.
@@ -252,6 +262,7 @@ extension SessionContext {
     let home = stored ?? module.flatMap { modules.module($0) }
     let lowerer = Lowerer(session: self, module: home, isReceived: true)
     lowerer.allowsLateNames = true
+    lowerer.keptBuiltins = keptBuiltins[definition.span] ?? []
     let code = FunctionCode(definition, module: module)
     // Replaces the surrounding function: it has the captured variables.
     let around = Scope(enclosing: nil, isTopLevel: false, module: home)

@@ -7,7 +7,8 @@ extension Lowerer {
   func defineFunction(_ definition: FunctionDefinition, _ name: String) {
     if module == nil, !isReceived, session.catalog.reserves(name) {
       let span: SourceSpan = definition.name?.span ?? definition.span
-      guard !isPortable || recorder != nil else {
+      // A view that finds a built-in by its name at run time would pass its owner's rows to the caller's function.
+      guard !isPortable || recorder != nil, !AccessGate.isActive || session.isAdministrator else {
         return report(
           ScriptError(.name, "the built-in function `\(name)` cannot be redefined: choose another name", at: span))
       }

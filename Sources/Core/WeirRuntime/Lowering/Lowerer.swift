@@ -58,6 +58,8 @@ package final class Lowerer {
   /// Whether functions and SQL that DolphinDB does not have are errors.
   package let isPortable: Bool
   let isReceived: Bool
+  /// See `SessionContext.keptBuiltins`.
+  var keptBuiltins: [String] = []
   /// See `checkBoundValues`.
   var isCheckingBoundValues: Bool = false
   /// See `noteTrial`.
@@ -191,7 +193,7 @@ package final class Lowerer {
   /// A function that belongs to no module. A module does not see functions of scripts, so that it works alike in every
   /// session.
   func rootFunction(named name: String) -> Function? {
-    guard module?.isScript != false else { return session.catalog.function(name) }
+    guard module?.isScript != false, !keptBuiltins.contains(name) else { return session.catalog.function(name) }
     // Stored functions prefer a built-in to a function of their caller. That of a host program has no text to store.
     if module != nil, !(session.functions[name] is BuiltinFunction),
       let builtin = session.builtinOrOlderView(named: name)
@@ -204,7 +206,12 @@ package final class Lowerer {
 
   /// Whether a function of the script hides a built-in of DolphinDB's manual.
   func hidesBuiltin(_ name: String) -> Bool {
-    (function(named: name) as? ScriptFunction)?.name == name && session.catalog.reserves(name)
+    session.catalog.reserves(name) && (function(named: name) as? ScriptFunction)?.name == name
+  }
+
+  /// The function of a call in a query. `count(*)` is a form of SQL, which no function of a script hides.
+  package func function(of call: Expression, named name: String) -> Function? {
+    PlainCall.isRowCount(call) && hidesBuiltin("count") ? languageFunction("count") : function(named: name)
   }
 
   /// The modules in use that have a function `name`, when there are several and none is meant.

@@ -40,7 +40,8 @@ final class MetacodeNode: Node {
   override func eval(_ frame: Frame) throws -> Cell {
     var variables: CapturedVariables = [:]
     for (name, function) in functions { variables[name] = EmbeddedValue(.function(function)) }
-    for (name, builtin) in builtins where frame.session.functions[name] is ScriptFunction {
+    for (name, builtin) in builtins
+    where frame.session.functions[name] is ScriptFunction || frame.session.received[name] != nil {
       variables[name] = EmbeddedValue(.function(builtin))
     }
     for (name, place) in captured where !place.cell(frame).pointee.isMissing {

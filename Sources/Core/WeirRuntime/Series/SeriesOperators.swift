@@ -105,7 +105,7 @@ extension Expression {
     switch operation {
     case .binary(let own): return Expression(.binary(own, operands[0], operands[1]), span: span)
     case .membership:
-      return Expression(.infix(operands[0], function: Expression(.name(Name("in"))), operands[1]), span: span)
+      return Expression(.infix(operands[0], function: Expression(.name(Name(builtin: "in"))), operands[1]), span: span)
     case .nullWhereNull, .nulls, .localTime, .instant: return nil
     }
   }

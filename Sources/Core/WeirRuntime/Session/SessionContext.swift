@@ -101,6 +101,8 @@ package final class SessionContext: TableReader {
   /// Whether `withoutUserFunctions` has refused a call.
   var hasRefusedCall = false
   let givenWarnings = GivenWarnings()
+  /// By the definitions of received functions: the built-ins that they call, and that a later function has hidden.
+  var keptBuiltins: [SourceSpan: [String]] = [:]
   let lossReceiver: LossReceiver
   /// The outermost running text: a script, an entry at the prompt, or a request.
   var entry: SourceText?

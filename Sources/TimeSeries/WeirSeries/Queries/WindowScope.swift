@@ -186,7 +186,7 @@ final class WindowScope: ExpressionScope {
   private func joinedTexts(_ arguments: [Expression]) -> [Expression] {
     guard let last = arguments.last, arguments.count > 2, last.isConstantText else { return arguments }
     let texts = Array(arguments.dropLast())
-    let function = Expression(.name(Name("concat")), span: last.span)
+    let function = Expression(.name(Name(builtin: "concat")), span: last.span)
     let call = Expression(.call(function, texts.map { Argument(value: $0) }), span: texts[0].span)
     return [call, last]
   }

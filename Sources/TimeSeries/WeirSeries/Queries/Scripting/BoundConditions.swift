@@ -46,7 +46,7 @@ struct BoundConditions {
         : areNumbers(values) && (values.type == .double) == (type.kind == .double)
       guard agree, values.count > 0, values.type != .blob else { return [] }
       let members: [Expression?] = (0..<values.count).map { constant(values.cell(at: $0)) }
-      return [Expression(.infix(column, function: Expression(.name(Name("in"))), Expression(.tuple(members))))]
+      return [Expression(.infix(column, function: Expression(.name(Name(builtin: "in"))), Expression(.tuple(members))))]
     case .between(let low, let high):
       var found: [Expression] = []
       if let low, areNumbers(low) {
