@@ -11,6 +11,8 @@ package enum GraphCatalog {
       let fullName: String = GraphSchema.table.name(name, in: catalog)
       guard !fullName.contains("/") else { return nil }
       return try GraphTables.of(session).find(fullName, in: session)?.cell.copy()
+    } dropCatalog: { catalog, session in
+      try GraphBoard.of(session).dropAll(of: catalog, in: session)
     }
     let functions: [Builtin] = (control + tables + engines + status).map(\.givingWay)
     return Extension(topics: [FunctionTopic("Stream graphs", functions).forEveryone], hooks: [.graphs(hooks)])

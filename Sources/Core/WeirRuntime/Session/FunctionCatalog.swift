@@ -20,7 +20,7 @@ package final class FunctionCatalog: Sendable {
   package let refusals: (@Sendable (Statement, SessionContext, _ readsTables: Bool) -> [ScriptError])?
   let copyCheck: (@Sendable (HomeCheck) throws -> Void)?
   let serverRules: (any ServerRules)?
-  let graphs: GraphHooks?
+  package let graphs: GraphHooks?
   let urls: (@Sendable (String, SessionContext) throws -> DataFile)?
   let files: (@Sendable (String, SessionContext) throws -> Cell)?
   /// Returns the text of `help` for a declaration; nil where the catalog has no texts.

@@ -11,8 +11,14 @@ package struct GraphHooks: Sendable {
   let isMethod: @Sendable (String) -> Bool
   /// Opens a table; nil if there is none.
   let table: TableFinder
+  /// Drops the graphs and tables of a catalog.
+  package let dropCatalog: @Sendable (String, SessionContext) throws -> Void
 
-  package init(isMethod: @escaping @Sendable (String) -> Bool, table: @escaping TableFinder) {
+  package init(
+    isMethod: @escaping @Sendable (String) -> Bool, table: @escaping TableFinder,
+    dropCatalog: @escaping @Sendable (String, SessionContext) throws -> Void
+  ) {
+    self.dropCatalog = dropCatalog
     self.isMethod = isMethod
     self.table = table
   }

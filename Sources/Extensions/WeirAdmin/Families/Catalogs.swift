@@ -13,6 +13,7 @@ extension AdminCatalog {
       let name = try call.string(0)
       try call.session.databases.schemas.drop(name)
       if call.session.schemaCatalog == name { call.session.schemaCatalog = "" }
+      try call.session.catalog.graphs?.dropCatalog(name, call.session)
       return .missing
     },
     Builtin("existsCatalog(catalog)") { call in .bool(try call.session.databases.schemas.exists(try call.string(0))) },

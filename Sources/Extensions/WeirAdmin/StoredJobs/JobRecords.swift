@@ -48,6 +48,12 @@ package struct JobHeader: Sendable {
     parallelism = Int(try decoder.number(UInt8.self))
   }
 
+  /// Whether the owner was deleted, and another account has that name.
+  package func isReplaced(at site: Site) -> Bool {
+    guard site.users.isDurable, let account = site.users.user(identity.user) else { return false }
+    return ![0, account.created].contains(accountCreated)
+  }
+
   /// The reason why stored code of the owner may not run; nil if it may.
   package func obstacle(at site: Site) -> String? {
     if site.settings.isReadOnly { return "the server is read-only" }
@@ -56,7 +62,7 @@ package struct JobHeader: Sendable {
       if name == RemoteLogins.guest, !site.logins.areRequired { continue }
       guard let account = site.users.user(name) else { return "its owner \(name) has no account" }
       if account.isLocked { return "its owner \(name) is locked" }
-      if name == owner, site.users.isDurable, ![0, account.created].contains(accountCreated) {
+      if name == owner, isReplaced(at: site) {
         return "its owner \(name) was deleted, and another account has that name"
       }
     }

@@ -199,6 +199,28 @@ final class GraphBoard: SiteService, Sendable {
     for table in tables { try GraphTables.of(session).drop(table, in: session) }
   }
 
+  /// Drops the graphs and tables of a catalog, or nothing if the user may not drop one of them.
+  func dropAll(of catalog: String, in session: SessionContext) throws {
+    let graphs: [String] = all.map(\.name).filter { $0.hasPrefix(GraphSchema.graph.name("", in: catalog)) }
+    let tables: [String] = try GraphFolder(of: session.site).names(.table)
+      .filter { $0.hasPrefix(GraphSchema.table.name("", in: catalog)) }
+    guard !graphs.isEmpty || !tables.isEmpty else { return }
+    try changing(in: session) {
+      for name in graphs { _ = try entry(name, for: session) }
+      for table in tables {
+        _ = try GraphTables.of(session).checkDrop(of: table, in: session)
+        if let user = users(of: table).first(where: { !graphs.contains($0.name) }) {
+          throw KernelError.value("the stream table \(table) cannot be dropped, because \(user.name) uses it")
+        }
+      }
+      for name in graphs {
+        try drop(name, withTables: false, in: session)
+        try purge(name, at: session.site)
+      }
+      for table in tables { try GraphTables.of(session).drop(table, in: session) }
+    }
+  }
+
   func purge(_ name: String, at site: Site) throws {
     for kind in [GraphFolder.Kind.checkpoint, .graph] { try GraphFolder(of: site).remove(name, kind) }
     _ = entries.withLock { $0.removeValue(forKey: name) }
@@ -241,5 +263,8 @@ final class GraphBoard: SiteService, Sendable {
 }
 
 extension SessionContext {
-  func controls(_ entry: GraphEntry) -> Bool { isAdministrator || controlsClients(of: entry.record.owner.name) }
+  func controls(_ entry: GraphEntry) -> Bool {
+    let owner: GraphOwner = entry.record.owner
+    return isAdministrator || controlsClients(of: owner.name) && !owner.isReplaced(at: site)
+  }
 }
