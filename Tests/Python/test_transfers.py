@@ -96,10 +96,14 @@ def s3(monkeypatch):
 
 
 @pytest.fixture
-def parquet_reader(monkeypatch):
+def parquet_reader(monkeypatch, tmp_path_factory):
     """The plain command reads Parquet only with libduckdb.so in WEIR_DUCKDB, and the wheel's command always."""
     if "libduckdb" not in os.environ.get("WEIR_DUCKDB", ""):
-        monkeypatch.setattr("peers.BINARY", Path(sys.executable).with_name("weir"))
+        command = tmp_path_factory.mktemp("package") / "weir"
+        package = Path(__file__).parents[2] / "Sources/Libraries/Python"
+        command.write_text(f'#!/bin/sh\nPYTHONPATH="{package}" exec "{sys.executable}" -m weir "$@"\n')
+        command.chmod(0o755)
+        monkeypatch.setattr("peers.BINARY", command)
 
 
 def started(folder, *words, **variables):
