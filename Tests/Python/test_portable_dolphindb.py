@@ -261,7 +261,7 @@ ALWAYS = {
     "S06000": "update t set q where id = 1",
     "S06002": "def f(t) { share t as other }",
     "S06004": "absent::f()",
-    "S06005": "def now() { return 1 }",
+    "S06005": "class now { def now() {} }",
     "S06006": "def f(x) { return x() }; f(1)",
     "S06009": '1:"a"',
     "S06010": "select * from t where q is 10",
@@ -312,6 +312,12 @@ def test_without_the_setting_no_rule_applies(tmp_path):
 
 def test_other_codes_are_always_errors(tmp_path):
     assert list(errors(tmp_path, list(ALWAYS.values()))) == list(ALWAYS.values())
+
+
+def test_only_the_setting_rejects_a_function_with_the_name_of_a_builtin(tmp_path):
+    (tmp_path / "plain").mkdir()
+    assert errors(tmp_path / "plain", ["def now() { return 1 }"]) == {}
+    assert "cannot be redefined" in errors(tmp_path, ["def now() { return 1 }"], "--portable")["def now() { return 1 }"]
 
 
 def test_a_function_of_weir_is_found_by_its_name(tmp_path):
