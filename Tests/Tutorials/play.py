@@ -79,6 +79,16 @@ def mended(script: str, recipe: Recipe) -> str:
     return re.sub(r"timer ?\(\d+\)", "timer(1)", LARGE.sub(r"\g<1>0000", script))
 
 
+def own_step(name: str, text: str, tutorial: Tutorial) -> Step:
+    """Returns a script of the recipe, in which `{{7 9-11}}` stands for these blocks of the page."""
+
+    def quoted(found: re.Match[str]) -> str:
+        scripts: list[str] = [s.script for block in blocks(found[1]) for s in tutorial.steps if s.block == block]
+        return mended("".join(scripts), tutorial.recipe)
+
+    return Step(name, re.sub(r"\{\{([\d -]+)\}\}", quoted, text))
+
+
 def planned(tutorial: Tutorial) -> list[Step]:
     """Returns the steps that the recipe plays, with its own scripts between them."""
     recipe: Recipe = tutorial.recipe
@@ -90,12 +100,13 @@ def planned(tutorial: Tutorial) -> list[Step]:
             name: str = next(name for name in tutorial.files if re.search(block, name))
             chosen.append(Step(block, attachments.decoded(tutorial.files[name])))
     before: dict[str, str] = {block: text for key, text in recipe.get("before", {}).items() for block in blocks(key)}
-    steps: list[Step] = [Step("setup", recipe["setup"])] if "setup" in recipe else []
+    steps: list[Step] = [own_step("setup", recipe["setup"], tutorial)] if "setup" in recipe else []
     for step in chosen:
         if step.block in before:
-            steps.append(Step("setup", before.pop(step.block)))
+            steps.append(own_step("setup", before.pop(step.block), tutorial))
         if step.block not in named(recipe, "skip"):
             steps.append(Step(step.block, mended(step.script, recipe), step.printed, step.is_table))
+    steps += [own_step("after", recipe["after"], tutorial)] if "after" in recipe else []
     return [*steps, Step("background", BACKGROUND)]
 
 
