@@ -22,7 +22,7 @@ extension StandardCatalog {
       UnbuiltNames.Group(
         advice: "users have rights (`grant`), and nothing else is kept of them",
         names: """
-          addAccessControl addIPBlackList addIPWhiteList authenticateByTicket
+          addIPBlackList addIPWhiteList authenticateByTicket
           enableTDEKey generateUserTicket getAclAuditLog getAclAuditlog getAuditLog
           getAuthenticatedUserTicket getClusterTDEKeys getCurrentTDEKeyVersion
           getGroupAccessByCluster getGroupListOfAllClusters

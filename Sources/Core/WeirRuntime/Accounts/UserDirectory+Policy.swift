@@ -58,10 +58,17 @@ extension UserDirectory: AccessPolicy {
   }
 
   package func refusal(_ access: TableAccess, to object: SecuredObject, for identity: Identity) throws -> KernelError? {
+    try refusal(access, to: object, for: identity, isProtected: false)
+  }
+
+  /// - Parameter isProtected: whether the object needs a right even if no `grant` or `deny` has named it.
+  package func refusal(
+    _ access: TableAccess, to object: SecuredObject, for identity: Identity, isProtected: Bool
+  ) throws -> KernelError? {
     guard identity.name != Self.administrator else { return nil }
     // Most calls end here: an append to a shared table asks for each row.
     let limits = self.state.withLock { state -> (State, Standing, Bool)? in
-      let isOpen = self.isOpen(object, in: state)
+      let isOpen = !isProtected && self.isOpen(object, in: state)
       // Rights to all tables say nothing about a shared table until it is named.
       if isOpen, object.kind == .shared { return nil }
       let standing = self.standing(of: identity, in: state)
@@ -104,7 +111,9 @@ extension UserDirectory: AccessPolicy {
   private func isOpen(_ object: SecuredObject, in state: State) -> Bool {
     guard object.kind.startsOpen, !state.closed.contains(object) else { return false }
     // The tables of stream graphs start closed. A name that no table has is free for everyone.
-    if object.sharer != nil, GraphHooks.isTableName(object.name) { return false }
+    if let sharer = object.sharer, GraphHooks.isTableName(object.name) || state.protectedTables[object.name] == sharer {
+      return false
+    }
     return object.kind == .shared || (!settings.requiresGrants && damage == nil)
   }
 
@@ -128,6 +137,30 @@ extension UserDirectory: AccessPolicy {
   }
 
   // MARK: Owners
+
+  /// Closes a shared table to users without a right, until it loses its name.
+  package func protect(_ table: SecuredObject) throws { try change { $0.protectedTables[table.name] = table.sharer } }
+
+  func endProtection(ofSharedTable name: String) { state.withLock { $0.protectedTables[name] = nil } }
+
+  /// Whether a user who is no administrator may grant, deny or revoke a right to an object of a `dfs://` database.
+  ///
+  /// The user must own the database. A user with a denial on any table or database may not, and so cannot lift it.
+  package func mayDelegate(_ right: String, to name: String, for identity: Identity) -> Bool {
+    let isOfTable = ["READ", "INSERT", "UPDATE", "DELETE"].contains { right == "TABLE_" + $0 }
+    let isOfDatabase = ["DB_READ", "DB_INSERT", "DB_UPDATE", "DB_DELETE", "DBOBJ_CREATE", "DBOBJ_DELETE"].contains(
+      right)
+    guard isOfTable || isOfDatabase, name.hasPrefix("dfs://"), !name.contains("*"),
+      let end = isOfTable ? name.lastIndex(of: "/") : name.endIndex, case .account(let account) = standing(of: identity)
+    else { return false }
+    let accounts: AccountSet = state.withLock { $0.accounts }
+    let rights: Rights = accounts.joinedRights(of: account)
+    let denied: [String] =
+      rights.general.compactMap { $1 == .deny ? $0 : nil } + rights.denied.compactMap { $1.isEmpty ? nil : $0 }
+    let database = SecuredObject(.partitioned, database: String(name[..<end]))
+    return accounts.owners[database.ownerKey] == identity.name
+      && !denied.contains { $0.hasPrefix("TABLE_") || $0.hasPrefix("DB") || $0.hasPrefix("CATALOG_") }
+  }
 
   package func noteCreation(of object: SecuredObject, by identity: Identity) throws {
     // Without the file, a partitioned database without an owner is one of an earlier process.

@@ -19,6 +19,8 @@ package final class UserDirectory: Sendable {
     var endings: [String: Int] = [:]
     /// How often the password of each user was set.
     var passwordVersions: [String: Int] = [:]
+    /// The shared tables that `addAccessControl` has protected, each with the user who has shared it.
+    var protectedTables: [String: String] = [:]
   }
 
   package static let administrator = "admin"

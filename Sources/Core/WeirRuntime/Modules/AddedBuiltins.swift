@@ -23,7 +23,7 @@ enum AddedBuiltins {
       getOrcaStreamTableMeta getOrcaStreamTaskSubscriptionMeta getStreamGraph getStreamGraphInfo getStreamGraphMeta
       getUdfEngineVariable orcaObj purgeStreamGraphRecords resubmitStreamGraph resumeTimerEngine
       setOrcaCheckpointConfig startStreamGraph stopStreamGraph stopTimerEngine useOrcaStreamEngine useOrcaStreamTable
-      warmupOrcaStreamEngine
+      warmupOrcaStreamEngine addAccessControl
       """
     ),
   ]

@@ -356,6 +356,7 @@ package final class SessionContext: TableReader {
     try checkRemoval(of: name)
     defer { leases.end() }
     guard shared.remove(name) else { return false }
+    site.users.endProtection(ofSharedTable: name)
     site.services.didRemove(name)
     return true
   }

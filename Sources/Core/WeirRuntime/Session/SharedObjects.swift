@@ -44,7 +44,7 @@ package final class SharedObjects: @unchecked Sendable {
   }
 
   /// Whether a table is shared under a name, whatever the rights of the user.
-  func isTable(_ name: String) -> Bool { gate.read { cells[name]?.cell.isAnyTable ?? false } }
+  package func isTable(_ name: String) -> Bool { gate.read { cells[name]?.cell.isAnyTable ?? false } }
 
   /// Passes the gate for a name, also while nothing is shared under it.
   package func require(_ access: TableAccess, to name: String) throws {
@@ -191,6 +191,7 @@ extension SessionContext {
     try shared.share(name, value.copy())
     if let known, known != value.bits {
       leases.end()
+      site.users.endProtection(ofSharedTable: name)
       site.services.didRemove(name)
     }
     value.table?.isShared = true

@@ -126,9 +126,11 @@ extension AdminCatalog {
     Builtin("grant(userId|groupId, accessType, [objs])") { call in
       let change = try AccessChange(call)
       return change.isAlwaysGranted ? .missing : try change.run { try $0.grant($1, $2) }
-    },
-    Builtin("deny(userId|groupId, accessType, [objs])") { call in try AccessChange(call).run { $0.deny($1, $2) } },
-    Builtin("revoke(userId|groupId, accessType, [objs])") { call in try AccessChange(call).run { $0.revoke($1, $2) } },
+    }.callable(by: AccessChange.callers),
+    Builtin("deny(userId|groupId, accessType, [objs])") { call in try AccessChange(call).run { $0.deny($1, $2) } }
+      .callable(by: AccessChange.callers),
+    Builtin("revoke(userId|groupId, accessType, [objs])") { call in try AccessChange(call).run { $0.revoke($1, $2) } }
+      .callable(by: AccessChange.callers),
     Builtin("getUserAccess([userIds], [finalAccess=false])") { call in .table(try AccessTable.users(call)) }
       .callable(by: .administrators.when { try AccessTable.userNames($0) != [$0.session.user] }),
     Builtin("getGroupAccess(groupIds)") { call in
@@ -213,6 +215,15 @@ private struct AccessChange {
     guard AccessChange.known.contains(right) else { throw call.invalid(1, "must be a right such as TABLE_READ") }
     rights = right.hasSuffix("_WRITE") ? ["INSERT", "UPDATE", "DELETE"].map { right.dropLast(5) + $0 } : [right]
     objects = names == ["*"] ? nil : names
+  }
+
+  /// Administrators, and the owner of a database for the rights to it.
+  static let callers: Callers = .administrators.when { call in
+    guard let change = try? AccessChange(call), let objects = change.objects, !objects.isEmpty else { return true }
+    let session: SessionContext = change.session
+    return !change.rights.allSatisfy { right in
+      objects.allSatisfy { session.site.users.mayDelegate(right, to: $0, for: session.principal.identity) }
+    }
   }
 
   /// Whether a grant would change nothing. The grant of a limit takes something away.

@@ -93,6 +93,9 @@ package final class EngineBoard: SiteService, Sendable {
   /// Removes an engine, or all engines of a pipeline.
   /// - Throws: `.name` when there is none of that name, and the errors of `didDrop`.
   package func remove(_ name: String) throws {
+    for engine in own(name).map({ [$0] }) ?? allNamed.filter({ $0.pipeline == name }) {
+      try (engine as? StreamEngine)?.require(.drop)
+    }
     if let node = ((own(name) ?? own(name + "0")) as? StreamEngine)?.pipelineNode {
       try node.hub.requireControl(of: name)
       try node.hub.awaitCheckpoints(of: node, storesOffsets: true)

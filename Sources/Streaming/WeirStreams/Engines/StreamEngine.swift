@@ -103,6 +103,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// The creator, whose rights apply to metrics and output whoever appends the rows.
   private let author: Principal
   private let lineage = RowLineage()
+  /// Whether other users need a right for it, after `addAccessControl`.
+  private let isProtected = Atomic(false)
 
   /// Never called; the compiler would make one that calls itself.
   override init() { preconditionFailure("an engine is made from its definition") }
@@ -300,10 +302,34 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     }
   }
 
+  // MARK: Rights
+
+  /// The engine in `grant` and `deny`, where it has the rights of a shared table.
+  var secured: SecuredObject {
+    var object = SecuredObject(.shared, table: name)
+    object.sharer = author.identity.name
+    return object
+  }
+
+  func protect() { isProtected.store(true, ordering: .relaxed) }
+
+  /// - Throws: `.value` if the engine is protected, and the user of the task lacks the right.
+  @inline(__always)
+  func require(_ access: TableAccess) throws { if isProtected.load(ordering: .relaxed) { try requireRight(access) } }
+
+  @inline(never)
+  private func requireRight(_ access: TableAccess) throws {
+    guard let caller = Principal.current, let users = caller.policy as? UserDirectory else { return }
+    if let refusal = try users.refusal(access, to: secured, for: caller.identity, isProtected: true) { throw refusal }
+  }
+
   // MARK: Rows
 
   /// Checks that the user may see the rows that the engine gets, as new metrics and rules do.
-  func requireReadableInput() throws { try lineage.requireRead(unless: author) }
+  func requireReadableInput() throws {
+    try require(.read)
+    try lineage.requireRead(unless: author)
+  }
 
   func readableRows() throws -> TableSnapshot? {
     let rows: TableSnapshot? = try hold {
@@ -342,6 +368,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   func append(
     _ columns: [Vector], input: Int, message: MessageID? = nil, writesResults: Bool = true
   ) throws -> Int {
+    try require(.insert)
     let rows = try rows(columns, of: inputs[input])
     guard rows.rowCount > 0 else { return 0 }
     if rows.rowCount == 1, writesResults, takesScalars, try takeScalars(of: rows, message: message) { return 1 }
@@ -401,6 +428,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// - Parameter values: one for each column of the input.
   /// - Returns: false, with nothing done, for values that are not one element each.
   func append(row values: UnsafePointer<Cell>, input: Int, message: MessageID?) throws -> Bool {
+    try require(.insert)
     lineage.absorbCurrent()
     return try takesScalars && takeScalars(values, message: message) || take(values, input: input, message: message)
   }
@@ -463,6 +491,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     guard let core = core as? any SavedCore, !engineKind.isJoin else {
       throw KernelError.unsupported("a \(engineKind.rawValue) has no states that could be set back")
     }
+    try require(.read)
     try lineage.requireRead(and: output.destination?.table, unless: author)
     let rows = try rows(columns, of: inputs[0])
     return try hold {
@@ -621,13 +650,15 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
 
   /// Looks at the core, or changes it, as the only task.
   func withCore<Result>(_ body: (any EngineCore) throws -> Result) throws -> Result {
-    try hold { try body(core) }
+    try require(.alter)
+    return try hold { try body(core) }
   }
 
   /// Adds metrics that see the rows from now on, and columns for them to the output.
   /// - Throws: `.unsupported` for an engine that takes no more metrics.
   func add(_ new: AddedMetrics, text: String, as columns: TableSnapshot) throws {
     try requireReadableInput()
+    try require(.alter)
     try hold {
       guard let core = core as? any GrowingCore, pipeline == nil, snapshots == nil else {
         let reason = snapshots == nil ? "a \(engineKind.rawValue)" : "an engine with snapshots"

@@ -91,6 +91,22 @@ extension StreamCatalog {
       if let engine { try lease?.forget(engine.name) }
       return .missing
     },
+    Builtin("addAccessControl(table)") { call in
+      let session: SessionContext = call.session
+      let isName: Bool = call[0].isScalar && call[0].isTextual
+      let name: String? = try isName ? call.string(0) : session.shared.name(of: call[0])
+      let isTable: Bool = name.map(session.shared.isTable) ?? false
+      let named = name.flatMap(EngineBoard.of(session).own) as? StreamEngine
+      let engine: StreamEngine? = isTable ? nil : call[0].engine ?? named
+      guard let object = isTable ? name.map(session.shared.secured) : engine?.secured else {
+        throw call.invalid(0, "must be a shared table or a stream engine, or the name of one")
+      }
+      guard object.sharer == session.principal.identity.name || session.isAdministrator else {
+        throw KernelError.noPrivilege("Only its creator and administrators add access control to \(object.name)")
+      }
+      if let engine { engine.protect() } else { try session.site.users.protect(object) }
+      return .missing
+    },
     Builtin("getStreamEngineList()") { call in
       let engines = EngineBoard.of(call.session).allNamed
       return .table(
