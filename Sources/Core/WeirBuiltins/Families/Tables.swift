@@ -155,7 +155,9 @@ extension StandardCatalog {
     if call[index].isScalar, call[index].elementType.category != .other {
       return try Vector.repeating(call[index], count: rows)
     }
-    guard let vector = try call[index].vector?.typedIfEmpty() else { throw call.expected(index, "a vector, tuple, matrix or scalar") }
+    guard let vector = try call[index].vector?.typedIfEmpty() else {
+      throw call.expected(index, "a vector, tuple, matrix or scalar")
+    }
     guard let tuple = vector as? AnyVector else { return vector.sharingHeader() }
     let collapsed = try tuple.collapsed()
     if collapsed !== tuple { return collapsed }
@@ -199,7 +201,7 @@ extension StandardCatalog {
 
   // MARK: schema
 
-  static func columnDefinitions(_ snapshot: TableSnapshot, comments: [String]? = nil) throws -> Table {
+  package static func columnDefinitions(_ snapshot: TableSnapshot, comments: [String]? = nil) throws -> Table {
     let types = try StringVector(snapshot.columns.map(TypeDesignator.name))
     let numbers = try Vector.empty(.int, capacity: types.count)
     let extras = try Vector.empty(.int, capacity: types.count)

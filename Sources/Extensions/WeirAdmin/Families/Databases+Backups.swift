@@ -78,16 +78,11 @@ extension AdminCatalog {
       let partition = try BackupCall.partition(call, backup)
       let result = try DictionaryObject(keyType: .string, valueType: .any, isOrdered: true)
       let columns = try backup.columns(of: try call.string(3))
-      try result.set(
-        .string("schema"),
-        .table(
-          try Table(
-            names: ["name", "typeString"],
-            columns: [
-              try StringVector(columns.names), try StringVector(columns.columns.map { TypeDesignator.name(of: $0) }),
-            ])))
-      try result.set(.string("dfsPath"), .string(backup.directory + "/" + partition.path))
+      let path: String = backup.directory + "/" + partition.path
+      try result.set(.string("schema"), .table(try StandardCatalog.columnDefinitions(columns)))
+      try result.set(.string("dfsPath"), .string(path))
       try result.set(.string("rows"), .long(partition.rowCount))
+      try result.set(.string("chunkID"), try StandardCatalog.chunkIDs([path]).cell(at: 0))
       try result.set(.string("cid"), .long(partition.version))
       return .dictionary(result)
     },
