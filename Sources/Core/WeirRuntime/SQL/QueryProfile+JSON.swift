@@ -3,7 +3,7 @@ extension QueryProfile {
   /// The keys of clauses, by the words that begin the names of their steps.
   private static let clauses: [(words: String, key: String)] = [
     ("from", "from"), ("where", "where"), ("group by", "groupBy"), ("context by", "contextBy"),
-    ("pivot by", "pivotBy"), ("order by", "sort"), ("merge", "merge"),
+    ("cgroup by", "cgroupBy"), ("pivot by", "pivotBy"), ("order by", "sort"), ("merge", "merge"),
   ]
 
   /// The profile under DolphinDB's keys. The further key `steps` has the whole tree.
