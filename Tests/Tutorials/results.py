@@ -8,7 +8,7 @@ Record = dict[str, Any]
 WORD = re.compile(
     r"\d{4}[.-]\d\d(?:M|[.-]\d\d)|\d\d:\d\d(?::\d\d(?:\.\d+)?)?|-?\d+(?:\.\d+)?(?:[eE][-+]?\d+)?|[^\W\d_]+"
 )
-NUMBER = re.compile(r"-?\d+(?:\.(\d+))?(?:[eE]([-+]?\d+))?")
+NUMBER = re.compile(r"-?\d+(?:\.(\d+))?(?:[eE]([-+]?[0-2]?\d\d?|[-+]?30[0-8]))?")
 # Words that only the layout of a result has.
 LAYOUT = re.compile(
     r"#\d+|\b(?:col|C)\d+\b|\b(?:NULL|null|label|output|extra)\b|\b00[a-zA-Z]\b|(?<=\d)T(?=\d)|(?<=:\d\d)m\b"
