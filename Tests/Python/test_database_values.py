@@ -77,8 +77,8 @@ PARSERS = {
     "moment": datetime.fromisoformat,
     "clock": lambda text: datetime.fromisoformat("2000-01-01 " + text),
 }
-# The drivers round these on the way back, as the manual says.
-ROUNDED = {("sqlite", "0.1 + 0.2"), ("mariadb", "float")}
+# The server sends this type with six digits, also to its own client.
+ROUNDED = ("mariadb", "float")
 
 
 def shown(database, name, family, column):
@@ -142,13 +142,11 @@ def test_a_value_arrives_equal_or_with_a_warning(database, tmp_path, locale, zon
         found = stored[str(index)]
         lines = [int(line) for line in re.findall(rf"trip.dos:(\d+):.*`v{index}`", run.stderr)]
         first = script[: script.index(f" as v{index})")].count("\n") + 1
-        # SQLite stores a string with a zero byte, but its driver cannot read it back.
-        is_cut = (database.kind, family, expression) == ("sqlite", "text", "zero")
-        is_equal = are_equal(database, family, column, found, text) and not is_cut
+        is_equal = are_equal(database, family, column, found, text)
         if is_equal == (first + 1 in lines):
             faults.append((column, expression, found, "false warning" if is_equal else "silent change"))
         is_back = first + 2 in lines or f"unread {index}" in said or f"back {index}" in said
-        is_known = {(database.kind, expression), (database.kind, column)} & ROUNDED
+        is_known = (database.kind, column) == ROUNDED
         # A number in a string comes back in the database's spelling.
         if is_equal and not is_back and not is_known and expression != '"2.6"':
             faults.append((column, expression, found, "changed on the way back"))
@@ -198,6 +196,22 @@ def test_a_query_leaves_the_transaction_open_however_true_is_written(database, t
         odbc::execute(c, "begin"); odbc::execute(c, "delete from kept")
         t = odbc::query(c, "select 1"); odbc::execute(c, "rollback")"""
     assert warnings(weir(tmp_path, script)) == [] and database.sql("table kept") == [["1"]]
+
+
+@only(["sqlite"])
+def test_doubles_of_sqlite_keep_all_digits(database, tmp_path):
+    database.sql("""create virtual table words using fts5(s); insert into words values ('a'), ('a b');
+        create table thirds (n int, x real); create table near (a real, b real);
+        insert into near values (0.1 + 0.2, 1234567890123456.0)""")
+    script = """t = table(1..3000 as n, (1..3000) \\ 3 * pow(10.0, (1..3000) % 41 - 20) as x)
+        odbc::append(c, t, `thirds)
+        for (sql in ["select * from thirds", "-- note\\nselect n, x from thirds, words where words match 'b'"])
+            print(eqObj(odbc::query(c, sql).x, t.x), eqObj(odbc::query(c, sql, t[0:0], 700).x, t.x))
+        print(odbc::query(c, "select 0.1 + 0.2 as x").x[0] == 0.1 + 0.2)
+        t = odbc::query(c, "select * from near", table(1:0, `a`b, [DECIMAL64(2), LONG]))
+        print(t.a[0], t.b[0])"""
+    run = weir(tmp_path, database.connect + script)
+    assert (run.stdout.split(), warnings(run)) == (["true"] * 5 + ["0.30", "1234567890123456"], [])
 
 
 def test_exact_numbers_that_a_double_rounds(database, tmp_path):

@@ -9,14 +9,14 @@ struct SystemLibrary {
   ///   - files: the names to try, unless the environment variable `variable` has a path.
   ///   - prefix: the start of the names of its functions.
   /// - Throws: `.unsupported`, with the Debian package to install.
-  init(_ files: [String], variable: String, package: String, prefix: String) throws {
+  init(_ files: [String], variable: String?, package: String, prefix: String) throws {
     guard DynamicLibrary.isSupported else {
       throw KernelError(
         .unsupported, "this statically linked `weir` cannot load \(files[0])",
         hint: "use the `weir` of `pip install weirdb`, and install the package \(package)")
     }
     var reasons: [String] = []
-    for file in SystemProcess.environment(variable).map({ [$0] }) ?? files {
+    for file in variable.flatMap({ SystemProcess.environment($0) }).map({ [$0] }) ?? files {
       do {
         self.library = try DynamicLibrary(file)
         self.prefix = prefix
@@ -26,7 +26,7 @@ struct SystemLibrary {
     }
     throw KernelError(
       .unsupported, "a library cannot be loaded: \(reasons[0])",
-      hint: "install the package \(package), or set \(variable) to the path of \(files[0])")
+      hint: "install the package \(package)" + (variable.map { ", or set \($0) to the path of \(files[0])" } ?? ""))
   }
 
   /// - Precondition: `Function` is the C type of the function.

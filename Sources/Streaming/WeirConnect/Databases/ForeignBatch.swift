@@ -41,6 +41,11 @@ struct ForeignValues {
     offsets.append(end)
   }
 
+  mutating func removeLast() {
+    offsets.removeLast()
+    byteCount = offsets[count]
+  }
+
   @inline(never)
   private mutating func grow(to capacity: Int) throws {
     let larger: Buffer = try Buffer(byteCapacity: capacity)

@@ -60,6 +60,7 @@ struct ForeignDecoder {
     for row in 0..<values.count where values[row].count > 15 && !numbers[row].isNull {
       let digits: Slice<TextBytes> = values[row].drop { $0 <= 48 }
       guard digits.count - digits.reversed().prefix(while: { $0 <= 48 }).count > 15 else { continue }
+      if "\(numbers[row])".utf8.elementsEqual(values[row]) { continue }
       if SignificantDigits(values[row])?.isKept(by: numbers[row]) == false { rows.add(row) }
     }
     return rows

@@ -12,6 +12,7 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
   /// Whether PostgreSQL's driver has the option `ReadOnly`.
   private(set) var isReadOnly: Bool = false
   private(set) var handle: ODBCLibrary.Handle = nil
+  private(set) var sqliteValues: SQLiteValues?
   private var environment: ODBCLibrary.Handle = nil
   private var result: ODBCResult?
   private var cursor: PostgreSQLCursor?
@@ -62,7 +63,9 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
     if product == .sqlite {
       // Without this option, the driver would hold a whole result in memory.
       try check(library.disconnect(handle))
-      try connect(source.text + (source.text.hasSuffix(";") ? "" : ";") + "StepAPI=1")
+      sqliteValues = try SQLiteValues {
+        try connect(source.text + (source.text.hasSuffix(";") ? "" : ";") + "StepAPI=1")
+      }
     } else if product == .postgresql {
       try set(.usesCursor, 0)
       try set(.booleansAreStrings, 0)

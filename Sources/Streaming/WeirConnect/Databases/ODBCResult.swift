@@ -35,6 +35,7 @@ final class ODBCResult {
   private let library: ODBCLibrary
   private let product: ForeignDialect
   private let rereadsBoundColumns: Bool
+  private let sqliteValues: SQLiteValues?
   /// The bytes that each column needs as text; nil when its values may be longer than `widthMax`.
   private var widths: [Int?] = []
   private var bindings: [Binding] = []
@@ -55,6 +56,7 @@ final class ODBCResult {
     library = link.library
     product = link.product
     rereadsBoundColumns = link.rereadsBoundColumns
+    sqliteValues = link.sqliteValues
     fetchedCount = try statement.allocateLengths(1)
     statuses = try statement.allocate(bytes: 2 * Self.blockRowsMax)
       .initializeMemory(as: UInt16.self, repeating: 0, count: Self.blockRowsMax)
@@ -177,6 +179,8 @@ final class ODBCResult {
       if unread.isEmpty { try fetchBlock() }
       let rows: Range<Int> = unread.prefix(room)
       try copy(rows, to: &batch.values)
+      // A block of SQLite has one row.
+      if !rows.isEmpty { try sqliteValues?.restore(row: pageRowCount - 1, in: batch) }
       unread = rows.upperBound..<unread.upperBound
     }
     batch.isLast = isAtEnd

@@ -156,8 +156,8 @@ struct ODBCTarget {
         let text: String = values.text(at: row)
         if kind == .binary { return ForeignBytes.bytes(of: text).count >= size }
         if type == .char, values.cell(at: row).rawInteger == 0 { return false }
-        // Two of the drivers end a string at a zero byte.
-        guard product == .mysql || type == .blob || !text.utf8.contains(0) else { return false }
+        // PostgreSQL's driver ends a string at a zero byte.
+        guard product != .postgresql || type == .blob || !text.utf8.contains(0) else { return false }
         return text.utf8.last != 0x20 || product == .sqlite || !isPadded && text.unicodeScalars.count <= size
       }
     }
