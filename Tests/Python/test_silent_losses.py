@@ -14,6 +14,9 @@ SETUP = """t = table(1 2 3 as id, [10.5, NULL, -1.0] as price, 7 8 9 as qty, 2 3
 DISK = 'p = database("dfs://d", VALUE, 1 2 3).createPartitionedTable(t, `p, `id); n = tableInsert(p, t); '
 SERIES = "create database d keep 36500; create stable d.s (ts timestamp, v int) tags (k int); "
 SERIES += "create table d.m (ts timestamp, v int); "
+DAYS = "set timezone 'America/Lima'; create database u keep 36500 precision 'us'; "
+DAYS += "create table u.m (ts timestamp, seen timestamp, due timestamp); "
+DAYS += "insert into u.m values ('2024-03-15', '2024-03-15 09:30:00', '2024-03-16') ('2024-03-16', null, null); "
 MISTAKES = {
     "temporary-table": [
         "create table notes (id int); insert into notes values (1)",
@@ -46,7 +49,11 @@ MISTAKES = {
         "select * from t join (select day as d from t) u on t.ts = u.d",
         "lj(t, table([2024.03.15] as d), `ts, `d)",
         DISK + "select count(*) from p where ts = 2024.03.15",
-        SERIES + "select * from d.m where ts = 2024.03.15;",
+        SERIES + "insert into d.m select ts, qty from t; select * from d.m where ts = 2024.03.15;",
+        SERIES + "insert into d.m select ts, qty from t; flush database d; delete from d.m where ts = 2024.03.15;",
+        SERIES + "insert into d.m select ts, qty from t; select * from (select ts from d.m) where 2024.03.15 != ts;",
+        DAYS + "select * from u.m where seen = 2024.03.15;",
+        DAYS + "set timezone 'Asia/Tokyo'; select * from u.m where ts = 2024.03.15;",
     ],
 }
 MEANT = [
@@ -57,6 +64,8 @@ MEANT = [
     SERIES + "insert into d.a using d.s tags (1) values (7, 1) d.b using d.s tags (2) values (7, 2) (5, 2);",
     SERIES + "create table d.c (ts timestamp, k int composite key, v int); insert into d.c values (7, 1, 1) (7, 2, 2);",
     SERIES + "insert into d.m values (1714550520000, 3); select * from d.m where date(ts) = 2024.05.01;",
+    DAYS + "select * from u.m where ts = 2024.03.15 and due = 2024.03.16;",
+    DAYS + "flush database u; delete from u.m where ts = 2024.03.15;",
     "delete from t where price < 0 and price is not null",
     "delete from t where price < 0 or price is null",
     "delete from t where id != 2, price < 0; delete from t where price > 0",

@@ -32,10 +32,18 @@ package enum DateComparison {
 
   /// Reports timestamps that are tested for equality with dates.
   package static func warnOfMidnight(_ times: String, at span: SourceSpan, in session: SessionContext) throws {
-    try session.reportHabit(
-      .midnightMatch, at: span, "`\(times)` holds timestamps, which equal a DATE only at midnight",
-      hint: "for the whole day, compare `date(\(times))`")
+    try session.reportHabit(.midnightMatch, at: span, midnightText(times), hint: midnightHint(times))
   }
+
+  package static func warnOfMidnight(_ times: String, from origin: WarningOrigin) throws {
+    try origin.warn(.midnightMatch, midnightText(times), hint: midnightHint(times))
+  }
+
+  private static func midnightText(_ times: String) -> String {
+    "`\(times)` has a time of day, so it equals a DATE only at midnight"
+  }
+
+  private static func midnightHint(_ times: String) -> String { "for the whole day, compare `date(\(times))`" }
 
   /// - Parameter numbers: a scalar, or the list or pair of `in` and `between`.
   @inline(never)

@@ -230,11 +230,9 @@ struct ExpressionBinder {
   ) throws -> VectorExpression {
     if let quantified = try quantified(operation, left, right) { return quantified }
     if operation.kernel.isComparison {
-      if operation == .equal || operation == .notEqual {
-        try warnOfMidnight(left, comparedWith: right)
-        try warnOfMidnight(right, comparedWith: left)
-      }
-      return try comparison(operation, bindKeepingKind(left), bindKeepingKind(right))
+      let compared: VectorExpression = try comparison(operation, bindKeepingKind(left), bindKeepingKind(right))
+      guard operation == .equal || operation == .notEqual else { return compared }
+      return try checkingMidnight(checkingMidnight(compared, of: left, with: right), of: right, with: left)
     }
     var joins =
       try operation == .add && (isJoining || legacy.alwaysJoinsStrings || asksToJoin(right) || asksToJoin(left))

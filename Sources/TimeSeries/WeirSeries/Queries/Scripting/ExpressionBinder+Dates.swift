@@ -26,12 +26,29 @@ extension ExpressionBinder {
     return try constant(time)
   }
 
-  /// Warns of `ts = 2024.03.15`, with a DATE of the script.
-  func warnOfMidnight(_ column: Expression, comparedWith day: Expression) throws {
-    guard let session = caller?.statementSession, !session.prefersTimeSeries, let name = column.seriesName,
-      try scriptTime(day)?.elementType == .date, try isColumn(column), try bind(column).type.form == .time
-    else { return }
-    try DateComparison.warnOfMidnight(name.text, at: column.span, in: session)
+  /// Warns of `ts = 2024.03.15`, with a DATE of the script, if a sample of the column has a time of day.
+  /// - Returns: the comparison, which takes the sample from its rows unless the column is the key of a table.
+  func checkingMidnight(
+    _ comparison: VectorExpression, of column: Expression, with day: Expression
+  ) throws -> VectorExpression {
+    guard let session = caller?.statementSession, !session.prefersTimeSeries, let name = column.seriesName?.text,
+      try scriptTime(day)?.elementType == .date, try isColumn(column), case let times = try bind(column),
+      times.type.form == .time, session.isWanted(.midnightMatch, at: column.span)
+    else { return comparison }
+    // The scan of a table leaves out the keys that differ, so the comparison would see only midnight.
+    if let source = (scope as? any SourceScope)?.source, times.column == 0, source.store != nil {
+      if try clock.hasTimeOfDay(source.sampleOfKeys(in: clock.precision)) {
+        try DateComparison.warnOfMidnight(name, at: column.span, in: session)
+      }
+      return comparison
+    }
+    let origin: WarningOrigin = WarningOrigin(session, at: column.span)
+    return VectorExpression(comparison.type, of: [comparison]) { [clock] batch in
+      if origin.isCheckDue(), try clock.hasTimeOfDay(times.values(batch)) {
+        try DateComparison.warnOfMidnight(name, from: origin)
+      }
+      return try comparison.values(batch)
+    }
   }
 
   /// The value of a DATE or DATETIME that a literal or variable gives, and that small integers may shift.
@@ -99,5 +116,33 @@ extension ExpressionBinder {
     try session.reportHabit(
       .dateUnit, at: count.span, "on a time-series table, this number counts ticks, and not days",
       hint: "write its unit, as in `\(number)d`, or `\(number)a` for milliseconds")
+  }
+}
+
+/// A scope whose columns are those of a source, at the same indices.
+protocol SourceScope: ExpressionScope {
+  var source: SeriesSource { get }
+}
+
+extension RowScope: SourceScope {}
+
+extension SeriesClock {
+  /// Whether one of the first ticks lies after midnight.
+  fileprivate func hasTimeOfDay(_ ticks: Vector) -> Bool {
+    (0..<min(ticks.count, 48)).contains {
+      !ticks.isNull(at: $0) && midnight(before: ticks.integer(at: $0)) != ticks.integer(at: $0)
+    }
+  }
+}
+
+extension SeriesSource {
+  /// The ticks of some keys that need no read from disk: the ends of the last segments, and the last rows of the head.
+  fileprivate func sampleOfKeys(in wanted: TimePrecision) throws -> Vector {
+    guard let rows = try snapshot?.store ?? store?.snapshot(of: []) else { return try .empty(.long) }
+    var times: [Int64] = (0..<rows.head[0].count).suffix(16).map(rows.time)
+    for view in rows.segments.suffix(16) { times += [view.times.lowerBound, view.times.upperBound] }
+    let own: TimePrecision = snapshot?.precision ?? precision
+    let ticks: Vector = try FixedVector.ofIntegers(.long, count: times.count) { times[$0] / own.unitsPerTick }
+    return try wanted.ticks(ticks, of: own)
   }
 }

@@ -147,8 +147,8 @@ private final class DeletionSearch {
 }
 
 /// The names that the conditions of `delete` can use: the time, and the tags.
-private final class DeletionScope: ExpressionScope {
-  private let source: SeriesSource
+private final class DeletionScope: SourceScope {
+  let source: SeriesSource
   /// The indices of the columns that have been bound.
   private(set) var named: Set<Int> = []
 
