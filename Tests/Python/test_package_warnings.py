@@ -2,8 +2,10 @@
 
 import contextlib
 import datetime as dt
+import json
 import re
 import warnings
+from pathlib import Path
 
 import pytest
 
@@ -12,7 +14,12 @@ from weir import dbapi
 
 SETUP = """t = table(1 2 3 as id, [10.5, NULL, -1.0] as price, 100000 250 301 as qty, `a`b`a as city,
   2024.03.15T09:30:00.000 + 0..2 as ts, take(2024.03.15, 3) as day); x = 1 2 4; limits = {"amount": 1}
-create database d keep 36500; create table d.m (ts timestamp, v int);
+create database d keep 36500; create table d.m (ts timestamp, v int); insert into d.m values (now, 1);
+"""
+ENGINE = "createTimeSeriesEngine(`e, ?, 1000, <[{}]>, t, table(1:0, `ts`low`high, [TIMESTAMP, INT, INT]), `ts)"
+ODBC = """c = odbc::connect("Driver=SQLite3;Database=:memory:")
+odbc::execute(c, "create table u (k decimal(19,0), ts datetime)")
+odbc::execute(c, "insert into u values (1234567890123456789, '2024-11-03 06:30:00Z')")
 """
 # The name of the warning for literals, the statement, and its values. A star marks the checks of the text, which give
 # `parameter-habit` for a parameter.
@@ -56,13 +63,31 @@ EXAMPLES = [
     ("asof-key", "select * from aj(t, t, `ts`city) where id > ?", [0]),
     ("midnight-match", "select * from t where ts = ?", [dt.date(2024, 3, 15)]),
     ("midnight-match", "select * from d.m where ts = ?", [dt.date(2024, 3, 15)]),
+    ("lost-rows", "append!(database('dfs://r', RANGE, [0, ?]).createPartitionedTable(t, `p, `id), t)", [2]),
+    ("metric-order", ENGINE.format("max(qty) as high, min(qty) as low"), [1000]),
+    ("late-rows", "e = " + ENGINE.format("min(qty), max(qty)") + "; append!(e, t[2 0])", [1000]),
+    ("missing-return", "def f(a) { a * 2 }; f(?) + 1", [1]),
+    ("json-key", "parseJsonTable(?, table([`heat] as name, [`INT] as type))", ['{"Heat": 1}']),
+    ("sort-key", "select sum(qty) from t where id > ? group by city order by 1", [0]),
+    ("outer-aggregate", "select (select sum(qty)) from t where id > ?", [0]),
+    ("null-samples", "kmeans(matrix(t.price), ?)", [2]),
+    ("file-format", "saveText(t, ?)", ["t.json"]),
+    ("unused-option", "database(, VALUE, 1 2, engine=?)", ["TSDB"]),
+    ("changed-meaning", "select * from t where id > ? + qty\n- 100", [0]),
+    ("hidden-builtin", "def rms(x): 1\nrms(?)", [0]),
+    ("changed-value", ODBC + "odbc::query(c, ?)", ["select k from u"]),
+    ("lost-zone", "set timezone 'America/New_York';\n" + ODBC + "odbc::query(c, ?)", ["select ts from u"]),
+    ("digit-characters", ODBC + "odbc::append(c, table([char(?)] as k), `u)", [55]),
+    ("open-transaction", ODBC + "odbc::execute(c, ?); odbc::append(c, table([1] as k), `u); odbc::close(c)", ["begin"]),
 ]
+# These need a restart, a cluster, a server, a million rows or an editor, and have their tests there.
+ELSEWHERE = "partial-checkpoint repeated-results local-engine unstored-job fewer-columns join-backlog closure-copy"
 
 
 def literal(value):
     if isinstance(value, dt.date):
         return value.strftime("%Y.%m.%d")
-    return f'"{value}"' if isinstance(value, str) else str(value)
+    return json.dumps(value) if isinstance(value, str) else str(value)
 
 
 @contextlib.contextmanager
@@ -75,7 +100,8 @@ def recording():
 
 
 @pytest.mark.parametrize(("name", "text", "values"), EXAMPLES)
-def test_each_way_gives_the_warning(tmp_path, name, text, values):
+def test_each_way_gives_the_warning(tmp_path, monkeypatch, name, text, values):
+    monkeypatch.chdir(tmp_path)
     rest = iter(values)
     script = re.sub(r"\?", lambda _: literal(next(rest)), text)
     ways = [lambda c: c.session.run(script), lambda c: c.session.sql(text, values), lambda c: c.execute(text, values)]
@@ -88,6 +114,12 @@ def test_each_way_gives_the_warning(tmp_path, name, text, values):
         found.append(names)
     bound = "parameter-habit" if name.endswith("*") else name
     assert found == [[name.rstrip("*")], [bound], [bound]]
+
+
+def test_each_warning_of_the_manual_has_an_example():
+    page = (Path(__file__).parents[2] / "docs/warnings.md").read_text()
+    names = {name.rstrip("*") for name, _, _ in EXAMPLES} | {"parameter-habit", *ELSEWHERE.split()}
+    assert set(re.findall(r"^\| `([a-z-]+)` \|", page, re.M)) == names
 
 
 def test_a_habit_with_a_parameter_stops_no_job_and_has_the_comment_of_its_literal():
