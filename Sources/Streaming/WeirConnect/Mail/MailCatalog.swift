@@ -69,7 +69,7 @@ private final class MailServers: SiteService {
     guard Self.providers.contains(domain), let server = ServerAddress(host: "smtp." + domain, port: 25) else {
       throw KernelError(
         .value, "no mail server is known for '\(domain)'",
-        hint: "call `httpClient::emailSmtpConfig(\"\(domain)\", host, port)` first")
+        hint: "call `httpClient::emailSmtpConfig(\"\(domain)\", host, port)` first, and again after each restart")
     }
     return server
   }
