@@ -153,6 +153,23 @@ def test_a_batch_with_a_bad_row_stores_nothing(db):
     assert db.execute("select * from t").fetchall() == []
 
 
+@pytest.mark.parametrize(
+    "insert",
+    ["/* values */ INSERT INTO t(ts, v) VALUES($ts,$v) ;", "-- insert\ninsert into t (ts, v)\nvalues (\n$ts, $v)"],
+)
+def test_the_parser_decides_what_is_a_batch(db, insert):
+    with pytest.raises(dbapi.DataError):
+        db.executemany(insert, [{"ts": 1, "v": 1}, {"ts": 2, "v": 2**40}])
+    assert db.execute("select v from t").fetchall() == []
+    assert db.executemany(insert, [{"ts": 1, "v": 1}, {"ts": 2, "v": 2}]).rowcount == 2
+
+
+@pytest.mark.parametrize("row", ["(?, ? + 0)", "((?), ?)", "(?, ?) // weir: ignore lost-fraction", "(?, ?); 1"])
+def test_other_inserts_run_for_each_row(db, row):
+    db.executemany(f"insert into t (ts, v) values {row}", [(1, 5), (2, 6)])
+    assert db.execute("select v from t").fetchall() == [(5,), (6,)]
+
+
 def test_rollback_fails_whenever_something_may_have_been_written(db):
     db.execute("def f() { return 1 }")
     db.commit()
@@ -241,6 +258,9 @@ def test_a_mapping_may_have_more_keys(db):
     db.executemany("insert into t (ts, v) values ($ts, $v)", [row])
     db.executemany("update t set v = v + $v", [row])
     assert db.execute("select v from t where v > $v and nvl(s, '') != '$value'", row).fetchall() == [(2,)]
+    db.commit()
+    db.execute("select v from t where v = $v", row)
+    db.rollback()
     with pytest.raises(dbapi.ProgrammingError, match="has no value"):
         db.execute("select v from t where v > $w", row)
 

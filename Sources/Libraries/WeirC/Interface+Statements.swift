@@ -26,6 +26,27 @@ private final class ForeignStatement: ForeignObject, @unchecked Sendable {
     self.session = session
   }
 
+  private func parsed(in session: Session) throws -> PreparedUnit {
+    let unit: PreparedUnit =
+      try self.unit ?? PreparedUnit(text, name: "script", in: session.context, maySpill: maySpill)
+    self.unit = unit
+    return unit
+  }
+
+  /// The dictionary of `weir_start_describe`.
+  func description(in session: Session) throws -> Value {
+    let unit: PreparedUnit = try parsed(in: session)
+    let facts: DictionaryObject = try DictionaryObject(keyType: .string, valueType: .any)
+    try facts.set(.string("names"), .vector(try StringVector(unit.parameters.names)))
+    try facts.set(.string("inserts"), .bool(unit.startsWithInsert))
+    if let insert = unit.rowInsert(in: session.context) {
+      try facts.set(.string("head"), .string(insert.head))
+      try facts.set(.string("markers"), .vector(try StringVector(insert.markers)))
+      try facts.set(.string("takesVectors"), .bool(insert.takesVectors))
+    }
+    return Value(Cell.dictionary(facts))
+  }
+
   func run(_ arguments: [(name: String, value: Value)], in session: Session) throws -> Value? {
     var positional: [Value] = []
     var named: [String: Value] = [:]
@@ -41,8 +62,7 @@ private final class ForeignStatement: ForeignObject, @unchecked Sendable {
     mayHaveWritten.store(true, ordering: .relaxed)
     defer { mayHaveWritten.store(unit?.mayHaveWritten ?? false, ordering: .relaxed) }
     return try session.withVariables(variables) {
-      let unit = try self.unit ?? PreparedUnit(text, name: "script", in: session.context, maySpill: maySpill)
-      self.unit = unit
+      let unit = try parsed(in: session)
       let values = positional + unit.parameters.names.compactMap { named[$0] }
       let result = try session.execute(unit, count: positional.count, names: Array(named.keys)) { values[$0] }
       if unit.changesRows { changedRows.store(Int64(session.context.matchedRowCount), ordering: .relaxed) }
@@ -122,6 +142,18 @@ package func weir_start_execute(
       if statement.maySpill, let rows = value.cell.spilledResult { return try ForeignValue(rows) }
       return ForeignValue(value, from: origin)
     }.retained()
+  } catch {
+    return ForeignTask(failing: error, in: statement?.session).retained()
+  }
+}
+
+@c @implementation
+package func weir_start_describe(_ statement: OpaquePointer?) -> OpaquePointer? {
+  let statement: ForeignStatement? = ForeignStatement.of(statement)
+  do {
+    let statement: ForeignStatement = try required(statement, "statement")
+    let origin = statement.session.origin
+    return try statement.session.start { ForeignValue(try statement.description(in: $0), from: origin) }.retained()
   } catch {
     return ForeignTask(failing: error, in: statement?.session).retained()
   }

@@ -75,6 +75,37 @@ package final class PreparedUnit {
     }
   }
 
+  package var startsWithInsert: Bool {
+    if case .insert? = parts.first?.first?.kind { true } else { false }
+  }
+
+  /// Describes a text that is one `insert` of one row of parameters, so that a driver can write its rows in batches.
+  /// - Returns: the text before the first parameter, the parameters as written, and whether the table takes a vector
+  ///   for each of them; nil for any other text.
+  package func rowInsert(in session: SessionContext) -> (head: String, markers: [String], takesVectors: Bool)? {
+    guard parts.count == 1, parts[0].count == 1, case .insert(let insert) = parts[0][0].kind,
+      insert.targets.count == 1, case .values(let rows) = insert.targets[0].rows, rows.count == 1
+    else { return nil }
+    var markers: [String] = []
+    for value in rows[0] {
+      guard let value, case .name(let name) = value.kind, ScriptParameters.isVariableName(name.text),
+        source.bytes[value.span.range.lowerBound] != UInt8(ascii: "(")
+      else { return nil }
+      markers.append(source.text(value.span))
+    }
+    guard let start = rows[0].first??.span.range.lowerBound else { return nil }
+    let head: String = String(decoding: source.bytes[..<start], as: UTF8.self)
+    // A batch would lose a comment after the first parameter, and would not bind the parameters of tags.
+    let rest: [UInt8] = source.bytes[start...].filter { $0 > 32 && $0 != UInt8(ascii: ";") }
+    guard rest.elementsEqual((markers.joined(separator: ",") + ")").utf8),
+      !head.utf8.contains(where: "?$".utf8.contains)
+    else { return nil }
+    let lowerer: Lowerer = Lowerer(session: session)
+    let scope: Scope = Scope(enclosing: nil, isTopLevel: true)
+    let target: InsertStatement.Target = lowerer.withColumnList(insert.targets[0], scope)
+    return (head, markers, !lowerer.isTimeSeries(Statement(.insert(InsertStatement(targets: [target]))), scope))
+  }
+
   /// - Throws: `.arguments` unless there is one value for each parameter.
   package func check(count: Int, names: [String]) throws {
     guard count == parameters.count else {

@@ -192,6 +192,11 @@ int weir_execute(weir_statement *statement, const char *const *names, weir_value
                  weir_value **result);
 weir_task *weir_start_execute(weir_statement *statement, const char *const *names, weir_value *const *values,
                               size_t count);
+/* Parses a statement without running it. The task gives a dictionary: "names" has the words of its `$name` parameters,
+ * and "inserts" is true if it begins with an `insert`. A script that is one `insert` of one row of parameters also has
+ * "head", the text before the first parameter; "markers", the parameters as written; and "takesVectors", which is true
+ * if the table takes a vector of rows for each of them. */
+weir_task *weir_start_describe(weir_statement *statement);
 /* Frees a statement, before or after its session is closed. Its tasks go on. */
 void weir_finalize(weir_statement *statement);
 /* Gives the tokens of a script as a vector of strings, without blanks and comments. */

@@ -62,6 +62,8 @@ class Task(c_void_p):
 class Statement(c_void_p):
     """Owns a `weir_statement`."""
 
+    description: dict[str, Any] | None = None
+
     def __del__(self) -> None:
         if self:
             lib.weir_finalize(self)
@@ -91,6 +93,7 @@ _PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "changed_rows": (c_int64, _P),
     "may_have_written": (c_bool, _P),
     "start_execute": (Task, _P, _P, _P, c_size_t),
+    "start_describe": (Task, _P),
     "finalize": (None, _P),
     "tokens": (c_int, c_char_p, _P),
     "new_planner": (c_int, _P),

@@ -86,18 +86,11 @@ class Query:
         self._words = tokens(text)
 
     def warn(self, frames: Mapping[str, object]) -> None:
-        """Warns of habits from other drivers that mean something else here."""
+        """Warns of a `delete` from a frame, which changes only its copy."""
         for index, word in enumerate(self._words if frames else ()):
             if word in frames and (self._word(index - 2), self._word(index - 1)) == ("delete", "from"):
                 advice = f"upload it first, as with `s[{word!r}] = {word}`"
                 _notices.warn("frame-copy", f"`delete` changes only a temporary copy of the frame `{word}`; {advice}")
-        count = len(self.values)
-        if count > 1 and self._word(0) == "insert":
-            if all(
-                name == "?" and isinstance(value, (list, tuple)) and len(value) == count for name, value in self.values
-            ):
-                advice = "for rows use `executemany` of `weir.dbapi`, and for columns `$name` parameters"
-                _notices.warn("lists-as-columns", f"each of the {count} parameters is a column, not a row; {advice}")
 
     def warn_of_days(self, tables: Mapping[str, set[str]]) -> None:
         """Warns of `d - 30` and `max(d) - 30` for the `midnight_columns` of the tables."""

@@ -124,7 +124,30 @@ class Session:
             query.warn(frames)
             query.warn_of_days(self._midnights | {name: midnight_columns(frame) for name, frame in frames.items()})
             query.match_durations(self._durations | {name: duration_columns(frame) for name, frame in frames.items()})
-            return self._execute(self._prepare(query.text, is_large), [*query.values, *frames.items()], timeout)
+            statement: Statement = self._prepare(query.text, is_large)
+            if not frames:
+                self._warn_of_lists(statement, query.values)
+            return self._execute(statement, [*query.values, *frames.items()], timeout)
+
+    def _warn_of_lists(self, statement: Statement, values: list[tuple[str, Any]]) -> None:
+        """Warns of an insert whose parameters look like rows, as other drivers take them."""
+        count: int = len(values)
+        lists: Iterable[bool] = (
+            name == "?" and isinstance(value, (list, tuple)) and len(value) == count for name, value in values
+        )
+        if count > 1 and all(lists) and self._describe(statement)["inserts"]:
+            advice: str = "for rows use `executemany` of `weir.dbapi`, and for columns `$name` parameters"
+            _notices.warn("lists-as-columns", f"each of the {count} parameters is a column, not a row; {advice}")
+
+    def _describe(self, statement: Statement) -> dict[str, Any]:
+        """The dictionary of `weir_start_describe`, which is asked once."""
+        if statement.description is None:
+            facts: Handle = self._perform(lambda _: lib.weir_start_describe(statement), is_counted=False)
+            statement.description = {
+                key: value.to_list() if key in ("names", "markers") else value
+                for key, value in to_python(facts).items()
+            }
+        return statement.description
 
     def _prepare(self, text: str, is_large: bool = False) -> Statement:
         statement, prepare = Statement(), lib.weir_prepare_large if is_large else lib.weir_prepare
@@ -343,10 +366,11 @@ class Session:
         *arguments: object,
         timeout: float | None = None,
         tick: Callable[[], None] | None = None,
+        is_counted: bool = True,
     ) -> Handle:
         """Starts a task, and waits for its value. An exception meanwhile, such as Ctrl-C, stops the task."""
         _callbacks.drop_released()
-        self._task_count += 1
+        self._task_count += is_counted
         task, thread = Task(), threading.get_ident()
         try:
             if not _subscription.is_in_handler():

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from typing import Any
 
 from .. import _session
 from .._native import Handle, Statement, lib
-from .._query import Parameters, Query
+from .._query import Parameters, bound
 from .._session import Path, Session
 from . import _errors
 from ._cursor import Cursor
+from ._many import used
 
 _MILLISECONDS_MAX: int = 2**31 - 1
 
@@ -78,21 +80,25 @@ class Connection:
         if self.session._is_shut_down:
             raise _errors.InterfaceError("the connection is closed")
 
-    def _run(self, query: Query) -> tuple[Statement, Handle]:
+    def _run(self, text: str, parameters: Parameters) -> tuple[Statement, Handle]:
         """Runs a statement, and notes whether it may have written. A repeated query is not parsed again."""
         session, last = self.session, self._last_query
         earlier_count = session._task_count
-        if last and last[:2] == (query.text, earlier_count):
+        if last and last[:2] == (text, earlier_count):
             statement = last[2]
         else:
-            statement = session._prepare(query.text, is_large=True)
+            statement = session._prepare(text, is_large=True)
+        values: list[tuple[str, Any]] = bound(used(parameters, session, statement))
+        if values and all(isinstance(value, tuple) for _, value in values) and session._describe(statement)["inserts"]:
+            raise _errors.ProgrammingError("the parameters are a list of rows; use `executemany`", "arguments")
+        session._warn_of_lists(statement, values)
         try:
-            value = session._execute(statement, query.values)
+            value = session._execute(statement, values)
         finally:
             only_reads: bool = not lib.weir_may_have_written(statement)
             if only_reads and earlier_count == self._clean_count:
                 self._clean_count = min(earlier_count + 1, session._task_count)
-        self._last_query = (query.text, earlier_count + 1, statement) if only_reads else None
+        self._last_query = (text, earlier_count + 1, statement) if only_reads else None
         return statement, value
 
 

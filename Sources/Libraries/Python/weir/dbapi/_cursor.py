@@ -10,11 +10,11 @@ from .. import _native
 from .._batches import is_table
 from .._errors import Error
 from .._native import Handle, Statement, lib
-from .._query import Parameters, Query
+from .._query import Parameters
 from .._session import Session
 from .._values import PART_ROWS, Table, Vector, rows_of, to_python
 from ._errors import InterfaceError, ProgrammingError, translated
-from ._many import checked, execute_many, used
+from ._many import checked, execute_many
 from ._types import Column, described
 
 Row = tuple[Any, ...]
@@ -31,7 +31,7 @@ class _Connection(Protocol):
     def rollback(self) -> None: ...
     def close(self) -> None: ...
     def _check_open(self) -> None: ...
-    def _run(self, query: Query) -> tuple[Statement, Handle]: ...
+    def _run(self, text: str, parameters: Parameters) -> tuple[Statement, Handle]: ...
 
 
 class _Result:
@@ -92,20 +92,11 @@ class Cursor:
     def execute(self, operation: str, parameters: Parameters | None = ()) -> Cursor:
         """Runs a script with a sequence of values for each `?`, or a mapping of values for each `$name`."""
         self._reset()
-        session = self.connection.session
-        with translated(), session._noticing():
-            query = Query(operation, () if parameters is None else used(checked(parameters), operation))
-            if (
-                query.values
-                and all(isinstance(value, tuple) for _, value in query.values)
-                and query._word(0) == "insert"
-            ):
-                raise ProgrammingError("the parameters are a list of rows; use `executemany`", "arguments")
-            query.warn({})
+        with translated(), self.connection.session._noticing():
             try:
-                statement, value = self.connection._run(query)
+                statement, value = self.connection._run(operation, () if parameters is None else checked(parameters))
             except Error as error:
-                if error.kind == "name" and "sqlite_master" in query._words:
+                if error.kind == "name" and "sqlite_master" in error.message:
                     raise ProgrammingError(f"{_NO_SQLITE}\n{error}", "name", _NO_SQLITE) from None
                 raise
             self._result = _Result(value) if value else None

@@ -6,22 +6,19 @@ import datetime
 import decimal
 import itertools
 import math
-import re
 import uuid
 from collections.abc import Collection, Iterable, Iterator, Mapping, Set
 from typing import Any
 
 from .._convert import _is_instance
 from .._native import Statement, lib
-from .._query import Parameters, bound, tokens
+from .._query import Parameters, bound
 from .._session import Session
 from ._errors import ProgrammingError
 
 _BATCH_ROWS = 1 << 20
 # A time-series insert takes no vectors, so its text repeats the markers, up to so many.
 _MARKERS_MAX = 1 << 14
-_MARKER = r"\s*(?:\?|\$\w+)\s*"
-_PLAIN_INSERT = re.compile(rf"(\s*insert\s+into\s[^;?$]+?\bvalues)\s*\(({_MARKER}(?:,{_MARKER})*)\)[\s;]*", re.I)
 _SCALARS = (int, float, str, bytes, datetime.date, datetime.time, decimal.Decimal, uuid.UUID)
 
 _Run = tuple[str, Parameters]
@@ -36,19 +33,18 @@ def checked(parameters: Parameters) -> Parameters:
     return parameters
 
 
-def used(parameters: Parameters, text: str) -> Parameters:
+def used(parameters: Parameters, session: Session, statement: Statement) -> Parameters:
     """The parameters without the keys of a mapping that the statement does not name."""
-    if type(parameters) in (tuple, list) or not isinstance(parameters, Mapping):
+    if type(parameters) in (tuple, list) or not isinstance(parameters, Mapping) or not parameters:
         return parameters
-    pairs: Iterator[tuple[str, str]] = itertools.pairwise(("", *tokens(text)))
-    names: set[str] = {word.rpartition("$")[2] for before, word in pairs if before == "$" or "$" in word}
+    names: list[str] = session._describe(statement)["names"]
     return {name: value for name, value in parameters.items() if str(name) in names}
 
 
 def execute_many(session: Session, text: str, rows: Iterable[Parameters]) -> int:
     """Returns the number of changed rows, or -1 for a statement that has no such number."""
-    total, prepared, statement = 0, None, Statement()
-    for own_text, parameters in _runs(session, text, iter(rows)):
+    total, prepared, statement = 0, text, session._prepare(text)
+    for own_text, parameters in _runs(session, text, statement, iter(rows)):
         if own_text != prepared:
             prepared, statement = own_text, session._prepare(own_text)
         session._execute(statement, bound(parameters))
@@ -56,25 +52,21 @@ def execute_many(session: Session, text: str, rows: Iterable[Parameters]) -> int
     return max(total, -1)
 
 
-def _runs(session: Session, text: str, rows: Iterator[Parameters]) -> Iterator[_Run]:
-    words, match = [word.lower() for word in tokens(text)], _PLAIN_INSERT.fullmatch(text)
-    # The tokens rule out a second statement or table, and markers in a comment.
-    if (
-        not match
-        or words.count("insert") != 1
-        or words.count("values") != 1
-        or tokens(match[1])[-1].lower() != "values"
-    ):
-        yield from ((text, used(checked(row), text)) for row in rows)
+def _runs(session: Session, text: str, statement: Statement, rows: Iterator[Parameters]) -> Iterator[_Run]:
+    first: list[Parameters] = list(itertools.islice(rows, 1))
+    rows = itertools.chain(first, rows)
+    facts: dict[str, Any] = session._describe(statement) if first else {}
+    if "markers" not in facts:
+        yield from ((text, used(checked(row), session, statement)) for row in rows)
         return
-    markers = [marker.strip() for marker in match[2].split(",")]
-    head, group = match[1] + " ", f"({', '.join('?' * len(markers))})"
-    is_ordinary = words[2] == "loadtable" or tokens(text)[2] in session
+    head, markers, is_ordinary = facts["head"], facts["markers"], facts["takesVectors"]
+    # The head ends with the opening parenthesis.
+    group = ", ".join("?" * len(markers)) + ")"
     size = _BATCH_ROWS if is_ordinary else max(_MARKERS_MAX // len(markers), 1)
     numbered = (_values(row, number, markers) for number, row in enumerate(rows))
     while batch := list(itertools.islice(numbered, size)):
         if not is_ordinary:
-            yield head + ",\n".join([group] * len(batch)), list(itertools.chain.from_iterable(batch))
+            yield head + ",\n(".join([group] * len(batch)), list(itertools.chain.from_iterable(batch))
         elif columns := _columns(batch):
             yield head + group, columns
         else:
