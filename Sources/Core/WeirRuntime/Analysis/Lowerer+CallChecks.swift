@@ -26,7 +26,8 @@ extension Lowerer {
     // Metacode and queries of time-series tables may mean other functions, and so may a variable.
     guard late?.isScriptQuery != false, !recorder.analyticCalls.contains(span), JoinMethod(rawValue: name.text) == nil,
       recorder.variable(name.text, scope) == nil, late?.columns.named(name.text) == nil,
-      let function = resolve(name, scope, isCalled: true, recorder)?.function,
+      let named = resolve(name, scope, isCalled: true, recorder)?.function,
+      case let function = isPortable ? named : named.form(for: arguments.map(\.keyword?.text)),
       function is BuiltinFunction || function is ScriptFunction, function.parameters.implicit == 0
     else { return }
     let nodes = arguments.map { argument in

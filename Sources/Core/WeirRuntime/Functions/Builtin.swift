@@ -188,6 +188,8 @@ package final class Builtin: @unchecked Sendable {
   package private(set) var skipsNulls: Bool = false
   /// Whether the value of an aggregate is independent of the order of rows, but for the last digits of a sum.
   package private(set) var ignoresOrder: Bool = false
+  /// The function with the parameters of earlier DolphinDB releases. It takes fewer arguments than this one requires.
+  private(set) var former: Builtin?
 
   package init(
     _ signature: String, aliases: [String] = [], axis: AxisRule = .whole, isAggregate: Bool? = nil,
@@ -247,6 +249,12 @@ package final class Builtin: @unchecked Sendable {
   /// Sets `formula`.
   package func merging(by formula: MergeFormula) -> Builtin {
     self.formula = formula
+    return self
+  }
+
+  /// Sets `former`.
+  package func formerly(_ declaration: Builtin) -> Builtin {
+    former = declaration
     return self
   }
 
@@ -465,6 +473,17 @@ package final class BuiltinFunction: Function, @unchecked Sendable {
     case .elementwise where call.count > 0 && !call[0].isHeap: try body(call)
     default: try axis.apply(declaration, call)
     }
+  }
+}
+
+extension Function {
+  /// Returns `Builtin.former` if a call fits its parameters, and else this function.
+  /// - Parameter keywords: the keyword of each argument; nil for a positional one.
+  func form(for keywords: @autoclosure () -> [String?]) -> Function {
+    guard let former = (self as? BuiltinFunction)?.declaration.former.map(BuiltinFunction.init) else { return self }
+    let given: [String?] = keywords()
+    let fits: Bool = given.allSatisfy { keyword in keyword.map { former.parameters.index(of: $0) != nil } ?? true }
+    return fits && (former.parameters.required...former.parameters.list.count).contains(given.count) ? former : self
   }
 }
 

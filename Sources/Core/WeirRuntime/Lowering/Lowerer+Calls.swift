@@ -192,6 +192,7 @@ extension Lowerer {
   }
 
   func staticCall(_ function: Function, _ arguments: [Argument], _ scope: Scope, at span: SourceSpan) -> Node {
+    let function: Function = isPortable ? function : function.form(for: arguments.map(\.keyword?.text))
     // The variables of a function have no names when it runs.
     if function.name == "undef", function is BuiltinFunction, !scope.isTopLevel, arguments.count == 1,
       let name = arguments[0].constantText,

@@ -25,34 +25,26 @@ extension ScienceCatalog {
     Builtin("bondAccrInt(\(terms), [benchmark='Excel'])", aliases: ["fiAccrInt"]) { call in
       let bonds = try BondArguments(call)
       return try bonds.numbers { try bonds.valuation($0, call, .excel).accruedInterest }
-    },
+    }.formerly(FormerBonds.accruedInterest),
     Builtin("bondDirtyPrice(\(terms), price, priceType, [benchmark='Excel'])", aliases: ["fiDirtyPrice"]) { call in
       let bonds = try BondPrices(call, [.yield, .clean], .excel)
       return try bonds.terms.numbers { try bonds.priced($0, call).dirtyPrice }
-    },
+    }.formerly(FormerBonds.dirtyPrice),
     Builtin("bondDuration(\(terms), price, priceType, [benchmark='Excel'])", aliases: ["fiDuration"]) { call in
       let bonds = try BondPrices(call, [.yield], .excel)
       return try bonds.terms.numbers { try bonds.priced($0, call).risk.macaulayDuration }
-    },
+    }.formerly(FormerBonds.duration),
     Builtin("bondConvexity(\(terms), price, priceType, [benchmark='Excel'])", aliases: ["fiConvexity"]) { call in
       let bonds = try BondPrices(call, [.yield], .excel)
       return try bonds.terms.numbers { try bonds.priced($0, call).risk.convexity }
-    },
+    }.formerly(FormerBonds.convexity),
     Builtin("bondYield(\(terms), price, priceType, [method='newton'], [maxIter=100], [benchmark='Excel'])") { call in
       let bonds = try BondPrices(call, [.clean, .dirty], .excel)
-      let index = call.index(of: "method")
-      if call.has(index), !call[index].isVoid {
-        let methods = ["newton", "brent", "brentq", "nm", "bfgs", "lbfgs"]
-        guard try call.strings(index).allSatisfy(methods.contains) else {
-          throw call.invalid(index, "must be \"newton\", \"brent\", \"nm\", \"bfgs\" or \"lbfgs\"")
-        }
-      }
-      let steps = call.has(index + 1) && !call[index + 1].isVoid ? try numbers(call, index + 1) : [100]
-      guard steps.allSatisfy({ !$0.isNull && $0 >= 1 }) else { throw call.invalid(index + 1, "must be greater than 0") }
+      let steps = try yieldSteps(call)
       return try bonds.terms.numbers { row in
         try bonds.priced(row, call).yield(stepsMax: Int(min(steps[steps.count == 1 ? 0 : row], 1e6)))
       }
-    },
+    }.formerly(FormerBonds.yield),
     Builtin(
       "bondCalculator(start, maturity, issuePrice, coupon, frequency, dayCountConvention, bondType, calendar, "
         + "businessDayConvention, settlement, price, priceType, [calcRisk=false], [benchmark='Qeubee'])"
@@ -88,6 +80,30 @@ extension ScienceCatalog {
       return (0..<5).allSatisfy { call[$0].isScalar } ? .double(values[0]) : .vector(try FixedVector.ofDoubles(values))
     },
   ]
+
+  /// Checks `method` of `bondYield`, and returns `maxIter`.
+  static func yieldSteps(_ call: borrowing Call) throws -> [Double] {
+    let index = call.index(of: "method")
+    if call.has(index), !call[index].isVoid {
+      let methods = ["newton", "brent", "brentq", "nm", "bfgs", "lbfgs"]
+      guard try call.strings(index).allSatisfy(methods.contains) else {
+        throw call.invalid(index, "must be \"newton\", \"brent\", \"nm\", \"bfgs\" or \"lbfgs\"")
+      }
+    }
+    let steps = call.has(index + 1) && !call[index + 1].isVoid ? try numbers(call, index + 1) : [100]
+    guard steps.allSatisfy({ !$0.isNull && $0 >= 1 }) else { throw call.invalid(index + 1, "must be greater than 0") }
+    return steps
+  }
+
+  /// The number of bonds in a call. A scalar counts for all of them.
+  static func bondCount(_ call: borrowing Call) throws -> Int {
+    let sizes = (0..<call.count).map { call[$0].vector?.count ?? 1 }
+    let count = sizes.first { $0 != 1 } ?? 1
+    if let index = sizes.firstIndex(where: { $0 != count && $0 != 1 }) {
+      throw call.invalid(index, "must be a scalar or have \(count) elements")
+    }
+    return count
+  }
 
   private static func table(_ payments: [Bond.Payment]) throws -> Table {
     let days = try FixedVector(.date, count: payments.count)
@@ -174,12 +190,7 @@ private struct BondArguments {
 
   init(_ call: borrowing Call) throws {
     isScalar = (0..<call.count).allSatisfy { call[$0].isScalar || !call.has($0) }
-    let sizes = (0..<call.count).map { call[$0].vector?.count ?? 1 }
-    let count = sizes.first { $0 != 1 } ?? 1
-    if let index = sizes.firstIndex(where: { $0 != count && $0 != 1 }) {
-      throw call.invalid(index, "must be a scalar or have \(count) elements")
-    }
-    self.count = count
+    count = try ScienceCatalog.bondCount(call)
     bonds = try BondArguments.bonds(call)
     settlements = call.hasParameter("settlement") ? try BondArguments.days(call, "settlement") : []
   }

@@ -381,6 +381,7 @@ final class DynamicCallNode: Node {
       return ScriptCallNode(
         script, try ArgumentBinding.bindScript(arguments, to: script.parameters, name: script.name), span: span)
     }
+    let function: Function = function.form(for: arguments.map(\.keyword))
     return CallNode(
       function, try ArgumentBinding.bind(arguments, to: function.parameters, name: function.name), names: nil,
       span: span)
