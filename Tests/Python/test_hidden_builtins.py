@@ -1,6 +1,7 @@
 """A script's function with the name of a built-in behaves as it does under any other name, and hides nothing else."""
 
 import re
+from pathlib import Path
 
 import pytest
 
@@ -82,3 +83,12 @@ def test_portable_rejects_the_name(tmp_path):
 def test_only_names_of_the_manual_get_a_warning(tmp_path):
     done = weir("--home", str(tmp_path), "--warnings-as-errors", "-c", "def rms(x): 1\ndef own(x): 2\nrms(0)")
     assert (done.stdout, done.stderr.count("[hidden-builtin]")) == ("1\n", 1)
+
+
+def test_a_view_keeps_both_meanings_of_a_name_in_a_string(tmp_path: Path) -> None:
+    home = ("--home", str(tmp_path), "-c")
+    body = '(x): funcByName("avg")(x) join parseExpr("avg(1 3)").eval()'
+    succeed(*home, f"def plain{body}\naddFunctionView(plain)")
+    succeed(*home, f"defg avg(x): -1.0\ndef own{body}\naddFunctionView(own)")
+    for definition in ("", "defg avg(x): 7.0\n"):
+        assert succeed(*home, definition + "plain(1 3) join own(1 3)").strip() == "[2,2,-1,-1]"

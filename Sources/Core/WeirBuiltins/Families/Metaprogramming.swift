@@ -26,7 +26,7 @@ extension StandardCatalog {
       return .vector(try ResultAssembly.collapsed(values))
     },
     Builtin("parseExpr(X, [varDict], [modules], [overloadedOperators])") { call in
-      let variables = try CodeVariables.read(call, 1)
+      let variables = try call.session.keepingBuiltins(in: try CodeVariables.read(call, 1))
       let operators = try CodeVariables.operators(call, 3)
       let codes = AnyVector(capacity: 1)
       for text in try call.strings(0) {
@@ -41,7 +41,7 @@ extension StandardCatalog {
       guard let dialect = QueryDialect(rawValue: name.lowercased()) else {
         throw call.invalid(1, "must be ddb, oracle or mysql")
       }
-      let variables = try CodeVariables.read(call, 2)
+      let variables = try call.session.keepingBuiltins(in: try CodeVariables.read(call, 2))
       let text = try call.string(0)
       let contents = try naming(call.name) {
         try dialect.parseEach(text, of: call.name, variables: variables, in: call.session)
@@ -53,7 +53,7 @@ extension StandardCatalog {
     Builtin("funcByName(name)") { call in
       let name = try call.string(0)
       // `::f` is a function of no module.
-      let function = call.session.function(
+      let function = try call.session.functionOfCaller(
         named: CodeOperators.functionName(name) ?? (name.hasPrefix("::") ? String(name.dropFirst(2)) : name))
       guard let function else { throw KernelError(.name, "funcByName: there is no function `\(name)`") }
       return .function(function)
