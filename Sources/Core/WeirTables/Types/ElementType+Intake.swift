@@ -11,10 +11,11 @@ extension ElementType {
 
   /// Whether a column in memory may take values of another type, if they can be converted. Temporal columns take
   /// integers, the units since the start of their type, and texts that read as their type. Numeric columns take no
-  /// temporal values.
+  /// temporal values, except that LONG takes nanoseconds, as those of `now(true)`.
   func canHold(_ other: ElementType) -> Bool {
     isLiteral || other.category == .void || isTemporal == other.isTemporal
       || isTemporal && (other.category == .integral || other.isLiteral)
+      || self == .long && (other == .nanotimestamp || other == .nanotime)
   }
 }
 
