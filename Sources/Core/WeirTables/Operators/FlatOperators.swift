@@ -55,12 +55,14 @@ package enum FlatOperators {
       guard operation.isComparison else { return try Vector.repeating(.void, count: count) }
       return try Vector.repeating(.bool(operation.holds(0)), count: count)
     }
-    if left.type == .void { return try apply(operation, try nulls(left, like: right), right) }
-    return try apply(operation, left, try nulls(right, like: left))
+    if left.type == .void { return try apply(operation, try nulls(left, like: right, operation), right) }
+    return try apply(operation, left, try nulls(right, like: left, operation))
   }
 
-  private static func nulls(_ side: FlatOperand, like other: FlatOperand) throws -> FlatOperand {
-    let type = other.type == .duration ? ElementType.int : other.type
+  private static func nulls(
+    _ side: FlatOperand, like other: FlatOperand, _ operation: BinaryOperation
+  ) throws -> FlatOperand {
+    let type = other.type == .duration && !operation.isComparison ? ElementType.int : other.type
     return try side.mapped { try Vector.nulls(type, count: $0.count, scale: other.vector.scale) }
   }
 }
