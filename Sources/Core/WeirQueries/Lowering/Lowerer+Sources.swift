@@ -27,7 +27,8 @@ extension Lowerer {
       if known == nil {
         report(
           ScriptError(
-            .unsupported, "this join is one of time-series tables", at: source.span, hint: Lowerer.substitute(for: kind)))
+            .unsupported, "this join is one of time-series tables", at: source.span, hint: Lowerer.substitute(for: kind)
+          ))
       }
       let method = known ?? .cross
       if case .none = condition, method != .cross {
@@ -176,7 +177,18 @@ extension Lowerer {
     guard let argument, let expression = argument.value else {
       return .table(ConstantNode(.void, span: .none), name: nil)
     }
+    if argument.aliases.isEmpty, let aliased = aliasedTable(expression, scope) { return lowerSource(aliased, scope) }
     return lowerSource(TableSource(.table(expression), alias: argument.aliases.first, span: expression.span), scope)
+  }
+
+  /// Reads `trades t`, which the parser takes for a call, as a table with an alias. It stays a call if `t` has a value.
+  private func aliasedTable(_ expression: Expression, _ scope: Scope) -> TableSource? {
+    guard case .prefix(let table, let operand) = expression.kind, let name = table.plainName,
+      let alias = operand.plainName, variable(alias, scope, at: operand.span) == nil,
+      session.shared.value(alias) == nil,
+      function(named: name) == nil || variable(name, scope, at: table.span) != nil
+    else { return nil }
+    return TableSource(.table(table), alias: Identifier(alias, span: operand.span), span: expression.span)
   }
 
   private func windowAggregates(_ expression: Expression, _ scope: Scope) -> JoinSource.Aggregates {
