@@ -97,9 +97,11 @@ extension StandardCatalog {
         }
       default:
         guard session.globals.isDefined(name) else {
-          guard session.shared.value(name) != nil else { continue }
-          throw KernelError(
-            .name, "there is no variable `\(name)`", hint: "it is a shared object: `undef(\"\(name)\", SHARED)`")
+          if session.shared.value(name) != nil {
+            session.notify(
+              "weir: `\(name)` is a shared object, and stays defined; `undef(\"\(name)\", SHARED)` removes it")
+          }
+          continue
         }
         if session.globals.constants.contains(name) { throw KernelError.constant(name) }
         session.globals.remove(name)
