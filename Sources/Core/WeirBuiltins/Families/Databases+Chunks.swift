@@ -129,7 +129,7 @@ private struct ChunkListing {
     }
     var count: Int = -1
     if let top { count = try call.int(top, default: 1024) }
-    self.rows = count >= 0 ? Array(rows.prefix(count)) : rows
+    self.rows = count > 0 ? Array(rows.prefix(count)) : rows
   }
 
   private func identities() throws -> Vector {
