@@ -166,7 +166,7 @@ enum DatabaseCreation {
   private static func make(
     _ call: borrowing Call, _ database: Database, _ columns: [String], sort: Int, encryption: Int
   ) throws -> Cell {
-    let template = try call.table(1).snapshot
+    let template = try model(call).snapshot
     let name = try call.string(2)
     var options = StoredTableOptions()
     options.encryptMode = try call.string(encryption, default: options.encryptMode)
@@ -198,6 +198,12 @@ enum DatabaseCreation {
     return Cell(object: table, kind: .resource)
   }
 
+  /// The table whose columns a new table gets. It may be a partitioned table.
+  private static func model(_ call: borrowing Call) throws -> Table {
+    guard let shape = try call[1].segmentedTable?.columnShape() else { return try call.table(1) }
+    return Table(try TableSnapshot(names: shape.names, columns: shape.columns.map { $0.slice(0, 0) }))
+  }
+
   /// The last of several sort columns orders the rows within a key of the others.
   static func check(_ sortColumns: [String], of table: TableSnapshot, _ call: borrowing Call) throws {
     for (position, name) in sortColumns.enumerated() {
@@ -223,7 +229,7 @@ enum DatabaseCreation {
     _ call: borrowing Call, _ scheme: PartitionScheme, by column: String
   ) throws -> PartitionedTable {
     guard let tuple = call[1].tuple else {
-      let template = try call.table(1)
+      let template = try model(call)
       guard !template.kind.isStream, template.kind != .multiVersion else {
         throw KernelError.value("The number of tables must equal the number of partitions.")
       }
