@@ -23,6 +23,13 @@ package final class TextFaults {
   private var shortCount: Int = 0
   /// The location of the first record that was padded without a request.
   private(set) var firstShort: String?
+  /// The error for the first temporal column in which no cell could be read.
+  var unreadTimes: KernelError?
+
+  /// Rejects a temporal column in which no cell could be read, for callers that store or send the rows.
+  package func requireTimes() throws {
+    if let unreadTimes { throw unreadTimes }
+  }
 
   /// The warning about records that were padded without a request.
   package var padding: TextWarning? {

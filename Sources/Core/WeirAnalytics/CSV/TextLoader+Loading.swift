@@ -9,13 +9,14 @@ extension TextLoader {
   ///   for dates that can be read in two ways; `.io` when the file becomes shorter meanwhile.
   package func load(_ columns: [TextColumn]) throws -> (names: [String], columns: [Vector]) {
     let loaded = try TextLoader.load([self], [columns])
+    try loaded.faults.requireTimes()
     return (loaded.names, loaded.columns)
   }
 
   /// The records of several files, one behind the other.
   /// - Parameter columns: of each file; all have the same types.
   /// - Returns: `described` are the columns with their final types, for `notices`.
-  /// - Throws: as the method above.
+  /// - Throws: as the method above, except that `faults` has the error for a column without a readable time.
   package static func load(
     _ loaders: [TextLoader], _ columns: [[TextColumn]]
   ) throws -> (names: [String], columns: [Vector], described: [TextColumn], faults: TextFaults) {
@@ -50,8 +51,7 @@ extension TextLoader {
       }
       if !isWider {
         // Single cells that are no moments are null; a column of them alone has been described wrongly.
-        let doubt = doubts.sorted { $0.key < $1.key }.first { isNull(vectors[$0.key]) }
-        if let doubt { throw doubt.value }
+        faults.unreadTimes = doubts.sorted { $0.key < $1.key }.first { isNull(vectors[$0.key]) }?.value
         return (columns[0].map { $0.name.isEmpty ? loaders[0].names[$0.index] : $0.name }, vectors, columns[0], faults)
       }
       columns = wider

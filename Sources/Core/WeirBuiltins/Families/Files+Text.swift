@@ -75,6 +75,8 @@ enum TextArguments {
     var sheet: Int
     var nullPadding: Int?
     var rejects: Int?
+    /// Whether the rows go to a database, where a column of nulls is not easily replaced.
+    var isStored = false
 
     static let loadText = Places(
       schema: 2, skipRows: 3, arrayDelimiter: 4, header: 5, arrayMarker: 6, encoding: 7, sheet: 8, nullPadding: 9,
@@ -84,7 +86,7 @@ enum TextArguments {
       delimiter: 2, schema: 3, skipRows: 4, arrayDelimiter: 5, header: 6, arrayMarker: 7, sheet: 8, nullPadding: 9)
     static let loadTextEx = Places(
       path: 3, delimiter: 4, schema: 5, skipRows: 6, arrayDelimiter: 10, header: 11, arrayMarker: 12, sheet: 13,
-      nullPadding: 14, rejects: 15)
+      nullPadding: 14, rejects: 15, isStored: true)
   }
 
   /// The records of a file, or of all files that a pattern such as `*.csv` stands for.
@@ -94,6 +96,7 @@ enum TextArguments {
     if try areJSON(inputs, call, places) { return try jsonTable(inputs, call, places) }
     let (loaders, described) = try describe(inputs, call, places, for: target)
     let (names, columns, read, faults) = try TextLoader.load(loaders, described)
+    if places.isStored { try faults.requireTimes() }
     call.session.site.notifyOnce(TextLoader.notices(loaders, read))
     try report(TextLoader.warnings(loaders, read), faults, call)
     try store(faults.rejects, call, places)
