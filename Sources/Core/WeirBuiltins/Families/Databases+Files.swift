@@ -48,7 +48,14 @@ extension StandardCatalog {
   ]
 }
 
-private enum DatabaseLoading {
+enum DatabaseLoading {
+  /// The partitioning columns of a new table whose schemes need strings, in lower case; none under `transform`.
+  static func textKeys(_ call: borrowing Call) throws -> [String] {
+    guard !hasTransform(call), call.isGiven(2), let handle = call[0].databaseHandle else { return [] }
+    let schemes: [PartitionScheme] = handle.scheme.map { [$0] } ?? handle.database?.levels.map(\.scheme) ?? []
+    return zip(try call.strings(2), schemes).filter { $1.type.isLiteral }.map { $0.0.lowercased() }
+  }
+
   static func text(_ call: borrowing Call) throws -> Cell {
     guard let handle = call[0].databaseHandle else { throw call.expected(0, "a database") }
     let name = try call.string(1, default: "")

@@ -127,6 +127,14 @@ enum TextArguments {
     var described = try TextArguments.columns(call, places, &loaders)
     if let target, target.columns.count == described[0].count {
       for file in described.indices { fit(&described[file], to: target) }
+    } else if target == nil, places.isStored {
+      let keys: [String] = try DatabaseLoading.textKeys(call)
+      for file in described.indices {
+        for (index, column) in described[file].enumerated()
+        where !column.type.isLiteral && keys.contains(column.name.lowercased()) {
+          described[file][index].prefer(.symbol, scale: 0)
+        }
+      }
     }
     return (loaders, described)
   }
