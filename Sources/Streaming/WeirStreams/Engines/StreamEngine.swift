@@ -56,7 +56,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   let pipeline: String?
   let snapshots: EngineSnapshots?
   let pipelineNode: PipelineNode
-  private let graph: PipelineGraph
+  let graph: PipelineGraph
   /// The tables and engines that get its results.
   let destinations: [EmbeddedValue]
   let lanes: [DispatchLane]
@@ -67,23 +67,23 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// Whether a function gets its results, which may pass them to a pipeline.
   private let callsHandlers: Bool
   /// The snapshots of an engine that is saved with its pipeline, in the directory of another member.
-  private var borrowedSnapshots: EngineSnapshots?
-  private var hasJoined = false
+  var borrowedSnapshots: EngineSnapshots?
+  var hasJoined = false
   let groupID: Int?
   /// Whether a new leader of that group has created it, and no script has claimed it since.
-  private let isInherited = Atomic(EngineRecipe.running.value != nil)
+  let isInherited = Atomic(EngineRecipe.running.value != nil)
   /// On a node of a cluster, the engine before its first rows. A leader returns to it if its group has no checkpoint.
-  private var initial: (states: [UInt8], rowCounts: [Int])?
+  var initial: (states: [UInt8], rowCounts: [Int])?
   /// The reason why it could not resume the checkpoint of its group. It then takes no rows.
-  private var refusal: (any Error)?
+  var refusal: (any Error)?
   /// Nil where the core's states cannot be saved.
-  private let states: (any SavedStates)?
-  private let signature: [String]
-  private let clock: any Clock
+  let states: (any SavedStates)?
+  let signature: [String]
+  let clock: any Clock
   private let threads: any Threads
   /// Knows its task, so that an engine that feeds itself gets an error and does not wait for ever.
   private let lock = TableLock()
-  private var rowCounts: [Int]
+  var rowCounts: [Int]
   /// For each input.
   private var singleRows: [SingleRow?]
   private let scalarTypes: [ScalarTypes]
@@ -95,11 +95,11 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   private let waits = PostponedWaits()
   private let lastError = Mutex("")
   /// See `EngineCore.wakeTime`; `Int64.max` for never.
-  private let nextWake = Atomic(Int64.max)
-  private let board: EngineBoard
-  private let origin: WarningOrigin
+  let nextWake = Atomic(Int64.max)
+  let board: EngineBoard
+  let origin: WarningOrigin
   /// The count of dropped rows above which there is a warning; `Int.max` after it.
-  private var toleratedDropCount = 0
+  var toleratedDropCount = 0
   /// The creator, whose rights apply to metrics and output whoever appends the rows.
   private let author: Principal
   private let lineage = RowLineage()
@@ -149,22 +149,6 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     initial = (try SnapshotFile.encoded(states.encode()), rowCounts)
   }
 
-  private func resume(from snapshots: EngineSnapshots, notify: (String) -> Void) throws {
-    guard let states else { throw KernelError.unsupported("a \(engineKind.rawValue) has no states to save") }
-    let counts = try snapshots.restore(states, of: pipelineNode, signature: signature, notify: notify)
-    if let counts, counts.count == rowCounts.count { rowCounts = counts }
-    toleratedDropCount = core.droppedRowCount
-    if counts != nil { resumeTimers() }
-  }
-
-  /// Starts the timers of restored states. They wait at least a second, so that the script can connect the output.
-  /// - Precondition: the lock is held, or no other task has the engine yet.
-  func resumeTimers() {
-    guard core.usesClock else { return }
-    core.resumeTimers(at: clock)
-    nextWake.store(max(core.wakeTime ?? .max, clock.monotonicNanoseconds() + 1_000_000_000), ordering: .relaxed)
-  }
-
   var displayText: String { "<\(engineKind.rawValue) \(name)>" }
 
   func copiedForAssignment() -> Cell { .engine(self) }
@@ -194,112 +178,6 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   private func memoryUsed() throws -> Int? {
     guard core is any SavedCore else { return nil }
     return try states?.encode().reduce(0) { $0 + (try MemorySize.bytes(.vector($1))) }
-  }
-
-  // MARK: Checkpoints
-
-  /// Restores an engine without `snapshotDir`, once it is known to belong to a pipeline. Called under the lock.
-  private func joinPipeline() throws {
-    if let refusal { throw refusal }
-    guard !hasJoined, pipelineNode.isMember.load(ordering: .relaxed) else { return }
-    let hub = pipelineNode.hub
-    let saved = hub.monitor.withLock { () -> EngineSnapshots? in
-      guard isSaved, snapshots == nil, pipelineNode.lease == nil, !rowCounts.contains(where: { $0 > 0 }) else {
-        return nil
-      }
-      for node in pipelineNode.pipeline?.nodes ?? [] {
-        if let other = node.engine?.snapshots, let member = node.record?.members.first(where: { $0.name == name }) {
-          return EngineSnapshots(member, beside: other)
-        }
-      }
-      return nil
-    }
-    if let saved, let states {
-      let empty = try states.encode().map { $0.sharingHeader() }
-      do { try resume(from: saved, notify: hub.notify) } catch let error as KernelError where error.kind == .value {
-        // The script has not asked for this snapshot, so an edited engine starts empty, and `checkMembers` warns.
-        try states.decode(empty)
-      } catch {
-        hub.noteLoss(error, at: pipelineNode)
-        throw error
-      }
-      borrowedSnapshots = saved
-      resumeClock()
-    }
-    hasJoined = true
-    hub.checkMembers(around: self)
-  }
-
-  /// Replaces the states by a snapshot of its Raft group.
-  /// - Parameter restarts: whether it returns to its first states when there is no snapshot.
-  func resume(_ contents: SnapshotFile.Contents?, orRestarts restarts: Bool) throws {
-    let hub = pipelineNode.hub
-    let other = hub.monitor.withLock { graph.nodes.compactMap { $0.engine?.snapshots }.first }
-    try hold {
-      do {
-        if let contents, let other {
-          let own = ownSnapshots(beside: other)
-          own.contents = contents
-          try resume(from: own, notify: hub.notify)
-        } else if restarts, let initial {
-          try initial.states.withUnsafeBytes { bytes in
-            var decoder = ByteDecoder(bytes, at: FilePlace(name))
-            try states?.decode(try SnapshotFile.columns(from: &decoder))
-          }
-          rowCounts = initial.rowCounts
-          hub.monitor.withLock { pipelineNode.record = nil }
-        }
-        refusal = nil
-      } catch {
-        refusal = error
-        throw error
-      }
-      resumeClock()
-    }
-  }
-
-  /// Whether a script that creates such an engine gets this one, which the group has created before it.
-  func isClaimed(by signature: [String]) -> Bool {
-    signature == self.signature && isInherited.exchange(false, ordering: .relaxed)
-  }
-
-  /// Sets the alarm of an engine that is restored after its creation.
-  private func resumeClock() {
-    guard core.usesClock else { return }
-    nextWake.store(core.wakeTime ?? .max, ordering: .relaxed)
-    board.wakeTimeChanged(of: self)
-  }
-
-  private func ownSnapshots(beside other: EngineSnapshots) -> EngineSnapshots {
-    let member = CheckpointRecord.Member(name: name, directory: other.file.member.directory)
-    let own = snapshots ?? borrowedSnapshots ?? EngineSnapshots(member, beside: other)
-    if snapshots == nil { borrowedSnapshots = own }
-    return own
-  }
-
-  /// - Parameter first: a member with snapshots.
-  /// - Returns: nil for an engine that is not saved.
-  func copyStates(beside first: StreamEngine, at source: Int?) throws -> EngineCopy? {
-    try hold {
-      try joinPipeline()
-      guard isSaved, let states, let other = first.snapshots else { return nil }
-      return try ownSnapshots(beside: other).copy(
-        states, of: pipelineNode, signature: signature, rowCounts: rowCounts, source: source)
-    }
-  }
-
-  /// The id of the last message in the last checkpoint, after one that is due; -1 for none.
-  func savedMessage() throws -> Int64 {
-    try pipelineNode.hub.awaitCheckpoints(of: pipelineNode)
-    if snapshots == nil { try hold(joinPipeline) }
-    return pipelineNode.hub.monitor.withLock { pipelineNode.status.message }
-  }
-
-  /// Gives a warning about its pipeline. As an error it fails the next batch, after that has been computed.
-  func warn(_ warning: Warning, _ predicate: String, hint: String) {
-    do { try origin.warn(warning, "the engine `\(name)` \(predicate)", hint: hint) } catch {
-      pipelineNode.outputs.postpone(ScriptError(error, at: .none))
-    }
   }
 
   // MARK: Rights
@@ -479,7 +357,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
 
   /// Runs `body` as the only task.
   @inline(__always)
-  private func hold<Result>(_ body: () throws -> Result) throws -> Result {
+  func hold<Result>(_ body: () throws -> Result) throws -> Result {
     try lock.take(waits: true)
     defer { lock.release() }
     return try author.acting(body)
@@ -697,26 +575,6 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   }
 }
 
-/// One input of a join engine, as a table that takes rows.
-final class EngineInput: HeapObject, RowTarget, TextRepresentable, @unchecked Sendable {
-  // Unchecked: nothing changes.
-  let engine: StreamEngine
-  let index: Int
-
-  init(_ engine: StreamEngine, _ index: Int) { (self.engine, self.index) = (engine, index) }
-
-  var displayText: String { "<\(index == 0 ? "left" : "right") stream of \(engine.name)>" }
-  var kind: TableKind { .regular }
-
-  func copiedForAssignment() -> Cell { Cell(object: self, kind: .resource) }
-  func columnShape() throws -> TableSnapshot { engine.shape(ofInput: index) }
-  func append(_ columns: [Vector]) throws -> Int { try engine.append(columns, input: index) }
-
-  func appendRow(_ values: UnsafePointer<Cell>, count: Int) throws -> Int? {
-    try engine.appendRow(values, count: count, input: index)
-  }
-}
-
 extension StreamEngine: NamedEngine {
   var kindName: String { engineKind.rawValue }
   var usesClock: Bool { core.usesClock }
@@ -730,12 +588,6 @@ extension StreamEngine: NamedObject {
 
 extension StreamEngine: ReopenableObject {
   var openingCall: [String] { ["getStreamEngine", name] }
-}
-
-extension EngineInput: NamedObject {
-  func counterpart(in session: SessionContext) throws -> Cell {
-    Cell(object: EngineInput(try EngineBoard.of(session).engine(engine.name), index), kind: .resource)
-  }
 }
 
 extension Cell {

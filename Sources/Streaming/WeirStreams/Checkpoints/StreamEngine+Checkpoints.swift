@@ -1,0 +1,127 @@
+import WeirHost
+import WeirLog
+import WeirRuntime
+import WeirTables
+
+// How an engine joins its pipeline, and saves and restores its states.
+extension StreamEngine {
+  func resume(from snapshots: EngineSnapshots, notify: (String) -> Void) throws {
+    guard let states else { throw KernelError.unsupported("a \(engineKind.rawValue) has no states to save") }
+    let counts = try snapshots.restore(states, of: pipelineNode, signature: signature, notify: notify)
+    if let counts, counts.count == rowCounts.count { rowCounts = counts }
+    toleratedDropCount = core.droppedRowCount
+    if counts != nil { resumeTimers() }
+  }
+
+  /// Starts the timers of restored states. They wait at least a second, so that the script can connect the output.
+  /// - Precondition: the lock is held, or no other task has the engine yet.
+  func resumeTimers() {
+    guard core.usesClock else { return }
+    core.resumeTimers(at: clock)
+    nextWake.store(max(core.wakeTime ?? .max, clock.monotonicNanoseconds() + 1_000_000_000), ordering: .relaxed)
+  }
+
+  /// Restores an engine without `snapshotDir`, once it is known to belong to a pipeline. Called under the lock.
+  func joinPipeline() throws {
+    if let refusal { throw refusal }
+    guard !hasJoined, pipelineNode.isMember.load(ordering: .relaxed) else { return }
+    let hub = pipelineNode.hub
+    let saved = hub.monitor.withLock { () -> EngineSnapshots? in
+      guard isSaved, snapshots == nil, pipelineNode.lease == nil, !rowCounts.contains(where: { $0 > 0 }) else {
+        return nil
+      }
+      for node in pipelineNode.pipeline?.nodes ?? [] {
+        if let other = node.engine?.snapshots, let member = node.record?.members.first(where: { $0.name == name }) {
+          return EngineSnapshots(member, beside: other)
+        }
+      }
+      return nil
+    }
+    if let saved, let states {
+      let empty = try states.encode().map { $0.sharingHeader() }
+      do { try resume(from: saved, notify: hub.notify) } catch let error as KernelError where error.kind == .value {
+        // The script has not asked for this snapshot, so an edited engine starts empty, and `checkMembers` warns.
+        try states.decode(empty)
+      } catch {
+        hub.noteLoss(error, at: pipelineNode)
+        throw error
+      }
+      borrowedSnapshots = saved
+      resumeClock()
+    }
+    hasJoined = true
+    hub.checkMembers(around: self)
+  }
+
+  /// Replaces the states by a snapshot of its Raft group.
+  /// - Parameter restarts: whether it returns to its first states when there is no snapshot.
+  func resume(_ contents: SnapshotFile.Contents?, orRestarts restarts: Bool) throws {
+    let hub = pipelineNode.hub
+    let other = hub.monitor.withLock { graph.nodes.compactMap { $0.engine?.snapshots }.first }
+    try hold {
+      do {
+        if let contents, let other {
+          let own = ownSnapshots(beside: other)
+          own.contents = contents
+          try resume(from: own, notify: hub.notify)
+        } else if restarts, let initial {
+          try initial.states.withUnsafeBytes { bytes in
+            var decoder = ByteDecoder(bytes, at: FilePlace(name))
+            try states?.decode(try SnapshotFile.columns(from: &decoder))
+          }
+          rowCounts = initial.rowCounts
+          hub.monitor.withLock { pipelineNode.record = nil }
+        }
+        refusal = nil
+      } catch {
+        refusal = error
+        throw error
+      }
+      resumeClock()
+    }
+  }
+
+  /// Whether a script that creates such an engine gets this one, which the group has created before it.
+  func isClaimed(by signature: [String]) -> Bool {
+    signature == self.signature && isInherited.exchange(false, ordering: .relaxed)
+  }
+
+  /// Sets the alarm of an engine that is restored after its creation.
+  private func resumeClock() {
+    guard core.usesClock else { return }
+    nextWake.store(core.wakeTime ?? .max, ordering: .relaxed)
+    board.wakeTimeChanged(of: self)
+  }
+
+  private func ownSnapshots(beside other: EngineSnapshots) -> EngineSnapshots {
+    let member = CheckpointRecord.Member(name: name, directory: other.file.member.directory)
+    let own = snapshots ?? borrowedSnapshots ?? EngineSnapshots(member, beside: other)
+    if snapshots == nil { borrowedSnapshots = own }
+    return own
+  }
+
+  /// - Parameter first: a member with snapshots.
+  /// - Returns: nil for an engine that is not saved.
+  func copyStates(beside first: StreamEngine, at source: Int?) throws -> EngineCopy? {
+    try hold {
+      try joinPipeline()
+      guard isSaved, let states, let other = first.snapshots else { return nil }
+      return try ownSnapshots(beside: other).copy(
+        states, of: pipelineNode, signature: signature, rowCounts: rowCounts, source: source)
+    }
+  }
+
+  /// The id of the last message in the last checkpoint, after one that is due; -1 for none.
+  func savedMessage() throws -> Int64 {
+    try pipelineNode.hub.awaitCheckpoints(of: pipelineNode)
+    if snapshots == nil { try hold(joinPipeline) }
+    return pipelineNode.hub.monitor.withLock { pipelineNode.status.message }
+  }
+
+  /// Gives a warning about its pipeline. As an error it fails the next batch, after that has been computed.
+  func warn(_ warning: Warning, _ predicate: String, hint: String) {
+    do { try origin.warn(warning, "the engine `\(name)` \(predicate)", hint: hint) } catch {
+      pipelineNode.outputs.postpone(ScriptError(error, at: .none))
+    }
+  }
+}
