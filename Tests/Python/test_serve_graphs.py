@@ -90,6 +90,21 @@ def test_a_graph_belongs_to_its_owner(server):
     assert status(admin) == ["running"]
 
 
+def test_a_later_account_of_the_same_name_owns_nothing(server):
+    admin, _ = start(server, "", password="secret0")
+    admin.run('createUser("ann", "secret1")')
+    ann = connect(server, "ann", "secret1")
+    ann.run(GRAPH)
+    feed(ann, 1)
+    admin.run('deleteUser("ann"); createUser("ann", "secret2")')
+    for _ in range(2):
+        for text in ["select * from orca_table.totals", 'stopStreamGraph("sums")']:
+            with pytest.raises(RuntimeError, match="NoPrivilege"):
+                connect(server, "ann", "secret2").run(text)
+        assert results(admin) == [[2, 1]]
+        admin, _ = start(server, "", password="secret0")
+
+
 def test_a_damaged_graph_is_kept_and_reported(server):
     session, _ = start(server, "")
     session.run(GRAPH)

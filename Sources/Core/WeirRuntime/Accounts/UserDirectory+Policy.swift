@@ -111,7 +111,7 @@ extension UserDirectory: AccessPolicy {
   private func isOpen(_ object: SecuredObject, in state: State) -> Bool {
     guard object.kind.startsOpen, !state.closed.contains(object) else { return false }
     // The tables of stream graphs start closed. A name that no table has is free for everyone.
-    if let sharer = object.sharer, GraphHooks.isTableName(object.name) || state.protectedTables[object.name] == sharer {
+    if object.sharer != nil, GraphHooks.isTableName(object.name) || state.protectedTables.contains(object.name) {
       return false
     }
     return object.kind == .shared || (!settings.requiresGrants && damage == nil)
@@ -139,9 +139,9 @@ extension UserDirectory: AccessPolicy {
   // MARK: Owners
 
   /// Closes a shared table to users without a right, until it loses its name.
-  package func protect(_ table: SecuredObject) throws { try change { $0.protectedTables[table.name] = table.sharer } }
+  package func protect(_ table: SecuredObject) throws { try change { $0.protectedTables.insert(table.name) } }
 
-  func endProtection(ofSharedTable name: String) { state.withLock { $0.protectedTables[name] = nil } }
+  func endProtection(ofSharedTable name: String) { state.withLock { _ = $0.protectedTables.remove(name) } }
 
   /// Whether a user who is no administrator may grant, deny or revoke a right to an object of a `dfs://` database.
   ///

@@ -19,8 +19,8 @@ package final class UserDirectory: Sendable {
     var endings: [String: Int] = [:]
     /// How often the password of each user was set.
     var passwordVersions: [String: Int] = [:]
-    /// The shared tables that `addAccessControl` has protected, each with the user who has shared it.
-    var protectedTables: [String: String] = [:]
+    /// The shared tables that `addAccessControl` has protected.
+    var protectedTables: Set<String> = []
   }
 
   package static let administrator = "admin"
@@ -38,6 +38,7 @@ package final class UserDirectory: Sendable {
   /// Held while a change is made and written. Checks go on meanwhile.
   private let changing = Monitor()
   private let observers = Mutex<[@Sendable () -> Void]>([])
+  private let deletionObserver = Mutex<(@Sendable (String) -> Void)?>(nil)
 
   init(_ site: SiteSettings, on host: Host) {
     self.host = host
@@ -65,6 +66,11 @@ package final class UserDirectory: Sendable {
 
   /// Calls `observer` after each change of accounts or rights.
   package func observe(_ observer: @escaping @Sendable () -> Void) { observers.withLock { $0.append(observer) } }
+
+  /// Calls `observer` with the name of each user that has been deleted.
+  func observeDeletions(_ observer: @escaping @Sendable (String) -> Void) {
+    deletionObserver.withLock { $0 = observer }
+  }
 
   /// Makes a change, first on disk and then in memory.
   /// - Throws: what `body` throws, and `.io`; then nothing has changed in memory.
@@ -188,6 +194,7 @@ package final class UserDirectory: Sendable {
       state.undeclaredUsers.remove(name)
       state.endings[name, default: 0] += 1
     }
+    deletionObserver.withLock { $0 }?(name)
   }
 
   package func makeGroup(_ name: String, members: [String]) throws {

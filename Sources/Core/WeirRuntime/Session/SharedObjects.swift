@@ -16,7 +16,7 @@ package final class SharedObjects: @unchecked Sendable {
   private final class Shelf {
     let place: UnsafeMutablePointer<Cell>
     /// The user who has shared the object.
-    let sharer = Principal.current?.identity.name
+    var sharer = Principal.current?.identity.name
     var cell: Cell { unsafeAddress { UnsafePointer(place) } }
 
     init(_ cell: consuming Cell) {
@@ -61,6 +61,17 @@ package final class SharedObjects: @unchecked Sendable {
     var object = SecuredObject(.shared, table: name)
     object.sharer = gate.read { cells[name]?.sharer }
     return object
+  }
+
+  /// Gives the objects of a deleted user to the administrator, so that a later account of that name does not own them.
+  func disown(_ user: String) {
+    gate.write {
+      changes.add(1, ordering: .releasing)
+      for shelf in cells.values where shelf.sharer == user {
+        shelf.sharer = UserDirectory.administrator
+        for table in shelf.cell.tablesInMemory { table.replaceSharer(user, by: UserDirectory.administrator) }
+      }
+    }
   }
 
   /// Makes sessions look their shared objects up again, because rights have changed.

@@ -71,6 +71,7 @@ package final class Site: Sendable {
     names = addresses.union([self.alias]).union(own.map { ["\($0.host):\($0.port)"] } ?? [])
       .union(settings.remote.addresses)
     users.observe { [shared] in shared.expireLeases() }
+    users.observeDeletions { [shared] user in shared.disown(user) }
   }
 
   /// The cluster that the site is a node or a client of; nil for a site of its own.

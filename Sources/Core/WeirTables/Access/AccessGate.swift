@@ -66,6 +66,13 @@ extension Table {
     securedNames.withLock { if object.kind == .shared || !$0.contains(object) { $0.append(object) } }
   }
 
+  /// Replaces the user who has shared this table.
+  package func replaceSharer(_ user: String, by heir: String) {
+    securedNames.withLock { names in
+      for index in names.indices where names[index].sharer == user { names[index].sharer = heir }
+    }
+  }
+
   /// Ends the rights that apply through a shared name. A replicated table keeps the name that it was created with.
   package func release(sharedName name: String) {
     securedNames.withLock { names in

@@ -48,10 +48,9 @@ package struct JobHeader: Sendable {
     parallelism = Int(try decoder.number(UInt8.self))
   }
 
-  /// Whether the owner was deleted, and another account has that name.
-  package func isReplaced(at site: Site) -> Bool {
-    guard site.users.isDurable, let account = site.users.user(identity.user) else { return false }
-    return ![0, account.created].contains(accountCreated)
+  /// Whether the stored account of the owner was deleted. Another one may have its name.
+  package func isOwnerDeleted(at site: Site) -> Bool {
+    site.users.isDurable && accountCreated != 0 && site.users.user(identity.user)?.created != accountCreated
   }
 
   /// The reason why stored code of the owner may not run; nil if it may.
@@ -62,7 +61,7 @@ package struct JobHeader: Sendable {
       if name == RemoteLogins.guest, !site.logins.areRequired { continue }
       guard let account = site.users.user(name) else { return "its owner \(name) has no account" }
       if account.isLocked { return "its owner \(name) is locked" }
-      if name == owner, isReplaced(at: site) {
+      if name == owner, isOwnerDeleted(at: site) {
         return "its owner \(name) was deleted, and another account has that name"
       }
     }

@@ -265,6 +265,6 @@ final class GraphBoard: SiteService, Sendable {
 extension SessionContext {
   func controls(_ entry: GraphEntry) -> Bool {
     let owner: GraphOwner = entry.record.owner
-    return isAdministrator || controlsClients(of: owner.name) && !owner.isReplaced(at: site)
+    return isAdministrator || controlsClients(of: owner.name) && !owner.isDeleted(at: site)
   }
 }

@@ -41,7 +41,7 @@ struct GraphOwner {
     encoder.add(UInt8(isRemote ? 1 : 0))
   }
 
-  func isReplaced(at site: Site) -> Bool { header.isReplaced(at: site) }
+  func isDeleted(at site: Site) -> Bool { header.isOwnerDeleted(at: site) }
 
   /// - Throws: `.value` if the owner's account is gone or locked, or if the site may not write.
   func requireActive(at site: Site) throws {

@@ -96,10 +96,13 @@ final class GraphTables: SiteService, Sendable {
     }
   }
 
-  /// Shares and persists a table as its owner.
+  /// Shares and persists a table as its owner. The table of a deleted user belongs to the administrator.
   private func open(_ record: GraphTableRecord, beside caller: SessionContext) throws {
     try GraphFolder.prepareWriting(at: caller.site)
     let session: SessionContext = try record.owner.sessions(beside: caller).makeSession(at: caller.site)
+    if record.owner.isDeleted(at: caller.site) {
+      session.changeIdentity { ($0.user, $0.author, $0.viewOwner) = (UserDirectory.administrator, nil, nil) }
+    }
     try session.enterAsOwner {
       var values: StepValues = try record.step.values(in: session)
       values["tableName"] = .text(record.step.name)
