@@ -1,3 +1,4 @@
+import Synchronization
 import WeirHost
 import WeirRuntime
 import WeirTables
@@ -6,6 +7,8 @@ import WeirTables
 final class GraphTables: SiteService, Sendable {
   /// Held while a table is opened, created or dropped.
   private let lock: RecursiveLock = RecursiveLock()
+  /// The names of the tables that it has opened.
+  private let opened: Mutex<Set<String>> = Mutex([])
 
   static func of(_ session: SessionContext) -> GraphTables { session.site.services.service { GraphTables() } }
 
@@ -114,6 +117,7 @@ final class GraphTables: SiteService, Sendable {
       let function: String = ["streamTable", "keyedStreamTable", "latestKeyedStreamTable"][arguments.count - 1]
       values["table"] = try session.apply(function, arguments)
       try session.forward(values, to: "enableTableShareAndPersistence")
+      opened.withLock { _ = $0.insert(record.step.name) }
     }
   }
 
@@ -144,7 +148,13 @@ final class GraphTables: SiteService, Sendable {
     }
   }
 
-  func checkRemoval(of name: String) {}
+  /// Other ways of removal would leave the record, from which the table would come back.
+  func checkRemoval(of name: String) throws {
+    guard !lock.isHeldByThisTask, opened.withLock({ $0.contains(name) }) else { return }
+    throw KernelError(.value, "\(name) is a table of stream graphs", hint: "drop it with `dropOrcaStreamTable`")
+  }
+
+  func didRemove(_ name: String) { opened.withLock { _ = $0.remove(name) } }
   func settle() {}
   func finish(isWanted: Bool) -> [ScriptError] { [] }
 }
