@@ -12,6 +12,8 @@ final class PipelineGraph {
   let isInUse = Atomic<Bool>(false)
   /// The checkpoints that are under way.
   var runs: [CheckpointRun] = []
+  /// The subscriptions whose offsets wait while `mayJoin` holds for them.
+  var undecided: [(node: PipelineNode, progress: SubscriptionProgress)] = []
   private var nodesByNumber: [Int: PipelineNode] = [:]
   private var lastNumber = 0
 
@@ -105,17 +107,31 @@ final class PipelineGraph {
     node.hub.monitor.wakeAll()
   }
 
+  /// Whether rows of a node outside all pipelines wait for the first call of a function, which may lead them into one.
+  func mayJoin(_ node: PipelineNode) -> Bool {
+    guard node.pipeline == nil, !node.neighbours.isEmpty else { return false }
+    var seen: Set<Int> = [node.number]
+    return Self.connected(to: node, seen: &seen).dropFirst().contains { other in
+      other.subscription.map { $0.runner.mayRunScript && $0.counts.processed == 0 } == true && other.owesRows
+    }
+  }
+
+  /// The node, and then all that are connected to it.
+  private static func connected(to start: PipelineNode, seen: inout Set<Int>) -> [PipelineNode] {
+    var found: [PipelineNode] = [start]
+    var index = 0
+    while index < found.count {
+      for other in found[index].neighbours where seen.insert(other.number).inserted { found.append(other) }
+      index += 1
+    }
+    return found
+  }
+
   /// Makes new pipelines around some nodes. A checkpoint that holds a former one begins again.
   private func regroup(_ starts: [PipelineNode]) {
     var seen: Set<Int> = []
     for start in starts where seen.insert(start.number).inserted {
-      var found: [PipelineNode] = [start]
-      var index = 0
-      while index < found.count {
-        for other in found[index].neighbours where seen.insert(other.number).inserted { found.append(other) }
-        index += 1
-      }
-      found.sort { $0.number < $1.number }
+      let found: [PipelineNode] = Self.connected(to: start, seen: &seen).sorted { $0.number < $1.number }
       let pipeline: Pipeline? = found.contains { $0.engine?.snapshots != nil } ? Pipeline(found) : nil
       for node in found {
         node.pipeline?.hold = nil

@@ -173,11 +173,29 @@ extension StreamHub {
     }
   }
 
+  /// Stores the offsets that have waited for the first call of a handler, unless checkpoints have taken them over.
+  func releaseOffsets() {
+    let decided = monitor.withLock {
+      let all = pipelines.undecided
+      pipelines.undecided = all.filter { pipelines.mayJoin($0.node) }
+      return all.filter { !pipelines.mayJoin($0.node) }
+    }
+    for (node, progress) in decided {
+      do { try progress.releaseWithheld(as: node) } catch {
+        let failure = ScriptError(error, at: .none)
+        monitor.withLock { noteFailure(failure, as: -node.number) }
+        notify("weir: the offset of a subscription is not stored: \(failure.text)")
+      }
+      monitor.withLock { monitor.wakeAll() }
+    }
+  }
+
   /// Ends all checkpoints, before the handlers are stopped in the middle of their batches.
   func closePipelines() {
     _ = monitor.withLock { () -> [AnyObject?] in
       let saving: [PipelineNode] = pipelines.nodes
-      let released: [AnyObject?] = pipelines.removeAll()
+      let released: [AnyObject?] = pipelines.removeAll() + pipelines.undecided.map { $0.progress }
+      pipelines.undecided = []
       while saving.contains(where: { $0.isSavingFiles }) { monitor.wait() }
       return released
     }

@@ -116,7 +116,9 @@ extension StreamHub {
   private static let restNanoseconds: Int64 = 50_000
 
   private func end(step outcome: Subscription.Outcome, of subscription: Subscription, _ worker: StreamWorker) {
+    var withholdsOffsets = false
     let (hasEnded, checkpoint) = monitor.withLock {
+      withholdsOffsets = !pipelines.undecided.isEmpty
       let (failedCalls, origin) = (subscription.counts.failedCalls, subscription.stepOrigin)
       // A task that waits for the last of many messages would be woken for each.
       let isQuiet = worker.number >= 0 && !schedule.isShared && !isSimulated && subscription.goesOnQuietly
@@ -128,6 +130,7 @@ extension StreamHub {
       if !isQuiet { monitor.wakeAll() }
       return (subscription.sourceFailure != nil, beginCheckpoint(of: subscription.pipelineNode, for: origin))
     }
+    if withholdsOffsets { releaseOffsets() }
     if let checkpoint { perform(checkpoint, isShared: worker.number >= 0 || StreamHub.isInsideNode) }
     if hasEnded { announceEnd(of: subscription) }
   }

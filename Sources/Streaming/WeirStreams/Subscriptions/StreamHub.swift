@@ -325,6 +325,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
       if now >= deadline { subscription.runner.cancellation.request() }
       return false
     }
+    releaseOffsets()
     if !StreamHub.isInsideNode { try wait(looksAtClock: false) { !subscription.progress.awaitsReceivers } }
     try awaitCheckpoints(of: subscription.pipelineNode, storesOffsets: true)
     return true

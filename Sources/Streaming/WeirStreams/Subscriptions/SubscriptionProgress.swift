@@ -5,9 +5,9 @@ import WeirRuntime
 /// The offset up to which a subscription has handled its rows, and the moment at which that offset is stored.
 ///
 /// In a pipeline, a checkpoint stores it. Otherwise it is stored after each batch, once the receivers of dispatch
-/// engines have taken that batch and all earlier ones.
+/// engines have taken that batch and all earlier ones. It is withheld while the rows may still reach a pipeline.
 final class SubscriptionProgress: @unchecked Sendable {
-  // Unchecked: the monitor guards `store` and `receipts`.
+  // Unchecked: the monitor guards `store`, `receipts` and `withheld`.
 
   /// Counts the handler and the lanes that still have rows of one batch.
   final class Receipt: Sendable {
@@ -39,6 +39,8 @@ final class SubscriptionProgress: @unchecked Sendable {
   private var followsCheckpoints: Bool { hasFile || isLeased.load(ordering: .relaxed) }
   private let monitor = Monitor()
   private var receipts: [Receipt] = []
+  /// The receipts that have `releaseWithheld` as a holder.
+  private var withheld: [Receipt] = []
   private let receiptCount = Atomic<Int>(0)
   private let firstOffset = Atomic<Int>(-1)
   private let handledOffset = Atomic<Int>(-1)
@@ -74,9 +76,7 @@ final class SubscriptionProgress: @unchecked Sendable {
     var isHandled = true
     defer { if isHandled { handledOffset.store(offset, ordering: .relaxed) } }
     guard store != nil else { return try body() }
-    let receipt = Receipt(self)
-    monitor.withLock { receipts.append(receipt) }
-    receiptCount.add(1, ordering: .relaxed)
+    let receipt: Receipt = addReceipt()
     let outcome: Result<Void, any Error> = Result { try Receipt.current.withValue(receipt, body) }
     // The engines may have taken the rows of a call that fails, so a checkpoint passes them too.
     if case .failure(let error) = outcome { isHandled = ScriptError(error, at: .none).kind != .interrupted }
@@ -84,16 +84,49 @@ final class SubscriptionProgress: @unchecked Sendable {
       // A member has no pipeline once its site has ended.
       isLeased.store(node.hub.monitor.withLock { node.pipeline.map { $0.lease != nil } ?? true }, ordering: .relaxed)
     }
+    // A restart before the first checkpoint has to begin at the same row.
+    let start: Int = hasFile && first == handled + 1 && !awaitsCheckpoint ? handled : -1
     if followsCheckpoints, node.isMember.load(ordering: .relaxed) {
-      // A restart before the first checkpoint has to begin at the same row.
-      if hasFile, first == handled + 1, !awaitsCheckpoint { receipt.offset.store(handled, ordering: .relaxed) }
+      receipt.offset.store(start, ordering: .relaxed)
     } else if case .success = outcome {
-      receipt.offset.store(offset, ordering: .relaxed)
       // If it joins a pipeline later, the stored offset is ahead of the states until the next checkpoint.
       if hasFile { node.isDue.store(true, ordering: .relaxed) }
+      receipt.offset.store(hasFile && withholds(offset, as: node) ? start : offset, ordering: .relaxed)
     }
     try receipt.release()
     try outcome.get()
+  }
+
+  private func addReceipt() -> Receipt {
+    let receipt = Receipt(self)
+    monitor.withLock { receipts.append(receipt) }
+    receiptCount.add(1, ordering: .relaxed)
+    return receipt
+  }
+
+  /// Keeps an offset back if its rows have reached a pipeline since the call, or may still do so.
+  private func withholds(_ offset: Int, as node: PipelineNode) -> Bool {
+    let (hub, graph) = (node.hub, node.hub.pipelines)
+    guard graph.isInUse.load(ordering: .relaxed), hub.monitor.withLock({ graph.mayJoin(node) }) else {
+      return node.isMember.load(ordering: .relaxed)
+    }
+    let receipt: Receipt = addReceipt()
+    receipt.offset.store(offset, ordering: .relaxed)
+    monitor.withLock { withheld.append(receipt) }
+    hub.monitor.withLock {
+      if !graph.undecided.contains(where: { $0.node === node }) { graph.undecided.append((node, self)) }
+    }
+    hub.releaseOffsets()
+    return true
+  }
+
+  /// - Throws: `.io` when an offset cannot be stored.
+  func releaseWithheld(as node: PipelineNode) throws {
+    for receipt in monitor.withLock({ exchange(&withheld, with: []) }) {
+      if node.isMember.load(ordering: .relaxed) { receipt.offset.store(-1, ordering: .relaxed) }
+      receipt.holderCount.subtract(1, ordering: .acquiringAndReleasing)
+    }
+    try storeReceived()
   }
 
   private func storeReceived() throws {
