@@ -190,3 +190,14 @@ def test_an_offset_waits_for_the_first_call_behind_an_unpersisted_table(tmp_path
     totals = EIGHT if reaches_engine else "[1,1,1,1,1,1,1,1]"
     assert run(tmp_path, start + "feed(2)" + END)[0] == totals
     assert run(tmp_path, start + "getTopicProcessedOffset(getSubscriptionTopic(`ticks, `a)[0])")[0] == "7"
+
+
+def test_an_edit_of_the_function_inside_an_iteration_is_refused(tmp_path: Path) -> None:
+    start = START.format(mode="sync") + (
+        "@state\ndef smooth(v) { return long(stateIterate(v, v, 1, %s, [0.5, 0.5])) }\n"
+        "resume(total(`e, others, 1, <smooth(v)>))\n"
+    )
+    run(tmp_path, start % "msum{, 2}" + SIX_ROWS)
+    for edited in ["mavg{, 2}", "msum{, 3}"]:
+        assert "does not fit the engine" in run(tmp_path, start % edited, 1)[1]
+    assert run(tmp_path, start % "msum{, 2}" + "feed(1); size(others)")[0] == "1"

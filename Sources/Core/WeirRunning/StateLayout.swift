@@ -20,6 +20,10 @@ struct StateLayout {
 
   /// The text of a parameter. Tables, dictionaries and the functions of scripts may change without a new layout.
   static func text(of value: borrowing Cell) -> String {
+    if let partial = value.function as? PartialFunction, partial.target is BuiltinFunction {
+      let arguments: [String] = partial.boundValues().map { $0.cell.isMissing ? "" : text(of: $0.cell) }
+      return "\(partial.target.name){\(arguments.joined(separator: ", "))}"
+    }
     if let function = value.function { return function is BuiltinFunction ? function.name : "function" }
     if let elements = value.vector ?? value.pair?.elements, elements.storage != .any {
       return "[\((0..<elements.count).map { text(of: elements.cell(at: $0)) }.joined(separator: ","))]"
