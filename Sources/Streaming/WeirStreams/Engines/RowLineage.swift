@@ -25,7 +25,10 @@ package final class RowLineage: Sendable {
   init(of table: Table) { add(table.securedObjects) }
 
   /// Adds the tables whose rows the task delivers.
-  package func absorbCurrent() {
+  @inline(__always)
+  package func absorbCurrent() { if Self.lastVersion.load(ordering: .relaxed) != 0 { absorbLineageOfTask() } }
+
+  private func absorbLineageOfTask() {
     guard let source = Self.ofTask.value else { return }
     let version: Int = source.version.load(ordering: .acquiring)
     guard version != absorbedVersion.load(ordering: .acquiring) else { return }

@@ -320,9 +320,21 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   }
 
   /// - Returns: false, with nothing done, when the core needs the row as a batch.
+  @inline(__always)
   private func takeScalars(_ values: UnsafePointer<Cell>, message: MessageID?) throws -> Bool {
+    // Two copies, so that an engine outside of pipelines makes no closure.
+    try mayReachPipeline ? visit(with: values, message: message) : takeScalars(values, message: message, visits: false)
+  }
+
+  @inline(never)
+  private func visit(with values: UnsafePointer<Cell>, message: MessageID?) throws -> Bool {
+    try takeScalars(values, message: message, visits: true)
+  }
+
+  @inline(__always)
+  private func takeScalars(_ values: UnsafePointer<Cell>, message: MessageID?, visits: Bool) throws -> Bool {
     var isTaken = true
-    try running {
+    try running(visits: visits) {
       let outcome: RowOutcome
       do { outcome = try core.takeRow(values) } catch {
         // Some states may have taken the row, so no restart must replay it.
@@ -425,7 +437,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   ) throws {
     var hasDropped = false
     var failure: (any Error)?
-    try running {
+    try running(visits: mayReachPipeline) {
       let checkpoint: Checkpoint? = origin.isFatal && rowCount > 0 ? try makeCheckpoint() : nil
       defer {
         hasDropped = !origin.isFatal && core.droppedRowCount > toleratedDropCount
@@ -477,14 +489,15 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   }
 
   /// Runs `body` as the only task and records its error. Then it waits for the queues that `body` has filled.
+  /// - Parameter visits: the value of `mayReachPipeline`.
   @inline(__always)
-  private func running(_ body: () throws -> PostponedWaits.Collected?) throws {
+  private func running(visits: Bool, _ body: () throws -> PostponedWaits.Collected?) throws {
     let full: PostponedWaits.Collected?
     do {
       let hasAccounts: Bool = AccessGate.isActive
       let outer: RowLineage? = hasAccounts ? lineage.becomeCurrent() : nil
       defer { if hasAccounts { RowLineage.ofTask.value = outer } }
-      full = try graph.isInUse.load(ordering: .relaxed) && mayReachPipeline ? visiting(body) : hold(body)
+      full = try visits ? visiting(body) : hold(body)
     } catch {
       note(error)
       throw error
@@ -494,8 +507,10 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     for wait in full.others { wait() }
   }
 
+  @inline(__always)
   private var mayReachPipeline: Bool {
-    callsHandlers || pipelineNode.isMember.load(ordering: .relaxed) || PipelineNode.current.value != nil
+    graph.isInUse.load(ordering: .relaxed)
+      && (callsHandlers || pipelineNode.isMember.load(ordering: .relaxed) || PipelineNode.current.value != nil)
   }
 
   @inline(never)
