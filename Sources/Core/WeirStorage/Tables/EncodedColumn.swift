@@ -150,11 +150,21 @@ package struct EncodedColumn {
 /// The strings of a dictionary as bytes: their number, their lengths, and what they are.
 enum SymbolStrings {
   static func encoded(_ strings: [String]) -> [UInt8] {
-    var encoder = ByteEncoder()
-    encoder.add(UInt32(strings.count))
-    for string in strings { encoder.add(UInt32(string.utf8.count)) }
-    for string in strings { encoder.add(Array(string.utf8)) }
-    return encoder.bytes
+    let start: Int = 4 * (strings.count + 1)
+    let total: Int = strings.reduce(start) { $0 + $1.utf8.count }
+    return [UInt8](unsafeUninitializedCapacity: total) { buffer, end in
+      let bytes = UnsafeMutableRawBufferPointer(buffer)
+      bytes.storeBytes(of: UInt32(strings.count).littleEndian, as: UInt32.self)
+      end = start
+      for index in strings.indices {
+        var string: String = strings[index]
+        string.withUTF8 { text in
+          bytes.storeBytes(of: UInt32(text.count).littleEndian, toByteOffset: 4 * (index + 1), as: UInt32.self)
+          UnsafeMutableRawBufferPointer(rebasing: bytes[end...]).copyMemory(from: UnsafeRawBufferPointer(text))
+          end += text.count
+        }
+      }
+    }
   }
 
   /// Adds the strings to a dictionary in which they get the next codes.

@@ -171,8 +171,10 @@ final class StreamFiles: @unchecked Sendable {
 
   private func encode(_ columns: [Vector]) throws -> [UInt8] {
     var body = ByteEncoder()
+    let encoded = try columns.map { try EncodedColumn($0) }
+    body.reserveCapacity(encoded.reduce(0) { $0 + $1.byteCount + 64 })
     body.add(UInt32(columns.count))
-    for column in columns { try EncodedColumn(column).encode(into: &body) }
+    for column in encoded { column.encode(into: &body) }
     var encoder = ByteEncoder()
     if options.isCompressed, let block = body.bytes.withUnsafeBytes({ LZ4Block.compress($0) }) {
       encoder.add(StreamFiles.compressed)

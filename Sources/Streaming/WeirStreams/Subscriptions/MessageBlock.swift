@@ -66,7 +66,11 @@ package struct MessageBlock: QueuedRows, Sendable {
     guard blocks.count > 1 else { return blocks[0] }
     let rowCount = blocks.reduce(0) { $0 + $1.rowCount }
     let columns = try blocks[0].columns.indices.map { place in
-      let column = try blocks[0].columns[place].emptyLike(capacity: rowCount)
+      var column = try blocks[0].columns[place].emptyLike(capacity: rowCount)
+      // The blocks of a table share its dictionary, so their codes need no translation.
+      if let symbols = blocks[0].columns[place] as? SymbolVector, let empty = column as? SymbolVector {
+        column = SymbolVector(codes: empty.codes, dictionary: symbols.dictionary)
+      }
       for block in blocks { try column.append(contentsOf: block.columns[place]) }
       return column
     }
