@@ -25,6 +25,9 @@ struct SnapshotFile {
 
   static func encoded(_ columns: [Vector]) throws -> [UInt8] {
     var encoder = ByteEncoder()
+    // The pipeline waits meanwhile, and each growth of the buffer would copy the states.
+    encoder.reserveCapacity(
+      columns.reduce(0) { $0 + 64 + $1.count * ($1.storage.isFixedWidth ? $1.storage.width : 32) })
     encoder.add(UInt32(columns.count))
     for column in columns { try encoder.add(column) }
     return encoder.bytes
