@@ -4,7 +4,8 @@
     checkpoints.py WEIR
 
 A persisted stream table feeds `mavg(p, 100)` of 5,000 keys. Runs with and without snapshots alternate, and the medians
-count. The exit status is 1 when the share is below 0.85. Needs only Python.
+count. The feed calls `flushStreaming` only at its end, since that call waits until a checkpoint is on disk. The exit
+status is 1 when the share is below 0.85. Needs only Python.
 """
 
 import statistics
@@ -12,14 +13,17 @@ import subprocess
 import sys
 import tempfile
 
-GOAL, ROUNDS, BATCH_ROWS, BATCHES = 0.85, 5, 10_000, 3_000
+GOAL, ROUNDS, BATCH_ROWS, BATCHES = 0.85, 5, 10_000, 6_000
 SCRIPT = """rows = table(symbol(take("S" + string(1..5000), {rows})) as sym, rand(100.0, {rows}) as p)
 enableTableShareAndPersistence(streamTable(rows[0:0]), `ticks, cacheSize=1000000)
 enableTableShareAndCachePurge(streamTable(rows[0:0]), `means, 1000000)
 go
 e = createReactiveStateEngine(`e, <mavg(p, 100)>, rows, means, `sym{snapshots})
 topic = subscribeTable(, `ticks, `a, -2, e, true, persistOffset=true)
-def feed(rows, count) {{ for (i in 1..count) {{ objByName(`ticks).append!(rows); flushStreaming() }} }}
+def feed(rows, count) {{
+  for (i in 1..count) objByName(`ticks).append!(rows)
+  flushStreaming()
+}}
 feed(rows, 60)
 start = now(true)
 feed(rows, {batches})
