@@ -238,6 +238,25 @@ def test_the_graph_has_rates_and_errors_and_a_chart_refreshes(console: Console) 
     expect(console.page.locator(".errors")).to_contain_text(MARKUP)
 
 
+def test_a_stream_graph_has_its_rate_lag_and_checkpoint(console: Console) -> None:
+    console.run("""
+        g = createStreamGraph("sums")
+        out = g.source("ticks", `id`v, [INT, INT]).reactiveStateEngine(<[id, cumsum(v) as total]>).sink("totals")
+        g.submit({"enable": true, "interval": 10000})
+        def feed() {
+          for (i in 1..600) { appendOrcaStreamTable("ticks", table([i] as id, [1] as v)); sleep(100) }
+        }
+        submitJob(`feed, `feed, feed)""")
+    expect(console.results).to_contain_text("feed")
+    console.show("Streams")
+    card = console.page.locator('.node[data-name="orca_graph.sums"]')
+    expect(card).to_contain_text("running graph")
+    expect(card.locator(".rate b")).to_have_text(re.compile("^[1-9]"))
+    expect(card).to_contain_text(re.compile(r"\d+ waiting.*saved \d+ s ago"), timeout=30_000)
+    card.click()
+    expect(console.results).to_contain_text("orca_graph.sums")
+
+
 def test_a_click_in_the_graph_does_not_run_a_name(console: Console) -> None:
     console.run("""
         share(streamTable([77] as a), "1); print(666); (1")

@@ -217,7 +217,8 @@ export class Streams {
       kind === "table" && count("rows", rowCount),
       count("waiting", backlog, "warn"),
       count("late", lateRows, "warn"),
-      count("failed", failedRows, "bad"),
+      // The card has room for the age of a checkpoint only without this count.
+      (savedSeconds === null || Number(failedRows) > 0) && count("failed", failedRows, "bad"),
       savedSeconds !== null && html("span", {}, `saved ${savedSeconds} s ago`),
     ];
     card.classList.toggle("failing", Boolean(lastError));
