@@ -5,14 +5,14 @@ extension HomeCheck {
   /// Checks the MVCC table whose columns and log are in a folder, if there is one.
   func checkVersionedTable(in folder: String) throws {
     let place = try TablePlace(FilePath.parent(of: folder), FilePath.name(of: folder))
-    guard try disk.exists(place.symbols) || disk.exists(place.manifest) else { return }
+    let copy: SpareManifest = place.manifestWithSpare(on: disk)
+    guard try disk.exists(place.symbols) || disk.exists(place.manifest) || copy.exists() else { return }
     let files = try disk.paths(in: folder, of: .file).filter {
       $0 == place.endMark || TablePlace.isOwn(FilePath.name(of: $0))
     }
     guard !files.isEmpty else { return }
     for path in files + [place.symbols, place.manifest] { cover(path) }
     let owner: String = "the MVCC table \(place.name)"
-    let copy: SpareManifest = place.manifestWithSpare(on: disk)
     try attempt(of: owner) {
       guard try place.isThere(on: disk) else { return try TableFiles.requireNoRows(place, disk) }
       let manifest = try verifyColumns(of: place)

@@ -13,28 +13,45 @@ extension TableFiles {
     _ place: TablePlace, on disk: any Disk, _ table: TableSnapshot, _ columns: [ManifestColumn], identity: UInt64,
     _ limits: StorageLimits
   ) throws -> TableFiles {
-    guard try !place.isThere(on: disk) else {
-      throw KernelError.value(
-        "The MVCC table \(place.name) already exists in \(place.directory). `loadMvccTable` opens it.")
-    }
-    try requireNoRows(place, disk)
+    try requireAbsent(place, disk)
+    try onDisk { try disk.makeDurableDirectories(place.folder) }
+    let lock: any FileLock = try lock(place, on: disk)
+    // Another process may have made the table before this one got the lock.
+    try requireAbsent(place, disk)
     do {
-      return try createNew(place, on: disk, table, columns, identity: identity, limits)
+      return try createNew(place, lock, on: disk, table, columns, identity: identity, limits)
     } catch {
       // The manifest makes a table of files; the others are overwritten when the table is made again.
-      do { try disk.remove(place.manifest) } catch {
+      do {
+        let copy: SpareManifest = place.manifestWithSpare(on: disk)
+        if try copy.exists() {
+          try disk.remove(copy.spare)
+          try disk.syncDirectory(place.folder)
+        }
+        try withExtendedLifetime(lock) { try disk.remove(place.manifest) }
+      } catch {
         // Most likely it was not there yet; and what hindered the table is the error to tell.
       }
       throw error
     }
   }
 
-  /// Refuses to overwrite a table that has lost its manifest. An interrupted `create` leaves only the first log, empty.
+  private static func requireAbsent(_ place: TablePlace, _ disk: any Disk) throws {
+    guard try !place.isThere(on: disk) else {
+      throw KernelError.value(
+        "The MVCC table \(place.name) already exists in \(place.directory). `loadMvccTable` opens it.")
+    }
+    try requireNoRows(place, disk)
+  }
+
+  /// Refuses to overwrite a table that has lost its manifest. An interrupted `create` leaves only the first log, empty,
+  /// and no spare copy of the manifest.
   static func requireNoRows(_ place: TablePlace, _ disk: any Disk) throws {
     let names = try onDisk { try disk.status(of: place.folder)?.kind == .directory ? try disk.list(place.folder) : [] }
-    for name in names where TablePlace.isOwn(name) && name.hasSuffix(".log") {
-      let log = FilePath.join(place.folder, name)
-      guard try log != place.log(0) || RecordLog.hasRecords(log, on: disk) else { continue }
+    let spare: String = FilePath.name(of: place.manifestWithSpare(on: disk).spare)
+    for name in names where name == spare || TablePlace.isOwn(name) && name.hasSuffix(".log") {
+      let file = FilePath.join(place.folder, name)
+      guard try file != place.log(0) || RecordLog.hasRecords(file, on: disk) else { continue }
       throw KernelError(
         .io,
         "the file '\(place.manifest)' is missing, and '\(place.folder)' holds rows of the MVCC table \(place.name); "
@@ -43,13 +60,11 @@ extension TableFiles {
   }
 
   private static func createNew(
-    _ place: TablePlace, on disk: any Disk, _ table: TableSnapshot, _ columns: [ManifestColumn], identity: UInt64,
-    _ limits: StorageLimits
+    _ place: TablePlace, _ lock: any FileLock, on disk: any Disk, _ table: TableSnapshot, _ columns: [ManifestColumn],
+    identity: UInt64, _ limits: StorageLimits
   ) throws -> TableFiles {
     var manifest = TableManifest(
       identity: identity, version: 0, nextNumber: 1, logNumber: 0, symbolCount: 1, columns: columns)
-    try onDisk { try disk.makeDurableDirectories(place.folder) }
-    let lock = try lock(place, on: disk)
     // The mark of a table that was removed by hand.
     try onDisk { if try disk.exists(place.endMark) { try disk.remove(place.endMark) } }
     let symbols = try SymbolFile.create(place.symbols, on: disk, identity: identity)
@@ -65,7 +80,9 @@ extension TableFiles {
     let log = try RecordLog.create(place.log(manifest.logNumber), on: disk, identity: manifest.logIdentity)
     // The symbols' name has to be there before the manifest's.
     try onDisk { try disk.sync(manifest.columnNumbers.sorted().map(place.column) + [place.folder, place.directory]) }
-    try place.replaceManifest(with: try manifest.encoded(), on: disk)
+    // The spare follows the durable manifest, so that it proves the table's existence.
+    try ManifestFile.replace(place.manifest, kind: TableManifest.kind, with: try manifest.encoded(), on: disk)
+    try onDisk { try place.manifestWithSpare(on: disk).renew() }
     return TableFiles(place, lock, on: disk, manifest, log, symbols, limits)
   }
 
@@ -175,7 +192,8 @@ extension TableFiles {
       let leftovers: [String] = try disk.list(place.folder).filter(TablePlace.isOwn)
         .map { FilePath.join(place.folder, $0) }.filter { !used.contains($0) }
       let copy: SpareManifest = place.manifestWithSpare(on: disk)
-      if !leftovers.isEmpty, try copy.exists() { try copy.renew() }
+      // Later records of the log would not fit a spare that a crash has left behind.
+      if try copy.exists() { try copy.renew() }
       for file in leftovers { try disk.remove(file) }
     }
   }
