@@ -147,9 +147,21 @@ package final class Database: Sendable {
   /// Brings the copy of the manifest up to date, which a crash may have left one change behind.
   func renewSpare() throws {
     try changing.withLock {
-      guard lock != nil, phase.withLock({ $0 == .present }) else { return renewInventoryEntry() }
-      try onDisk { try SpareManifest(of: FilePath.join(path, Database.manifestName), on: disk).renew() }
+      let manifest: String = FilePath.join(path, Database.manifestName)
+      guard phase.withLock({ $0 == .present }), try onDisk({ try disk.exists(manifest) }) else { return }
+      do { _ = try DatabaseState(reading: manifest, on: disk) } catch  where ErrorCause.of(error) == .corruption {
+        // The damage is newer than the opening. Checks report it, and their rescue needs the copy.
+        return
+      }
+      guard lock != nil else { return renewInventoryEntry() }
+      try onDisk { try SpareManifest(of: manifest, on: disk).renew() }
     }
+  }
+
+  /// Refuses all further changes, because the directory was removed and is about to get a new database.
+  func retire() {
+    sweeping.withLock { isSwept.store(true, ordering: .releasing) }
+    changing.withLock { phase.withLock { $0 = .dropped } }
   }
 
   private func renewInventoryEntry() {

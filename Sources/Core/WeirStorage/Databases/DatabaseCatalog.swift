@@ -213,6 +213,11 @@ package final class DatabaseCatalog: Sendable {
   private func draft(_ place: DatabasePlace, _ first: DatabaseState) throws -> Database {
     try schemas.forget(place.directory)
     try home.inventory.noteCreation(of: FilePath.join(place.path, Database.manifestName))
+    // Handles of a database whose directory was removed must not write into the new one, or sweep it.
+    if let removed = state.withLock({ $0.databases[place.path] }) {
+      removed.retire()
+      for table in forget(removed) { table.close() }
+    }
     let taken = try take(place)
     try onDisk { try home.disk.makeDirectories(place.path) }
     let manifest = FilePath.join(place.path, Database.droppedName)
