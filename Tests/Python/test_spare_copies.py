@@ -146,3 +146,101 @@ def test_the_first_write_keeps_a_new_directory() -> None:
     run(CREATE.replace("dfs://m", "local"))
     script = 't = loadTable("local", `t); mkdir("local/export"); t.append!(select * from t); exists("local/export")'
     assert run(script).endswith("true\n")
+
+
+def test_damage_to_the_start_of_the_first_journal_costs_no_row() -> None:
+    run(SERIES.replace("flush database d; ", ""))
+    journal = Path("home/series/journal0.log")
+    whole = journal.read_bytes()[:16384]
+    # The second record ends the image, and has one byte.
+    for offset in [0, 12, 19, 24, whole.index(b"W\x01\0\0\0") - 7, whole.index(b"W\x01\0\0\0") + 5]:
+        journal.write_bytes(whole)
+        overwrite(offset)(journal)
+        assert weir("verify", "home").returncode == 1
+        report = succeed("recover", "home", f"new{offset}")
+        assert "restored from its spare copy" in report and "lost" not in report, report
+        assert run("exec sum(v) from d.s", f"new{offset}") == "1463\n"
+
+
+@pytest.mark.parametrize(
+    ("blocked", "write", "name"),
+    [
+        ("dfs/m/1.manifest.spare.tmp", "delete from t where day = 1", "dfs/m/1.manifest"),
+        ("series/spare.new", "flush database d", "series/journal*.log"),
+    ],
+)
+def test_a_write_without_its_spare_gives_a_notice(blocked: str, write: str, name: str) -> None:
+    """A directory in the place of its draft makes the disk refuse the spare."""
+    script = f"{CREATE}\n{SERIES}\nmkdir(getHomeDir() + '/{blocked}'); {write}"
+    done = weir("--home", "home", "-c", script)
+    assert done.returncode == 0 and done.stderr.count(f"{name}' is stored without its spare copy (Is a directory)") == 1
+    assert not list(Path("home", blocked).parent.glob("*spare*"))
+    succeed("verify", "home")
+
+
+@pytest.mark.parametrize("database", ["dfs://m", "local"])
+@pytest.mark.parametrize("damaged", ["1.manifest", "2.manifest", "database.manifest", "database.manifest with older"])
+def test_a_commit_to_several_tables_with_a_pending_version(database: str, damaged: str) -> None:
+    """The files are those of a crash after the first table has got its version, and before the second one has."""
+    folder = Path("home/dfs/m" if database == "dfs://m" else "local")
+    spare = "home/.inventory/dfs*" if database == "dfs://m" else "local/database.manifest.spare"
+    both = f"t = loadTable('{database}', `t); u = loadTable('{database}', `u)\n"
+    run(
+        CREATE.replace("dfs://m", database)
+        + f"\ndatabase('{database}').createPartitionedTable(rows, `u, `day).append!(rows)\n"
+        + f"backupDB('copies', '{database}')\n{both}update t set v = v + 1; update u set v = v + 1"
+    )
+    shutil.copytree(folder, "before")
+    (spare_path,) = Path().glob(spare)
+    older = spare_path.read_bytes()
+    (folder / "2.manifest.tmp").mkdir()
+    run(f"restoreDB('copies', '{database}')")
+    (folder / "2.manifest.tmp").rmdir()
+    shutil.copytree("before", folder, dirs_exist_ok=True, ignore=shutil.ignore_patterns("*.manifest*"))
+    assert (folder / "2.manifest.spare").read_bytes() == Path("before/2.manifest").read_bytes()
+    sums = "[sum(exec v from t), sum(exec v from u)]"
+    assert run(both + sums) == "[30,30]\n"
+
+    is_behind = damaged.endswith("older")
+    if is_behind:
+        spare_path.write_bytes(older)
+    overwrite(30, b"XX")(folder / damaged.split()[0])
+    report = succeed("recover", "home" if database == "dfs://m" else "local", "new")
+    assert "restored from its spare copy" in report and "lost" not in report, report
+    assert ("in only some" in report) == is_behind, report
+    found = run(both + sums, "new") if database == "dfs://m" else run(both.replace("local", "new") + sums)
+    assert found == ("[30,32]\n" if is_behind else "[30,30]\n")
+
+
+@pytest.mark.parametrize("lost", [["m.tbl"], ["m.tbl", "m.sym"]], ids=["manifest", "symbols too"])
+def test_an_unchanged_mvcc_table_that_loses_its_manifest(lost: list[str]) -> None:
+    create = "t = mvccTable(table(1 2 as v), getHomeDir() + '/mvcc', `m)"
+    run(create)
+    for name in lost:
+        Path("home/mvcc", name).unlink()
+    for done in weir("verify", "home"), weir("--home", "home", "-c", create):
+        assert done.returncode == 1 and "m.tbl' is missing" in done.stderr
+    succeed("recover", "home", "new")
+    assert run("exec v from loadMvccTable(getHomeDir() + '/mvcc', `m)", "new") == "[1,2]\n"
+
+
+@pytest.mark.parametrize(("database", "folder"), [("dfs://m", "home/dfs/m"), ("local", "local")])
+def test_damage_between_opening_and_writing_spoils_no_spare(database: str, folder: str) -> None:
+    run(CREATE.replace("dfs://m", database))
+    opening = OPEN.replace("dfs://m", database)
+    damage = f"f = file('{folder}/database.manifest', 'r+'); f.seek(30); f.writeLine('XX'); f.close()\n"
+    run(opening + damage + "delete from t where day = 1")
+    succeed("recover", "home" if database == "dfs://m" else "local", "new")
+    query = "exec v from t"
+    assert (
+        run(opening + query, "new") if database == "dfs://m" else run("t = loadTable('new', `t)\n" + query)
+    ) == "[20]\n"
+
+
+def test_a_handle_of_a_removed_database_leaves_its_successor_alone() -> None:
+    create = CREATE.replace("dfs://m", "local")
+    run(create)
+    script = f"""old = loadTable("local", `t); rmdir("local", true); {create}
+        database("local").createPartitionedTable(rows, `u, `day).append!(rows); old.append!(rows)"""
+    assert "no longer there" in weir("--home", "home", "-c", script).stderr
+    assert run('[sum(exec v from loadTable("local", `t)), sum(exec v from loadTable("local", `u))]') == "[30,30]\n"

@@ -47,6 +47,7 @@ package final class Site: Sendable {
     settings: SiteSettings = SiteSettings()
   ) {
     Site.prepareHome(settings, on: host.disk)
+    SpareNotice.receiver.withLock { $0 = { SessionContext.ofTask.value?.site.notifyOnce([$0]) } }
     self.host = host
     remoteHost = settings.remote.guarding(host)
     users = settings.commonLogins?.users ?? UserDirectory(settings, on: host)

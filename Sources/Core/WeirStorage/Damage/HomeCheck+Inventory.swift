@@ -59,11 +59,14 @@ extension HomeCheck {
       if !entry.isOfLoss { rescue.lostPaths.append(entry.path) }
       return rescue.report("lost with '\(entry.path)'" + (entry.isOfLoss ? ", and created again since" : ""))
     }
+    let remains: [UInt8] = try disk.exists(entry.path) ? disk.copiedContents(of: entry.path) : []
     if entry.kind == .manifest, try repair(manifest: entry, rescue) { return }
     try disk.makeDirectories(FilePath.parent(of: entry.path))
     try disk.replace(entry.path, with: entry.spare)
-    rescue.restoredPaths.insert(entry.path)
-    rescue.report("'\(entry.path)' is restored from its spare copy")
+    guard entry.kind == .manifest else { return rescue.report("'\(entry.path)' is restored from its spare copy") }
+    let doubt: String =
+      "then the last definitions are missing, dropped ones are back, and a write to several tables may be in only some"
+    rescue.noteRestored(entry.path, from: entry.spare, remains: remains, ifBehind: doubt)
   }
 
   /// Keeps the contents of a manifest where its checksum confirms them, because the spare copy may be older.

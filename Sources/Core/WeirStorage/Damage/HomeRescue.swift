@@ -52,6 +52,19 @@ package final class HomeRescue {
     report("\(consequence), because \(reason)")
   }
 
+  /// Reports that a manifest was replaced by its spare copy.
+  /// - Parameters:
+  ///   - remains: the bytes of the damaged file.
+  ///   - doubt: the consequence of an older copy, for the case that the remains do not rule one out.
+  func noteRestored(_ path: String, from spare: [UInt8], remains: [UInt8], ifBehind doubt: String) {
+    // The header has the length and the checksum of the contents.
+    let isCurrent: Bool =
+      remains.prefix(16).dropFirst(8) == spare.prefix(16).dropFirst(8) || remains.dropFirst(16) == spare.dropFirst(16)
+    if !isCurrent { restoredPaths.insert(path) }
+    let note: String = isCurrent ? "" : "; a crash can leave that copy one write behind: \(doubt)"
+    report("'\(path)' is restored from its spare copy\(note)")
+  }
+
   /// Returns a reader for a damaged log, with the user's choice for its bad records.
   package func makeLogRescue() -> LogRescue {
     logs.append(LogRescue(skipsBadRecords: skipsBadRecords, on: disk))

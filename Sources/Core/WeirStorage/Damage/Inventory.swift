@@ -138,7 +138,8 @@ package struct Inventory: Sendable {
         if try file.size() > bytes.count { try file.truncate(to: bytes.count) }
       }
     } catch {
-      // The object is committed. Only the check for its loss is missing, until `addUnlisted` finds it.
+      // The object is committed. The check for its loss is missing, until `addUnlisted` finds it.
+      if kind == .manifest, let refusal = error as? HostError { SpareNotice.give(for: path, refusal) }
     }
   }
 

@@ -1,3 +1,4 @@
+import Synchronization
 import WeirHost
 import WeirLog
 
@@ -7,8 +8,8 @@ import WeirLog
 ///     try removeReplacedFiles()
 ///
 /// When `replace` or `renew` returns, the durable spare equals the manifest, or there is none because the disk has
-/// refused it. A crash can leave the two one write apart. So a process calls `renew` before it removes files that an
-/// earlier one has left.
+/// refused it, which gives a `SpareNotice`. A crash can leave the two one write apart. So a process calls `renew` before
+/// it removes files that an earlier one has left.
 struct SpareManifest {
   static let suffix: String = ".spare"
 
@@ -51,6 +52,7 @@ struct SpareManifest {
     do { try put(bytes, at: spare) } catch {
       // A full disk must not prevent the drop that frees it. The next write makes a new spare.
       for path in [spare, spare + ".tmp"] { try disk.removeTree(path) }
+      SpareNotice.give(for: manifest, error)
     }
   }
 
@@ -64,6 +66,19 @@ struct SpareManifest {
       try disk.rename(draft, to: path)
     } catch { throw error.naming(path, for: draft) }
   }
+}
+
+/// The notice that a write has succeeded without its spare copy.
+package enum SpareNotice {
+  /// Passes a notice to the session of the calling task. This module knows no sessions, so the runtime sets it.
+  package static let receiver: Mutex<(@Sendable (String) -> Void)?> = Mutex(nil)
+
+  package static func text(for path: String, _ error: HostError) -> String {
+    "'\(path)' is stored without its spare copy (\(error.reason)), so damage to it can lose rows until a later write "
+      + "makes one"
+  }
+
+  static func give(for path: String, _ error: HostError) { receiver.withLock { $0 }?(text(for: path, error)) }
 }
 
 extension HomeCheck {
@@ -93,14 +108,10 @@ extension HomeCheck {
     let spare: [UInt8] = try disk.copiedContents(of: copy.spare)
     try disk.replace(copy.manifest, with: spare)
     guard try failure(of: read) == nil else { return false }
-    // The header has the length and the checksum of the contents.
-    let isCurrent: Bool =
-      remains.prefix(16).dropFirst(8) == spare.prefix(16).dropFirst(8) || remains.dropFirst(16) == spare.dropFirst(16)
     let doubt: String =
-      "; a crash can leave that copy one write behind: then the rows of the last write are missing, and rows that it "
-      + "deleted or replaced are back"
-    if !isCurrent { rescue.restoredPaths.insert(copy.manifest) }
-    rescue.report("'\(copy.manifest)' is restored from its spare copy" + (isCurrent ? "" : doubt))
+      "then the rows of the last write are missing, or are in only some of its tables, and rows that it deleted or "
+      + "replaced are back"
+    rescue.noteRestored(copy.manifest, from: spare, remains: remains, ifBehind: doubt)
     return true
   }
 }

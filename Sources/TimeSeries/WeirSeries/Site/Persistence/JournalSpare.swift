@@ -6,7 +6,8 @@ import WeirStorage
 /// `journal3.log`, up to the end of its image.
 ///
 /// It is synced with the draft of its journal, gets its name before that, and is removed with that journal. So it
-/// names no segment that the journal's own image does not. The first journal has an empty image, and no spare.
+/// names no segment that the journal's own image does not. The first journal has an empty image, so only a rescue makes
+/// its spare.
 struct JournalSpare {
   let directory: String
   let disk: any Disk
@@ -23,14 +24,16 @@ struct JournalSpare {
   // MARK: Writing
 
   /// Copies the draft of a journal, which has only its image so far.
-  func draft(from log: SharedLog) throws {
+  /// - Parameter tell: gets a notice if the disk refuses the copy.
+  func draft(from log: SharedLog, tell: (String) -> Void) throws {
     do {
       let copy: any OpenFile = try disk.open(draftPath, .truncate)
       try Self.copy(log.byteCount, from: try disk.open(log.path, .read), to: copy)
       try copy.sync()
-    } catch is HostError {
+    } catch let refusal as HostError {
       // A full disk must not prevent the image that frees it. The next image gets a spare.
       try onDisk { try disk.removeTree(draftPath) }
+      tell(SpareNotice.text(for: FilePath.join(directory, "journal*.log"), refusal))
     }
   }
 
@@ -72,9 +75,11 @@ struct JournalSpare {
     func isIntact(_ path: String) throws -> Bool {
       try check.failure { try SeriesJournal.requireImage(in: path, on: disk) } == nil
     }
-    let names: [String] = try disk.list(directory)
-    let newest: Int? = names.compactMap(SeriesJournal.number).max()
-    let candidates: [Int] = names.compactMap(Self.number).filter { $0 == newest ?? $0 }.sorted()
+    let newest: Int? = try disk.list(directory).compactMap(SeriesJournal.number).max()
+    if newest == 0, try !isIntact(SeriesJournal.path(directory, 0)) {
+      try SeriesJournal.makeFirstSpare(in: directory, on: disk) { rescue.report($0, of: SeriesCheck.owner) }
+    }
+    let candidates: [Int] = try disk.list(directory).compactMap(Self.number).filter { $0 == newest ?? $0 }.sorted()
     guard let number = try candidates.last(where: { try isIntact(path($0)) }),
       case let journal = SeriesJournal.path(directory, number), try !isIntact(journal)
     else { return nil }

@@ -99,18 +99,35 @@ final class SeriesJournal {
 
   /// Makes a file with an image and nothing else, which is no journal yet.
   /// - Parameters:
-  ///   - hasSpare: whether the image gets a `JournalSpare`.
+  ///   - tell: gets a notice if the disk refuses the `JournalSpare`; nil for an image that needs none.
   ///   - image: adds the records of the image.
   static func draft(
-    in directory: String, _ disk: any Disk, hasSpare: Bool = true,
+    in directory: String, _ disk: any Disk, tell: ((String) -> Void)?,
     _ image: ((UnsafeRawBufferPointer) throws -> Void) throws -> Void
   ) throws -> SharedLog {
     let log = try SharedLog.create(FilePath.join(directory, draftName), on: disk, identity: identity, version: version)
     try image { try log.append($0) }
     try JournalRecord.imageEnd.encoded().withUnsafeBytes { try log.append($0) }
     try log.sync()
-    if hasSpare { try JournalSpare(directory: directory, disk: disk).draft(from: log) }
+    if let tell { try JournalSpare(directory: directory, disk: disk).draft(from: log, tell: tell) }
     return log
+  }
+
+  /// Makes the spare of a damaged first journal, unless another release has written that. All first journals of one
+  /// format begin with the same bytes.
+  static func makeFirstSpare(in directory: String, on disk: any Disk, tell: @escaping (String) -> Void) throws {
+    guard try markedVersion(ofDamaged: path(directory, 0), on: disk) == version else { return }
+    _ = try draft(in: directory, disk, tell: tell) { _ in }
+    try JournalSpare(directory: directory, disk: disk).name(0)
+    try disk.remove(FilePath.join(directory, draftName))
+  }
+
+  /// - Throws: `.io` for the mark of a newer release, which counts only under a right checksum.
+  private static func markedVersion(ofDamaged path: String, on disk: any Disk) throws -> Int {
+    do { return try SharedLog.version(of: path, on: disk, newest: version) } catch let refusal {
+      do { try FramedFile.verify(path, as: .log, on: disk) } catch { return version }
+      throw refusal
+    }
   }
 
   /// Gives a draft its name, which has still to reach the disk.
@@ -122,7 +139,7 @@ final class SeriesJournal {
   /// Begins a journal without databases.
   static func create(in directory: String, on disk: any Disk) throws -> SeriesJournal {
     try onDisk { try disk.makeDurableDirectories(directory) }
-    let log = try draft(in: directory, disk, hasSpare: false) { _ in }
+    let log = try draft(in: directory, disk, tell: nil) { _ in }
     try name(log, 0, in: directory, disk)
     let journal = SeriesJournal(directory, disk, log, number: 0, imageBytes: log.byteCount)
     journal.isNameDurable = false
@@ -227,11 +244,7 @@ final class SeriesJournal {
   static func read(in directory: String, on disk: any Disk, by rescue: LogRescue, _ replay: Replay) throws -> Bool {
     guard let number = try disk.list(directory).compactMap(number).max() else { return false }
     var reading = Reading()
-    do { reading = try Reading(directory, number, disk) } catch let refusal {
-      // The mark of a newer release counts only under a right checksum.
-      do { try FramedFile.verify(path(directory, number), as: .log, on: disk) } catch { reading.version = version }
-      if reading.version != version { throw refusal }
-    }
+    reading.version = try markedVersion(ofDamaged: path(directory, number), on: disk)
     let mark = try rescue.mark(FilePath.join(directory, markName))
     let length = mark?.fileNumber == Int64(number) ? mark?.byteCount : nil
     try rescue.read(path(directory, number), length: length ?? 0) { record, place in
@@ -364,10 +377,12 @@ final class SeriesJournal {
 
   /// Replaces the file by one with an image of the present state.
   /// - Throws: `.io`; then the old file stays.
-  func renew(with image: ((UnsafeRawBufferPointer) throws -> Void) throws -> Void) throws {
+  func renew(
+    with image: ((UnsafeRawBufferPointer) throws -> Void) throws -> Void, tell: @escaping (String) -> Void
+  ) throws {
     beginRenewal()
     do {
-      let draft = try SeriesJournal.draft(in: directory, disk, image)
+      let draft = try SeriesJournal.draft(in: directory, disk, tell: tell, image)
       try finishRenewal(draft, imageBytes: draft.byteCount)
     } catch {
       abandonRenewal()

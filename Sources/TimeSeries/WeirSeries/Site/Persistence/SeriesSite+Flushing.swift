@@ -138,7 +138,7 @@ extension SeriesSite {
         hasReportedFlushFailure = false
       }
     }
-    let drafted = Result { try SeriesJournal.draft(in: journal.directory, journal.disk, image.write) }
+    let drafted = Result { try SeriesJournal.draft(in: journal.directory, journal.disk, tell: tell, image.write) }
     // The segments free memory even without an image.
     let records = try betweenStatements {
       try install(job)

@@ -178,7 +178,7 @@ extension SeriesSite {
   func rewrite(_ journal: SeriesJournal) throws {
     try settleForImage()
     let image = try SeriesSite.whole { try SiteImage(self).snapshot() }
-    try journal.renew(with: image.write)
+    try journal.renew(with: image.write, tell: tell)
     hasReportedFlushFailure = false
     droppedHeadBytes = 0
     let superseded = segments.noteImage(naming: image.segmentNumbers)
