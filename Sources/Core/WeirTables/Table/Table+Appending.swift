@@ -86,6 +86,12 @@ extension Table {
       if let refused = columns[index].type(refusedBy: column.type.canHold) {
         throw wrongType(snapshot.names[index], expected: typeName(column), actual: refused.name)
       }
+      // A time for a LONG column beside an integer for a temporal one is most likely a swap.
+      if column.type == .long, columns[index].type.isTemporal,
+        zip(columns, snapshot.columns).contains(where: { $0.type.category == .integral && $1.type.isTemporal })
+      {
+        throw wrongType(snapshot.names[index], expected: typeName(column), actual: columns[index].type.name)
+      }
       return try converting(columns[index], to: column, named: snapshot.names[index]) {
         if column.storage == .array {
           let lists = try column.emptyLike(capacity: 0)
