@@ -131,7 +131,7 @@ enum TextArguments {
       let keys: [String] = try DatabaseLoading.textKeys(call)
       for file in described.indices {
         for (index, column) in described[file].enumerated()
-        where !column.type.isLiteral && keys.contains(column.name.lowercased()) {
+        where column.type.category == .integral && keys.contains(column.name.lowercased()) {
           described[file][index].prefer(.symbol, scale: 0)
         }
       }
