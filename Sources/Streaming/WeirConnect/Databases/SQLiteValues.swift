@@ -58,8 +58,12 @@ final class SQLiteValues {
   private static let openingCount: Mutex<Int> = Mutex(0)
 
   /// - Parameter connect: opens the connection, which must be closed before this object ends.
-  init(_ connect: () throws -> Void) throws {
-    library = try Library()
+  /// - Returns: nil on a system without the library, where the driver must have its own copy.
+  init?(_ connect: () throws -> Void) throws {
+    do { library = try Library() } catch let error as KernelError where error.cause == .missingLibrary {
+      try connect()
+      return nil
+    }
     let attach: Extension = { connection, _, _ in SQLiteValues.opening.value?.attach(to: connection) ?? 0 }
     Self.openingCount.withLock { [library] count in
       count += 1
