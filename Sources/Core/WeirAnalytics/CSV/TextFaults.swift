@@ -31,6 +31,14 @@ package final class TextFaults {
     if let unreadTimes { throw unreadTimes }
   }
 
+  /// Those of `padding` and `unreadTimes`.
+  package var warnings: [TextWarning] {
+    let unread: TextWarning? = unreadTimes.map {
+      TextWarning(text: "a whole column is null: \($0.text)", hint: "load the file again with that schema")
+    }
+    return [padding, unread].compactMap { $0 }
+  }
+
   /// The warning about records that were padded without a request.
   package var padding: TextWarning? {
     firstShort.map {

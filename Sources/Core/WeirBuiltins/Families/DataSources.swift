@@ -223,6 +223,7 @@ private enum TextPartSource {
           let host = call.session.host
           let part = parts[try call.int(1)]
           let loaded = try TextLoader.load([TextLoader(part, on: host.disk, threads: host.threads)], [columns])
+          try loaded.faults.requireTimes()
           try TextArguments.report([], loaded.faults, call)
           return .table(try Table(names: loaded.names, columns: loaded.columns))
         }

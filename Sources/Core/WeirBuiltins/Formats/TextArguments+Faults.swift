@@ -8,7 +8,7 @@ extension TextArguments {
   /// - Throws: when warnings are errors.
   @inline(never)
   static func report(_ warnings: [TextWarning], _ faults: TextFaults? = nil, _ call: borrowing Call) throws {
-    for warning in warnings + (faults?.padding.map { [$0] } ?? []) {
+    for warning in warnings + (faults?.warnings ?? []) {
       try call.warn(warning.kind, warning.text, hint: warning.hint, subject: warning.text)
     }
     for loss in faults?.losses ?? [] { try call.report(loss) }
