@@ -13,6 +13,10 @@ package enum GraphCatalog {
       return try GraphTables.of(session).find(fullName, in: session)?.cell.copy()
     } dropCatalog: { catalog, session in
       try GraphBoard.of(session).dropAll(of: catalog, in: session)
+    } dropTable: { name, session in
+      guard try GraphTables.of(session).isDeclared(name, at: session.site) else { return false }
+      try GraphBoard.of(session).dropTable(name, in: session)
+      return true
     }
     let functions: [Builtin] = (control + tables + engines + status).map(\.givingWay)
     return Extension(topics: [FunctionTopic("Stream graphs", functions).forEveryone], hooks: [.graphs(hooks)])

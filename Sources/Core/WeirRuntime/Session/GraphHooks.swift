@@ -13,18 +13,22 @@ package struct GraphHooks: Sendable {
   let table: TableFinder
   /// Drops the graphs and tables of a catalog.
   package let dropCatalog: @Sendable (String, SessionContext) throws -> Void
+  /// Drops the table of a full name with its record. It returns false for any other table.
+  package let dropTable: @Sendable (String, SessionContext) throws -> Bool
 
   package init(
     isMethod: @escaping @Sendable (String) -> Bool, table: @escaping TableFinder,
-    dropCatalog: @escaping @Sendable (String, SessionContext) throws -> Void
+    dropCatalog: @escaping @Sendable (String, SessionContext) throws -> Void,
+    dropTable: @escaping @Sendable (String, SessionContext) throws -> Bool
   ) {
+    self.dropTable = dropTable
     self.dropCatalog = dropCatalog
     self.isMethod = isMethod
     self.table = table
   }
 
   /// Whether a shared name is that of such a table.
-  static func isTableName(_ name: String) -> Bool {
+  package static func isTableName(_ name: String) -> Bool {
     name.utf8.contains(UInt8(ascii: ".")) && name.split(separator: ".").dropLast().last == tableSchema[...]
   }
 }

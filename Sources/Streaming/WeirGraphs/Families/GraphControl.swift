@@ -63,12 +63,8 @@ extension GraphCatalog {
       Builtin("dropOrcaStreamTable(name)") { call in
         let session: SessionContext = call.session
         let name: String = try call.fullName(0, .table)
-        let board: GraphBoard = try GraphBoard.of(session)
         if try !GraphTables.of(session).checkDrop(of: name, in: session) { _ = try call.graphTable() }
-        try board.changing(in: session) {
-          try board.requireUnused(name)
-          try GraphTables.of(session).drop(name, in: session)
-        }
+        try GraphBoard.of(session).dropTable(name, in: session)
         return .missing
       },
     ]

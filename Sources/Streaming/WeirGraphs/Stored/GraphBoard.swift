@@ -199,6 +199,14 @@ final class GraphBoard: SiteService, Sendable {
     for table in tables { try GraphTables.of(session).drop(table, in: session) }
   }
 
+  /// Drops a table that no graph uses.
+  func dropTable(_ name: String, in session: SessionContext) throws {
+    try changing(in: session) {
+      try requireUnused(name)
+      try GraphTables.of(session).drop(name, in: session)
+    }
+  }
+
   /// Drops the graphs and tables of a catalog, or nothing if the user may not drop one of them.
   func dropAll(of catalog: String, in session: SessionContext) throws {
     let graphs: [String] = all.map(\.name).filter { $0.hasPrefix(GraphSchema.graph.name("", in: catalog)) }

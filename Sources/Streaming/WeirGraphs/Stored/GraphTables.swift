@@ -1,4 +1,3 @@
-import Synchronization
 import WeirHost
 import WeirRuntime
 import WeirTables
@@ -7,8 +6,6 @@ import WeirTables
 final class GraphTables: SiteService, Sendable {
   /// Held while a table is opened, created or dropped.
   private let lock: RecursiveLock = RecursiveLock()
-  /// The names of the tables that it has opened.
-  private let opened: Mutex<Set<String>> = Mutex([])
 
   static func of(_ session: SessionContext) -> GraphTables { session.site.services.service { GraphTables() } }
 
@@ -117,7 +114,6 @@ final class GraphTables: SiteService, Sendable {
       let function: String = ["streamTable", "keyedStreamTable", "latestKeyedStreamTable"][arguments.count - 1]
       values["table"] = try session.apply(function, arguments)
       try session.forward(values, to: "enableTableShareAndPersistence")
-      opened.withLock { _ = $0.insert(record.step.name) }
     }
   }
 
@@ -136,6 +132,12 @@ final class GraphTables: SiteService, Sendable {
     return true
   }
 
+  /// Whether a table has a record, and `drop` is not about to remove that.
+  func isDeclared(_ name: String, at site: Site) throws -> Bool {
+    guard GraphHooks.isTableName(name), !name.contains("/"), !lock.isHeldByThisTask else { return false }
+    return try GraphFolder(of: site).knows(name, .table)
+  }
+
   /// Removes a table with its rows.
   func drop(_ name: String, in session: SessionContext) throws {
     try lock.withLock {
@@ -148,13 +150,7 @@ final class GraphTables: SiteService, Sendable {
     }
   }
 
-  /// Other ways of removal would leave the record, from which the table would come back.
-  func checkRemoval(of name: String) throws {
-    guard !lock.isHeldByThisTask, opened.withLock({ $0.contains(name) }) else { return }
-    throw KernelError(.value, "\(name) is a table of stream graphs", hint: "drop it with `dropOrcaStreamTable`")
-  }
-
-  func didRemove(_ name: String) { opened.withLock { _ = $0.remove(name) } }
+  func checkRemoval(of name: String) {}
   func settle() {}
   func finish(isWanted: Bool) -> [ScriptError] { [] }
 }

@@ -17,6 +17,7 @@ extension StreamCatalog {
     Builtin("dropStreamTable(tableName, [force=false])") { call in
       let (name, board) = (try call.string(0), try PersistenceBoard.of(call.session))
       for access in [TableAccess.read, .drop] { try call.session.shared.require(access, to: name) }
+      if try call.session.catalog.graphs?.dropTable(name, call.session) == true { return .missing }
       if let replicator = call.session.shared.value(name)?.table?.replicator {
         guard try !call.bool(1, default: false) else {
           throw KernelError.value("`force` is not supported for the HA stream table \(name). RefId: S03024")
