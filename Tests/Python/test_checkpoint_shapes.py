@@ -178,15 +178,23 @@ def test_a_synchronous_append_waits_for_rows_that_a_worker_takes(tmp_path: Path)
 
 
 @pytest.mark.parametrize("reaches_engine", [True, False])
-def test_an_offset_waits_for_the_first_call_behind_an_unpersisted_table(tmp_path: Path, reaches_engine: bool) -> None:
+@pytest.mark.parametrize("ending", ["kill", "exit", "ticks", "inner"])
+def test_an_offset_waits_for_the_first_call_of_a_function(tmp_path: Path, reaches_engine: bool, ending: str) -> None:
     handler = "forward{`e + 1}" if reaches_engine else "def(rows) { objByName(`totals).append!(rows) }"
     start = START.format(mode="async") + (
         "e = total(`e1, totals, 100)\n"
         f"subscribeTable(, `inner, `a, 0, {handler}, true, batchSize=100, throttle=1000)\n"
         "resume(inner)\n"
     )
-    feed = 'for (i in 0..5) insert into ticks values (timestamp(i), 1)\nsleep(200); print("kill"); sleep(60000)'
-    run(tmp_path, start + feed, -9)
+    script = start + "for (i in 0..5) insert into ticks values (timestamp(i), 1)\nsleep(200)\n"
+    if ending in ("ticks", "inner"):
+        script += f"unsubscribeTable(, `{ending}, `a, false)\n"
+    if ending == "exit":
+        run(tmp_path, script)
+    else:
+        run(tmp_path, script + 'print("kill"); sleep(60000)', -9)
+    if ending != "kill":
+        assert run(tmp_path, start + "flushStreaming(); size(inner)")[0] == "0"
     totals = EIGHT if reaches_engine else "[1,1,1,1,1,1,1,1]"
     assert run(tmp_path, start + "feed(2)" + END)[0] == totals
     assert run(tmp_path, start + "getTopicProcessedOffset(getSubscriptionTopic(`ticks, `a)[0])")[0] == "7"

@@ -14,6 +14,8 @@ final class PipelineGraph {
   var runs: [CheckpointRun] = []
   /// The subscriptions whose offsets wait while `mayJoin` holds for them.
   var undecided: [(node: PipelineNode, progress: SubscriptionProgress)] = []
+  /// The number of tasks that are storing offsets which they have taken from `undecided`.
+  var releaserCount = 0
   private var nodesByNumber: [Int: PipelineNode] = [:]
   private var lastNumber = 0
 
@@ -108,12 +110,13 @@ final class PipelineGraph {
   }
 
   /// Whether rows of a node outside all pipelines wait for the first call of a function, which may lead them into one.
-  func mayJoin(_ node: PipelineNode) -> Bool {
-    guard node.pipeline == nil, !node.neighbours.isEmpty else { return false }
+  func mayJoin(_ node: PipelineNode) -> Bool { loose(around: node).dropFirst().contains { $0.awaitsFirstCall } }
+
+  /// A node outside all pipelines, and then those that are connected to it; empty if there are none.
+  func loose(around node: PipelineNode) -> [PipelineNode] {
+    guard node.pipeline == nil, !node.neighbours.isEmpty else { return [] }
     var seen: Set<Int> = [node.number]
-    return Self.connected(to: node, seen: &seen).dropFirst().contains { other in
-      other.subscription.map { $0.runner.mayRunScript && $0.counts.processed == 0 } == true && other.owesRows
-    }
+    return Self.connected(to: node, seen: &seen)
   }
 
   /// The node, and then all that are connected to it.

@@ -34,6 +34,8 @@ final class PipelineNode: @unchecked Sendable {
   var visitorCount = 0
   /// The arrival number of the last rows that another node has queued for the subscription; nil for none.
   var lastInnerArrival: Int?
+  /// Whether the end of a subscription waits for the first call of this one.
+  var isFirstCallDue = false
   /// Whether a checkpoint with this node is being written.
   var isSaving = false
   /// Whether that checkpoint writes files. A site may end within an event of its cluster, and cannot wait for the log.
@@ -56,7 +58,11 @@ final class PipelineNode: @unchecked Sendable {
   /// Whether a checkpoint keeps the subscription from taking its next step.
   var isHeld: Bool { pipeline?.hold != nil && !owesRows }
   /// Whether a checkpoint waits for rows of the subscription, which therefore do not wait for a batch.
-  var isDraining: Bool { pipeline?.hold != nil && owesRows }
+  var isDraining: Bool { (pipeline?.hold != nil || isFirstCallDue && awaitsFirstCall) && owesRows }
+  /// Whether rows of another node wait for the first call of the subscription's function.
+  var awaitsFirstCall: Bool {
+    subscription.map { $0.runner.mayRunScript && $0.counts.processed == 0 } == true && owesRows
+  }
 }
 
 /// The connected nodes around an engine with snapshots. A change of the graph replaces the object.

@@ -56,6 +56,8 @@ extension StreamHub {
   /// - Throws: `.interrupted`
   func awaitCheckpoints(of node: PipelineNode? = nil, storesOffsets: Bool = false) throws {
     guard pipelines.isInUse.load(ordering: .relaxed) else { return }
+    releaseOffsets()
+    if !Self.isInsideNode { try wait(looksAtClock: false) { pipelines.releaserCount == 0 } }
     let runs: [CheckpointRun] = monitor.withLock {
       (node.map { [$0] } ?? pipelines.nodes).compactMap { member in
         guard let pipeline = member.pipeline, node != nil || pipeline.nodes[0] === member else { return nil }
@@ -178,6 +180,7 @@ extension StreamHub {
     let decided = monitor.withLock {
       let all = pipelines.undecided
       pipelines.undecided = all.filter { pipelines.mayJoin($0.node) }
+      pipelines.releaserCount += all.count - pipelines.undecided.count
       return all.filter { !pipelines.mayJoin($0.node) }
     }
     for (node, progress) in decided {
@@ -186,7 +189,32 @@ extension StreamHub {
         monitor.withLock { noteFailure(failure, as: -node.number) }
         notify("weir: the offset of a subscription is not stored: \(failure.text)")
       }
-      monitor.withLock { monitor.wakeAll() }
+      monitor.withLock {
+        pipelines.releaserCount -= 1
+        monitor.wakeAll()
+      }
+    }
+  }
+
+  /// Before a subscription ends, has the first calls made for which offsets around it are withheld.
+  /// - Throws: `.interrupted`
+  func awaitFirstCalls(around node: PipelineNode) throws {
+    let deadline: Int64 = now + 10 * Self.patienceNanoseconds
+    while !Self.isInsideNode, now < deadline {
+      let awaited: [PipelineNode] = monitor.withLock {
+        let all: [PipelineNode] = pipelines.loose(around: node)
+        guard pipelines.undecided.contains(where: { entry in all.contains { $0 === entry.node } }) else { return [] }
+        let awaited: [PipelineNode] = all.filter { $0.awaitsFirstCall }
+        for other in awaited {
+          other.isFirstCallDue = true
+          if let subscription = other.subscription { schedule.update(subscription) }
+        }
+        monitor.wakeAll()
+        return awaited
+      }
+      guard !awaited.isEmpty else { return }
+      if isSynchronous { deliverHere() }
+      try wait(looksAtClock: true) { now >= deadline || !awaited.contains { $0.awaitsFirstCall } }
     }
   }
 

@@ -304,6 +304,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// - Throws: `.interrupted` while it waits for the handler.
   func unsubscribe(_ topic: String, because reason: String = "a script has unsubscribed it") throws -> Bool {
     try requireControl(of: topic)
+    if let node = monitor.withLock({ topics[topic]?.pipelineNode }) { try awaitFirstCalls(around: node) }
     // The rows that the pipeline has queued for the subscription belong to the checkpoint.
     if let node = monitor.withLock({ topics[topic].flatMap { $0.pipelineNode.owesRows ? $0.pipelineNode : nil } }) {
       try awaitCheckpoints(of: node, storesOffsets: true)
