@@ -36,7 +36,7 @@ final class UnreadableTable: HeapObject, RowTarget, ReadableRows, @unchecked Sen
 
 extension Cell {
   /// The tables in memory that hold the rows of this value.
-  var tablesInMemory: [Table] { table.map { [$0] } ?? partitionedTable?.parts ?? [] }
+  package var tablesInMemory: [Table] { table.map { [$0] } ?? partitionedTable?.parts ?? [] }
 
   var unreadableTable: UnreadableTable? { heapKind == .resource ? object as? UnreadableTable : nil }
 

@@ -221,6 +221,9 @@ private struct AccessChange {
   static let callers: Callers = .administrators.when { call in
     guard let change = try? AccessChange(call), let objects = change.objects, !objects.isEmpty else { return true }
     let session: SessionContext = change.session
+    guard session.site.users.user(change.name)?.isAdmin != true, !session.site.users.hasFixedRights(change.name) else {
+      return true
+    }
     return !change.rights.allSatisfy { right in
       objects.allSatisfy { session.site.users.mayDelegate(right, to: $0, for: session.principal.identity) }
     }

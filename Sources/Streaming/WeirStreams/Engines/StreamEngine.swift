@@ -102,6 +102,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   var toleratedDropCount = 0
   /// The creator, whose rights apply to metrics and output whoever appends the rows.
   private let author: Principal
+  /// The creator's name, or the administrator's once the creator's account is deleted.
+  private let owner: @Sendable () -> String
   private let lineage = RowLineage()
   /// Whether other users need a right for it, after `addAccessControl`.
   private let isProtected = Atomic(false)
@@ -129,6 +131,9 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     states = definition.statesBehind.isEmpty ? own : own.map { PipelineStates(parts: [$0] + definition.statesBehind) }
     user = session.user
     author = session.principal.copy()
+    let (users, creator) = (session.site.users, author.identity.name)
+    let created: Int64? = users.user(creator)?.created
+    owner = { created == nil || users.user(creator)?.created == created ? creator : UserDirectory.administrator }
     (clock, threads) = (session.host.clock, session.host.threads)
     board = EngineBoard.of(session)
     origin = definition.origin
@@ -185,7 +190,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// The engine in `grant` and `deny`, where it has the rights of a shared table.
   var secured: SecuredObject {
     var object = SecuredObject(.shared, table: name)
-    object.sharer = author.identity.name
+    object.sharer = owner()
     return object
   }
 

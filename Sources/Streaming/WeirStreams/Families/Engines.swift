@@ -101,7 +101,10 @@ extension StreamCatalog {
       guard let object = isTable ? name.map(session.shared.secured) : engine?.secured else {
         throw call.invalid(0, "must be a shared table or a stream engine, or the name of one")
       }
-      guard object.sharer == session.principal.identity.name || session.isAdministrator else {
+      // A second name must not close the table of another user.
+      let table: Table? = isTable ? name.flatMap { session.shared.value($0)?.tablesInMemory.first } : nil
+      let sharers: [String?] = [object.sharer] + (table?.securedObjects.compactMap(\.sharer) ?? [])
+      guard sharers.allSatisfy({ $0 == session.principal.identity.name }) || session.isAdministrator else {
         throw KernelError.noPrivilege("Only its creator and administrators add access control to \(object.name)")
       }
       if let engine { engine.protect() } else { try session.site.users.protect(object) }
