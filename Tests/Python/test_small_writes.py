@@ -79,8 +79,9 @@ def create_keyed(engine: str, key: str) -> None:
     run(f"{KEYED} t = {database}.createPartitionedTable(batch(1..2), `t, `part, {key}).append!(batch(2 * (1..40000)))")
 
 
-def test_an_update_by_primary_key_writes_only_its_rows() -> None:
-    create_keyed("PKEY", "primaryKey=`part`id")
+@pytest.mark.parametrize(("engine", "key"), [("PKEY", "primaryKey=`part`id"), ("TSDB", "sortColumns=`id")])
+def test_an_update_by_key_writes_only_its_rows(engine: str, key: str) -> None:
+    create_keyed(engine, key)
     before = data_files()
     run(OPEN + "for (k in 1..8) { update t set v = -k, note = `new where id = k * 9000 }")
     after = data_files()
@@ -113,6 +114,26 @@ def test_updates_of_some_blocks_equal_those_in_memory(engine: str, key: str) -> 
     for change in changes:
         script += f"{change.replace('#', 't')}; n = matchedRowCount(); {change.replace('#', 'model')}\n"
         script += "assert all(each(eqObj, byId(t), byId(model))) and n == matchedRowCount(); model.sortBy!(`id)\n"
+    run(script)
+    succeed("verify", "home")
+
+
+def test_updates_keep_the_order_of_rows_with_equal_sort_keys() -> None:
+    create_keyed("TSDB", "sortColumns=`s")
+    changes = [
+        "update # set v = -1 where s = `s2, id < 3000",
+        "#.append!(batch(1 + 16 * (1..300)))",
+        "update # set v = v - 1, note = `other where id in 17 18 50002 79998",
+        "update # set v = v + 2 where s = `s4",
+        "#.append!(batch(3 + 16 * (1..900)))",
+        "update # set s = `s0 where id = 49",
+        "update # set v = 7 where s = `s0, id % 1000 == 0",
+        "delete from # where id = 33",
+    ]
+    script = f"{KEYED}{OPEN} model = select * from t\n"
+    for change in changes:
+        script += f"{change.replace('#', 't')}; {change.replace('#', 'model')}; model = model[isort(model.s)]\n"
+        script += "assert all(each(eqObj, (select * from t).values(), model.values()))\n"
     run(script)
     succeed("verify", "home")
 

@@ -34,7 +34,8 @@ package final class PartitionEditor {
   package func narrow(_ narrowed: (any PartitionView) throws -> any PartitionView) throws {
     precondition(write.isEmpty, "an edit is narrowed after its first change")
     // Other tables write whole columns anyway.
-    guard before.definition.dropsDuplicates, before.takesBounds, let view = try narrowed(before) as? DatabaseTableView
+    guard !before.definition.sortColumns.isEmpty, before.takesBounds,
+      let view = try narrowed(before) as? DatabaseTableView
     else { return }
     before = view
     try before.countOpenedRows(in: partitions)

@@ -1,6 +1,6 @@
 import WeirTables
 
-/// New values for some rows of a partition. A few rows of a table with unique keys become a delta, and otherwise the
+/// New values for some rows of a partition. A few rows of a table with sort columns become a delta, and otherwise the
 /// changed columns are written again.
 struct PartitionUpdate {
   let view: DatabaseTableView
@@ -25,7 +25,10 @@ struct PartitionUpdate {
   /// Whether the keys stay, and a delta has at most half as many values as a rewrite.
   private var isDelta: Bool {
     let keys: [String] = definition.sortColumns + definition.partitionColumns
-    guard definition.dropsDuplicates, !columns.keys.contains(where: { keys.contains(definition.columns[$0].name) })
+    // Without unique keys, a delta is worth its cost for queries only in a large partition.
+    let isLarge: Bool = !definition.sortColumns.isEmpty && partition.rowCount >= 2 * PackedColumn.blockRows
+    guard definition.dropsDuplicates || isLarge,
+      !columns.keys.contains(where: { keys.contains(definition.columns[$0].name) })
     else { return false }
     let width: Int = definition.columns.count
     let rewrittenWidth: Int = partition.segments.count == 1 ? columns.count : width

@@ -156,8 +156,8 @@ struct PartitionWrite {
     let movesRows = replaced.keys.contains { definition.sortColumns.contains(definition.columns[$0].name) }
     if movesRows, table.database.hasPrimaryKeys { throw TableDefinition.changedPrimaryKey }
     guard partition.segments.count == 1, !movesRows else {
-      return try replace(
-        partition, try sorted(try definition.columns.indices.map { try replaced[$0] ?? source.column($0) }))
+      let all: [Vector] = try definition.columns.indices.map { try replaced[$0] ?? source.column($0) }
+      return try replace(partition, movesRows ? try sorted(all) : all)
     }
     let columns = replaced.sorted { $0.key < $1.key }.map { (definition.columns[$0.key], $0.value) }
     let files = partition.segments[0].files.merging(try write(columns, partition.labels)) { _, new in new }
