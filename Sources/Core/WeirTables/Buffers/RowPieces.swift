@@ -51,6 +51,7 @@ extension Threads {
       let places = values.baseAddress
       try forEachParallel(count) { places?[$0] = .some(try body($0)) }
     }
-    return values.compactMap(\.self)
+    // A generic key path would be instantiated at each call.
+    return values.compactMap { $0 }
   }
 }
