@@ -118,6 +118,21 @@ def test_updates_of_some_blocks_equal_those_in_memory(engine: str, key: str) -> 
     succeed("verify", "home")
 
 
+def test_a_rescue_keeps_plain_segments_behind_a_delta() -> None:
+    run("""t = database("dfs://d", VALUE, [1], engine="TSDB")
+        .createPartitionedTable(table(1 as part, 1 as id, 1 as v), `t, `part, sortColumns=`id)
+        t.append!(table(take(1, 40000) as part, 1..40000 as id, 1..40000 as v))""")
+    first = data_files()
+    run(
+        OPEN
+        + """update t set v = 0 where id = 7
+        for (ids in [40001..70000, 70001..79000]) t.append!(table(take(1, size(ids)) as part, ids as id, ids as v))"""
+    )
+    max(first, key=first.get).unlink()
+    assert "lost 70000 of 79000 rows" in succeed("recover", "home", "rescued")
+    assert succeed("--home", "rescued", "-c", OPEN + "exec min(v) from t") == "70001\n"
+
+
 def test_updates_keep_the_order_of_rows_with_equal_sort_keys() -> None:
     create_keyed("TSDB", "sortColumns=`s")
     changes = [

@@ -131,7 +131,9 @@ final class DatabaseCheck {
     of partition: DatabasePartition, without bad: [Int], _ rescue: HomeRescue
   ) -> DatabasePartition? {
     // A delta names rows by their positions among all earlier segments, so none can follow a gap.
-    let kept = partition.segments.indices.filter { partition.hasDeltas ? $0 < bad[0] : !bad.contains($0) }
+    let kept = partition.segments.indices.filter {
+      $0 < bad[0] || !bad.contains($0) && partition.segments[$0].replacingCount == 0
+    }
     let rest = DatabasePartition(
       labels: partition.labels, segments: kept.map { partition.segments[$0] }, version: partition.version + 1)
     let older = partition.hasDeltas && !kept.isEmpty ? ", and the others may have older values" : ""
