@@ -221,7 +221,10 @@ private struct AccessChange {
   static let callers: Callers = .administrators.when { call in
     guard let change = try? AccessChange(call), let objects = change.objects, !objects.isEmpty else { return true }
     let session: SessionContext = change.session
-    guard session.site.users.user(change.name)?.isAdmin != true, !session.site.users.hasFixedRights(change.name) else {
+    let users: UserDirectory = session.site.users
+    // The name is that of a user if there is no such group.
+    let affected: [String] = (try? users.members(of: change.name)) ?? [change.name]
+    guard !affected.contains(where: { users.user($0)?.isAdmin == true || users.hasFixedRights($0) }) else {
       return true
     }
     return !change.rights.allSatisfy { right in

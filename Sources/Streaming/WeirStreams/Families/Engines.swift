@@ -103,8 +103,9 @@ extension StreamCatalog {
       }
       // A second name must not close the table of another user.
       let table: Table? = isTable ? name.flatMap { session.shared.value($0)?.tablesInMemory.first } : nil
-      let sharers: [String?] = [object.sharer] + (table?.securedObjects.compactMap(\.sharer) ?? [])
-      guard sharers.allSatisfy({ $0 == session.principal.identity.name }) || session.isAdministrator else {
+      let first: String? = table?.securedObjects.first { $0.sharer != nil }?.sharer
+      let caller: String = session.principal.identity.name
+      guard object.sharer == caller && first ?? caller == caller || session.isAdministrator else {
         throw KernelError.noPrivilege("Only its creator and administrators add access control to \(object.name)")
       }
       if let engine { engine.protect() } else { try session.site.users.protect(object) }
