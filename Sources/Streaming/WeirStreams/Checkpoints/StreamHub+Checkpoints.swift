@@ -199,8 +199,15 @@ extension StreamHub {
   /// Before a subscription ends, has the first calls made for which offsets around it are withheld.
   /// - Throws: `.interrupted`
   func awaitFirstCalls(around node: PipelineNode) throws {
+    guard pipelines.isInUse.load(ordering: .relaxed), !Self.isInsideNode else { return }
+    // Only the end of its own first call shows whether its offset is withheld.
+    let start: Int64 = now
+    try wait(looksAtClock: true) {
+      guard node.pipeline == nil, let own = node.subscription, own.progress.hasFile else { return true }
+      return !own.isBusy || own.counts.processed > 0 || now >= start + Self.patienceNanoseconds
+    }
     let deadline: Int64 = now + 10 * Self.patienceNanoseconds
-    while !Self.isInsideNode, now < deadline {
+    while now < deadline {
       let awaited: [PipelineNode] = monitor.withLock {
         let all: [PipelineNode] = pipelines.loose(around: node)
         guard pipelines.undecided.contains(where: { entry in all.contains { $0 === entry.node } }) else { return [] }
