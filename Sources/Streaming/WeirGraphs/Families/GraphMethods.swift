@@ -111,10 +111,19 @@ enum GraphMethods {
       return GraphStep(
         method: method, name: try call.string(1), arguments: [try GraphArgument("value", value.cell, in: call.session)])
     }
+    // Earlier releases of DolphinDB have `capacity:size` before the columns of a source.
+    var shift: Int = 0
     for index in first..<call.count where call.has(index) {
-      let parameter: String = call.parameterName(index)
+      let parameter: String = call.parameterName(index - shift)
       switch (parameter, method.role) {
       case ("rightStream", _): break
+      case ("colNames", .source) where shift == 0 && call[index].pair != nil:
+        // A further option may have been given by its name, and so would not be shifted.
+        let end: Int = index + (method.isReplicated ? 5 : 3)
+        guard (index..<end).allSatisfy({ call.has($0) }),
+          !(end..<max(end, call.count)).contains(where: { call.has($0) })
+        else { throw call.invalid(index, "must be the names of the columns; leave out `capacity:size`") }
+        shift = 1
       case ("engineName", _): step.name = try call.fullName(index, .engine)
       case ("name", _) where method.name != "sink" || isStreamTable(call[index]):
         step.name = try call.fullName(index, .table, isNew: true)
