@@ -115,7 +115,9 @@ enum GeneratedText {
     let groups = Dictionary(grouping: unbuilt.all.sorted()) { name in
       unbuilt.function(name)?.explanation.split(separator: ": ", maxSplits: 1).dropFirst().joined() ?? ""
     }
-    return ["\(unbuilt.all.count) functions are not implemented.", "", "| functions | the error's advice |", "|---|---|"]
+    return [
+      "\(unbuilt.all.count) functions are not implemented.", "", "| functions | the error's advice |", "|---|---|",
+    ]
       + groups.sorted { $0.value[0] < $1.value[0] }.map { advice, names in
         "| \(names.map { "`\($0)`" }.joined(separator: " ")) | \(advice) |"
       }

@@ -8,8 +8,8 @@ import WeirLog
 ///     try removeReplacedFiles()
 ///
 /// When `replace` or `renew` returns, the durable spare equals the manifest, or there is none because the disk has
-/// refused it, which gives a `SpareNotice`. A crash can leave the two one write apart. So a process calls `renew` before
-/// it removes files that an earlier one has left.
+/// refused it, which gives a `SpareNotice`. A crash can leave the two one write apart. So a process calls `renew`
+/// before it removes files that an earlier one has left.
 struct SpareManifest {
   static let suffix: String = ".spare"
 
