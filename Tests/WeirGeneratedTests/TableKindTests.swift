@@ -59,7 +59,9 @@ import WeirHost
   }
 
   private static func script(_ kind: Kind, _ statements: [String]) -> String {
-    "\(kind.setUp)\n\(statements.joined(separator: "\n"))\n\(kind.tearDown)"
+    // A process gives the warning once, so only the first kind would have it.
+    let silence = "// weir: ignore-file null-comparison"
+    return "\(silence)\n\(kind.setUp)\n\(statements.joined(separator: "\n"))\n\(kind.tearDown)"
   }
 
   /// The statements without those that the difference does not need.
