@@ -31,7 +31,7 @@ package final class TextFaults {
     if let unreadTimes { throw unreadTimes }
   }
 
-  /// Those of `padding` and `unreadTimes`.
+  /// The warnings about padded records and about a column without a readable time.
   package var warnings: [TextWarning] {
     let unread: TextWarning? = unreadTimes.map {
       TextWarning(text: "a whole column is null: \($0.text)", hint: "load the file again with that schema")
