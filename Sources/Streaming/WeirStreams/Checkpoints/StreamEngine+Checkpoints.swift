@@ -26,7 +26,11 @@ extension StreamEngine {
     if let refusal { throw refusal }
     guard !hasJoined, pipelineNode.isMember.load(ordering: .relaxed) else { return }
     let hub = pipelineNode.hub
-    let saved = hub.monitor.withLock { () -> EngineSnapshots? in
+    let saved = try hub.monitor.withLock { () throws -> EngineSnapshots? in
+      // A member leaves the graph when its site ends. Without its states it would write wrong results.
+      guard pipelineNode.isInGraph || !pipelineNode.isMember.load(ordering: .relaxed) else {
+        throw KernelError(.interrupted, "the pipeline of the engine `\(name)` has stopped")
+      }
       guard isSaved, snapshots == nil, pipelineNode.lease == nil, !rowCounts.contains(where: { $0 > 0 }) else {
         return nil
       }

@@ -8,7 +8,7 @@ extension StreamHub {
     var findings: [String] = []
     monitor.withLock {
       let node: PipelineNode = engine.pipelineNode
-      let nodes: [PipelineNode] = node.pipeline?.nodes ?? []
+      guard let nodes: [PipelineNode] = node.pipeline?.nodes else { return }
       // Checkpoints of this process have members that were checked before.
       let restored: [CheckpointRecord] = nodes.compactMap { $0.status.count == 0 ? $0.record : nil }
       let generation: Int = node.record?.generation ?? 0
