@@ -6,6 +6,7 @@ import WeirTables
 package enum ScienceCatalog {
   package static var `extension`: LanguageExtension {
     Extension(topics: [
+      FunctionTopic("Mathematics and matrices", signals.map(\.pure)).forEveryone,
       FunctionTopic("Aggregates and statistics", timeSeries, seriesModels).forEveryone,
       FunctionTopic("Regression and learning", regression, learning).forEveryone,
       FunctionTopic("Optimisation and interpolation", optimization, conicOptimization, minima, interpolation)

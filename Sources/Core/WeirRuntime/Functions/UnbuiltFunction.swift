@@ -73,7 +73,7 @@ package final class UnbuiltNames: Sendable {
     let advice =
       ["Backtest", "MatchingEngineSimulator"].contains(module)
       ? "backtests run on bars of stocks and futures, with `Backtest::createBacktester`"
-      : ["feather", "httpclient", "mqtt", "mysql", "odbc", "parquet"].contains(module.lowercased())
+      : ["feather", "httpclient", "mqtt", "mysql", "odbc", "parquet", "signal"].contains(module.lowercased())
         ? "`.search \(module)` lists the functions that are built"
         : "it belongs to a plug-in, and \(UnbuiltFunction.noPlugIns)"
     return UnbuiltFunction(name: "\(module)::\(name)", advice: advice)

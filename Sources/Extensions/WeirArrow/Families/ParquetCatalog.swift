@@ -56,7 +56,7 @@ package enum ParquetCatalog {
   ]
 
   private static let plugIns =
-    "\"parquet\", \"feather\", \"Backtest\", \"odbc\", \"mysql\", \"mqtt\" and \"httpClient\""
+    "\"parquet\", \"feather\", \"Backtest\", \"odbc\", \"mysql\", \"mqtt\", \"httpClient\" and \"signal\""
 
   private static func plugInFunction(_ signature: String) -> Builtin {
     Builtin(signature) { call in
@@ -64,7 +64,7 @@ package enum ParquetCatalog {
       let file = String(name.lowercased().split(separator: "/").last ?? "")
       let builtIn = [
         "parquet", "feather", "backtest", "matchingenginesimulator", "mqtt", "mqttclient", "httpclient", "odbc",
-        "mysql",
+        "mysql", "signal",
       ]
       guard let plugIn = builtIn.first(where: { file == $0 || file == "plugin\($0).txt" }) else {
         throw KernelError(
