@@ -222,8 +222,8 @@ private struct AccessChange {
     guard let change = try? AccessChange(call), let objects = change.objects, !objects.isEmpty else { return true }
     let session: SessionContext = change.session
     let users: UserDirectory = session.site.users
-    // The name is that of a user if there is no such group.
-    let affected: [String] = (try? users.members(of: change.name)) ?? [change.name]
+    // The name is that of a user, of a group, or of both.
+    let affected: [String] = [change.name] + ((try? users.members(of: change.name)) ?? [])
     guard !affected.contains(where: { users.user($0)?.isAdmin == true || users.hasFixedRights($0) }) else {
       return true
     }
