@@ -11,9 +11,13 @@ extension AdminCatalog {
     }.namingSchemas("catalog"),
     Builtin("dropCatalog(catalog)") { call in
       let name = try call.string(0)
+      // The graphs go first, so that the catalog stays if one of them cannot be dropped.
+      try AccessGate.require(.drop, to: SecuredObject(.catalog, database: name))
+      if try call.session.databases.schemas.exists(name) {
+        try call.session.catalog.graphs?.dropCatalog(name, call.session)
+      }
       try call.session.databases.schemas.drop(name)
       if call.session.schemaCatalog == name { call.session.schemaCatalog = "" }
-      try call.session.catalog.graphs?.dropCatalog(name, call.session)
       return .missing
     },
     Builtin("existsCatalog(catalog)") { call in .bool(try call.session.databases.schemas.exists(try call.string(0))) },
