@@ -156,7 +156,6 @@ extension GraphCatalog {
         if !subscription.isInner { rowsBySource[node.source] = min(rowsBySource[node.source] ?? .max, node.rows ?? 0) }
         graph.backlogRows = (graph.backlogRows ?? 0) + (node.backlogRows ?? 0)
         graph.failedRows = (graph.failedRows ?? 0) + (node.failedRows ?? 0)
-        if graph.error.isEmpty { graph.error = node.error }
       }
       if entry.run != nil { graph.rows = rowsBySource.values.reduce(0, +) }
       graph.checkpoints = nodes.first { $0.kind == .engine && $0.name == entry.run?.anchor?.name }?.checkpoints
@@ -181,12 +180,17 @@ extension GraphEntry {
   var status: String {
     guard let run else { return isDestroyed ? "destroyed" : failure == nil ? "stopped" : "failed" }
     let failureCount: Int = run.checkpoints.reversed().prefix { $0.generation == nil }.count
-    return isDestroyed ? "destroying" : failureCount > record.settings["consecutiveFailures"] ? "error" : "running"
+    guard !isDestroyed else { return "destroying" }
+    return defect != nil || failureCount > record.settings["consecutiveFailures"] ? "error" : "running"
   }
+
+  /// A stop removes the parts of a run too, and that is no defect.
+  private var defect: String? { record.wish == .running ? run?.defect : nil }
 
   fileprivate var reason: String {
     let checkpoint: String? = run?.checkpoints.last.flatMap { $0.generation == nil ? $0.error : nil }
-    return failure ?? checkpoint ?? run?.timers.sorted { $0.key < $1.key }.compactMap(\.value.lastError).first ?? ""
+    if let text = failure ?? defect { return text }
+    return checkpoint ?? run?.stepError ?? ""
   }
 
   fileprivate var semantics: String {

@@ -6,7 +6,7 @@ import WeirTables
 
 /// The engines, subscriptions and timers of a graph, from its start to its stop.
 final class GraphRun: @unchecked Sendable {
-  // Unchecked: only `GraphWiring` changes the variables, before other tasks see the object.
+  // Unchecked: only a start changes the variables, before other tasks see the object.
 
   struct Engine {
     /// The index of its step; nil for an engine that only connects steps.
@@ -37,6 +37,9 @@ final class GraphRun: @unchecked Sendable {
   var anchor: Engine?
   private(set) var checkpointTimer: GraphTimer?
   private let history: Mutex<[Checkpoint]> = Mutex([])
+  /// The hub of its subscriptions; nil before they exist.
+  private var hub: StreamHub?
+  private let isOwnerDeleted: Atomic<Bool> = Atomic(false)
 
   private static let checkpointsMax: Int = 1000
   private static let patienceMilliseconds: Int = 3000
@@ -46,6 +49,41 @@ final class GraphRun: @unchecked Sendable {
 
   /// The names of the engines and the topics of the subscriptions.
   func members(at site: Site) -> [String] { engines.map(\.name) + subscriptions.map { $0.topic(at: site) } }
+
+  /// Reserves the engines and subscriptions for their owner and the administrators.
+  func reserve(for owner: String, in session: SessionContext) throws {
+    hub = try StreamHub.of(session)
+    hub?.setOwner(owner, of: members(at: session.site))
+  }
+
+  /// Leaves the engines and subscriptions to the administrators, so that a later account of that name has none.
+  func disown(at site: Site) {
+    guard !isOwnerDeleted.exchange(true, ordering: .relaxed) else { return }
+    hub?.setOwner(UserDirectory.administrator, of: members(at: site))
+  }
+
+  /// The reason why the run cannot work as it was declared; nil if it can.
+  var defect: String? {
+    guard let hub else { return nil }
+    if isOwnerDeleted.load(ordering: .relaxed) { return "its owner was deleted" }
+    if let ended = subscriptions.first(where: { hub.lastError(ofTable: $0.table, action: $0.action) == nil }) {
+      return "its subscription \(ended.action) to \(ended.table) was ended; drop and resubmit the graph"
+    }
+    let dropped: Engine? = engines.first { hub.lastError(ofEngine: $0.value) == nil }
+    return dropped.map { "its engine \($0.name) was dropped; drop and resubmit the graph" }
+  }
+
+  /// The last error of a step. Later engines come first, because their errors reach the engines before them.
+  var stepError: String? {
+    for engine in engines {
+      if let text = hub?.lastError(ofEngine: engine.value), !text.isEmpty { return "\(engine.name): \(text)" }
+    }
+    for reader in subscriptions {
+      guard let text = hub?.lastError(ofTable: reader.table, action: reader.action), !text.isEmpty else { continue }
+      return "\(reader.action): \(text)"
+    }
+    return timers.sorted { $0.key < $1.key }.compactMap(\.value.lastError).first
+  }
 
   func startTimers(of graph: String, _ settings: GraphSettings, in session: SessionContext) throws {
     for timer in timers.values { try timer.start(at: session.site) }
@@ -110,6 +148,19 @@ struct GraphSubscription {
   var firstOffset: Int
   /// Whether its table is a buffer.
   var isInner: Bool = false
+  /// The topic that a Raft group publishes; nil before `resolved`, and for a table of this site alone.
+  var groupTopic: String?
 
-  func topic(at site: Site) -> String { StreamHub.topic(of: table, action: action, at: site) }
+  func topic(at site: Site) -> String { groupTopic ?? StreamHub.topic(of: table, action: action, at: site) }
+
+  /// This subscription with the topic of its replicated table, which a graph's file does not have.
+  func resolved(in session: SessionContext) throws -> GraphSubscription {
+    guard session.shared.value(table)?.table?.replicator != nil,
+      let network = session.site.network as? any PublishingNetwork,
+      let stream = try network.stream(table, at: nil, for: action, reconnects: true, in: session)
+    else { return self }
+    var own: GraphSubscription = self
+    own.groupTopic = "\(stream.publisher)/\(table)/\(action)"
+    return own
+  }
 }

@@ -133,6 +133,7 @@ final class GraphWiring {
     let output: EmbeddedValue? = step.method.role == .sink ? nil : try output(of: index, copy: copy)
     let function: ScriptStep = try ScriptStep(name, plan.values[index], run.variables, in: session)
     function.isResultUsed = output != nil
+    if plan.values[index]["outputColumns"] == nil { function.resultNames = plan.shapes[index]?.names ?? [] }
     let engine: EmbeddedValue = try function.makeEngine(
       name, input: try plan.inputs(of: step)[0], results: plan.shapes[index]?.columns ?? [], to: output, in: session)
     return keep(engine, name, of: index)
@@ -237,7 +238,8 @@ final class GraphWiring {
             try step.explaining(of: plan.definition.name) { try StreamHub.requireOffset(start, in: table) }
           }
           run.subscriptions.append(
-            GraphSubscription(table: step.name, action: action, firstOffset: start, isInner: isInner))
+            try GraphSubscription(table: step.name, action: action, firstOffset: start, isInner: isInner)
+              .resolved(in: session))
           handlers.append((step, handler, settings))
         }
       }

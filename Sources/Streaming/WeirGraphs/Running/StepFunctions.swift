@@ -12,6 +12,8 @@ final class ScriptStep: BatchFunction {
   private let ownKeys: [String]
   /// Whether a later step needs the result.
   var isResultUsed: Bool = true
+  /// The names of the columns that later steps expect. A result that has them in another order is rearranged.
+  var resultNames: [String] = []
 
   init(_ engine: String, _ values: StepValues, _ variables: GraphVariables, in author: SessionContext) throws {
     guard let given = (values["func"] ?? values["name"])?.cell.function else {
@@ -56,7 +58,12 @@ final class ScriptStep: BatchFunction {
     return try Table(names: names, columns: columns).snapshot
   }
 
-  func results(for rows: TableSnapshot) throws -> [Vector] { try call(rows)?.columns ?? [] }
+  func results(for rows: TableSnapshot) throws -> [Vector] {
+    guard let result = try call(rows) else { return [] }
+    guard result.names != resultNames, result.names.count == resultNames.count else { return result.columns }
+    let order: [Int] = resultNames.compactMap { result.columnIndex($0) }
+    return order.count == resultNames.count ? order.map { result.columns[$0] } : result.columns
+  }
 }
 
 /// Removes the rows that have no key, before `parallelize` distributes the others.

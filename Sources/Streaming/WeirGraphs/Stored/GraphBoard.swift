@@ -27,8 +27,15 @@ final class GraphBoard: SiteService, Sendable {
   /// The errors of the files that cannot be read, by the names of their graphs; nil before the folder is read.
   private let damage: Mutex<[String: String]?> = Mutex(nil)
 
+  private init(_ site: Site) {
+    site.users.observe { [weak self, weak site] in
+      guard let self, let site else { return }
+      for entry in self.all where entry.record.owner.isDeleted(at: site) { entry.run?.disown(at: site) }
+    }
+  }
+
   static func of(_ session: SessionContext) throws -> GraphBoard {
-    let board: GraphBoard = session.site.services.service { GraphBoard() }
+    let board: GraphBoard = session.site.services.service { GraphBoard(session.site) }
     try board.load(GraphFolder(of: session.site))
     return board
   }

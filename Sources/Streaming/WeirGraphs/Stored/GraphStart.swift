@@ -103,16 +103,17 @@ final class GraphStart {
 
   private func build(_ plan: GraphPlan, _ origin: WarningOrigin) throws {
     let directory: String? = isSaved ? folder.path(entry.name, .checkpoint) : nil
-    let earlier: [GraphSubscription] = former?.record.subscriptions ?? []
     let wiring: GraphWiring = GraphWiring(plan, run, savingIn: directory, in: session)
     self.wiring = wiring
     try wiring.openTables()
+    let earlier: [GraphSubscription] = try (former?.record.subscriptions ?? []).map { try $0.resolved(in: session) }
     if let directory {
       if !resumes { try folder.remove(entry.name, .checkpoint) }
       try onDisk { try folder.disk.makeDurableDirectories(directory) }
     }
     try wiring.createEngines()
     let replayed: [String] = try wiring.planSubscriptions(resuming: resumes ? earlier : [])
+    try requireOwnTopics()
     if !resumes, !replayed.isEmpty, !isFresh || wiring.hasResults {
       try origin.warn(
         .repeatedResults,
@@ -130,8 +131,19 @@ final class GraphStart {
     try folder.write(entry.record.bytes, entry.name, .graph)
     try wiring.subscribe()
     try run.startTimers(of: entry.name, entry.record.settings, in: session)
-    try StreamHub.of(session).setOwner(entry.record.owner.name, of: run.members(at: session.site))
+    try run.reserve(for: entry.record.owner.name, in: session)
     if !isSaved { try folder.remove(entry.name, .checkpoint) }
+  }
+
+  /// Graphs such as `a.orca_graph.b` and `orca_graph.a_b` name their subscriptions alike, and would share offsets.
+  private func requireOwnTopics() throws {
+    for other in try GraphBoard.of(session).all where other.name != entry.name && !other.isDestroyed {
+      for own in run.subscriptions
+      where other.record.subscriptions.contains(where: { $0.table == own.table && $0.action == own.action }) {
+        throw KernelError(
+          .name, "the subscription \(own.action) already exists, in \(other.name)", hint: "rename one of the graphs")
+      }
+    }
   }
 
   /// Uses another session, because that of the run may be cancelled.
@@ -152,6 +164,6 @@ final class GraphStart {
   static func forgetProgress(of name: String, _ subscriptions: [GraphSubscription], in session: SessionContext) throws {
     try GraphFolder(of: session.site).remove(name, .checkpoint)
     let hub: StreamHub = try StreamHub.of(session)
-    for subscription in subscriptions { try hub.forgetOffset(of: subscription.topic(at: session.site)) }
+    for known in subscriptions { try hub.forgetOffset(of: try known.resolved(in: session).topic(at: session.site)) }
   }
 }

@@ -52,6 +52,17 @@ extension StreamHub {
     }
   }
 
+  /// The last error of a subscription: empty if it has had none, and nil if there is no such subscription.
+  package func lastError(ofTable table: String, action: String) -> String? {
+    monitor.withLock { actions[table]?[action]?.first?.lastErrorText }
+  }
+
+  /// The last error of an engine: empty if it has had none, and nil if it was dropped. It waits for no batch.
+  package func lastError(ofEngine value: EmbeddedValue) -> String? {
+    guard let engine = value.cell.engine, engine.board.own(engine.name) === engine else { return nil }
+    return engine.lastError.withLock { $0 }
+  }
+
   /// Ends a subscription, if it exists, and keeps its offset.
   /// - Parameter isFlushed: whether its queued rows are handled first.
   package func endSubscription(_ topic: String, isFlushed: Bool) throws {

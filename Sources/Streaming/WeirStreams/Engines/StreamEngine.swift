@@ -93,7 +93,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   private let takesScalars: Bool
   private let results = EngineResults()
   private let waits = PostponedWaits()
-  private let lastError = Mutex("")
+  let lastError = Mutex("")
   /// See `EngineCore.wakeTime`; `Int64.max` for never.
   let nextWake = Atomic(Int64.max)
   let board: EngineBoard
