@@ -97,6 +97,10 @@ def test_a_later_account_of_the_same_name_owns_nothing(server):
     ann.run(GRAPH)
     feed(ann, 1)
     admin.run('deleteUser("ann"); createUser("ann", "secret2")')
+    assert status(admin) == ["error"] and admin.run("getStreamGraphMeta().reason[0]") == "its owner was deleted"
+    for text in ['dropStreamEngine("sums_engine_1")', 'unsubscribeTable(, "orca_table.ticks", "sums_engine_1_0")']:
+        with pytest.raises(RuntimeError, match="NoPrivilege"):
+            connect(server, "ann", "secret2").run(text)
     for _ in range(2):
         for text in ["select * from orca_table.totals", 'stopStreamGraph("sums")']:
             with pytest.raises(RuntimeError, match="NoPrivilege"):
@@ -166,6 +170,18 @@ def test_an_administrator_drops_a_damaged_table(server, harm):
     assert results(session) == [[4, 1]]
     server.stop()
     succeed("verify", home)
+
+
+def test_only_an_administrator_drops_a_table_without_its_record(server):
+    start(server, ACCOUNTS)
+    connect(server, "ann", "secret1").run('createOrcaStreamTable("ticks", [`v], [INT]).append!(table([1] as v))')
+    server.stop()
+    (server.directory / "home/streamGraphs/orca_table.ticks.table").unlink()
+    admin, _ = start(server, ACCOUNTS)
+    for text in ['dropStreamTable("orca_table.ticks")', 'dropOrcaStreamTable("ticks")']:
+        with pytest.raises(RuntimeError, match="only administrators drop it"):
+            connect(server, "ann", "secret1").run(text)
+    assert not admin.run('dropStreamTable("orca_table.ticks"); existsStreamTable("orca_table.ticks")')
 
 
 def test_a_function_that_does_not_return_lets_the_server_start(server):

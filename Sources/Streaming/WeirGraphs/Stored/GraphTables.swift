@@ -122,7 +122,9 @@ final class GraphTables: SiteService, Sendable {
   func checkDrop(of name: String, in session: SessionContext) throws -> Bool {
     do {
       guard try find(name, in: session) != nil else {
-        return try session.isAdministrator && GraphFolder(of: session.site).knows(name, .table)
+        guard try GraphFolder(of: session.site).knows(name, .table) else { return false }
+        if session.isAdministrator { return true }
+        throw KernelError.noPrivilege("The record of the owner of \(name) is lost, so only administrators drop it")
       }
     } catch {
       guard session.isAdministrator, ScriptError(error, at: .none).kind == .io else { throw error }
