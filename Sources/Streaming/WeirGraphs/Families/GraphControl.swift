@@ -168,9 +168,19 @@ extension Call {
     try GraphTables.of(session).table(try fullName(0, .table), in: session)
   }
 
+  /// The engine that the first argument is, or all copies of the one that it names.
   fileprivate func graphEngines() throws -> GraphEngines {
-    let name: String = try fullName(0, .engine)
     let board: GraphBoard = try GraphBoard.of(session)
+    if self[0].heapKind == .resource {
+      let bits: UInt64 = self[0].bits
+      for entry in board.all {
+        guard let engine = entry.run?.engines.first(where: { $0.value.cell.bits == bits }) else { continue }
+        let run: GraphRun = try board.entry(entry.name, for: session).running()
+        return GraphEngines(run: run, names: [engine.name], values: [engine.value])
+      }
+      throw expected(0, "an engine of a running stream graph, or its name")
+    }
+    let name: String = try fullName(0, .engine)
     for entry in board.all where !entry.isDestroyed {
       guard let index = entry.record.definition.steps.firstIndex(where: { $0.name == name && $0.method.isEngine })
       else { continue }

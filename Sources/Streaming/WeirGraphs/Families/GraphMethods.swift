@@ -125,7 +125,7 @@ enum GraphMethods {
         else { throw call.invalid(index, "must be the names of the columns; leave out `capacity:size`") }
         shift = 1
       case ("engineName", _): step.name = try call.fullName(index, .engine)
-      case ("name", _) where method.name != "sink" || isStreamTable(call[index]):
+      case ("name", _) where try method.name != "sink" || isStreamTable(call[index], in: call.session):
         step.name = try call.fullName(index, .table, isNew: true)
       case ("func", _):
         step.arguments.append(try GraphArgument(parameter, .function(try call.function(index)), in: call.session))
@@ -141,9 +141,17 @@ enum GraphMethods {
   }
 
   /// Whether the destination of `sink` is a table of stream graphs, and not a function or another table.
-  private static func isStreamTable(_ destination: borrowing Cell) -> Bool {
+  private static func isStreamTable(_ destination: borrowing Cell, in session: SessionContext) throws -> Bool {
     guard let text = destination.stringValue, !text.contains("/") else { return false }
-    return [nil, GraphSchema.table.rawValue[...]].contains(text.split(separator: ".").dropLast().last)
+    let words: [String] = text.split(separator: ".").map(String.init)
+    guard let schema = words.dropLast().last else { return true }
+    guard schema == GraphSchema.table.rawValue else { return false }
+    // A user's own schema of that name comes first, as in a query.
+    let catalog: String = words.count > 2 ? words[0] : session.schemaCatalog
+    guard try session.databases.schemas.exists(catalog),
+      let own = try session.databases.schemas.schemas(of: catalog).first(where: { $0.name == schema })
+    else { return true }
+    return try session.apply("existsTable", [.text(own.directory), .text(words[words.count - 1])]).cell.asInt64() == 0
   }
 
   private static func add(_ method: StepMethod, _ call: borrowing Call) throws -> Cell {
