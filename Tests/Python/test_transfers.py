@@ -189,6 +189,48 @@ def test_a_filter_on_partitions_skips_the_other_objects(s3, parquet_reader, tmp_
     assert printed(tmp_path, script) == [two] and sum("/t/date=" in line for line in s3.requests) == 2
 
 
+NULL_KEY = "__HIVE_DEFAULT_PARTITION__"
+KEY_FILTERS = {
+    ("2024-03-01", "2024-03-02", "2024-04-01"): [
+        *['k = "2024-03-02"', 'k >= "2024.03.02"', 'k in ["2024-03-01", "2024-04-01"]', "k != 2024.03.02"],
+        *["monthOfYear(k) = 3", "k = 2024.03.01 or k = 2024.04.01", "k < 2024.03.02", "k is null"],
+    ],
+    ("2024-03-01 10%3A00%3A00", "2024-03-01 11%3A00%3A00"): ['k = "2024-03-01 11:00:00"', "hour(k) = 10"],
+    ("2024-03-01T10%3A00%3A00.000000001", "2024-03-02T10%3A00%3A00"): ["date(k) != 2024.03.01", "nanosecond(k) = 1"],
+    ("true", "false"): ["k", "not k", "k = true", 'k = "false"'],
+    ("01", "02", "12"): ["k = 2", 'k = "02"', "k % 2 = 0", "k not in [1, 2]", "k < 2", "not (k < 2)", "k = 2.0"],
+    ("5000000000", "-1"): ["k > 0", "abs(k) = 1"],
+    ("9.5", "25.0"): ['k = "9.5"', 'k = decimal64("9.5", 1)', 'k like "25.%"', "k * 2 = 19"],
+    ("a", "ab", "007"): ["k = 'a'", 'k like "a%"', "k != `a", 'upper(k) = "AB"', "isValid(k), k > `a"],
+}
+
+
+@pytest.mark.parametrize("keys", KEY_FILTERS, ids=lambda keys: keys[0])
+def test_a_filter_on_any_key_opens_only_the_matching_objects(s3, tmp_path, keys):
+    """The object with the index `n` has `2 ** n` rows, so a count identifies the objects that match."""
+    for index, key in enumerate([*keys, NULL_KEY]):
+        s3.answer[f"t/k={key}/{index}.csv"] = content = b"a\n" + b"1\n" * 2**index
+        (tmp_path / f"t/k={key}").mkdir(parents=True)
+        (tmp_path / f"t/k={key}/{index}.csv").write_bytes(content)
+    for condition in KEY_FILTERS[keys]:
+        s3.requests.clear()
+        # A condition on the position of rows keeps the local query from skipping files.
+        script = f"""print(exec count(*) from "t" where rowNo(a) >= 0, {condition})
+            print(exec count(*) from "t" where {condition}); exec count(*) from "s3://b/t" where {condition}"""
+        counts = printed(tmp_path, script)
+        opened = sum(2 ** int(line[-5]) for line in s3.requests if line.endswith(".csv"))
+        assert counts == [str(opened)] * 3, condition
+
+
+def test_columns_that_cannot_widen_let_a_filter_skip_objects(s3, parquet_reader, tmp_path):
+    for key in (1, 2):
+        times = {"ts": pa.array([key], pa.timestamp("ns")), "at": pa.array([key], pa.time32("ms"))}
+        pq.write_table(pa.table(times | {"xs": [[key / 4]]}), sink := pa.BufferOutputStream())
+        s3.answer[f"t/k={key}/0.parquet"] = sink.getvalue().to_pybytes()
+    script = 't = select ts, at, xs from "s3://b/t" where k != 1; print(long(t.ts), int(t.at), t.xs)'
+    assert printed(tmp_path, script) == ["[2]", "[2]", "[[0.5]]"] and not any("k=1/0" in line for line in s3.requests)
+
+
 def test_other_partitions_decide_columns_and_types(s3, parquet_reader, tmp_path):
     files = {"c/k=1/0.csv": b"a,b\n7,1\n", "c/k=2/0.csv": b"a,b\n0.5,x\n", "p/k=0/0.parquet": b"broken"}
     for key, columns in {
@@ -224,6 +266,9 @@ def test_skipping_objects_keeps_the_meaning_of_a_query(s3, parquet_reader, tmp_p
         select a from "@" where a = max(a), k = "1"
         select a from "@" where k = "1" or a = 9
         select count(*) from "@" where k = "none"
+        select count(*) from "@" where k != "1", string(n) = "2"
+        select count(*) from "@" where rowNo(k) = 1, k != "1"
+        select count(*) from "@" where k != "1" map
         select t.a, u.b from "@" t join table(1 9 as a, 3 4 as b) u on t.a = u.a where k = "x"
         """
     assert printed(tmp_path, script.replace("@", "s3://b/t")) == printed(tmp_path, script.replace("@", "t"))

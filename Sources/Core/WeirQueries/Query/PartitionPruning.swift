@@ -9,7 +9,14 @@ package enum PartitionPruning {
   /// - Parameter query: over the columns of the view, without rows.
   /// - Returns: the partitions, ascending; all when the conditions say nothing.
   static func partitions(_ view: any PartitionView, _ query: QueryExecution) throws -> [Int] {
-    try partitions(view, try conjuncts(view, query).compactMap(\.test), query.session)
+    try partitions(view, try conjuncts(view, query).compactMap(\.test), query)
+  }
+
+  /// The partitions that pass the tests, and the query's other conditions on their keys.
+  static func partitions(_ view: any PartitionView, _ tests: [Test], _ query: QueryExecution) throws -> [Int] {
+    let left: [Int] = try partitions(view, tests, query.session)
+    guard let pruning = KeyPruning(view, query), pruning.isRowwise else { return left }
+    return try pruning.narrow(left)
   }
 
   /// The conditions of a query that hold for every row of the result, with the tests of single columns among them.

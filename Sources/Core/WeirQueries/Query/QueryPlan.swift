@@ -337,12 +337,15 @@ package final class QueryPlans {
     return QueryExecution(try plan(for: source, frame.session, isPartitioned: true), source, frame)
   }
 
-  /// The tests that the conditions would make of these columns if the table had no others.
-  func tests(of shape: TableSnapshot, name: String?, _ frame: Frame) -> [PartitionPruning.Test] {
-    let columns = SourceRows(shape, name: name).queryColumns
-    let binder = QueryBinder(session: frame.session, scope: scope, columns: columns)
-    return statement.conditions.flatMap(\.conjuncts).flatMap { ColumnTests([$0], binder, frame)?.conjuncts ?? [] }
-      .compactMap(\.test)
+  /// The partitions that the conditions would leave if the table had only the columns of this view. Conditions that
+  /// name other columns are ignored.
+  func guessPartitions(of view: any PartitionView, name: String?, _ frame: Frame) throws -> [Int] {
+    let query: QueryExecution = try QueryExecution(statement, SourceRows(view.shape, name: name), frame, scope)
+    let tests: [PartitionPruning.Test] = statement.conditions.flatMap(\.conjuncts)
+      .flatMap { ColumnTests([$0], query.binder, frame)?.conjuncts ?? [] }.compactMap(\.test)
+    let left: [Int] = try PartitionPruning.partitions(view, tests, frame.session)
+    guard outer == nil, let pruning = KeyPruning(view, query) else { return left }
+    return try pruning.narrow(left)
   }
 
   /// Whether the statement names only accepted columns of a table, apart from aliases and variables outside its items.

@@ -19,7 +19,7 @@ package struct SegmentSource {
   ) throws {
     let conjuncts = try PartitionPruning.conjuncts(view, query)
     let tests = conjuncts.compactMap(\.test) + implied
-    let left = try PartitionPruning.partitions(view, tests, query.session)
+    let left = try PartitionPruning.partitions(view, tests, query)
     // The choice of partitions is a part of the result for `map`, for `partition(…)`, and for external partitions.
     let mayReadAll = !query.statement.isMap && query.plan.partitionChoices.isEmpty && view.isExact
     chosen = Shortcut.pruning.isOn || !mayReadAll ? left : view.all

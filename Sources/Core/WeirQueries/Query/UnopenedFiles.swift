@@ -40,8 +40,7 @@ extension TextAsTable {
     let keys: any PartitionView = try files.listing(like: nil)
     guard !selectors.isFound, files.declaresTypes || plans.namesOnly({ _ in true }, of: keys.shape, frame.session)
     else { return nil }
-    let guess: [Int] = try PartitionPruning.partitions(
-      keys, plans.tests(of: keys.shape, name: name, frame), frame.session)
+    let guess: [Int] = try plans.guessPartitions(of: keys, name: name, frame)
     guard guess.count < keys.count else { return nil }
     let opened: Cell
     // An empty result needs columns too. If that file is unreadable, the others give them.

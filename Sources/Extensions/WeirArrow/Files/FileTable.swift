@@ -28,7 +28,7 @@ extension FileParts {
 ///
 /// The engine asks for one column of one part at a time, and each read of a file has a fixed cost. So the table reads
 /// ahead the columns that it expects next, up to a limit, and forgets each column when it has handed it out.
-final class FileTable: SegmentedTable, PartitionView, FileNaming {
+final class FileTable: SegmentedTable, KeyedPartitions, FileNaming {
   private struct Read {
     let part: Int
     var columns: [Int]
@@ -146,7 +146,7 @@ final class FileTable: SegmentedTable, PartitionView, FileNaming {
     }
   }
 
-  private func key(_ column: Int) -> Vector? {
+  func key(_ column: Int) -> Vector? {
     column < files.shape.columns.count ? nil : keys[column - files.shape.columns.count]
   }
 

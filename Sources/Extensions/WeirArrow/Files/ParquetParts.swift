@@ -167,8 +167,14 @@ final class ParquetParts: FilteringFileParts, @unchecked Sendable {
   func hasFinalType(_ index: Int) -> Bool {
     let name: String = shape.names[index]
     let empty: Vector = shape.columns[index]
-    return !(empty is ArrayVector) && [.bool, .double, .string, .date].contains(empty.type) && failures[name] == nil
-      && files.contains { $0.columns[name] != nil }
+    let widens: Bool =
+      switch empty.type {
+      case .float, .symbol, .datetime, .timestamp: true
+      // A far time in any file makes a column of microseconds a TIMESTAMP.
+      case .nanotimestamp: files.contains { $0.columns[name]?.element.format.hasPrefix("tsu") == true }
+      default: empty.type.category == .integral || empty.type.isDecimal
+      }
+    return !widens && failures[name] == nil && files.contains { $0.columns[name] != nil }
   }
 
   var paths: [String] { parts.map(\.path) }
