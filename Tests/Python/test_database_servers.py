@@ -127,6 +127,26 @@ def test_the_types_and_options_of_mysql(mariadb, tmp_path):
     ]
 
 
+def test_a_float_changes_no_other_column(mariadb, tmp_path):
+    """A query with a `float` uses the binary protocol, and any other the text protocol."""
+    values = {"tinyint": "-7", "bigint unsigned": "9223372036854775807", "int(5) zerofill": "42", "mediumint": "-8"}
+    values |= {"bit(9)": "258", "decimal(30,4)": "-1.25", "double": "0.1e0 + 0.2e0", "double(7,2)": "2.6", "year": "0"}
+    values |= {"double zerofill": "1e300", "date": "'0999-01-02'", "time(3)": "'23:02:03.004'", "enum('x')": "'x'"}
+    values |= {"datetime": "'2026-03-02 01:02:03'", "timestamp(3) null": "'2026-03-02 01:02:03.04'", "set('a')": "'a'"}
+    values |= {"varchar(30)": "'价😀'", "varchar(31)": "''", "longtext": "repeat('价', 9000)", "blob": "x'4100ff'"}
+    columns = ", ".join(f"v{index} {kind}" for index, kind in enumerate(values))
+    rows = f"({', '.join(values.values())}), ({', '.join(['null'] * len(values))})"
+    mariadb.sql(f"create table wide ({columns}) charset utf8mb4; insert into wide values {rows}")
+    query = "select *, null as none, round(v9, 2) as huge, v6 / 7 as part, cast(1 as {}) as one from wide"
+    script = f"""c = mysql::connect({mariadb.account})
+        t = mysql::load(c, "{query.format("float")}").dropColumns!(`one)
+        u = mysql::load(c, "{query.format("double")}").dropColumns!(`one)
+        print(t.columnNames()[!each(eqObj, t.values(), u.values())].size())
+        t = mysql::load(c, "select sql_calc_found_rows cast(v0 as float) as x from wide limit 1")
+        mysql::load(c, "select found_rows() as n").n[0]"""
+    assert printed(tmp_path, script) == ["0", "2"]
+
+
 @pytest.mark.parametrize("module", ["odbc", "mysql"])
 def test_a_lost_connection_names_the_stored_rows(postgresql, mariadb, tmp_path, module):
     if module == "odbc":

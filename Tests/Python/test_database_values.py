@@ -10,7 +10,6 @@ from datetime import datetime
 from decimal import Decimal
 from functools import partial
 
-import numpy
 import pytest
 
 from conftest import BINARY
@@ -46,7 +45,7 @@ FAMILIES = {
         {"true": "1", "char(0)": "0", "char(65)": "65", "char(-7)": "-7", "-300h": "-300", "16777217": "16777217"}
         | {"9007199254740993": "9007199254740993", "2.5f": "2.5", "2.6": "2.6", "3.0": "3", "0.1 + 0.2": str(0.1 + 0.2)}
         | {'decimal32("1.25", 2)': "1.25", 'decimal64("1.255", 3)': "1.255", '"2.6"': "2.6"}
-        | {'decimal128("1234567890123456789.1", 1)': "1234567890123456789.1"},
+        | {'decimal128("1234567890123456789.1", 1)': "1234567890123456789.1", "1234567.5f": "1234567.5"},
     ),
     "moment": (
         ["datetime", "date; timestamp(0); timestamp(3); timestamp", "date; datetime; datetime(3); datetime(6)"],
@@ -77,8 +76,6 @@ PARSERS = {
     "moment": datetime.fromisoformat,
     "clock": lambda text: datetime.fromisoformat("2000-01-01 " + text),
 }
-# The server sends this type with six digits, also to its own client.
-ROUNDED = ("mariadb", "float")
 
 
 def shown(database, name, family, column):
@@ -91,15 +88,12 @@ def shown(database, name, family, column):
     return f"cast({name} as double)" if column == "float" else name
 
 
-def are_equal(database, family, column, found, text):
+def are_equal(database, family, found, text):
     if family not in PARSERS:
         return bytes.fromhex(found) == text.encode(errors="surrogateescape")
-    if family == "number" and (column == "float" or database.kind == "sqlite" and "e" in found):
+    if family == "number" and database.kind == "sqlite" and "e" in found:
         # These come with more digits than tell them apart, so the shortest ones count too.
-        return Decimal(text) in (
-            Decimal(found),
-            Decimal(str(numpy.float32(found) if column == "float" else float(found))),
-        )
+        return Decimal(text) in (Decimal(found), Decimal(str(float(found))))
     return PARSERS[family](found) == PARSERS[family](text)
 
 
@@ -120,12 +114,17 @@ def test_a_value_arrives_equal_or_with_a_warning(database, tmp_path, locale, zon
     )
     if database.kind == "sqlite":
         script += 'odbc::execute(c, "pragma synchronous = off")\n'
+    readers = ["odbc::query(c, sql, t[0:0])"]
+    if database.kind == "mariadb":
+        script += f"m = mysql::connect({database.account})\n"
+        readers.append("mysql::load(m, sql, t.schema().colDefs, , , true)")
     for index, (_, _, expression, _) in enumerate(cases):
+        script += f'sql = "select v{index} from trip where v{index} is not null"; '
         script += f"""t = table([{expression}] as v{index})
-            try {{ odbc::append(c, t, "trip") }} catch (ex) {{ print("refused {index}") }}
-            try {{ u = odbc::query(c, "select v{index} from trip where v{index} is not null", t[0:0])
-                if (size(u) == 1 and u.column(0)[0] == t.column(0)[0]) print("back {index}")
-            }} catch (ex) {{ print("unread {index}") }}\n"""
+            try {{ odbc::append(c, t, "trip") }} catch (ex) {{ print("refused {index}") }}\n"""
+        for way, reader in enumerate(readers):
+            test = f'if (size(u) == 1 and u.column(0)[0] == t.column(0)[0]) print("back {index} {way}")'
+            script += f'try {{ u = {reader}; {test} }} catch (ex) {{ print("unread {index} {way}") }}\n'
     (tmp_path / "trip.dos").write_text(script)
     environment = {**os.environ, "LC_ALL": locale, "TZ": "UTC"}
     run = subprocess.run([BINARY, "trip.dos"], cwd=tmp_path, env=environment, capture_output=True, errors="replace")
@@ -142,15 +141,38 @@ def test_a_value_arrives_equal_or_with_a_warning(database, tmp_path, locale, zon
         found = stored[str(index)]
         lines = [int(line) for line in re.findall(rf"trip.dos:(\d+):.*`v{index}`", run.stderr)]
         first = script[: script.index(f" as v{index})")].count("\n") + 1
-        is_equal = are_equal(database, family, column, found, text)
+        is_equal = are_equal(database, family, found, text)
         if is_equal == (first + 1 in lines):
             faults.append((column, expression, found, "false warning" if is_equal else "silent change"))
-        is_back = first + 2 in lines or f"unread {index}" in said or f"back {index}" in said
-        is_known = (database.kind, column) == ROUNDED
-        # A number in a string comes back in the database's spelling.
-        if is_equal and not is_back and not is_known and expression != '"2.6"':
-            faults.append((column, expression, found, "changed on the way back"))
+        for way, reader in enumerate(readers):
+            is_back = first + 2 + way in lines or f"unread {index} {way}" in said or f"back {index} {way}" in said
+            # A number in a string comes back in the database's spelling.
+            if is_equal and not is_back and expression != '"2.6"':
+                faults.append((column, expression, found, f"changed on the way back by {reader}"))
+        assert expression != "true" or all(f"back {index} {way}" in said for way in range(len(readers))), column
     assert not faults, "\n".join(map(str, faults))
+
+
+@only(["mariadb"])
+def test_a_float_keeps_all_its_digits(database, tmp_path):
+    database.sql("""create table floats (n int, x float); insert into floats values
+        (1, 2.6), (2, 1234567.5), (3, 1.0000001), (4, 123456792), (5, -1.2345678e-20), (6, 1e20), (7, null)""")
+    exact = ", ".join(row[0] for row in database.sql("select cast(x as double) from floats order by n"))
+    for reader in [
+        'odbc::query(c, "select x from floats order by n", table(1:0, [`x], [KIND])).x',
+        'mysql::load(m, "select x from floats order by n", table([`x] as name, [`KIND] as type)).x',
+        'mysql::load(m, "floats", table(`n`x as name, `INT`KIND as type)).x',
+    ]:
+        script = f"{database.connect}m = mysql::connect({database.account})\n"
+        for kind in ("FLOAT", "DOUBLE"):
+            script += f"print(all(float({reader.replace('KIND', kind)}) == float([{exact}])))\n"
+        run = weir(tmp_path, script + f'print(concat({reader.replace("KIND", "STRING")}, " "))')
+        texts = ["2.6", "1234567.5", "1.0000001", "123456792", "-1.2345678e-20", "1e20"]
+        assert (run.stdout.split(), warnings(run)) == (["true", "true", *texts], []), reader
+    database.sql("create procedure all_floats() select x from floats")
+    script = f'mysql::load(mysql::connect({database.account}), "call all_floats()").x[0]'
+    run = weir(tmp_path, script, "--warnings-as-errors")
+    assert (run.stdout, warnings(run)) == ("2.6\n", ["changed-value"])
 
 
 def test_a_char_is_a_number_or_a_character(database, tmp_path):
@@ -348,14 +370,15 @@ def test_a_value_that_mysql_clamps(database, tmp_path):
 
 
 @only(SERVERS)
-@pytest.mark.parametrize("call", ["odbc::query", "mysql::load", "odbc::append"])
+@pytest.mark.parametrize("call", ["odbc::query", "mysql::load", "mysql::load of floats", "odbc::append"])
 def test_a_cut_is_an_error_and_a_stall_can_be_interrupted(database, tmp_path, call):
+    call, _, floats = call.partition(" of ")
     if (database.kind, call) == ("postgresql", "mysql::load"):
         pytest.skip("it speaks another protocol")
     database.sql("drop table if exists sent; create table sent (v int)")
     with Relay(database.port) as relay:
         source = f"mysql::connect({database.account})" if "mysql" in call else f'"{database.source}"'
-        rest = f'"select seq, now() from {database.numbers(25000)}").size()'
+        rest = f'"select {"cast(seq as float)" if floats else "seq"}, now() from {database.numbers(25000)}").size()'
         rest = "table(1..2500 as v), `sent, false); 25000" if "append" in call else rest
         script = TOKYO + f"{call}({source}, {rest}".replace(str(database.port), str(relay.port))
         assert printed(tmp_path, script) == ["25000"]

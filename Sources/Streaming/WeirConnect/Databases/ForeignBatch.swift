@@ -46,6 +46,18 @@ struct ForeignValues {
     byteCount = offsets[count]
   }
 
+  /// Replaces the last value, which is the text of a FLOAT, if it has too few digits to identify that number.
+  /// - Parameter type: the type that the text is read as. Strings and decimals get no more digits than are needed.
+  mutating func restoreLast(float number: Double, for type: ElementType) throws {
+    func identifies(_ text: String) -> Bool { Double(text).map { Float($0) } == Float(number) }
+    guard !identifies(String(decoding: self[count - 1], as: UTF8.self)) else { return }
+    let shortest: String = "\(Float(number))"
+    let isShort: Bool = (type.isLiteral || type.isDecimal) && identifies(shortest)
+    let text: String = Int64(exactly: number).map { String($0) } ?? (isShort ? shortest : "\(number)")
+    removeLast()
+    try append(text, count: text.utf8.count)
+  }
+
   @inline(never)
   private mutating func grow(to capacity: Int) throws {
     let larger: Buffer = try Buffer(byteCapacity: capacity)

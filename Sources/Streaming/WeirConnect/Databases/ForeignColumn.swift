@@ -26,6 +26,8 @@ struct ForeignColumn: Sendable {
   var widens: Bool = false
   /// Whether the database has exact numbers, although the declared type is DOUBLE.
   var isExact: Bool = false
+  /// Whether the database sends only six significant digits of a FLOAT, which may have up to nine.
+  var hasSixDigits: Bool = false
   /// The zone of the values, if the database stores them as instants.
   var zone: ForeignZone?
 

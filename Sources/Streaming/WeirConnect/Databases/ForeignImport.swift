@@ -62,6 +62,11 @@ final class ForeignImport {
     guard !declared.isEmpty else { return }
     let columns: [ForeignColumn] = try requested(declared)
     try times.check(columns)
+    for column in columns where column.hasSixDigits {
+      try session.warn(
+        .changedValue, at: span, "the database sends only six digits of the `float` column `\(column.name)`",
+        hint: "read it with a plain `select`, or cast it to `double`", subject: column.name)
+    }
     // A new table needs the final types, which may depend on the last row.
     let rowsMax: Int? = target.isVoid && columns.contains(where: \.widens) ? nil : batchRows
     func prefetch() throws -> ForeignBatch {

@@ -10,7 +10,26 @@ final class MySQLLibrary: Sendable {
     let length, longestLength: Int
     let nameLengths: (UInt32, UInt32, UInt32, UInt32, UInt32, UInt32, UInt32)
     let flags, decimals, characterSet, type: UInt32
+
+    /// False for a `float` or `double` without `(M, D)`, whose `decimals` are `NOT_FIXED_DEC`.
+    var hasFixedPlaces: Bool { decimals < 31 }
   }
+
+  /// `MYSQL_BIND`, which tells the library where to write one value.
+  struct Bind {
+    var length: UnsafeMutablePointer<Int>?
+    var isNull: UnsafeMutablePointer<Bool>?
+    var buffer: UnsafeMutableRawPointer?
+    var otherPointers: (Int, Int, Int, Int, Int) = (0, 0, 0, 0, 0)
+    var capacity: Int = 0
+    var otherNumbers: (Int, Int, Int) = (0, 0, 0)
+    var type: UInt32 = 0
+    var flags: UInt32 = 0
+    var reserved: Int = 0
+  }
+
+  /// `MYSQL_TYPE_*`
+  enum FieldType: UInt32 { case float = 4, double = 5, timestamp = 7, string = 254 }
 
   /// `enum mysql_option`
   enum Option: Int32 {
@@ -28,6 +47,12 @@ final class MySQLLibrary: Sendable {
   let field: @convention(c) (Handle, Int32) -> UnsafeRawPointer
   let row: @convention(c) (Handle) -> UnsafePointer<UnsafeRawPointer?>?
   let lengths: @convention(c) (Handle) -> UnsafePointer<Int>
+  let newStatement, statementResult: @convention(c) (Handle) -> Handle
+  let prepare: @convention(c) (Handle, Text, UInt) -> Int32
+  let execute, fetch, statementErrorCode: @convention(c) (Handle) -> Int32
+  let fetchColumn: @convention(c) (Handle, UnsafeMutableRawPointer, UInt32, UInt) -> Int32
+  let statementErrorText: @convention(c) (Handle) -> Text
+  let closeStatement: @convention(c) (Handle) -> Void
 
   init() throws {
     let load: SystemLibrary = try SystemLibrary(
@@ -48,5 +73,19 @@ final class MySQLLibrary: Sendable {
     field = try load("mysql_fetch_field_direct")
     row = try load("mysql_fetch_row")
     lengths = try load("mysql_fetch_lengths")
+    newStatement = try load("mysql_stmt_init")
+    statementResult = try load("mysql_stmt_result_metadata")
+    prepare = try load("mysql_stmt_prepare")
+    execute = try load("mysql_stmt_execute")
+    fetch = try load("mysql_stmt_fetch")
+    statementErrorCode = try load("mysql_stmt_errno")
+    fetchColumn = try load("mysql_stmt_fetch_column")
+    statementErrorText = try load("mysql_stmt_error")
+    closeStatement = try load("mysql_stmt_close")
+  }
+
+  /// The columns of a result; none for nil.
+  func fields(of result: Handle) -> [Field] {
+    (0..<(result == nil ? 0 : countFields(result))).map { field(result, $0).load(as: Field.self) }
   }
 }

@@ -15,6 +15,8 @@ final class MySQLLink: DatabaseLink, @unchecked Sendable {
   private let library: MySQLLibrary
   private var handle: MySQLLibrary.Handle = nil
   private var result: MySQLLibrary.Handle = nil
+  /// The open query, if it uses the binary protocol. `result` is nil then.
+  private var prepared: MySQLPreparedQuery?
   private var zone: ForeignZone = .unknown
 
   init(_ address: ServerAddress, _ account: ServerAccount, database: String, _ config: ConnectionConfig) throws {
@@ -28,8 +30,9 @@ final class MySQLLink: DatabaseLink, @unchecked Sendable {
   }
 
   private var lastError: KernelError {
-    let text: String = library.errorText(handle).map { String(cString: $0) } ?? ""
-    return KernelError(.io, "\(text) (error \(library.errorCode(handle)) from `\(address)`)")
+    let (code, text): (Int32, MySQLLibrary.Text) =
+      prepared?.failure ?? (library.errorCode(handle), library.errorText(handle))
+    return KernelError(.io, "\(text.map { String(cString: $0) } ?? "") (error \(code) from `\(address)`)")
   }
 
   private func set(_ option: MySQLLibrary.Option, _ value: UnsafeRawPointer) throws {
@@ -63,21 +66,29 @@ final class MySQLLink: DatabaseLink, @unchecked Sendable {
 
   func strings(of sql: String) throws -> [[String]] {
     defer { finish() }
-    return try ForeignBatch.strings(try start(sql, needsTypes: false, wantsInstants: false), fetch)
+    return try ForeignBatch.strings(try send(sql).map(Self.column), fetch)
   }
 
   func start(_ sql: String, needsTypes: Bool, wantsInstants: Bool) throws -> [ForeignColumn] {
-    guard library.query(handle, sql) == 0 else { throw lastError }
-    if StatementWords(sql).setsZone { zone = .setByScript }
-    result = library.useResult(handle)
-    guard library.errorCode(handle) == 0 else { throw lastError }
-    return (0..<(result == nil ? 0 : library.countFields(result))).map {
-      let field: MySQLLibrary.Field = library.field(result, $0).load(as: MySQLLibrary.Field.self)
+    let words: StatementWords = StatementWords(sql)
+    if words.plainQuery != nil { prepared = try MySQLPreparedQuery(withFloats: sql, handle, library) }
+    guard prepared?.execute() != false else { throw lastError }
+    let fields: [MySQLLibrary.Field] = try prepared?.fields ?? send(sql)
+    if words.setsZone { zone = .setByScript }
+    return fields.map { field in
       var column: ForeignColumn = Self.column(field)
-      // `MYSQL_TYPE_TIMESTAMP`
-      if field.type == 7 { column.zone = zone }
+      if field.type == MySQLLibrary.FieldType.timestamp.rawValue { column.zone = zone }
+      column.hasSixDigits = prepared == nil && column.declared == .float && !field.hasFixedPlaces
       return column
     }
+  }
+
+  /// Runs a statement in the text protocol.
+  private func send(_ sql: String) throws -> [MySQLLibrary.Field] {
+    guard library.query(handle, sql) == 0 else { throw lastError }
+    result = library.useResult(handle)
+    guard library.errorCode(handle) == 0 else { throw lastError }
+    return library.fields(of: result)
   }
 
   /// - Source: the types are those of DolphinDB's plug-in, and the numbers those of `mariadb_com.h`.
@@ -110,6 +121,10 @@ final class MySQLLink: DatabaseLink, @unchecked Sendable {
   }
 
   func fetch(into batch: ForeignBatch) throws {
+    if let prepared {
+      guard try prepared.fetch(into: batch) else { throw lastError }
+      return
+    }
     while batch.room > 0 {
       guard let row = library.row(result) else {
         // A lost connection also ends the rows.
@@ -137,6 +152,7 @@ final class MySQLLink: DatabaseLink, @unchecked Sendable {
   }
 
   func finish() {
+    prepared = nil
     library.freeResult(result)
     result = nil
     // An import that has failed leaves the further results of a procedure.
@@ -144,10 +160,11 @@ final class MySQLLink: DatabaseLink, @unchecked Sendable {
   }
 
   func close() {
-    if result != nil {
+    if result != nil || prepared != nil {
       // Freeing the result would first read all its rows.
       _ = library.shutDown(handle)
       library.freeResult(result)
+      prepared = nil
     }
     library.close(handle)
   }

@@ -39,6 +39,8 @@ final class ODBCResult {
   /// The bytes that each column needs as text; nil when its values may be longer than `widthMax`.
   private var widths: [Int?] = []
   private var bindings: [Binding] = []
+  /// The columns of MySQL's `float` that are read as strings, which the driver writes with six digits.
+  private var floatTexts: [Int] = []
   private var isBound: Bool = false
   private var blockRows: Int = 1
   private let fetchedCount: UnsafeMutablePointer<Int>
@@ -130,6 +132,10 @@ final class ODBCResult {
   private func allocate(for columns: [ForeignColumn]) throws {
     // Only PostgreSQL's driver can go back to a long value within a block, and SQLite ignores declared lengths.
     if product == .postgresql || product != .sqlite && !widths.contains(nil) { blockRows = Self.blockRowsMax }
+    if product == .mysql, rereadsBoundColumns {
+      floatTexts = columns.indices.filter { self.columns[$0].declared == .float && columns[$0].layout == .text }
+    }
+    if !floatTexts.isEmpty { blockRows = 1 }
     bindings = try zip(columns, widths).map { column, textWidth in
       let (type, width): (ODBCLibrary.CType, Int) =
         switch column.layout {
@@ -181,10 +187,23 @@ final class ODBCResult {
       try copy(rows, to: &batch.values)
       // A block of SQLite has one row.
       if !rows.isEmpty { try sqliteValues?.restore(row: pageRowCount - 1, in: batch) }
+      if !rows.isEmpty { try restoreFloats(in: batch) }
       unread = rows.upperBound..<unread.upperBound
     }
     batch.isLast = isAtEnd
     if isAtEnd { batch.skippedResults = try statement.skipLaterResults() }
+  }
+
+  /// Gives the floats of the last row all their digits.
+  /// - Precondition: a block has one row, unless `floatTexts` is empty.
+  private func restoreFloats(in batch: ForeignBatch) throws {
+    for index in floatTexts where bindings[index].lengths[0] != ODBCLibrary.nullLength {
+      var number: Double = 0
+      var length: Int = 0
+      try statement.check(
+        library.getData(statement.handle, UInt16(index + 1), ODBCLibrary.CType.double.rawValue, &number, 8, &length))
+      try batch.values[index].restoreLast(float: number, for: batch.columns[index].type)
+    }
   }
 
   private func copy(_ rows: Range<Int>, to values: inout [ForeignValues]) throws {

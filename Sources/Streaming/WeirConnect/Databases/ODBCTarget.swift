@@ -133,6 +133,8 @@ struct ODBCTarget {
         guard let digits = SignificantDigits(text.utf8), let nearest = Double(text) else { return true }
         guard digits.places <= places ?? .max else { return false }
         guard rounds || kind == .anyNumber && Int64(text) == nil else { return true }
+        // MySQL's driver returns the exact value of a `float`, so 2.6 comes back as 2.5999999046325684.
+        if kind == .float, product == .mysql { return digits.isKept(by: Double(Float(nearest))) }
         return digits.isKept(by: nearest, asFloat: kind == .float)
       }
     case .date, .time, .timestamp:
