@@ -47,6 +47,7 @@ extension Lowerer {
   /// The name of a partitioning column, or the text of a call such as `f(column)`.
   private func partitionColumn(_ expression: Expression) -> String {
     if case .quotedColumn(let name) = expression.kind { return name }
+    if case .constant(.string(let literal)) = expression.kind { return literal.text }
     return expression.plainName ?? TreePrinter.metacode.text(expression)
   }
 
