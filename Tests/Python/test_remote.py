@@ -269,6 +269,17 @@ def test_a_script_with_a_connection_ends_with_the_reader_of_its_output(server, s
     assert client.wait(timeout=10) == -signal.SIGPIPE
 
 
+def test_a_partial_application_of_login_is_the_first_request(server, start):
+    server.start(password="correct horse")
+    script = f"""c = xdb('127.0.0.1', {server.port})
+        attempt(c{{login{{`admin, "wrong"}}}})
+        attempt(c{{"1 + 1"}})
+        accepted = c(login{{`admin, "correct horse"}})
+        c("1 + 1")"""
+    wrong, refused, result = shown(start(CATCH + script))
+    assert ("incorrect" in wrong, "Login is required" in refused, result) == (True, True, "2")
+
+
 def test_remote_runs_up_to_the_first_error(server, start):
     server.start(password="correct horse")
     (start.folder / "password").write_text("correct horse\n")

@@ -21,6 +21,16 @@ struct ServerCall {
   /// - Throws: `.type` for a value that cannot be sent.
   init(_ target: borrowing Cell, arguments values: [EmbeddedValue], in session: SessionContext) throws {
     sources = DefinitionSources(session)
+    // A server that requires a login accepts no definition before it, so `login{user, password}` is a plain request.
+    if let partial = target.function as? PartialFunction, partial.target is BuiltinFunction,
+      partial.target.name == "login"
+    {
+      let credentials: [EmbeddedValue] = partial.boundValues() + values
+      if credentials.count == 2, credentials.allSatisfy({ $0.cell.stringValue != nil }) {
+        (function, arguments) = ("login", credentials)
+        return
+      }
+    }
     guard let name = try target.stringValue ?? target.function.map({ try text($0) }) else {
       throw KernelError.type("a connection runs a function or a script, got \(ValueDescription.short(target))")
     }
