@@ -243,6 +243,21 @@ def test_exact_numbers_that_a_double_rounds(database, tmp_path):
     assert run.stdout == "10.25\n" and warnings(run) == ["changed-value"] and "1 value does" in run.stderr
 
 
+def test_numbers_that_a_decimal_rounds(database, tmp_path):
+    database.sql("""create table places (p decimal(10,4), x double precision);
+        insert into places values (1.25, 0.30000000000000004), (2, 1e10), (1.2555, 0.125), (null, 1e-20)""")
+    readers = ['odbc::query(c, "{}", t)']
+    if database.kind == "mariadb":
+        readers.append(f'mysql::load(mysql::connect({database.account}), "{{}}", t.schema().colDefs)')
+    for reader in readers:
+        script = f"{database.connect}t = table(1:0, `p`x, [DECIMAL64(2), DECIMAL64(2)]); print({reader}.p)"
+        run = weir(tmp_path, script.format("select * from places where x > 0.2"))
+        assert (run.stdout, warnings(run)) == ("[1.25,2.00]\n", []), reader
+        run = weir(tmp_path, script.format("select * from places"))
+        assert run.stdout == "[1.25,2.00,1.26,]\n" and "changed-value" in run.stderr, reader
+        assert re.search(r"1 value [^,]*`p`", run.stderr) and re.search(r"2 values [^,]*`x`", run.stderr), run.stderr
+
+
 def test_an_append_leaves_the_transaction_to_the_script(database, tmp_path):
     database.sql("create table day (v int primary key); insert into day values (1)")
     script = f"""{database.connect}odbc::execute(c, "begin"); odbc::execute(c, "delete from day")

@@ -80,6 +80,8 @@ struct ForeignColumn: Sendable {
     var losses: [(Warning, ForeignDecoder.Rows)] = [(.lostValue, decoder.lost), (.lostTime, decoder.truncated)]
     if decoded.type == .double, layout == .text, isExact || declared.isDecimal || declared.category == .integral {
       losses.append((.changedValue, decoder.rounded(in: decoded)))
+    } else if type.isDecimal, decoded.type.isDecimal {
+      losses.append((.changedValue, try decoder.rounded(inDecimals: decoded)))
     }
     for (kind, rows) in losses where rows.count > 0 {
       let hint: String = "choose another type with `resultTable` or `schema`, or convert the column in the query"

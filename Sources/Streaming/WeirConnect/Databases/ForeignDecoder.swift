@@ -66,6 +66,23 @@ struct ForeignDecoder {
     return rows
   }
 
+  /// The numbers that have more decimal places than a vector of decimals. The last digits of a DOUBLE do not count, so
+  /// the result of 0.1 + 0.2 fits into 0.30.
+  func rounded(inDecimals decimals: Vector) throws -> Rows {
+    var rows: Rows = Rows()
+    for row in 0..<values.count {
+      // Most values need no parsing, because they have no exponent, and only zeros after the last kept place.
+      let tail: Slice<TextBytes> = values[row].drop { $0 != UInt8(ascii: ".") && $0 | 0x20 != UInt8(ascii: "e") }
+      guard tail.dropFirst(decimals.scale + 1).contains(where: { $0 != 48 }) || tail.contains(where: { $0 > 57 }),
+        !decimals.isNull(at: row), let digits = SignificantDigits(values[row]), digits.places > decimals.scale
+      else { continue }
+      let nearest: Double = Double(String(decoding: values[row], as: UTF8.self)) ?? 0
+      let error: Double = abs(try decimals.cell(at: row).asDouble() - nearest)
+      if error > 2 * nearest.ulp || !digits.isKept(by: nearest) { rows.add(row) }
+    }
+    return rows
+  }
+
   func example(_ row: Int) -> String {
     switch layout {
     case .timestamp:
