@@ -9,6 +9,8 @@ import subprocess
 from datetime import datetime
 from decimal import Decimal
 from functools import partial
+from ipaddress import ip_address
+from uuid import UUID
 
 import pytest
 
@@ -66,6 +68,11 @@ FAMILIES = {
         | {f'int128("{text}")': text for text in ["e1671797c52e15f763380b45e841ec32"]}
         | {"zero": "A\0B"},
     ),
+    "uuid": (
+        ["uuid", "uuid", "uuid"],
+        {f'uuid("{text}")': text for text in ["5d212a78-cc48-43b1-8235-b4d91473ee87"]},
+    ),
+    "address": (["inet", "inet", "inet6"], {'ipaddr("2001:db8::1")': "2001:db8::1"}),
     "bytes": (
         ["blob", "bytea", "blob; binary(4)"],
         {"zero": "A\0B", "blob(zero)": "A\0B", "'A'": "A", "high": "\udcff"},
@@ -75,6 +82,8 @@ PARSERS = {
     "number": lambda text: Decimal({"t": "1", "f": "0"}.get(text, text)),
     "moment": datetime.fromisoformat,
     "clock": lambda text: datetime.fromisoformat("2000-01-01 " + text),
+    "uuid": UUID,
+    "address": ip_address,
 }
 
 
