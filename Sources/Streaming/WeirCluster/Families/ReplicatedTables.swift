@@ -57,7 +57,7 @@ extension ClusterCatalog {
     }
     let rows = try call.int(limit)
     definition.cacheRows = rows > 0 ? max(rows, cacheRowsMin) : nil
-    if call.has(4), !call[4].isVoid {
+    if call.has(4), !call[4].isVoid, call[4].stringValue != "" {
       definition.keyColumns = try call.strings(4)
       for column in definition.keyColumns { _ = try Table.require(column, in: definition.shape) }
     }
