@@ -37,6 +37,8 @@ class Mailbox:
         if not session.authenticated or "gone@plant.test" in envelope.rcpt_tos:
             return "550 refused"
         self.envelopes.append(envelope)
+        if "cut@plant.test" in envelope.rcpt_tos:
+            server.transport.abort()
         return "250 OK"
 
     def messages(self):
@@ -86,6 +88,11 @@ def test_errors_send_nothing_and_hide_the_password(tmp_path, box):
         errors = run(tmp_path, setup + call).stderr
         assert reason in errors and "s3cret" not in errors
     assert box.envelopes == []
+
+
+def test_a_mail_is_not_repeated_after_a_lost_connection(tmp_path, box):
+    assert run(tmp_path, box.start() + SEND + '"cut@plant.test", "s", "b")').returncode == 1
+    assert len(box.envelopes) == 1
 
 
 def test_a_failed_alert_is_reported_with_the_failure_of_its_job(tmp_path):
