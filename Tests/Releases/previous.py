@@ -1,6 +1,6 @@
 """Runs the unedited golden scripts of an earlier release on a program: directly, and as stored function views.
 
-    python3 Tests/Releases/previous.py WEIR [--release 0.5.0] [PREFIX ...]
+    python3 Tests/Releases/previous.py WEIR [--release 0.6.0] [PREFIX ...]
 
 README.md beside this file explains the comparison.
 """
