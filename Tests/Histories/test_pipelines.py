@@ -52,7 +52,8 @@ def compare(seed: int, weir: Process, results: list, kind: type = Pipeline) -> N
         run(other, start(plain))
         expected = [run(other, text) for text in ending(plain)]
     story = "\n".join([*weir.script, weir.notices()])
-    assert any(expected), story
+    # Behind an anomaly engine `v` is always 0, for which a threshold engine or a join outputs nothing.
+    assert any(expected) or "createAnomalyDetectionEngine" in plain.script(), story
     assert results == expected, story
     assert "[partial-checkpoint]" not in story and "have not finished" not in story, story
 
