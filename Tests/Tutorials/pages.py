@@ -105,7 +105,8 @@ def cut(block: str, text: str) -> list[Step]:
         if line.strip() and not is_prompt and (mark or step.script.strip()) and not is_open(step.script):
             has_rule: bool = bool(re.fullmatch(r"\s*-{2,}[- ]*", following))
             is_shown: bool = has_rule or bool(SHOWN.match(line)) and not line.rstrip().endswith(";")
-            if mark or is_shown or has_prompt and not STATEMENT.search(bare(line)) and bare(line).strip():
+            is_code: bool = bool(STATEMENT.search(bare(line)) or re.fullmatch(r"\s*(?:@\w+\s*)?", bare(line)))
+            if mark or is_shown or has_prompt and not is_code:
                 step.printed += (mark[1].replace("*/", "") if mark else line) + "\n"
                 closing = "*/" if "/*" in line and "*/" not in line else "\n"
                 continue
