@@ -1,5 +1,6 @@
 """Plays one tutorial by its recipe, and judges the outcome."""
 
+import json
 import re
 import tempfile
 from dataclasses import dataclass, field
@@ -105,7 +106,10 @@ def planned(tutorial: Tutorial) -> list[Step]:
         if step.block in before:
             steps.append(own_step("setup", before.pop(step.block), tutorial))
         if step.block not in named(recipe, "skip"):
-            steps.append(Step(step.block, mended(step.script, recipe), step.printed, step.is_table))
+            script: str = mended(step.script, recipe)
+            if "connection" in recipe:
+                script = f"{recipe['connection']}({json.dumps(script, ensure_ascii=False)})"
+            steps.append(Step(step.block, script, step.printed, step.is_table))
     steps += [own_step("after", recipe["after"], tutorial)] if "after" in recipe else []
     return [*steps, Step("background", BACKGROUND)]
 
@@ -128,14 +132,18 @@ class Player:
             cleaning: str = "\n".join(script for own, script in sorted(self.cleaning) if own == index)
             cells += [uses + cleaning, step.script]
         clock: list[str] = [f"--simulate={seed}", "--simulate-at", f"2025.0{seed}.1{seed}T10:00:0{seed}"]
+        # A simulation refuses connections and shell commands.
+        services: str = self.tutorial.recipe.get("services", "")
+        options: list[str] = [] if services else clock
         with tempfile.TemporaryDirectory(prefix="weir-tutorial-") as folder:
             self.furnish(Path(folder))
-            records: list[list[Record]] = sandbox.run(self.weir, Path(folder), cells, clock, self.seconds)
+            records: list[list[Record]] = sandbox.run(self.weir, Path(folder), cells, options, self.seconds, services)
         return [sum(records[index : index + 2], []) for index in range(0, len(records), 2)]
 
     def furnish(self, root: Path) -> None:
         home: Path = root / sandbox.HOME[1:]
         contents: dict[Path, bytes | None] = {}
+        contents[root / "weir/replies"] = json.dumps(self.tutorial.recipe.get("replies", {})).encode()
         for name, text in self.tutorial.modules.items():
             contents[home / "modules" / (name.replace("::", "/") + ".dos")] = mended(
                 text, self.tutorial.recipe

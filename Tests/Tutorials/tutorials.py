@@ -68,7 +68,7 @@ def outcome_of(tutorial: Tutorial, options: argparse.Namespace) -> Outcome:
     """Plays a tutorial, unless the folder of `--keep` has its outcome for this binary, recipe and runner."""
     if not options.keep:
         return play(tutorial, options.weir, options.seconds)
-    code: list[str] = [(HERE / name).read_text() for name in ("play.py", "results.py", "sandbox.py")]
+    code: list[str] = [(HERE / name).read_text() for name in ("play.py", "results.py", "sandbox.py", "services.py")]
     inputs: str = repr((tutorial.steps, tutorial.recipe, tutorial.modules, code, options.weir.stat().st_mtime))
     file: Path = options.keep / (hashlib.sha256(inputs.encode()).hexdigest() + ".json")
     if not file.exists():
