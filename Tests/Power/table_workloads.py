@@ -69,6 +69,9 @@ def keys() -> Workload:
         steps.append(f"update {table} set v = v + 1, s = s + `x where id = {key}")
         steps.append(rows(195 + key, 4) + f"{table}.tableInsert(r)")
     steps += [f"delete from {table} where id = 3", f"update {table} set v = -v"]
+    # In a large partition, a delete writes a delta too.
+    steps.append(rows(-17000, 17000) + f"{table}.tableInsert(r)")
+    steps += [f"delete from {table} where id = {key}" for key in (4, 6, -8)]
     return Workload(
         steps,
         [f"select count(*), sum(id), sum(v), sum(strlen(s)) from {table} where id < 1000 group by p order by p"],

@@ -1,4 +1,4 @@
-"""The files of small writes to `dfs://` tables, updates by key, and the sweep before the first write."""
+"""The files of small writes to `dfs://` tables, updates and deletes by key, and the sweep before the first write."""
 
 import shutil
 from pathlib import Path
@@ -131,6 +131,56 @@ def test_a_rescue_keeps_plain_segments_behind_a_delta() -> None:
     max(first, key=first.get).unlink()
     assert "lost 70000 of 79000 rows" in succeed("recover", "home", "rescued")
     assert succeed("--home", "rescued", "-c", OPEN + "exec min(v) from t") == "70001\n"
+
+
+@pytest.mark.parametrize(("engine", "key"), [("PKEY", "primaryKey=`part`id"), ("TSDB", "sortColumns=`id")])
+def test_a_delete_writes_only_slots_up_to_a_sixteenth_of_the_rows(engine: str, key: str) -> None:
+    create_keyed(engine, key)
+    before = data_files()
+    run(OPEN + "for (k in 1..8) { delete from t where id = k * 9000 }")
+    after = data_files()
+    assert before.keys() <= after.keys() and sum(after.values()) - sum(before.values()) < 5000
+    assert run(OPEN + "delete from t where id = 9000; matchedRowCount()") == "0\n" and data_files() == after
+    assert run(OPEN + "addColumn(t, `w, INT); delete from t where id <= 4000; exec min(id) from t") == "4002\n"
+    assert before.keys() <= data_files().keys()
+    assert run(OPEN + "delete from t where id <= 6000; exec count(*) from t") == "36992\n"
+    assert not before.keys() & data_files().keys()
+    succeed("verify", "home")
+
+
+@pytest.mark.parametrize(
+    "statement",
+    [
+        "delete from # where id < 900, v > avg(v)",
+        "delete from # where v > avg(v), id < 1200",
+        "delete from # where deltas(id) = 2, id between 8190:8200",
+        "delete from # where id > 79000 context by s having id = max(id)",
+        "delete from # where id in (exec max(id) from #)",
+        "delete # from ej(#, table(6 6 70000 as id), `id)",
+    ],
+)
+def test_deletes_that_look_at_other_rows_equal_those_in_memory(statement: str) -> None:
+    create_keyed("TSDB", "sortColumns=`id")
+    run(f"""{KEYED}{OPEN} model = select * from t
+        {statement.replace("#", "t")}; n = matchedRowCount(); {statement.replace("#", "model")}
+        assert n > 0 and n == matchedRowCount() and all(each(eqObj, byId(t), byId(model)))""")
+
+
+def test_a_rescue_reports_deleted_rows_that_are_back_and_keeps_keys_unique() -> None:
+    create_keyed("PKEY", "primaryKey=`part`id")
+    first = data_files()
+    run(OPEN + "delete from t where id <= 20")
+    (slots,) = data_files().keys() - first.keys()
+    run(KEYED + OPEN + "t.append!(batch([2]))")
+    slots.unlink()
+    assert "lost up to 1 of 39991 rows, and up to 10 deleted rows are back" in succeed("recover", "home", "rescued")
+    assert succeed("--home", "rescued", "-c", OPEN + "exec id from t where id < 7") == "[2,4,6]\n"
+
+
+def test_the_sample_with_deleted_rows_opens() -> None:
+    shutil.unpack_archive(Path(__file__).parents[1] / "StoredFormats/deleted-rows/home.tar.gz", "home")
+    assert run(OPEN + "exec count(*) from t; exec v from t where id < 10") == "8995\n[1,-4,7,8,9]\n"
+    succeed("verify", "home")
 
 
 def test_updates_keep_the_order_of_rows_with_equal_sort_keys() -> None:

@@ -93,6 +93,7 @@ final class DeleteAction: Action {
   {
     var count = 0
     try table.edit(.delete, choosing: choose) { editor in
+      if source == nil { try editor.narrow { try plans.narrowed($0, name: qualifier, frame) } }
       let change = StoredChange(editor, name: qualifier, plans, frame) { partition, rows, _ in
         let kept = Self.rows(below: partition.rowCount, without: rows)
         count += partition.rowCount - kept.count

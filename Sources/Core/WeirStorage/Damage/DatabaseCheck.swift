@@ -103,7 +103,8 @@ final class DatabaseCheck {
         bad = Array(partition.segments.indices)
       }
       guard !bad.isEmpty else { continue }
-      next.partitions[partition.path] = Self.remainder(of: partition, without: bad, rescue)
+      let hasUniqueKeys: Bool = next.definition.dropsDuplicates
+      next.partitions[partition.path] = Self.remainder(of: partition, without: bad, hasUniqueKeys, rescue)
       isChanged = true
     }
     if isChanged { try next.write(to: file, on: disk) }
@@ -128,17 +129,29 @@ final class DatabaseCheck {
   }
 
   private static func remainder(
-    of partition: DatabasePartition, without bad: [Int], _ rescue: HomeRescue
+    of partition: DatabasePartition, without bad: [Int], _ hasUniqueKeys: Bool, _ rescue: HomeRescue
   ) -> DatabasePartition? {
-    // A delta names rows by their positions among all earlier segments, so none can follow a gap.
-    let kept = partition.segments.indices.filter {
-      $0 < bad[0] || !bad.contains($0) && partition.segments[$0].replacingCount == 0
+    var kept: [DatabaseSegment] = Array(partition.segments[..<bad[0]])
+    var lostCount: Int = 0
+    var revivedCount: Int = 0
+    for (index, segment) in partition.segments.enumerated() where index >= bad[0] {
+      // A delta names rows by their positions among all earlier segments, so none can follow a gap. A later row may
+      // have the key of a deleted one that comes back.
+      if bad.contains(index) || segment.isDelta || hasUniqueKeys && revivedCount > 0 {
+        lostCount += segment.addedCount
+        if !kept.isEmpty { revivedCount += segment.deletedCount }
+      } else {
+        kept.append(segment)
+      }
     }
-    let rest = DatabasePartition(
-      labels: partition.labels, segments: kept.map { partition.segments[$0] }, version: partition.version + 1)
-    let older = partition.hasDeltas && !kept.isEmpty ? ", and the others may have older values" : ""
-    rescue.report(
-      "lost \(partition.rowCount - rest.rowCount) of \(partition.rowCount) rows\(older), because \(rescue.reason)")
-    return kept.isEmpty ? nil : rest
+    let bound: String = partition.deletedCount == 0 || kept.isEmpty || lostCount == 0 ? "" : "up to "
+    var loss: String = "lost \(bound)\(min(lostCount, partition.rowCount)) of \(partition.rowCount) rows"
+    if !kept.isEmpty, partition.segments.contains(where: { $0.replacingCount > 0 }) {
+      loss += ", and the others may have older values"
+    }
+    if revivedCount > 0 { loss += ", and up to \(revivedCount) deleted rows are back" }
+    rescue.report("\(loss), because \(rescue.reason)")
+    guard !kept.isEmpty else { return nil }
+    return DatabasePartition(labels: partition.labels, segments: kept, version: partition.version + 1)
   }
 }

@@ -7,6 +7,7 @@ import WeirTables
 ///
 /// Each row of a partition has a slot: its number among the added rows of all segments. A segment of a write by key may
 /// be a delta. Its first `replacingCount` rows are then new versions of rows in earlier segments, and have their slots.
+/// A delta may also delete the rows in some slots, and needs no rows of its own for that.
 struct DatabaseSegment: Sendable {
   /// The number of rows in each column.
   let rowCount: Int
@@ -14,13 +15,17 @@ struct DatabaseSegment: Sendable {
   /// itself tells. A delta also has a file under `slotsColumn`.
   var files: [Int: DatabaseFile]
   var replacingCount = 0
+  /// The number of rows in earlier segments that this one deletes.
+  var deletedCount: Int = 0
   /// The indexes of `SlotLookup`.
   let indexes = DerivedColumns()
 
-  /// The column number of the file with the slots of the replacing rows, which ascend.
+  /// The column number of the file with the slots of the replacing rows, and then those of the deleted rows. Both
+  /// lists ascend.
   static let slotsColumn = Int(UInt32.max)
 
   var addedCount: Int { rowCount - replacingCount }
+  var isDelta: Bool { replacingCount + deletedCount > 0 }
 
   /// The files on the disk in the order of their numbers, each with the columns that the segment has in it.
   var storedFiles: [(file: PartitionFile, columns: [Int])] {
@@ -32,12 +37,18 @@ struct DatabaseSegment: Sendable {
     return found.keys.sorted().compactMap { found[$0] }
   }
 
-  /// The slots of the replacing rows, as a LONG vector.
+  /// The slots of the replacing rows.
+  func slots() throws -> Vector { try allSlots().slice(0, replacingCount) }
+
+  /// The slots of the deleted rows.
+  func deletedSlots() throws -> Vector { try allSlots().slice(replacingCount, deletedCount) }
+
+  /// The slots of the replacing and then the deleted rows, as a LONG vector.
   /// - Throws: `.io` for a missing or damaged file.
-  func slots() throws -> Vector {
+  func allSlots() throws -> Vector {
     guard let file = files[DatabaseSegment.slotsColumn] else { return try FixedVector(.long, count: 0) }
     let slots = try file.column()
-    guard slots.type == .long, slots.count == replacingCount else {
+    guard slots.type == .long, slots.count == replacingCount + deletedCount else {
       throw KernelError(.io, "the file '\(file.path)' does not belong to its table")
     }
     return slots
@@ -70,7 +81,7 @@ final class DatabasePartition: Sendable {
     self.labels = labels
     self.version = version
     path = labels.joined(separator: "/")
-    rowCount = segments.reduce(0) { $0 + $1.addedCount }
+    rowCount = segments.reduce(0) { $0 + $1.addedCount - $1.deletedCount }
     state = Mutex(.decoded(segments))
     var encoder: ByteEncoder = ByteEncoder()
     encoder.add(labels)
@@ -89,7 +100,7 @@ final class DatabasePartition: Sendable {
     labels = entry.labels
     version = entry.version
     path = entry.labels.joined(separator: "/")
-    rowCount = entry.segments.reduce(0) { $0 + $1.addedCount }
+    rowCount = entry.segments.reduce(0) { $0 + $1.addedCount - $1.deletedCount }
     state = Mutex(.encoded(table: table, database: database, disk: disk))
   }
 
@@ -125,7 +136,9 @@ final class DatabasePartition: Sendable {
   }
 
   var storedFiles: [(file: PartitionFile, columns: [Int])] { segments.flatMap(\.storedFiles) }
-  var hasDeltas: Bool { segments.contains { $0.replacingCount > 0 } }
+  var hasDeltas: Bool { segments.contains { $0.isDelta } }
+  /// The number of deleted rows that the files still hold.
+  var deletedCount: Int { segments.reduce(0) { $0 + $1.deletedCount } }
   var files: [DatabaseFile] { segments.flatMap { $0.files.values } }
 }
 

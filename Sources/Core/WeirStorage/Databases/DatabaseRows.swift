@@ -110,11 +110,11 @@ final class DatabaseRows: PartitionRows {
   }
 
   private func computeOrder() throws -> Vector {
-    let keys = try definition.sortIndices.map(stored)
     let ranges = chosen.indices.map { chosen[$0] ?? [0..<partition.segments[$0].rowCount] }
     let current = try superseded?.currentRows(among: ranges)
-    if let current, keys.isEmpty { return try .positions(current) }
-    let merge = SegmentMerge(keys: keys, sortedCount: ranges[0].reduce(0) { $0 + $1.count })
+    let sortedCount: Int = ranges[0].reduce(0) { $0 + $1.count }
+    if let current, definition.sortColumns.isEmpty || sortedCount == storedCount { return try .positions(current) }
+    let merge = SegmentMerge(keys: try definition.sortIndices.map(stored), sortedCount: sortedCount)
     return try .positions(try merge.order(of: current))
   }
 
@@ -255,8 +255,9 @@ extension DatabaseRows {
   private func strings(_ index: Int, at positions: [Int]) throws -> Vector? {
     let column = definition.columns[index]
     guard column.type.storage == .string, !column.isList, columns.withLock({ $0[index] == nil }),
-      case let files = partition.segments.compactMap({ $0.files[column.number] }), files.count == chosen.count,
-      try files.contains(where: { try $0.packed()?.type == column.type })
+      partition.segments.allSatisfy({ $0.rowCount == 0 || $0.files[column.number] != nil }),
+      case let files = partition.segments.map({ $0.files[column.number] }),
+      try files.contains(where: { try $0?.packed()?.type == column.type })
     else { return nil }
     let ranges: [Block] = readRanges
     let ends = ranges.reduce(into: [Int]()) { $0.append(($0.last ?? 0) + $1.rows.count) }
@@ -267,9 +268,9 @@ extension DatabaseRows {
       wanted[range.segment].append(range.rows.upperBound - (ends[number] - row))
       return (segment: range.segment, index: wanted[range.segment].count - 1)
     }
-    let parts = try files.indices.map { segment in
-      try wanted[segment].isEmpty
-        ? column.nulls(0) : files[segment].strings(at: wanted[segment], of: partition.segments[segment].rowCount)
+    let parts: [Vector] = try files.indices.map { (segment: Int) throws -> Vector in
+      guard let file = files[segment], !wanted[segment].isEmpty else { return try column.nulls(0) }
+      return try file.strings(at: wanted[segment], of: partition.segments[segment].rowCount)
     }
     guard parts.count > 1 else { return parts[0] }
     let starts = wanted.reduce(into: [0]) { $0.append($0[$0.count - 1] + $1.count) }

@@ -5,6 +5,8 @@ import WeirLog
 extension DatabaseSegment {
   /// The mark after the list of a delta. The number of its replacing rows follows.
   private static let deltaMark: FormatMark = "weirdlt1"
+  /// The mark of a delta that deletes rows. The numbers of its replacing and its deleted rows follow.
+  private static let deletingMark: FormatMark = "weirdlt2"
   /// Set in the number of a compact file. The number of the item's columns follows its identity.
   private static let compactBit: UInt64 = 1 << 63
 
@@ -26,9 +28,10 @@ extension DatabaseSegment {
       encoder.add(file.identity)
       if file.isCompact { encoder.add(UInt32(count)) }
     }
-    guard replacingCount > 0 else { return }
-    encoder.add(Self.deltaMark.bytes)
+    guard isDelta else { return }
+    encoder.add(deletedCount > 0 ? Self.deletingMark.bytes : Self.deltaMark.bytes)
     encoder.add(UInt64(replacingCount))
+    if deletedCount > 0 { encoder.add(UInt64(deletedCount)) }
   }
 
   /// - Parameter folder: nil to check the entry and read its counts, which leaves `files` empty.
@@ -54,11 +57,13 @@ extension DatabaseSegment {
     }
     guard isDelta else { return segment }
     let place: FilePlace = decoder.next
-    guard try deltaMark.matches(try decoder.run(deltaMark.bytes.count), in: place.path) else {
-      throw place.newer("an unknown kind of segment")
-    }
+    let mark: UnsafeRawBufferPointer = try decoder.run(deltaMark.bytes.count)
+    let deletes: Bool = try deletingMark.matches(mark, in: place.path)
+    guard deletes || mark.elementsEqual(deltaMark.bytes) else { throw place.newer("an unknown kind of segment") }
     segment.replacingCount = try decoder.count()
-    guard (1...max(segment.rowCount, 1)).contains(segment.replacingCount) else {
+    if deletes { segment.deletedCount = try decoder.count() }
+    guard segment.replacingCount <= segment.rowCount, (deletes ? segment.deletedCount : segment.replacingCount) > 0
+    else {
       throw place.damaged("a segment of \(segment.rowCount) rows replaces \(segment.replacingCount)")
     }
     return segment

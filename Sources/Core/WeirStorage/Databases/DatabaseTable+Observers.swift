@@ -28,10 +28,10 @@ extension DatabaseTable {
     }
     return try changed.compactMap { old, new in
       guard let labels = new?.labels ?? old?.labels else { return nil }
-      // Rows that both versions have in the same files are not read, unless a delta may replace them.
+      // Rows that both versions have in the same files are not read, unless a delta may change them.
       let (oldSegments, newSegments) = (old?.segments ?? [], new?.segments ?? [])
       let same = hasSameColumns ? zip(oldSegments, newSegments).prefix { $0.hasFiles(of: $1) }.count : 0
-      let common = (oldSegments[same...] + newSegments[same...]).contains { $0.replacingCount > 0 } ? 0 : same
+      let common = (oldSegments[same...] + newSegments[same...]).contains { $0.isDelta } ? 0 : same
       func rows(_ partition: DatabasePartition?, _ definition: TableDefinition) throws -> TableSnapshot {
         let segments = Array((partition?.segments ?? []).dropFirst(common))
         return try DatabaseRows(DatabasePartition(labels: labels, segments: segments, version: 0), definition, levels)

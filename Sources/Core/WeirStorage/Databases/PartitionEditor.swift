@@ -28,7 +28,7 @@ package final class PartitionEditor {
   /// The table as it was before the change.
   package var view: any PartitionView { before }
 
-  /// Lets an update by key read only some blocks. `view` and `change` then have only the rows of these.
+  /// Lets an update or a delete read only some blocks. `view` and `change` then have only the rows of these.
   /// - Parameter narrowed: applies the bounds of the statement to a view.
   /// - Precondition: no partition has been changed.
   package func narrow(_ narrowed: (any PartitionView) throws -> any PartitionView) throws {
@@ -48,8 +48,7 @@ package final class PartitionEditor {
     let source: DatabaseRows = try isNarrowed ? before.openedRows(of: partition) : before.rows(of: partition)
     switch try edit(source) {
     case .keep(let rows):
-      precondition(!isNarrowed, "a delete has read only some rows")
-      try write.keep(rows, of: before, partition)
+      try PartitionDelete(view: before, place: partition, source: source, kept: rows).run(&write)
     case .replace(let columns, let rows):
       try PartitionUpdate(view: before, place: partition, source: source, columns: columns, rows: rows).run(&write)
     }

@@ -57,7 +57,7 @@ struct PartitionUpdate {
   private func wholeColumns() throws -> [Int: Vector] {
     let whole: DatabaseRows = try view.rows(of: place)
     var order: [Int] = Array(0..<whole.rowCount)
-    var rowOfSlot: [Int] = order
+    var rowOfSlot: [Int] = [Int](repeating: 0, count: partition.rowCount + partition.deletedCount)
     for (row, stored) in try whole.storedRows(at: order).enumerated() { rowOfSlot[stored.slot] = row }
     let changed: [Int] = rows ?? Array(0..<source.rowCount)
     for (row, stored) in zip(changed, try source.storedRows(at: changed)) {

@@ -88,16 +88,17 @@ struct PartitionWrite {
   /// - Parameter width: how many of the columns the rows came with.
   mutating func add(_ delta: RowDelta, to labels: [String], width: Int, merges: Bool = true) throws {
     var segments = segments(of: labels)
-    if delta.rowCount > 0 {
+    if !delta.isEmpty {
       let keptCount = merges ? delta.keptCount(of: segments) : segments.count
       let absorbed = Array(segments[keptCount...])
       segments.removeLast(absorbed.count)
       let firstSlot = segments.reduce(0) { $0 + $1.addedCount }
       let merged = try delta.merged(after: absorbed, firstSlot: firstSlot, reader(of: labels))
-      let segment = try segment(
-        of: try sorted(merged.columns, from: merged.slots.count), labels,
-        width: absorbed.reduce(width) { max($0, self.width(of: $1)) }, slots: merged.slots)
-      segments.append(segment)
+      if !merged.isEmpty {
+        let stored: Int = merged.rowCount == 0 ? 0 : absorbed.reduce(width) { max($0, self.width(of: $1)) }
+        let rows: [Vector] = try sorted(merged.columns, from: merged.slots.count)
+        segments.append(try segment(of: rows, labels, width: stored, slots: merged.slots, deleted: merged.deletedSlots))
+      }
     }
     let path = labels.joined(separator: "/")
     changed[path] = DatabasePartition(labels: labels, segments: segments, version: nextVersion(of: path))
@@ -237,13 +238,15 @@ struct PartitionWrite {
   /// - Parameters:
   ///   - width: how many of the columns are stored; the others are nulls.
   ///   - slots: of the first rows, for a delta.
+  ///   - deleted: the slots of the rows that a delta deletes.
   private mutating func segment(
-    of columns: [Vector], _ labels: [String], width: Int = .max, slots: [Int] = []
+    of columns: [Vector], _ labels: [String], width: Int = .max, slots: [Int] = [], deleted: [Int] = []
   ) throws -> DatabaseSegment {
     let own: [DatabaseColumn] = definition.columns
     let stored: [Int] = own.indices.filter { $0 < width && definition.levelTelling($0, levels) == nil }
-    let files: [Int: DatabaseFile] = try write(stored.map { (own[$0], columns[$0]) }, labels, slots: slots)
-    return DatabaseSegment(rowCount: columns.first?.count ?? 0, files: files, replacingCount: slots.count)
+    let files: [Int: DatabaseFile] = try write(stored.map { (own[$0], columns[$0]) }, labels, slots: slots + deleted)
+    return DatabaseSegment(
+      rowCount: columns.first?.count ?? 0, files: files, replacingCount: slots.count, deletedCount: deleted.count)
   }
 
   /// Writes columns of one segment. The small ones share a `CompactFile`.

@@ -73,16 +73,18 @@ struct SlotLookup {
       zip(keys, wanted).map { ColumnBound(column: $0, .among($1)) }, reader.definition.columns)
     let probes = try Self.index(of: wanted, rows: [0..<wanted[0].count])
     let slots = try segments.map { try $0.slots() }
+    let deleted: [Vector] = try segments.filter { $0.deletedCount > 0 }.map { try $0.deletedSlots() }
     defer { withExtendedLifetime((probes, slots)) {} }
     var found: [Match] = []
     var firstSlot = 0
     for (number, segment) in segments.enumerated() {
       defer { firstSlot += segment.addedCount }
-      guard let index = try index(of: segment, by: keys, filter) else { continue }
+      guard segment.rowCount > 0, let index = try index(of: segment, by: keys, filter) else { continue }
       for row in try Self.rows(in: index, withHashesOf: probes) {
         let slot =
           row < segment.replacingCount ? slots[number].positions[row] : firstSlot + row - segment.replacingCount
-        let isSuperseded = slots[(number + 1)...].contains { $0.rank(of: slot) < $0.rank(of: slot + 1) }
+        let hasSlot: (Vector) -> Bool = { $0.rank(of: slot) < $0.rank(of: slot + 1) }
+        let isSuperseded: Bool = slots[(number + 1)...].contains(where: hasSlot) || deleted.contains(where: hasSlot)
         if !isSuperseded { found.append(Match(segment: number, row: row, slot: slot)) }
       }
     }

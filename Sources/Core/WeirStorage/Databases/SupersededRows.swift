@@ -1,6 +1,6 @@
 import WeirTables
 
-/// The stored rows of a partition of which a delta has a newer version.
+/// The stored rows of a partition that a delta has replaced or deleted.
 ///
 /// A position counts the stored rows of all segments, from the first segment on.
 struct SupersededRows: Sendable {
@@ -21,11 +21,15 @@ struct SupersededRows: Sendable {
     superseded = try partition.derived.column([DatabaseSegment.slotsColumn]) { try Self.find(in: segments, starts) }
   }
 
-  /// Each replacing row supersedes one row: the previous version in its slot.
+  /// Each slot of a delta supersedes one row: the previous version in that slot.
   private static func find(in segments: [DatabaseSegment], _ starts: [Int]) throws -> Vector {
-    let slots = try Vector.concatenated(try segments.map { try $0.slots() })
+    let slots = try Vector.concatenated(try segments.map { try $0.allSlots() })
     defer { withExtendedLifetime(slots) {} }
-    let positions = segments.indices.flatMap { starts[$0]..<starts[$0] + segments[$0].replacingCount }
+    // No later delta names a deleted slot, so the positions that stand for those are never read.
+    let positions: [Int] = segments.indices.flatMap { (number: Int) -> Range<Int> in
+      let count: Int = segments[number].replacingCount + segments[number].deletedCount
+      return starts[number]..<starts[number] + count
+    }
     let ends = segments.reduce(into: [Int]()) { $0.append(($0.last ?? 0) + $1.addedCount) }
     var found: [Int] = []
     var previous: Int?
