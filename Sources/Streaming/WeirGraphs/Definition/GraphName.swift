@@ -8,6 +8,9 @@ enum GraphSchema: String {
   case table = "orca_table"
   case engine = "orca_engine"
 
+  /// The name of a file may hold two names. A character beyond ASCII counts as in `asEngineName`.
+  static let nameLengthMax: Int = 100
+
   func name(_ own: String, in catalog: String) -> String {
     (catalog.isEmpty ? "" : catalog + ".") + rawValue + "." + own
   }
@@ -29,6 +32,9 @@ extension Call {
         index, "must be `name` or `catalog.\(schema.rawValue).name`, of letters, digits and `_`, got '\(text)'")
     }
     if isNew, !catalog.isEmpty { _ = try session.databases.schemas.schemas(of: catalog) }
+    if isNew, (catalog + words[words.count - 1]).asEngineName.count > GraphSchema.nameLengthMax {
+      throw invalid(index, "must have at most \(GraphSchema.nameLengthMax) characters with its catalog")
+    }
     return schema.name(words[words.count - 1], in: catalog)
   }
 }

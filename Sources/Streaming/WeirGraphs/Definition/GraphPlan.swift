@@ -71,6 +71,12 @@ final class GraphPlan {
     if step.inputs.count == 2, let right = widths[step.inputs[1]], right != own {
       throw KernelError.value("its right stream has \(right) parallel parts, and its left one \(own ?? 1)")
     }
+    let keys: [ElementType] = try step.inputs.filter { widths[$0] != nil }.map(keyType)
+    if keys.count == 2, keys[0] != keys[1] {
+      throw KernelError(
+        .type, "its streams are divided by columns of different types, so equal keys may not meet",
+        hint: "convert one of the columns with `map` before `parallelize`")
+    }
     switch step.method.role {
     case .parallelize:
       guard own == nil else { throw Self.missingSync }
@@ -86,8 +92,20 @@ final class GraphPlan {
     }
   }
 
+  /// The type of the column by which the rows of a parallel step were divided. A symbol counts as its string.
+  private func keyType(of step: Int) throws -> ElementType {
+    var index: Int = step
+    while definition.steps[index].method.role != .parallelize { index = definition.steps[index].inputs[0] }
+    let input: TableSnapshot = try inputs(of: definition.steps[index])[0]
+    let type: ElementType = input.columns[try Table.require(try values[index].strings("columnName")[0], in: input)].type
+    return type == .symbol ? .string : type
+  }
+
   private func shape(of step: GraphStep, at index: Int) throws -> TableSnapshot? {
     let values: StepValues = values[index]
+    if step.table != nil, step.method.name.lowercased().contains("keyed"), try values.strings("keyColumn").isEmpty {
+      throw KernelError.value("`keyColumn` must name a column")
+    }
     switch step.method.role {
     case .variable, .graphSettings, .ruleChange: return nil
     case .timer, .sync, .localSettings: return shapes[step.inputs[0]]
