@@ -171,7 +171,7 @@ def test_the_grid_scrolls_and_sorts_ten_million_rows(console: Console) -> None:
     rows.evaluate("element => element.scrollTop = (element.scrollHeight - element.clientHeight) / 2")
     expect(cells(console).last).to_have_text(re.compile(r"^(4999|5000)\d\d\d$"))
     for _ in range(2):
-        console.results.get_by_role("button", name="id").click()
+        console.results.get_by_title("Sort by id").click()
     expect(cells(console)).to_have_text(["1", "10000000"])
     assert console.results.locator("tr").count() < 40
 
