@@ -7,7 +7,7 @@ import { coloured } from "./syntax.js";
 const notes = {
   variable: "A variable is lost when you reload the page.",
   new: "The table stays in the data directory. A new database has a partition for each month.",
-  existing: "The rows are appended. If the table has a key, they replace the rows that have the same key.",
+  existing: "The rows are appended. If the table has a key, it keeps one row for each, usually the newest.",
 };
 
 /** The name of a variable or table for the name of a file. */

@@ -21,7 +21,7 @@ extension ExpressionBinder {
     let unit: String = time.elementType == .date ? "days" : "seconds"
     try caller.statementSession?.reportHabit(
       .dateUnit, at: whole.span,
-      "this integer counts \(unit), and not the ticks of the table, as it did up to release 0.6.0",
+      "this integer counts \(unit); up to release 0.6.0 it counted the ticks of the table",
       hint: "write its unit, as in `30\(unit.prefix(1))`, or `30a` for milliseconds")
     return try constant(time)
   }
