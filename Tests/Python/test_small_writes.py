@@ -177,6 +177,20 @@ def test_a_rescue_reports_deleted_rows_that_are_back_and_keeps_keys_unique() -> 
     assert succeed("--home", "rescued", "-c", OPEN + "exec id from t where id < 7") == "[2,4,6]\n"
 
 
+def test_a_rescue_keeps_rows_that_share_a_segment_with_a_delete() -> None:
+    rows = "def rows(ids) { return table(take(1, size(ids)) as p, ids as id) }\n"
+    table = 'loadTable("dfs://a", `t)'
+    run(f"""{rows} db = database("dfs://a", VALUE, 1..2, engine="TSDB")
+        db.createPartitionedTable(rows(0..1), `t, `p, sortColumns=`id).append!(rows(0..19999))""")
+    first = data_files()
+    run(f"{rows} t = {table}; delete from t where id = 5; t.append!(rows(20000..29999))")
+    for file in first:
+        file.unlink()
+    assert "lost up to 20000 of 29999 rows" in succeed("recover", "home", "rescued")
+    assert succeed("--home", "rescued", "-c", f"eqObj((exec id from {table}), 20000..29999)") == "true\n"
+    succeed("verify", "rescued")
+
+
 def test_the_sample_with_deleted_rows_opens() -> None:
     shutil.unpack_archive(Path(__file__).parents[1] / "StoredFormats/deleted-rows/home.tar.gz", "home")
     assert run(OPEN + "exec count(*) from t; exec v from t where id < 10") == "8995\n[1,-4,7,8,9]\n"

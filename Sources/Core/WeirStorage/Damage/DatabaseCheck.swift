@@ -137,11 +137,15 @@ final class DatabaseCheck {
     for (index, segment) in partition.segments.enumerated() where index >= bad[0] {
       // A delta names rows by their positions among all earlier segments, so none can follow a gap. A later row may
       // have the key of a deleted one that comes back.
-      if bad.contains(index) || segment.isDelta || hasUniqueKeys && revivedCount > 0 {
-        lostCount += segment.addedCount
-        if !kept.isEmpty { revivedCount += segment.deletedCount }
+      if !kept.isEmpty { revivedCount += segment.deletedCount }
+      let hasOwnRows: Bool = !bad.contains(index) && segment.replacingCount == 0 && segment.rowCount > 0
+      if hasOwnRows, !hasUniqueKeys || revivedCount == 0 {
+        var plain: DatabaseSegment = segment
+        plain.deletedCount = 0
+        plain.files[DatabaseSegment.slotsColumn] = nil
+        kept.append(plain)
       } else {
-        kept.append(segment)
+        lostCount += segment.addedCount
       }
     }
     let bound: String = partition.deletedCount == 0 || kept.isEmpty || lostCount == 0 ? "" : "up to "
