@@ -222,6 +222,14 @@ def test_a_filter_on_any_key_opens_only_the_matching_objects(s3, tmp_path, keys)
         assert counts == [str(opened)] * 3, condition
 
 
+def test_the_keys_of_rows_that_a_query_drops_give_no_warning(tmp_path):
+    for key, value in {"1": 1, "x": 2}.items():
+        (tmp_path / f"t/k={key}").mkdir(parents=True)
+        (tmp_path / f"t/k={key}/0.csv").write_text(f"a\n{value}\n")
+    result = weir(tmp_path, 'exec count(*) from "t" where a % 2 = 1, int(k) = 1')
+    assert (result.stdout, result.stderr) == ("1\n", "")
+
+
 def test_columns_that_cannot_widen_let_a_filter_skip_objects(s3, parquet_reader, tmp_path):
     for key in (1, 2):
         times = {"ts": pa.array([key], pa.timestamp("ns")), "at": pa.array([key], pa.time32("ms"))}

@@ -44,8 +44,10 @@ struct KeyPruning {
   /// The partitions whose keys pass the conditions. The query itself reports a condition that fails.
   func narrow(_ partitions: [Int]) throws -> [Int] {
     var left: [Int] = partitions
-    for check in checks where !left.isEmpty && check.properties.cost != .costly && !check.properties.hasOpenType {
-      left = try query.frame.tolerating { try passing(left, check.expression) } ?? left
+    try query.session.failingOnWarnings {
+      for check in checks where !left.isEmpty && check.properties.cost != .costly && !check.properties.hasOpenType {
+        left = try query.frame.tolerating { try passing(left, check.expression) } ?? left
+      }
     }
     return left
   }

@@ -24,6 +24,13 @@ extension SessionContext {
   /// lose their results.
   package func tolerateWarnings() { state.pointee.failsOnWarnings = false }
 
+  /// Runs a trial in which a warning is an error, so that only the real run reports it.
+  package func failingOnWarnings(_ body: () throws -> Void) rethrows {
+    let outer: Bool = exchange(&state.pointee.failsOnWarnings, with: true)
+    defer { state.pointee.failsOnWarnings = outer }
+    try body()
+  }
+
   /// Whether a warning may quote data. Code that runs with the rights of another user may have read data that the
   /// recipient must not see.
   package var showsValuesInWarnings: Bool {
