@@ -55,7 +55,9 @@ extension ScienceCatalog {
   /// Copies the first argument into a COMPLEX vector, which is truncated or padded with zeros if `count` is given.
   private static func complexCopy(_ call: borrowing Call, count: Int?) throws -> FixedVector {
     var source: Vector = try call.vectorOrScalar(0)
-    guard source.type == .complex || source.type.isNumeric else { throw call.expected(0, "real or complex numbers") }
+    guard !(source is ArrayVector), source.type == .complex || source.type.isNumeric else {
+      throw call.expected(0, "real or complex numbers")
+    }
     guard !source.hasNull else { throw call.invalid(0, "must not contain a null") }
     if source.type != .complex { source = try WideVectors.join(source, try FixedVector.ofDoubles([0]), as: .complex) }
     let result: FixedVector = try FixedVector(.complex, count: count ?? source.count)
