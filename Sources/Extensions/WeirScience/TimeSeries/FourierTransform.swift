@@ -11,7 +11,7 @@ enum FourierTransform {
   /// Replaces the elements of a COMPLEX vector by their transform.
   static func apply(to values: FixedVector, isInverse: Bool) throws {
     let sign: Double = isInverse ? 1 : -1
-    if values.count.nonzeroBitCount <= 1 { return radix2(values, sign: sign) }
+    if values.count.nonzeroBitCount <= 1 { return try radix2(values, sign: sign) }
 
     // The transform is a convolution with a chirp, which is computed at a length that is a power of two.
     let count: Int = values.count
@@ -32,15 +32,15 @@ enum FourierTransform {
       filters[(padded - index) % padded] = filters[index]
       elements[index] = (1 / Double(padded)) * chirp
     }
-    radix2(signal, sign: -1)
-    radix2(filter, sign: -1)
+    try radix2(signal, sign: -1)
+    try radix2(filter, sign: -1)
     for index in 0..<padded { signals[index] = signals[index] * filters[index] }
-    radix2(signal, sign: 1)
+    try radix2(signal, sign: 1)
     for index in 0..<count { elements[index] = elements[index] * signals[index] }
   }
 
   /// Transforms a vector whose length is a power of two. `sign` is the sign of the exponent.
-  @inline(never) private static func radix2(_ values: FixedVector, sign: Double) {
+  @inline(never) private static func radix2(_ values: FixedVector, sign: Double) throws {
     let count: Int = values.count
     guard count > 1 else { return }
     precondition(count.nonzeroBitCount == 1)
@@ -58,6 +58,7 @@ enum FourierTransform {
     var half: Int = 1
     while half < count {
       for offset in 0..<half {
+        try Interruption.check(atRow: offset)
         let twiddle: ComplexNumber = unit(halfTurns: sign * Double(offset) / Double(half))
         for index in stride(from: offset, to: count, by: 2 * half) {
           let even: ComplexNumber = elements[index]
