@@ -53,8 +53,8 @@ extension StandardCatalog {
   ]
 
   static let cumulativePlaces: [Builtin] = [
-    .cumulative("cummax", WindowExtremes.maximum),
-    .cumulative("cummin", WindowExtremes.minimum),
+    .cumulative("cummax", WindowExtremes.maximum).using(by: .choosing),
+    .cumulative("cummin", WindowExtremes.minimum).using(by: .choosing),
     .cumulative("cumimax", WindowExtremes.maximumIndex),
     .cumulative("cumimin", WindowExtremes.minimumIndex),
     .cumulative("cumfirstNot(X, [k])", isNumeric: false) { call in

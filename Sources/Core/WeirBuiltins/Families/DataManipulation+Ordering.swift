@@ -14,7 +14,7 @@ extension StandardCatalog {
     },
     Builtin("isort(X, [ascending=true])") { call in
       .vector(try SortKernel.orderVector(keys: try Ordering.keys(call, 0, 1), threads: call.session.host.threads))
-    },
+    }.using(by: .measuring),
     Builtin("isort!(X, [ascending=true], mutable indices)") { call in
       let order = try Ordering.order(call, 0, 1)
       let indices = try call.vector(2)
@@ -51,14 +51,14 @@ extension StandardCatalog {
         throw call.invalid(4, "must not be 'first' where a precision is given")
       }
       return try Ordering.ranked(call) { try ranking.ranks($0, threads: $1) }
-    },
+    }.using(by: .measuring),
     Builtin("denseRank(X, [ascending=true], [ignoreNA=true], [percent=false])", isConcurrent: true) { call in
       var ranking = Ranking()
       ranking.isAscending = try call.bool(1, default: true)
       ranking.ignoresNull = try call.bool(2, default: true)
       ranking.isPercent = try call.bool(3, default: false)
       return try Ordering.ranked(call) { try ranking.denseRanks($0, threads: $1) }
-    },
+    }.using(by: .measuring),
     Builtin("sortBy!(mutable table, sortColumns, [sortDirections=true])") { call in
       if let table = call[0].partitionedTable {
         try table.updateTogether(Array(table.parts.indices), .sort) { snapshot, _ in try Ordering.sort(&snapshot, call)

@@ -10,10 +10,10 @@ extension StandardCatalog {
       running: RunningForm(columns: 0..<1) { call in
         try .shifting(by: 1, like: try call.vector(0)) { try Shifting.moved($0, by: $1) }
       }
-    ) { call in .vector(try Shifting.moved(try call.vectorOrScalar(0), by: 1)) },
+    ) { call in .vector(try Shifting.moved(try call.vectorOrScalar(0), by: 1)) }.using(by: .choosing),
     Builtin("next(X)", axis: .vector, isConcurrent: true) { call in
       .vector(try Shifting.moved(try call.vectorOrScalar(0), by: -1))
-    },
+    }.using(by: .choosing),
     Builtin(
       "move(X, steps)", aliases: ["shift"], isConcurrent: true,
       running: RunningForm(columns: 0..<1) { call in
@@ -25,7 +25,7 @@ extension StandardCatalog {
       }
       let steps = try call.int(1)
       return try SeriesForms.each(call, 0) { .vector(try Shifting.moved($0, by: steps)) }
-    },
+    }.using(by: .choosing),
     Builtin(
       "deltas(X, [n=1])", isConcurrent: true,
       running: RunningForm(columns: 0..<1) { call in
@@ -37,7 +37,7 @@ extension StandardCatalog {
       let steps = try call.int(1, default: 1)
       let threads = call.session.host.threads
       return try SeriesForms.each(call, 0) { .vector(try Shifting.differences($0, steps, threads: threads)) }
-    },
+    }.using(by: .measuring),
     Builtin(
       "ratios(X)", axis: .vector, isConcurrent: true,
       running: RunningForm(columns: 0..<1) { call in

@@ -9,14 +9,15 @@ extension StandardCatalog {
       grouped: { columns, grouping in columns.count == 1 ? try Aggregate.maximum.byGroup(columns, grouping) : nil },
       windowed: { columns, ranges in columns.count == 1 ? try Aggregate.maximum.byRange(columns, ranges) : nil },
       merge: .maximum, operation: .maximum, rowwiseFrom: 2
-    ) { call in try extreme(call, .maximum, call.session.configured(.maximum)) }.fusing.skippingNulls.ignoringOrder,
+    ) { call in try extreme(call, .maximum, call.session.configured(.maximum)) }
+    .fusing.skippingNulls.ignoringOrder.using(by: .choosing),
     Builtin(
       "min(X, [Y])", isAggregate: true,
       grouped: { columns, grouping in columns.count == 1 ? try Aggregate.minimum.byGroup(columns, grouping) : nil },
       windowed: { columns, ranges in columns.count == 1 ? try Aggregate.minimum.byRange(columns, ranges) : nil },
       merge: .minimum, operation: .minimum, rowwiseFrom: 2
     ) { call in try extreme(call, .minimum, pairsByKey(call) ? .minimum : .minimumOrNull) }
-    .fusing.skippingNulls.ignoringOrder,
+    .fusing.skippingNulls.ignoringOrder.using(by: .choosing),
     Builtin("maxIgnoreNull(X, Y)") { call in
       try OperatorKernel.apply(.maximum, call[0], call[1])
     }.takingRowByRow(0...1),
@@ -41,13 +42,13 @@ extension StandardCatalog {
     ) { call in
       call[0].isScalar
         ? call[0].copy() : try Aggregate.first.whole([try PairAxis.column(call, 0)], call.session.host.threads)
-    },
+    }.using(by: .choosing),
     Builtin(
       "last(X)", axis: .aggregate, grouped: Aggregate.last.byGroup, windowed: Aggregate.last.byRange, merge: .last
     ) { call in
       call[0].isScalar
         ? call[0].copy() : try Aggregate.last.whole([try PairAxis.column(call, 0)], call.session.host.threads)
-    },
+    }.using(by: .choosing),
     Builtin(
       "firstNot(X, [k])", axis: .aggregate,
       grouped: { columns, grouping in columns.count == 1 ? try Aggregate.firstPresent.byGroup(columns, grouping) : nil
@@ -55,14 +56,14 @@ extension StandardCatalog {
       windowed: { columns, ranges in columns.count == 1 ? try Aggregate.firstPresent.byRange(columns, ranges) : nil },
       merge: .firstPresent
     ) { call in try firstNot(call, fromEnd: false) }
-      .merging(by: .again("firstNot(X, option)", "firstNot(part)", option: "NULL")),
+      .merging(by: .again("firstNot(X, option)", "firstNot(part)", option: "NULL")).using(by: .choosing),
     Builtin(
       "lastNot(X, [k])", axis: .aggregate,
       grouped: { columns, grouping in columns.count == 1 ? try Aggregate.lastPresent.byGroup(columns, grouping) : nil },
       windowed: { columns, ranges in columns.count == 1 ? try Aggregate.lastPresent.byRange(columns, ranges) : nil },
       merge: .lastPresent
     ) { call in try firstNot(call, fromEnd: true) }
-      .merging(by: .again("lastNot(X, option)", "lastNot(part)", option: "NULL")),
+      .merging(by: .again("lastNot(X, option)", "lastNot(part)", option: "NULL")).using(by: .choosing),
     Builtin("mode(X)", axis: .aggregate, grouped: Aggregate.mode.byGroup, windowed: Aggregate.mode.byRange) { call in
       try Aggregate.mode.whole([try call.aggregateColumn(0)], call.session.host.threads)
     },
@@ -72,7 +73,7 @@ extension StandardCatalog {
   private static func place(_ name: String, isLargest: Bool, isLast: Bool) -> Builtin {
     Builtin("\(name)(X)", axis: .aggregate) { call in
       .int(try ExtremePlace.find(try call.aggregateColumn(0), isLargest: isLargest, isLast: isLast) ?? -1)
-    }.merging(by: .position(name, of: isLargest ? "max" : "min"))
+    }.merging(by: .position(name, of: isLargest ? "max" : "min")).using(by: .measuring)
   }
 
   private static func element(of values: Vector, at location: Vector, isLargest: Bool) throws -> Cell {

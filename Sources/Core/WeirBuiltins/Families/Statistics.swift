@@ -46,7 +46,7 @@ extension StandardCatalog {
       grouped: { columns, grouping in
         columns.count == 1 ? try Aggregate.distinctCount(ignoreNull: false).byGroup(columns, grouping) : nil
       }
-    ) { call in try distinctCount(call) }.ignoringOrder,
+    ) { call in try distinctCount(call) }.ignoringOrder.using(by: .measuring),
   ]
 
   static let statisticsSpread: [Builtin] = [

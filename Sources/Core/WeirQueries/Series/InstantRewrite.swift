@@ -12,14 +12,6 @@ struct InstantRewrite {
   let binder: QueryBinder
   let source: SourceRows
 
-  /// The functions that choose among the values of their first argument.
-  private static let choosing: Set<String> = [
-    "min", "max", "first", "last", "firstNot", "lastNot", "first_value", "last_value", "nth_value", "lag", "lead",
-    "prev", "next", "move", "cummin", "cummax",
-  ]
-  /// The functions whose result is no time, and depends only on the order and the distances of the times.
-  private static let measuring: Set<String> = ["deltas", "nunique", "rank", "denseRank", "isort", "imin", "imax"]
-
   /// - Parameters:
   ///   - mayAddColumns: whether the reader of the result removes or hides further columns.
   ///   - passesOn: whether the result is read by another such query.
@@ -107,12 +99,17 @@ struct InstantRewrite {
         Expression(.filtered($0, where: try value(condition)), span: expression.span)
       }
     }
-    return try onInstants(expression, if: Self.choosing)
+    return try onInstants(expression) { operandUse(of: $0) == .choosing }
   }
 
-  /// The call of one of these functions with instants as its first argument.
-  private func onInstants(_ expression: Expression, if names: Set<String>) throws -> Expression? {
-    guard let call = PlainCall(expression), names.contains(call.name), let first = call.arguments.first,
+  private func operandUse(of name: String) -> OperandUse? {
+    QueryFunction(rawValue: name)?.operandUse
+      ?? (binder.lowerer.function(named: name) as? BuiltinFunction)?.declaration.operandUse
+  }
+
+  /// The call of an accepted function, with instants as its first argument.
+  private func onInstants(_ expression: Expression, accepts: (_ function: String) -> Bool) throws -> Expression? {
+    guard let call = PlainCall(expression), accepts(call.name), let first = call.arguments.first,
       call.arguments.count <= 2, call.arguments.dropFirst().allSatisfy({ $0.integerLiteral != nil }),
       let own = try instants(of: first)
     else { return nil }
@@ -147,7 +144,7 @@ struct InstantRewrite {
   private func value(_ part: Expression) throws -> Expression {
     guard binder.column(part) == nil else { return part }
     if let own = try instants(of: part) { return converted(own, to: .localTime, for: part) }
-    if let measure = try onInstants(part, if: Self.measuring) { return measure }
+    if let measure = try onInstants(part, accepts: { operandUse(of: $0) == .measuring }) { return measure }
     switch part.kind {
     case .select, .exists, .quantified, .lambda, .metacode: return part
     case .binary(let operation, let left, let right) where operation.level == .comparison || operation == .subtract:
@@ -160,7 +157,7 @@ struct InstantRewrite {
     case .over, .filtered: return try callWithValues(part)
     default:
       guard let call = PlainCall(part), call.name == "count", call.arguments.count == 1,
-        let distinct = try onInstants(call.arguments[0], if: ["distinct"])
+        let distinct = try onInstants(call.arguments[0], accepts: { $0 == "distinct" })
       else { break }
       return try part.replacingOperands { _ in distinct }
     }

@@ -188,6 +188,8 @@ package final class Builtin: @unchecked Sendable {
   package private(set) var skipsNulls: Bool = false
   /// Whether the value of an aggregate is independent of the order of rows, but for the last digits of a sum.
   package private(set) var ignoresOrder: Bool = false
+  /// Nil for a function that computes with the values of its first argument in any other way.
+  package private(set) var operandUse: OperandUse?
   /// The function with the parameters of earlier DolphinDB releases. It takes fewer arguments than this one requires.
   private(set) var former: Builtin?
 
@@ -267,6 +269,12 @@ package final class Builtin: @unchecked Sendable {
   /// Sets `ignoresOrder`.
   package var ignoringOrder: Builtin {
     ignoresOrder = true
+    return self
+  }
+
+  /// Sets `operandUse`.
+  package func using(by use: OperandUse) -> Builtin {
+    operandUse = use
     return self
   }
 

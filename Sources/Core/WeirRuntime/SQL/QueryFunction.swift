@@ -17,4 +17,12 @@ package enum QueryFunction: String, CaseIterable {
   case firstValue = "first_value"
   case lastValue = "last_value"
   case nthValue = "nth_value"
+
+  /// The counterpart of `Builtin.operandUse`.
+  package var operandUse: OperandUse? {
+    switch self {
+    case .lead, .lag, .firstValue, .lastValue, .nthValue: .choosing
+    case .interval, .roll, .rowNumber, .denseRank, .percentRank, .cumulativeDistribution, .rank, .ntile: nil
+    }
+  }
 }
