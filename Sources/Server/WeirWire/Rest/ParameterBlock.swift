@@ -182,7 +182,7 @@ package struct ParameterBlock {
         continue
       }
       let digits = String(repeating: "0", count: scale) + String(units.magnitude)
-      try column.append((units < 0 ? "-" : "") + digits.dropLast(scale) + "." + digits.suffix(scale) + "0")
+      try column.append("\(units < 0 ? "-" : "")\(digits.dropLast(scale)).\(digits.suffix(scale))0")
     }
   }
 
