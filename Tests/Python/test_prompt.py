@@ -342,3 +342,19 @@ def test_history_and_output(start, tmp_path):
     ]
     assert "No such file" in terminal.run(".output missing/a.txt")
     assert terminal.run("1") == "1"
+
+
+def test_the_arrow_keys_move_between_the_lines_of_a_recalled_entry(start):
+    terminal, up, down = start(), "\x1b[A", "\x1b[B"
+    terminal.type("\x1b[200~max(10,\n2000)\x1b[201~\n", r"\n2000\nweir> $")
+    # The cursor goes from column 5 of the second line to that of the first, which is between the digits.
+    terminal.type(f"{up}{up}999\n", r"\n19990\nweir> $")
+    terminal.type(f"{up}{up}{down} + 1\n", r"\n19991\nweir> $")
+    # Above the first line comes the entry before.
+    terminal.type(f"{up}{up}{up}\n", r"\n19990\nweir> $")
+
+
+def test_a_paste_without_marks_keeps_its_tabs(start, tmp_path):
+    terminal = start()
+    terminal.type('def width(s) {\n\treturn\tstrlen(s)\n}\nwidth("a\tb\t\tc")\n', r"\n6\nweir> $")
+    assert "\treturn\tstrlen(s)" in (tmp_path / ".weir_history").read_text()

@@ -10,6 +10,7 @@ static unsigned char complete(EditLine *line, int character) {
   void *data = NULL;
   el_get(line, EL_CLIENTDATA, &data);
   struct weir_edit *editor = data;
+  if (weir_edit_is_pasted_tab(editor)) return el_insertstr(line, "\t") == 0 ? CC_REFRESH : CC_ERROR;
   if (editor->completer == NULL) return CC_NORM;
   const LineInfo *info = el_line(line);
   char *before = strndup(info->buffer, (size_t)(info->cursor - info->buffer));

@@ -25,6 +25,17 @@ void weir_edit_stop_marks(struct weir_edit *editor) {
   send(editor, "\x1b[?2004l");
 }
 
+// Keys that are typed ahead also arrive together. Among those, a tab completes: it ends a word, or the cursor has been
+// moved back into the line.
+bool weir_edit_is_pasted_tab(struct weir_edit *editor) {
+  int next = weir_edit_peek(editor);
+  if (next < 0) return false;
+  const LineInfo *info = el_line(editor->line);
+  bool follows_word = info->cursor > info->buffer && (unsigned char)info->cursor[-1] > ' ';
+  bool ends_word = (next <= ' ' && next != '\t') || strchr("(),", next) != NULL;
+  return info->cursor == info->lastchar && !(follows_word && ends_word);
+}
+
 struct pasted {
   char *bytes;
   size_t count;

@@ -45,7 +45,14 @@ static bool is_searching(EditLine *line) {
 
 bool weir_edit_has_more_input(struct weir_edit *editor) {
   struct pollfd ready = {.fd = fileno(editor->input), .events = POLLIN};
-  return poll(&ready, 1, 0) > 0;
+  return editor->has_next_byte || poll(&ready, 1, 0) > 0;
+}
+
+int weir_edit_peek(struct weir_edit *editor) {
+  if (!editor->has_next_byte && weir_edit_has_more_input(editor)) {
+    editor->has_next_byte = read(fileno(editor->input), &editor->next_byte, 1) == 1;
+  }
+  return editor->has_next_byte ? (unsigned char)editor->next_byte : -1;
 }
 
 static void paint(EditLine *line, struct weir_edit *editor) {
@@ -54,6 +61,11 @@ static void paint(EditLine *line, struct weir_edit *editor) {
 
 // 1 when a byte has come, 0 at the end, -1 with EINTR after an interrupt.
 static int read_byte(EditLine *line, struct weir_edit *editor, char *byte) {
+  if (editor->has_next_byte) {
+    editor->has_next_byte = false;
+    *byte = editor->next_byte;
+    return 1;
+  }
   int descriptor = fileno(editor->input);
   for (;;) {
     if (editor->highlighter != NULL && !editor->is_pasting && !weir_edit_has_more_input(editor)) paint(line, editor);

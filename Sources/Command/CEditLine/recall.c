@@ -1,4 +1,5 @@
-// The arrow keys: entries of the history that begin as the line does before the cursor.
+// The arrow keys: the lines of the entry, and beyond them the entries of the history that begin as the line does before
+// the cursor.
 #define _GNU_SOURCE
 #include "weir_edit.h"
 
@@ -77,12 +78,35 @@ static unsigned char recall(EditLine *line, int step) {
   return CC_REFRESH;
 }
 
+static const char *line_start(const LineInfo *info, const char *position) {
+  while (position > info->buffer && position[-1] != '\n') position--;
+  return position;
+}
+
+static const char *line_end(const LineInfo *info, const char *position) {
+  while (position < info->lastchar && *position != '\n') position++;
+  return position;
+}
+
+// Moves the cursor to its column in the line above or below; false if the entry has no such line.
+static bool move_in_entry(EditLine *line, bool is_up) {
+  const LineInfo *info = el_line(line);
+  const char *own_start = line_start(info, info->cursor), *own_end = line_end(info, info->cursor);
+  if (is_up ? own_start == info->buffer : own_end == info->lastchar) return false;
+  const char *start = is_up ? line_start(info, own_start - 1) : own_end + 1;
+  int column = characters(own_start, info->cursor);
+  int length = characters(start, line_end(info, start));
+  int target = characters(info->buffer, start) + (column < length ? column : length);
+  el_cursor(line, target - characters(info->buffer, info->cursor));
+  return true;
+}
+
 unsigned char weir_edit_recall_earlier(EditLine *line, int character) {
   (void)character;
-  return recall(line, 1);
+  return move_in_entry(line, true) ? CC_CURSOR : recall(line, 1);
 }
 
 unsigned char weir_edit_recall_later(EditLine *line, int character) {
   (void)character;
-  return recall(line, -1);
+  return move_in_entry(line, false) ? CC_CURSOR : recall(line, -1);
 }

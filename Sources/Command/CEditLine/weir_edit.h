@@ -23,6 +23,9 @@ struct weir_edit {
   bool was_interrupted;
   /// The next key is the escape that has ended a search: an arrow key begins with it.
   bool repeats_escape;
+  /// weir_edit_peek has read `next_byte`, and libedit has not got it yet.
+  bool has_next_byte;
+  char next_byte;
   /// The terminal has been asked to put marks around what is pasted.
   bool marks_pastes;
   /// The text between those marks is being read.
@@ -60,6 +63,12 @@ int weir_edit_read_character(EditLine *line, wchar_t *character);
 /// Whether keys are waiting, as when text is typed ahead or pasted without marks.
 bool weir_edit_has_more_input(struct weir_edit *editor);
 
+/// The byte that is waiting, which stays in the input; -1 if there is none.
+int weir_edit_peek(struct weir_edit *editor);
+
+/// Whether the tab that has just been read belongs to text that is pasted without marks.
+bool weir_edit_is_pasted_tab(struct weir_edit *editor);
+
 /// The rows of the screen between the prompt and the cursor.
 int weir_edit_rows_above_cursor(struct weir_edit *editor);
 
@@ -82,8 +91,8 @@ void weir_edit_stop_marks(struct weir_edit *editor);
 /// The editor's command for the mark that opens a pasted text.
 unsigned char weir_edit_paste(EditLine *line, int character);
 
-/// The editor's commands for the next entry of the history, back and forth, that begins as the line does before the
-/// cursor.
+/// The editor's commands for the line above and below. Beyond the entry's lines, they show the next entry of the
+/// history that begins as the line does before the cursor.
 unsigned char weir_edit_recall_earlier(EditLine *line, int character);
 unsigned char weir_edit_recall_later(EditLine *line, int character);
 
