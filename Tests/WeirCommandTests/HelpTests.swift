@@ -56,6 +56,7 @@ import WeirHost
   @Test(arguments: [
     ("top 3 per group", ".manual queries#the-top-rows-of-each-group"), ("storing my tables", ".manual keeping-data"),
     ("Renamed xyzzy columns?", ".help rename!"), ("rolling_max", ".help mmax"),
+    ("delete a stored table", ".help dropTable"), ("replace value with null", ".help nullIf"),
   ]) func aPhraseIsRankedByItsWords(query: String, entry: String) throws {
     let entries: [Substring] = try output(".search \(query)").split(separator: "\n").filter { $0.hasPrefix(".") }
     #expect(entries.prefix(3).contains { $0.hasPrefix(entry) }, "\(entries)")
