@@ -90,19 +90,24 @@ def own_step(name: str, text: str, tutorial: Tutorial) -> Step:
     return Step(name, re.sub(r"\{\{([\d -]+)\}\}", quoted, text))
 
 
+def chosen(tutorial: Tutorial) -> list[Step]:
+    """Returns the blocks and attachments that the recipe chooses, as they are published, including the skipped ones."""
+    steps: list[Step] = [] if "play" in tutorial.recipe else tutorial.steps
+    for block in blocks(tutorial.recipe.get("play", "")):
+        if block.isdigit():
+            steps += [step for step in tutorial.steps if step.block == block]
+        else:
+            name: str = next(name for name in tutorial.files if re.search(block, name))
+            steps.append(Step(block, attachments.decoded(tutorial.files[name])))
+    return steps
+
+
 def planned(tutorial: Tutorial) -> list[Step]:
     """Returns the steps that the recipe plays, with its own scripts between them."""
     recipe: Recipe = tutorial.recipe
-    chosen: list[Step] = [] if "play" in recipe else tutorial.steps
-    for block in blocks(recipe.get("play", "")):
-        if block.isdigit():
-            chosen += [step for step in tutorial.steps if step.block == block]
-        else:
-            name: str = next(name for name in tutorial.files if re.search(block, name))
-            chosen.append(Step(block, attachments.decoded(tutorial.files[name])))
     before: dict[str, str] = {block: text for key, text in recipe.get("before", {}).items() for block in blocks(key)}
     steps: list[Step] = [own_step("setup", recipe["setup"], tutorial)] if "setup" in recipe else []
-    for step in chosen:
+    for step in chosen(tutorial):
         if step.block in before:
             steps.append(own_step("setup", before.pop(step.block), tutorial))
         if step.block not in named(recipe, "skip"):
@@ -188,6 +193,8 @@ def play(tutorial: Tutorial, weir: Path, seconds: int) -> Outcome:
     recipe: Recipe = tutorial.recipe
     if "cannot" in recipe:
         return Outcome(CANNOT)
+    if not any(step.block not in named(recipe, "skip") for step in chosen(tutorial)):
+        return Outcome(STOPS, faults=[("play", "error", "the recipe plays no line of the tutorial")])
     player: Player = Player(tutorial, weir, seconds)
     records: list[list[Record]] = player.settled()
     outcome: Outcome = Outcome(STOPS)

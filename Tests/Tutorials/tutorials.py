@@ -1,15 +1,17 @@
 """Plays DolphinDB's tutorials and modules, and compares their states with the table in states.md. See README.md."""
 
 import argparse
-import collections
 import dataclasses
 import hashlib
 import json
+import math
 import re
 import sys
 from pathlib import Path
 
 import attachments
+import counts
+import lines
 import modules
 import pages
 import tomllib
@@ -17,16 +19,17 @@ from play import CANNOT, NEEDS, STATES, STOPS, Outcome, Recipe, Tutorial, play
 
 HERE = Path(__file__).parent
 TABLE = HERE / "states.md"
-PAGE = HERE / "../../docs/dolphindb.md"
 SCRIPT_LINES_MIN = 40
+# The keys of a recipe that change what is played or accepted, with their words in the table.
+CHANGES = {"mend": "mend", "skip": "skip", "play": "choice", "fails": "excuse", "differs": "excuse"}
 HEAD = """# States of the tutorials
 
 `.ci/tutorials --rewrite` writes this table. [README.md](README.md) explains it.
 
 {counts}
 
-| tutorial | state | results compared | notes |
-|---|---|---|---|
+| tutorial | state | results compared | lines played | changes | notes |
+|---|---|---|---|---|---|
 """
 
 
@@ -49,11 +52,11 @@ def collection(manual: Path, documentation: Path, library: Path, only: str) -> l
         files: dict[str, bytes] = attachments.linked(page, documentation / "tutorials", recipe.get("attach", []))
         scripts: list[str] = [step.script for step in steps]
         scripts += [attachments.decoded(content) for name, content in files.items() if name.endswith(".dos")]
-        lines: list[str] = [line for script in scripts for line in script.splitlines() if line.strip()]
+        filled: list[str] = [line for script in scripts for line in script.splitlines() if line.strip()]
         # Some pages exist under two names.
-        if len(lines) < SCRIPT_LINES_MIN or "".join(lines) in seen:
+        if len(filled) < SCRIPT_LINES_MIN or "".join(filled) in seen:
             continue
-        seen.add("".join(lines))
+        seen.add("".join(filled))
         found.append(Tutorial(path.stem, steps, files, common | attachments.modules_among(files), recipe))
     for name, recipe in recipes.items():
         if (module := name.removeprefix("module ")) != name and re.search(only, name):
@@ -89,20 +92,25 @@ def row(tutorial: Tutorial, outcome: Outcome) -> str:
         notes += [f"{verb} {numbers}: {reason}" for numbers, reason in recipe.get(key, {}).items()]
     notes += [f"Mended: {reason}" for reason in dict.fromkeys(mend[2] for mend in recipe.get("mend", []))]
     notes += ["Smaller data"] if "shrink" in recipe else []
+    notes += [counts.ASSERTS] if re.search(r"\bassert\b", lines.own_script(recipe)) else []
     state: str = f"needs {recipe['needs']}" if outcome.state == NEEDS else outcome.state
     text: str = " ".join(note.replace("|", "\\|") + "." for note in notes)
-    return f"| {tutorial.name} | {state} | {outcome.compared or ''} | {text} |"
+    share: str = "" if outcome.state == CANNOT else f"{math.floor(100 * lines.share_played(tutorial))} %"
+    changes: str = ", ".join(dict.fromkeys(word for key, word in CHANGES.items() if key in recipe))
+    return f"| {tutorial.name} | {state} | {outcome.compared or ''} | {share} | {changes} | {text} |"
 
 
-def cells(line: str) -> tuple[str, str, int]:
-    """Returns the name, the state and the number of compared results in a row of the table."""
-    name, state, compared = (cell.strip() for cell in line.split("|")[1:4])
-    return name, next(known for known in STATES if state.startswith(known)), int(compared or 0)
+def is_worse(new: counts.Row, old: counts.Row) -> bool:
+    is_later: bool = STATES.index(new.state) > STATES.index(old.state)
+    return old.state != CANNOT and (is_later or new.compared < old.compared or new.percent < old.percent)
 
 
-def is_worse(new: str, old: str) -> bool:
-    (_, state, compared), (_, old_state, old_compared) = cells(new), cells(old)
-    return old_state != CANNOT and (STATES.index(state) > STATES.index(old_state) or compared < old_compared)
+def rewrite(rows: dict[str, str]) -> None:
+    """Writes the table, and its counts in the manual and the README."""
+    parsed: list[counts.Row] = [counts.Row.parse(line) for line in rows.values()]
+    listed: str = "".join(rows[name] + "\n" for name in sorted(rows, key=str.lower))
+    TABLE.write_text(HEAD.format(counts=counts.summary(parsed)) + listed)
+    counts.write_pages(parsed)
 
 
 def main() -> int:
@@ -117,7 +125,7 @@ def main() -> int:
     options: argparse.Namespace = parser.parse_args()
 
     listed: list[str] = TABLE.read_text().split("|---|\n")[-1].splitlines() if TABLE.exists() else []
-    old: dict[str, str] = {cells(line)[0]: line for line in listed}
+    old: dict[str, str] = {counts.Row.parse(line).name: line for line in listed}
     rows: dict[str, str] = dict(old) if options.only else {}
     for tutorial in collection(options.manual, options.documentation, options.modules, options.only):
         outcome: Outcome = outcome_of(tutorial, options)
@@ -125,18 +133,11 @@ def main() -> int:
         print(f"{tutorial.name}: {outcome.state}", flush=True)
         for block, kind, details in outcome.faults if options.verbose else []:
             print(f"  {block}: {kind}: " + details.replace("\n", "\n      "))
-    worse: list[str] = [name for name, line in old.items() if name not in rows or is_worse(rows[name], line)]
-    states: collections.Counter[str] = collections.Counter(cells(line)[1] for line in rows.values())
-    counts: str = f"Of {len(rows)}: " + ", ".join(f"{states[state]} {state}" for state in STATES) + "."
-    print(counts, *(f"worse than in {TABLE.name}: {name}" for name in worse), sep="\n")
+    new: dict[str, counts.Row] = {name: counts.Row.parse(line) for name, line in rows.items()}
+    worse: list[str] = [name for name in old if name not in new or is_worse(new[name], counts.Row.parse(old[name]))]
+    print(counts.summary(list(new.values())), *(f"worse than in {TABLE.name}: {name}" for name in worse), sep="\n")
     if options.rewrite:
-        TABLE.write_text(
-            HEAD.format(counts=counts) + "".join(rows[name] + "\n" for name in sorted(rows, key=str.lower))
-        )
-        page: str = PAGE.read_text()
-        for state in STATES:
-            page = re.sub(rf"^(\| {state}[^|]*\|) \d+ \|$", rf"\1 {states[state]} |", page, flags=re.M)
-        PAGE.write_text(page)
+        rewrite(rows)
     return 1 if worse and not options.rewrite else 0
 
 

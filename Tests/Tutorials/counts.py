@@ -1,0 +1,101 @@
+"""Counts the rows of states.md, and writes the counts into the manual and the README."""
+
+import collections
+import re
+import sys
+from dataclasses import dataclass
+from pathlib import Path
+
+from play import CANNOT, NEEDS, RIGHT, STATES, STOPS, UNCHECKED
+
+ROOT = Path(__file__).resolve().parents[2]
+ASSERTS = "The recipe asserts results"
+
+
+@dataclass
+class Row:
+    """A row of the table. `percent` is the share of lines played, and `changes` has words such as `mend`."""
+
+    name: str
+    state: str
+    compared: int
+    percent: int
+    changes: list[str]
+    has_assertions: bool
+
+    @staticmethod
+    def parse(line: str) -> "Row":
+        name, state, compared, share, changes = (cell.strip() for cell in line.split("|")[1:6])
+        known: str = next(known for known in STATES if state.startswith(known))
+        percent: int = int(share.removesuffix(" %") or 0)
+        return Row(name, known, int(compared or 0), percent, re.findall(r"\w+", changes), ASSERTS in line)
+
+
+def summary(rows: list[Row]) -> str:
+    states: collections.Counter[str] = collections.Counter(row.state for row in rows)
+    return f"Of {len(rows)}: " + ", ".join(f"{states[state]} {state}" for state in STATES) + "."
+
+
+def figures(rows: list[Row]) -> dict[Path, dict[str, int]]:
+    """Returns the counts of each page, by the text around them. `#` stands for the number."""
+    states: collections.Counter[str] = collections.Counter(row.state for row in rows)
+    ending: list[Row] = [row for row in rows if row.state in (RIGHT, UNCHECKED)]
+    unchanged: int = sum(not row.changes for row in ending)
+    edited: int = sum("mend" in row.changes or "skip" in row.changes for row in ending)
+    nearly_whole: int = sum(row.percent >= 90 for row in ending)
+    readme: dict[str, int] = {
+        "Of # tutorials and modules that apply": len(rows) - states[CANNOT],
+        "apply, # run to their end": len(ending),
+        "Only # of these need no": unchanged,
+        "and # were edited or had blocks skipped": edited,
+        "In # of them, at least nine tenths": nearly_whole,
+        "and in #, printed results": states[RIGHT],
+        "Of the others, # need": states[NEEDS],
+    }
+    manual: dict[str, int] = {
+        "| right | # |": states[RIGHT],
+        "| ends but unchecked | # |": states[UNCHECKED],
+        "| needs a feature that is not implemented | # |": states[NEEDS],
+        "| stops | # |": states[STOPS],
+        "| cannot apply | # |": states[CANNOT],
+        "Of the # that run to their end": len(ending),
+        "choice of blocks or excuse | # |": unchanged,
+        "with mended or skipped blocks | # |": edited,
+        "only with a choice of blocks or an excuse | # |": len(ending) - unchanged - edited,
+        "In # of them, at least nine tenths": nearly_whole,
+        "and in # less than half": sum(row.percent < 50 for row in ending),
+        "For # of the unchecked ones": sum(row.has_assertions and row.state == UNCHECKED for row in ending),
+        "Of those that are right, # have an excuse": sum(
+            "excuse" in row.changes and row.state == RIGHT for row in ending
+        ),
+    }
+    return {ROOT / "README.md": readme, ROOT / "docs/dolphindb.md": manual}
+
+
+def with_counts(page: str, counts: dict[str, int]) -> str:
+    """Returns the page with these counts. A text that the page does not have exactly once is an error."""
+    for text, count in counts.items():
+        before, after = text.split("#")
+        page, found = re.subn(re.escape(before) + r"\d+" + re.escape(after), f"{before}{count}{after}", page)
+        if found != 1:
+            raise ValueError(f"the page has `{text}` {found} times")
+    return page
+
+
+def write_pages(rows: list[Row]) -> None:
+    for path, counts in figures(rows).items():
+        path.write_text(with_counts(path.read_text(), counts))
+
+
+def main() -> int:
+    """Fails if the counts of a page differ from the table."""
+    listed: list[str] = (ROOT / "Tests/Tutorials/states.md").read_text().split("|---|\n")[-1].splitlines()
+    for path, counts in figures([Row.parse(line) for line in listed]).items():
+        if with_counts(path.read_text(), counts) != path.read_text():
+            print(f"{path.name} should have these counts: {counts}")
+            return 1
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
