@@ -1,7 +1,8 @@
 """Lets MkDocs build the site from pages that are written to be read in the repository.
 
 The navigation comes from the table of contents, `docs/README.md`. A file outside `docs/` that a page links to becomes
-a page of the site. The markers of the documentation tests are removed from code fences.
+a page of the site. The markers of the documentation tests are removed from code fences. An address that is listed in
+`mkdocs-moved.txt` leads on to its new page.
 """
 
 import os
@@ -12,6 +13,17 @@ from mkdocs.structure.files import File, InclusionLevel
 
 ROOT = Path(__file__).resolve().parents[1]
 DOCS = ROOT / "docs"
+MOVED = ROOT / ".ci/mkdocs-moved.txt"
+# Follows the hidden link for the address's anchor. A page that has moved as a whole also has a default link.
+REDIRECT = """<script>
+function followMove() {
+  const link = document.getElementById("moved:" + location.hash.slice(1)) || document.querySelector("a.moved-page");
+  if (link) location.replace(link.href);
+}
+addEventListener("hashchange", followMove);
+followMove();
+</script>
+"""
 # The theme does not wrap the text of table cells.
 TABLE_STYLE = ".rst-content table.docutils td { white-space: normal; vertical-align: top; }\n"
 # Matches code as well, so that a link inside code is left alone.
@@ -21,20 +33,45 @@ CODE_OR_LINK = re.compile(
 
 
 def on_config(config):
-    """Makes a section of the navigation for each heading of the table of contents that has pages."""
+    """Makes the navigation from the table of contents: a section for each of its groups, with its part in the title."""
     sections = {}
     for line in (DOCS / "README.md").read_text().splitlines():
-        if line.startswith("##"):
-            pages = sections.setdefault(line.lstrip("# "), [])
+        if line.startswith("## "):
+            part = line.lstrip("# ")
+        elif line.startswith("### "):
+            pages = sections.setdefault(f"{part}: {line.lstrip('# ')}", [])
         elif line.startswith("- "):
             for title, path in re.findall(r"\[([^]]+)\]\(([^)]+)\)", line):
-                pages.append({title.replace("`", ""): site_path((DOCS / path).resolve())})
-    config.nav = [{"Contents": "README.md"}] + [{title: pages} for title, pages in sections.items() if pages]
+                title = title.replace("`", "")
+                pages.append({title[0].upper() + title[1:]: site_path((DOCS / path).resolve())})
+    config.nav = [{"Contents": "README.md"}] + [{title: pages} for title, pages in sections.items()]
+
+
+def moves() -> dict[str, dict[str, str]]:
+    """Returns the new addresses by the old page and the old anchor, which is empty for a whole page."""
+    found: dict[str, dict[str, str]] = {}
+    for line in MOVED.read_text().splitlines():
+        if not line.startswith("#"):
+            old, new = line.split()
+            page, _, anchor = old.partition("#")
+            found.setdefault(page, {})[anchor] = new
+    return found
+
+
+def redirects(anchors: dict[str, str]) -> str:
+    """Returns the Markdown that leads from moved anchors to their new addresses. MkDocs checks them like all links."""
+    links: list[str] = [f'[moved]({new}){{ id="moved:{old}" hidden="" }}' for old, new in anchors.items() if old]
+    return "\n\n" + "".join(links) + "\n\n" + REDIRECT
 
 
 def on_files(files, config):
     """Adds the style sheet, and the files outside `docs/` that the pages link to, directly or indirectly."""
     files.append(File.generated(config, "tables.css", content=TABLE_STYLE))
+    for name, anchors in moves().items():
+        if "" in anchors:
+            notice = f"# Moved\n\nThis page is now [here]({anchors['']}){{ .moved-page }}."
+            content = with_site_links(notice + redirects(anchors), DOCS / name)
+            files.append(File.generated(config, name, content=content, inclusion=InclusionLevel.NOT_IN_NAV))
     pending = sorted(DOCS.glob("*.md"))
     seen = set(pending)
     while pending:
@@ -54,6 +91,8 @@ def on_files(files, config):
 
 def on_page_markdown(markdown, page, **_):
     if not page.file.generated_by:
+        if anchors := moves().get(page.file.src_uri):
+            markdown += redirects(anchors)
         markdown = with_site_links(markdown, DOCS / page.file.src_uri)
     # Python-Markdown accepts only the language after an opening fence.
     return re.sub(r"(?m)^(```\w+) .*$", r"\1", markdown)

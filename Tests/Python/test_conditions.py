@@ -41,7 +41,7 @@ ROWS = [
 OTHER_ROWS = [(1, 2), (1, 3), (2, 5), (3, 4), (3, 7), (5, 1)]
 VALUES = ", ".join(str(row) for row in ROWS)
 
-# The differences from DuckDB, which docs/pandas-and-sql.md and docs/tdengine.md state.
+# The differences from DuckDB, which docs/surprises.md and docs/tdengine.md state.
 # 1. On ordinary tables, null is less than every value. DuckDB gets this number for the null of a subquery. The same
 #    holds on time-series tables for a subquery that is computed beside a clause of the script language.
 SCRIPT_CLAUSE = re.compile(r"{c}.* from t context by|context by g having|filter")

@@ -146,3 +146,10 @@ def test_the_manual_lists_every_name() -> None:
     source = (ROOT / "Sources/Core/WeirTables/Warnings/Warning.swift").read_text()
     names = {raw or case for case, raw in re.findall(r'case (\w+)(?: = "(.*)")?', source)}
     assert names == set(re.findall(r"^\| `([a-z-]+)` \|", (ROOT / "docs/warnings.md").read_text(), re.M))
+
+
+def test_the_manual_marks_the_warnings_that_the_option_makes_fatal() -> None:
+    source = (ROOT / "Sources/Core/WeirTables/Warnings/Warning.swift").read_text()
+    names = [raw or case for case, raw in re.findall(r'case (\w+)(?: = "(.*)")?', source)]
+    marked = re.findall(r"^\| `([a-z-]+)` \| yes \|", (ROOT / "docs/warnings.md").read_text(), re.M)
+    assert set(marked) == set(names[: names.index("changed-meaning") + 1])

@@ -40,7 +40,7 @@ import WeirRuntime
     #expect(isCurrent, "\(link) of \(page.name) is stale (WEIR_REWRITE=1 updates it)")
   }
 
-  @Test(arguments: try Page.all() + [Page(name: "CHANGELOG.md"), Page(name: "examples/README.md")])
+  @Test(arguments: try Page.all() + Page.outsideTheManual)
   func linksLeadSomewhere(page: Page) throws {
     var known: [String: [Substring]] = [:]
     for link in try PagePart.parse(page.lines()).flatMap(\.links) where !link.hasPrefix("http") {

@@ -12,6 +12,11 @@ struct Page: Sendable, CustomTestStringConvertible {
 
   func lines() throws -> [String] { try Repository.text(of: path).lines }
 
+  /// The pages of which only the links are checked.
+  static let outsideTheManual: [Page] = [
+    Page(name: "CHANGELOG.md"), Page(name: "UPGRADING-EARLIER.md"), Page(name: "examples/README.md"),
+  ]
+
   static func all() throws -> [Page] {
     let names = try Repository.disk.list(Repository.root + "/docs").filter { $0.hasSuffix(".md") }.sorted()
     return [Page(name: "README.md")] + names.map { Page(name: "docs/" + $0) }

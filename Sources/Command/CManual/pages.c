@@ -39,6 +39,9 @@ static const WeirManualPage pages[] = {
   {"language", (const unsigned char[]){
 #embed "../../../docs/language.md" suffix(, 0)
   }},
+  {"surprises", (const unsigned char[]){
+#embed "../../../docs/surprises.md" suffix(, 0)
+  }},
   {"types", (const unsigned char[]){
 #embed "../../../docs/types.md" suffix(, 0)
   }},
@@ -50,6 +53,9 @@ static const WeirManualPage pages[] = {
   }},
   {"control-flow", (const unsigned char[]){
 #embed "../../../docs/control-flow.md" suffix(, 0)
+  }},
+  {"tables", (const unsigned char[]){
+#embed "../../../docs/tables.md" suffix(, 0)
   }},
   {"queries", (const unsigned char[]){
 #embed "../../../docs/queries.md" suffix(, 0)
@@ -81,17 +87,26 @@ static const WeirManualPage pages[] = {
   {"tdengine", (const unsigned char[]){
 #embed "../../../docs/tdengine.md" suffix(, 0)
   }},
+  {"create-stream", (const unsigned char[]){
+#embed "../../../docs/create-stream.md" suffix(, 0)
+  }},
   {"triggers", (const unsigned char[]){
 #embed "../../../docs/triggers.md" suffix(, 0)
-  }},
-  {"graphs", (const unsigned char[]){
-#embed "../../../docs/graphs.md" suffix(, 0)
   }},
   {"live-bars", (const unsigned char[]){
 #embed "../../../docs/live-bars.md" suffix(, 0)
   }},
+  {"graphs", (const unsigned char[]){
+#embed "../../../docs/graphs.md" suffix(, 0)
+  }},
   {"checkpoints", (const unsigned char[]){
 #embed "../../../docs/checkpoints.md" suffix(, 0)
+  }},
+  {"replication", (const unsigned char[]){
+#embed "../../../docs/replication.md" suffix(, 0)
+  }},
+  {"clusters", (const unsigned char[]){
+#embed "../../../docs/clusters.md" suffix(, 0)
   }},
   {"storage", (const unsigned char[]){
 #embed "../../../docs/storage.md" suffix(, 0)
@@ -126,6 +141,9 @@ static const WeirManualPage pages[] = {
   {"debugging", (const unsigned char[]){
 #embed "../../../docs/debugging.md" suffix(, 0)
   }},
+  {"fast-scripts", (const unsigned char[]){
+#embed "../../../docs/fast-scripts.md" suffix(, 0)
+  }},
   {"editors", (const unsigned char[]){
 #embed "../../../docs/editors.md" suffix(, 0)
   }},
@@ -156,9 +174,6 @@ static const WeirManualPage pages[] = {
   {"operations", (const unsigned char[]){
 #embed "../../../docs/operations.md" suffix(, 0)
   }},
-  {"clusters", (const unsigned char[]){
-#embed "../../../docs/clusters.md" suffix(, 0)
-  }},
   {"moving", (const unsigned char[]){
 #embed "../../../docs/moving.md" suffix(, 0)
   }},
@@ -177,8 +192,8 @@ static const WeirManualPage pages[] = {
   {"search", (const unsigned char[]){
 #embed "../../../docs/search.md" suffix(, 0)
   }},
-  {"search-tables", (const unsigned char[]){
-#embed "../../../docs/search-tables.md" suffix(, 0)
+  {"wide-tables", (const unsigned char[]){
+#embed "../../../docs/wide-tables.md" suffix(, 0)
   }},
   {"datax", (const unsigned char[]){
 #embed "../../../docs/datax.md" suffix(, 0)

@@ -131,6 +131,6 @@ extension LanguageTopic {
       "%%trows", ["_twstart", "_twend", "period", "stream_options", "notify"],
       form: "create stream NAME WINDOW from TABLE [stream_options(…)] into TABLE as select … from %%trows",
       "a stream with a separate trigger runs its query for each window. `%%trows` are the rows of that window, "
-        + "`_twstart` and `_twend` its limits. See `.manual tdengine#streams`."),
+        + "`_twstart` and `_twend` its limits. See `.manual create-stream`."),
   ]
 }
