@@ -615,6 +615,24 @@ def test_an_import_is_stored_and_the_next_file_is_appended(server: Server, conso
     expect(cells(console, "last")).to_have_text(["2", "2024.06.01", "600104", ""])
 
 
+def test_the_destination_of_a_wide_import_is_visible_and_takes_a_key(console: Console) -> None:
+    console.page.set_viewport_size({"width": 1366, "height": 768})
+    header = ",".join(f"c{index}" for index in range(24))
+    rows = "".join(f"7{f',{value}' * 23}\n" for value in (1, 2))
+    dialog = choose_file(console, "wide.csv", f"{header}\n{rows}".encode())
+    expect(dialog.get_by_label("Import into")).to_be_in_viewport(ratio=1)
+    dialog.get_by_label("Import into").select_option("a new stored table")
+    dialog.get_by_label("Key").select_option("c0")
+    expect(dialog.locator(".script")).to_contain_text('primaryKey=["c0"]')
+    for part in [dialog.get_by_label("Type of c0"), dialog.locator(".script"), console.button("Make the table")]:
+        expect(part).to_be_in_viewport(ratio=1)
+    console.button("Make the table").click()
+    expect(console.results).to_contain_text("into wide.")
+    console.wait()
+    console.run('exec c1 from loadTable("dfs://imports", "wide")')
+    expect(console.results).to_have_text("[2]")
+
+
 def test_a_result_switches_to_a_chart_that_fits_its_pane(console: Console) -> None:
     console.run("t = table(09:00m + 0..99 as time, take(`a`b, 100) as k, 0..99 as price, 100..199 as qty); t")
     console.button("Chart").click()

@@ -486,6 +486,27 @@ def test_an_import_stores_and_appends_but_never_replaces(server: Server, connect
     assert page.run(f'dropDatabase("dfs://d")\n{shown}{read}')[0]["text"] == "[12]"
 
 
+@pytest.mark.parametrize(("engine", "partition"), [("", ""), ("", "ts"), ("PKEY", "ts"), ("TSDB", "ts")])
+def test_an_import_gives_a_new_table_a_key(connect: Connect, engine: str, partition: str) -> None:
+    page, old = connect(), {"database": "dfs://d", "table": "t"}
+    if engine:
+        page.run(f'db = database("dfs://d", VALUE, [2024.05M], engine="{engine}")')
+    new = {**old, "isNew": True, "partitionColumn": partition, "keyColumns": ["sym", "ts"]}
+    upload(page, "a.csv", b"sym,ts,v\nAA,2024-05-31,1\nBB,2024-05-31,2\n", target=new)
+    upload(page, "a.csv", b"sym,ts,v\nBB,2024-05-31,3\nBB,2024-06-01,4\n", target=old)
+    assert page.run('exec v from loadTable("dfs://d", "t") order by v')[0]["text"] == "[1,3,4]"
+
+
+def test_an_import_refuses_a_key_that_would_not_hold(connect: Connect) -> None:
+    page, content = connect(), b"sym,ts\nAA,2024-05-31\n"
+    new = {"database": "dfs://d", "table": "t", "isNew": True, "keyColumns": ["sym"]}
+    assert "must contain `ts`" in upload(page, "a.csv", content, target={**new, "partitionColumn": "ts"})
+    assert "absent" in upload(page, "a.csv", content, target={**new, "keyColumns": ['absent"])']})
+    assert page.run('existsDatabase("dfs://d")')[0]["text"] == "false"
+    page.run('db = database("dfs://d", VALUE, [2024.05M])')
+    assert "name a new database" in upload(page, "a.csv", content, target=new)
+
+
 def test_a_refused_import_creates_nothing(connect: Connect) -> None:
     page, content = connect(), b"ts,a\n2024-05-31,1\n,2\n"
     new = {"database": "dfs://d", "table": "t", "isNew": True}

@@ -6,7 +6,7 @@ import { coloured } from "./syntax.js";
 
 const notes = {
   variable: "A variable is lost when you reload the page.",
-  new: "The table stays in the data directory. A new database has a partition for each month.",
+  new: "The table stays in the data directory. A new database has a partition for each month. A key is optional.",
   existing: "The rows are appended. If the table has a key, it keeps one row for each, usually the newest.",
 };
 
@@ -30,6 +30,7 @@ export class Destination {
   #name;
   #database = html("input", { value: "dfs://imports" });
   #partition = html("select");
+  #key = html("select", { multiple: true, size: 3, title: "Ctrl-click chooses several columns, or none." });
   #fields = html("div");
   #note = html("p");
   #script = html("pre", { class: "script" });
@@ -62,20 +63,29 @@ export class Destination {
     return this.#choice.value in notes ? this.#choice.value : "existing";
   }
 
+  get #keyColumns() {
+    return [...this.#key.selectedOptions].map(({ value }) => value);
+  }
+
   /** The members of the request that imports the file: `{variable}` or `{target}`. */
   get members() {
     const table = this.#name.value.trim();
     if (this.#kind === "variable") return { variable: table };
     if (this.#kind === "existing") return { target: this.#tables[this.#choice.value] };
     const database = this.#database.value.trim();
-    return { target: { database, table, isNew: true, partitionColumn: this.#partition.value } };
+    const [partitionColumn, keyColumns] = [this.#partition.value, this.#keyColumns];
+    return { target: { database, table, isNew: true, partitionColumn, keyColumns } };
   }
 
   /** Follows a new preview of the file. */
   update(preview) {
     this.#preview = preview;
     const chosen = this.#partition.value;
-    const dates = (preview?.table.columns ?? []).filter(({ type }) => /DATE|MONTH|TIMESTAMP/.test(type));
+    const [columns, key] = [preview?.table.columns ?? [], this.#keyColumns];
+    this.#key.replaceChildren(
+      ...columns.map(({ name }) => html("option", { value: name, selected: key.includes(name) }, name)),
+    );
+    const dates = columns.filter(({ type }) => /DATE|MONTH|TIMESTAMP/.test(type));
     this.#partition.replaceChildren(
       html("option", { value: "" }, "nothing"),
       ...dates.map(({ name }) => html("option", { value: name, selected: name === chosen }, name)),
@@ -86,7 +96,7 @@ export class Destination {
   #drawFields() {
     const fields = {
       variable: { Variable: this.#name },
-      new: { Database: this.#database, Table: this.#name, "Partition by": this.#partition },
+      new: { Database: this.#database, Table: this.#name, "Partition by": this.#partition, Key: this.#key },
       existing: {},
     }[this.#kind];
     this.#fields.replaceChildren(...Object.entries(fields).map(([text, field]) => html("label", {}, text, field)));

@@ -155,7 +155,7 @@ export class Importer {
       event.target.blur();
     };
     this.showList(`Import ${job.file.name}`, html("form", { class: "import", submit, keydown }, fields));
-    if (failure) alert.scrollIntoView({ block: "nearest" });
+    if (failure) alert.scrollIntoView({ block: "start" });
   }
 
   #finish(job, { variable, target }, plan, { script, table, rejects, insertedCount, notices }) {

@@ -20,11 +20,13 @@ struct ImportTarget {
   private var types: [String] = []
   /// The column by whose month a new table is partitioned; empty for none.
   private let partitionColumn: String
+  /// The key of a new table; empty for none.
+  private let keyColumns: [String]
   private let handle: String
   private let helper: SessionContext
 
   /// - Parameters:
-  ///   - target: `database`, `table`, `isNew`, and for a new table optionally `partitionColumn`.
+  ///   - target: `database`, `table`, `isNew`, and for a new table optionally `partitionColumn` and `keyColumns`.
   ///   - columns: the names of the file's columns.
   /// - Throws: `.name` if a new table exists already, or if an existing one has other columns.
   init(_ target: JSONValue?, columns: [String], in session: SessionContext) throws {
@@ -33,6 +35,7 @@ struct ImportTarget {
     }
     let isPartitioned: Bool = database.hasPrefix("dfs://")
     partitionColumn = target.member("partitionColumn")?.text ?? ""
+    keyColumns = (target.member("keyColumns")?.elements ?? []).compactMap(\.text)
     helper = SessionFactory.helper(of: session, output: SilentOutput())
     handle =
       isPartitioned
@@ -85,12 +88,28 @@ struct ImportTarget {
       let name: String = Self.list([database])
       cleanup = "if (existsDatabase(\(name))) { if (size(getTables(database(\(name)))) == 0) dropDatabase(\(name)) }"
     }
+    let key: String = try keyArguments(in: database, isNew: !hasDatabase)
     let create: String =
       partitionColumn.isEmpty
-      ? "createDimensionTable(db, \(Self.variable), \(Self.list([table])))"
-      : "createPartitionedTable(db, \(Self.variable), \(Self.list([table, partitionColumn])))"
-    return "db = database(\(Self.list([database]))\(hasDatabase ? "" : ", VALUE, [month(today())]"))\n"
-      + "target = \(create)\n"
+      ? "createDimensionTable(db, \(Self.variable), \(Self.list([table]))\(key))"
+      : "createPartitionedTable(db, \(Self.variable), \(Self.list([table, partitionColumn]))\(key))"
+    let engine: String = keyColumns.isEmpty ? "" : ", engine=\"PKEY\""
+    let scheme: String = hasDatabase ? "" : ", VALUE, [month(today())]\(engine)"
+    return "db = database(\(Self.list([database]))\(scheme))\ntarget = \(create)\n"
+  }
+
+  /// Returns the arguments that give a new table its key, in the form that the engine of its database takes.
+  private func keyArguments(in database: String, isNew: Bool) throws -> String {
+    guard !keyColumns.isEmpty else { return "" }
+    guard partitionColumn.isEmpty || keyColumns.contains(partitionColumn) else {
+      throw KernelError.value("the key must contain `\(partitionColumn)`, because that column partitions the table")
+    }
+    func hasEngine(_ name: String) throws -> Bool {
+      try value(of: "schema(database(\(Self.list([database])))).engineType == \(Self.list([name]))").asInt64() == 1
+    }
+    if try isNew || hasEngine("PKEY") { return ", primaryKey=[\(Self.list(keyColumns))]" }
+    if try hasEngine("TSDB") { return ", sortColumns=[\(Self.list(keyColumns))], keepDuplicates=LAST" }
+    throw KernelError.value("the tables of \(database) cannot have a key, because of its engine; name a new database")
   }
 
   private func existingColumns() throws -> TableSnapshot {
