@@ -72,7 +72,7 @@ def on_files(files, config):
             notice = f"# Moved\n\nThis page is now [here]({anchors['']}){{ .moved-page }}."
             content = with_site_links(notice + redirects(anchors), DOCS / name)
             files.append(File.generated(config, name, content=content, inclusion=InclusionLevel.NOT_IN_NAV))
-    pending = sorted(DOCS.glob("*.md"))
+    pending = sorted(DOCS.rglob("*.md"))
     seen = set(pending)
     while pending:
         source = pending.pop()

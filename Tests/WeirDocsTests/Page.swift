@@ -14,7 +14,7 @@ struct Page: Sendable, CustomTestStringConvertible {
 
   /// The pages of which only the links are checked.
   static let outsideTheManual: [Page] = [
-    Page(name: "CHANGELOG.md"), Page(name: "UPGRADING-EARLIER.md"), Page(name: "examples/README.md"),
+    Page(name: "CHANGELOG.md"), Page(name: "docs/earlier/upgrading.md"), Page(name: "examples/README.md"),
   ]
 
   static func all() throws -> [Page] {
