@@ -30,6 +30,8 @@ final class CrossSectionalCore: SavedCore {
   private var changed: Set<Int> = []
   private var state = CrossSectionTrigger.State()
   private(set) var wakeTime: Int64?
+  /// The monotonic time from which the periods of `.clock` count; nil before the first row.
+  private var clockStart: Int64?
   private(set) var droppedRowCount = 0
 
   /// - Parameters:
@@ -99,10 +101,17 @@ final class CrossSectionalCore: SavedCore {
       try update(rows, 0..<rows.rowCount)
       state.latestTime = try time(of: rows, rows.rowCount - 1, clock)
       state.isPending = true
-      wakeTime = wakeTime ?? clock.monotonicNanoseconds() + nanoseconds
+      wakeTime = wakeTime ?? endOfPeriod(nanoseconds, clock)
     case .interval(let grid): try add(rows, grid, results)
     case .count(let count, let next): try add(rows, count, next, clock, results)
     }
+  }
+
+  private func endOfPeriod(_ nanoseconds: Int64, _ clock: any Clock) -> Int64 {
+    let now: Int64 = clock.monotonicNanoseconds()
+    let start: Int64 = clockStart ?? now
+    clockStart = start
+    return now + (nanoseconds - (now - start) % nanoseconds)
   }
 
   private func update(_ rows: TableSnapshot, _ range: Range<Int>) throws {
@@ -290,8 +299,8 @@ final class CrossSectionalCore: SavedCore {
 
   func resumeTimers(at clock: any Clock) {
     switch definition.trigger {
-    case .clock(let wait) where state.isPending, .count(_, .nanoseconds(let wait)) where !state.held.isEmpty:
-      wakeTime = clock.monotonicNanoseconds() + wait
+    case .clock(let period) where state.isPending: wakeTime = endOfPeriod(period, clock)
+    case .count(_, .nanoseconds(let wait)) where !state.held.isEmpty: wakeTime = clock.monotonicNanoseconds() + wait
     default: break
     }
   }
@@ -312,7 +321,7 @@ final class CrossSectionalCore: SavedCore {
 enum CrossSectionTrigger {
   case batch
   case row
-  /// So long after the first row that came since the last time.
+  /// At the end of each period in which rows have come. The periods begin with the first row.
   case clock(nanoseconds: Int64)
   /// When an interval of the rows' times has ended. The grid is made from the first time.
   case interval((Int64) -> any WindowGrid)
