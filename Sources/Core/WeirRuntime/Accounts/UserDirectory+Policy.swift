@@ -145,7 +145,8 @@ extension UserDirectory: AccessPolicy {
 
   /// Whether a user who is no administrator may grant, deny or revoke a right to an object of a `dfs://` database.
   ///
-  /// The user must own the database. A user with a denial on any table or database may not, and so cannot lift it.
+  /// The user must own the database. A user with a denial that covers it, or one of its tables, may not, and so cannot
+  /// lift that denial.
   package func mayDelegate(_ right: String, to name: String, for identity: Identity) -> Bool {
     let isOfTable = ["READ", "INSERT", "UPDATE", "DELETE"].contains { right == "TABLE_" + $0 }
     let isOfDatabase = ["DB_READ", "DB_INSERT", "DB_UPDATE", "DB_DELETE", "DBOBJ_CREATE", "DBOBJ_DELETE"].contains(
@@ -155,11 +156,27 @@ extension UserDirectory: AccessPolicy {
     else { return false }
     let accounts: AccountSet = state.withLock { $0.accounts }
     let rights: Rights = accounts.joinedRights(of: account)
-    let denied: [String] =
-      rights.general.compactMap { $1 == .deny ? $0 : nil } + rights.denied.compactMap { $1.isEmpty ? nil : $0 }
     let database = SecuredObject(.partitioned, database: String(name[..<end]))
-    return accounts.owners[database.ownerKey] == identity.name
-      && !denied.contains { $0.hasPrefix("TABLE_") || $0.hasPrefix("DB") || $0.hasPrefix("CATALOG_") }
+    guard accounts.owners[database.ownerKey] == identity.name else { return false }
+    let general: [String] = rights.general.compactMap { $1 == .deny ? $0 : nil }
+    return !general.contains { covers(denialOf: $0, to: "*", database.name) }
+      && !rights.denied.contains { right, names in names.contains { covers(denialOf: right, to: $0, database.name) } }
+  }
+
+  /// Whether the denial of a right to an object, or to a pattern of names, may apply within a `dfs://` database.
+  private func covers(denialOf right: String, to object: String, _ database: String) -> Bool {
+    func matches(_ name: String) -> Bool { object.hasSuffix("*") ? name.hasPrefix(object.dropLast()) : name == object }
+    if right.hasPrefix("DB") { return matches(database) }
+    if right.hasPrefix("TABLE_") {
+      return matches(database + "/") || object.lastIndex(of: "/").map { object[..<$0] == database } == true
+    }
+    guard right.hasPrefix("CATALOG_") else { return false }
+    do { return try object == "*" || catalogOfDatabase(database).map(matches) == true } catch { return true }
+  }
+
+  /// Whether a user with limited rights has created a stored object, and so owns it.
+  package func hasOwner(_ object: SecuredObject) -> Bool {
+    state.withLock { $0.accounts.owners[object.ownerKey] != nil }
   }
 
   package func noteCreation(of object: SecuredObject, by identity: Identity) throws {
