@@ -23,11 +23,22 @@ package enum GraphCatalog {
   }
 
   /// Starts the graphs that the clients of a server have submitted. Errors are reported, and leave their files.
-  /// - Parameter sessions: makes remote sessions.
-  package static func resumeGraphs(at site: Site, sessions: SessionFactory) {
-    let session: SessionContext = sessions.makeSession(at: site)
-    do { try session.enterFromOutside { try GraphBoard.of(session).resume(in: session) } } catch {
+  /// - Parameters:
+  ///   - sessions: makes remote sessions.
+  ///   - awaitReplicas: waits until the site has its replicated tables, and returns whether it has.
+  /// - Returns: false if it has left graphs and tables for a later call, because they need these replicas.
+  @discardableResult
+  package static func resumeGraphs(
+    at site: Site, sessions: SessionFactory, cancellation: Cancellation = Cancellation(),
+    awaitReplicas: () -> Bool = { true }
+  ) -> Bool {
+    let session: SessionContext = sessions.makeSession(at: site, cancellation: cancellation)
+    do {
+      return try session.enterFromOutside { try GraphBoard.of(session).resume(in: session, awaitReplicas) }
+    } catch {
+      guard !cancellation.isRequested else { return true }
       site.settings.notify("weir: the stream graphs cannot be loaded: \(ScriptError(error, at: .none).text)")
+      return true
     }
   }
 }

@@ -38,11 +38,11 @@ package struct StreamNode: Sendable {
 extension StreamNode {
   /// The shared tables, subscriptions and engines that the user of a session may see.
   package static func all(in session: SessionContext) throws -> [StreamNode] {
-    let subscriptions = try StreamHub.of(session).nodes()
-    let engines = try EngineBoard.of(session).all.map { engine in
+    let viewer: StreamViewer = StreamViewer(session)
+    let subscriptions = try StreamHub.of(session).nodes(for: viewer)
+    let engines = try viewer.streamEngines.map { engine in
       var node = try engine.node(in: session)
-      // An error may quote the rows of another user.
-      if !node.error.isEmpty, !session.controlsClients(of: engine.user) { node.error = "failed" }
+      node.error = viewer.shown(node.error, of: engine)
       return node
     }
     let targets = Set((subscriptions + engines).flatMap(\.targets))
@@ -87,30 +87,31 @@ extension StreamNode {
 }
 
 extension StreamHub {
-  /// The subscriptions of handlers and of clients, on the tables that the user may read.
-  fileprivate func nodes() throws -> [StreamNode] {
-    let (handlers, clients) = monitor.withLock { (subscriptions.map { ($0.table, node(of: $0)) }, publications) }
-    let published = clients.map { publication in
+  /// The subscriptions of handlers and of clients.
+  fileprivate func nodes(for viewer: StreamViewer) -> [StreamNode] {
+    let seen: [Subscription] = viewer.subscriptions(of: self)
+    let handlers: [StreamNode] = monitor.withLock { seen.map { node(of: $0, for: viewer) } }
+    let published: [StreamNode] = viewer.publications(of: self).map { publication in
       let name = "\(publication.tableName)/\(publication.actionName)@\(publication.address)"
       var node = StreamNode(.subscription, name, detail: "client")
       let lag = publication.lagRows
       node.source = StreamNode.Kind.table.id(publication.tableName)
       node.backlogRows = lag
       node.rows = max(0, publication.table.endOffset - lag)
-      return (publication.table, node)
+      return node
     }
-    return (handlers + published).filter { (try? $0.0.require(.read)) != nil }.map(\.1)
+    return handlers + published
   }
 
   /// - Precondition: the monitor is held.
-  private func node(of subscription: Subscription) -> StreamNode {
+  private func node(of subscription: Subscription, for viewer: StreamViewer) -> StreamNode {
     var node = StreamNode(.subscription, "\(subscription.tableName)/\(subscription.actionName)", detail: "handler")
     node.source = StreamNode.Kind.table.id(subscription.tableName)
     node.targets = subscription.options.targets.filter { $0 != node.source }
     node.rows = subscription.counts.processed
     node.backlogRows = subscription.queueDepth()
     node.failedRows = subscription.counts.failed
-    node.error = subscription.lastErrorText
+    node.error = viewer.shown(subscription.lastErrorText, of: subscription)
     return node
   }
 }

@@ -82,7 +82,7 @@ struct MissingObjectHelp {
     if function == "dropStreamTable" { return choice(name, session.shared.names, "shared variables") }
     guard error.kind == .name else { return nil }
     if function.hasSuffix("StreamEngine") {
-      return choice(name, EngineBoard.of(session).allNamed.map(\.name), "engines")
+      return choice(name, StreamViewer(session).engines.map(\.name), "engines")
     }
     let takesTable: Bool = ["loadTable", "dropTable", "truncate"].contains(function)
     guard name.hasPrefix("dfs://") else {

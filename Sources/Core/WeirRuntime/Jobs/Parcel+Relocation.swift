@@ -15,12 +15,25 @@ package protocol ReopenableObject {
 /// The name of a shared object.
 private final class SharedName: NamedObject {
   let name: String
+  /// The user who has shared the original.
+  let sharer: String?
 
-  init(_ name: String) { self.name = name }
+  init(_ name: String, at site: Site) {
+    self.name = name
+    sharer = site.shared.secured(name).sharer
+  }
 
   func counterpart(in session: SessionContext) throws -> Cell {
     guard let value = session.shared.value(name) else {
       throw KernelError(.name, "Nothing is shared as `\(name)` on \(session.site.alias).")
+    }
+    guard let other = session.shared.secured(name).sharer, other != sharer, other != session.principal.identity.name,
+      value.table?.isReplicated != true
+    else { return value }
+    var identity: Identity = Identity()
+    identity.user = other
+    guard session.site.users.isAdministrator(identity) else {
+      throw KernelError.noPrivilege("Another user has shared `\(name)` on \(session.site.alias)")
     }
     return value
   }
@@ -31,7 +44,7 @@ extension Parcel {
   func relocated(from site: Site) -> Parcel {
     switch self {
     case .value(let value):
-      if let name = site.shared.name(of: value.cell) { return .counterpart(of: SharedName(name)) }
+      if let name = site.shared.name(of: value.cell) { return .counterpart(of: SharedName(name, at: site)) }
       guard value.cell.heapKind == .resource, let object = value.cell.object as? any NamedObject else { return self }
       return .counterpart(of: object)
     case .tuple(let members, let isColumnar):

@@ -16,7 +16,7 @@ package final class SharedObjects: @unchecked Sendable {
   private final class Shelf {
     let place: UnsafeMutablePointer<Cell>
     /// The user who has shared the object.
-    var sharer = Principal.current?.identity.name
+    var sharer: String?
     var cell: Cell { unsafeAddress { UnsafePointer(place) } }
 
     init(_ cell: consuming Cell) {
@@ -121,28 +121,7 @@ package final class SharedObjects: @unchecked Sendable {
   /// Shares an object; another one that has the name loses it. Sharing the same object again has no effect.
   /// - Throws: `.name` when a stream table is shared under another name; `.range` when there are too many objects.
   package func share(_ name: String, _ value: consuming Cell) throws {
-    let shelf = Shelf(value)
-    // Released after the lock, because the last reference to an object may free much memory.
-    let former: Shelf? = try gate.write {
-      if let known = cells[name], known.cell.isHeap, known.cell.bits == shelf.cell.bits { return nil }
-      if let table = shelf.cell.table, table.kind.isStream,
-        let other = self.name(of: shelf.cell.bits)
-      {
-        throw KernelError(.name, "The stream table has already been shared as '\(other)'.")
-      }
-      guard cells.count < SharedObjects.countMax else {
-        throw KernelError.range("no more than \(SharedObjects.countMax) objects can be shared")
-      }
-      changes.add(1, ordering: .releasing)
-      let former = take(name)
-      cells[name] = shelf
-      var object = SecuredObject(.shared, table: name)
-      object.sharer = shelf.sharer
-      for table in shelf.cell.tablesInMemory { table.secure(as: object) }
-      namesOfObjects[shelf.cell.bits, default: []].insert(name)
-      return former
-    }
-    withExtendedLifetime(former) {}
+    try share(name, value, by: Principal.current?.identity.name)
   }
 
   /// - Returns: whether the object existed.
@@ -167,6 +146,35 @@ package final class SharedObjects: @unchecked Sendable {
 
   /// The names in alphabetical order.
   package var names: [String] { gate.read { cells.keys.sorted() } }
+}
+
+extension SharedObjects {
+  /// Shares an object for a user other than that of the task; nil for nobody.
+  package func share(_ name: String, _ value: consuming Cell, by sharer: String?) throws {
+    let shelf = Shelf(value)
+    shelf.sharer = sharer
+    // Released after the lock, because the last reference to an object may free much memory.
+    let former: Shelf? = try gate.write {
+      if let known = cells[name], known.cell.isHeap, known.cell.bits == shelf.cell.bits { return nil }
+      if let table = shelf.cell.table, table.kind.isStream,
+        let other = self.name(of: shelf.cell.bits)
+      {
+        throw KernelError(.name, "The stream table has already been shared as '\(other)'.")
+      }
+      guard cells.count < SharedObjects.countMax else {
+        throw KernelError.range("no more than \(SharedObjects.countMax) objects can be shared")
+      }
+      changes.add(1, ordering: .releasing)
+      let former = take(name)
+      cells[name] = shelf
+      var object = SecuredObject(.shared, table: name)
+      object.sharer = shelf.sharer
+      for table in shelf.cell.tablesInMemory { table.secure(as: object) }
+      namesOfObjects[shelf.cell.bits, default: []].insert(name)
+      return former
+    }
+    withExtendedLifetime(former) {}
+  }
 }
 
 extension SessionContext {

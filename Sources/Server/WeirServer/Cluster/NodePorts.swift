@@ -67,6 +67,7 @@ package final class NodePorts: ClusterPorts {
       state.withLock { $0.controller = controller }
       for node in numbers.keys { try accept(for: node) }
     }
+    for gate in state.withLock({ $0.nodes.values.compactMap(\.gate) }) { gate.awaitRestoration() }
   }
 
   /// Closes all ports for good, before the event loops end. Faults may still start and stop nodes afterwards.
@@ -120,7 +121,7 @@ package final class NodePorts: ClusterPorts {
     let (node, controller) = state.withLock { ($0.nodes[alias], $0.controller) }
     guard let controller, let gate = node?.gate, let listener = node?.listener else { return }
     let server = controller.server.server(behind: gate)
-    server.resumeScheduledJobs()
+    try server.resumeStoredWork(behind: gate)
     let port = NativePort(server, beside: controller)
     state.withLock { $0.nodes[alias]?.server = server }
     try listener.serve { [self] channel in

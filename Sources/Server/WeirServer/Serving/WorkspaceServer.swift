@@ -42,13 +42,27 @@ package final class WorkspaceServer: Sendable {
     WorkspaceServer(gate.site, resources, moduleDirectories: moduleDirectories, gate: gate)
   }
 
+  private var storedSessions: SessionFactory {
+    let peer = RemotePeer(address: "", port: 0, localAddress: site.address.host, localPort: site.address.port)
+    return SessionFactory(catalog: LanguageCatalog.functions, moduleDirectories: moduleDirectories, serving: peer)
+  }
+
   /// Restores the stream graphs and the scheduled jobs of clients, and stores new ones from now on.
   package func resumeScheduledJobs() {
-    let peer = RemotePeer(address: "", port: 0, localAddress: site.address.host, localPort: site.address.port)
-    let sessions = SessionFactory(
-      catalog: LanguageCatalog.functions, moduleDirectories: moduleDirectories, serving: peer)
-    GraphCatalog.resumeGraphs(at: site, sessions: sessions)
-    StoredJobs.start(at: site, sessions: sessions)
+    GraphCatalog.resumeGraphs(at: site, sessions: storedSessions)
+    StoredJobs.start(at: site, sessions: storedSessions)
+  }
+
+  /// Does the same for a node, without waiting. Its graphs on replicated tables start when it has caught up.
+  func resumeStoredWork(behind gate: NodeGate) throws {
+    try gate.restore { [self] awaitReplicas in
+      let isComplete: Bool = GraphCatalog.resumeGraphs(
+        at: site, sessions: storedSessions, cancellation: gate.restoration, awaitReplicas: awaitReplicas)
+      if !gate.isClosed { StoredJobs.start(at: site, sessions: storedSessions) }
+      return isComplete
+    } later: { [self] in
+      GraphCatalog.resumeGraphs(at: site, sessions: storedSessions, cancellation: gate.restoration)
+    }
   }
 
   /// Begins to accept connections.

@@ -117,6 +117,7 @@ final class EventLoop: @unchecked Sendable {
   /// - Returns: nil when the time is over.
   /// - Throws: `.interrupted`, and what `body` throws.
   func wait<Value>(for purpose: String, atMost nanoseconds: Int64, _ body: () throws -> Value?) throws -> Value? {
+    assert(Self.held.value !== self, "a task that holds the event loop waits for \(purpose)")
     let deadline = Deadline(after: nanoseconds)
     return try locked {
       while true {

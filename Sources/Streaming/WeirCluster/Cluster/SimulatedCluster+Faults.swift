@@ -94,7 +94,12 @@ extension SimulatedCluster {
 
   /// - Returns: the first promise of Raft that was broken.
   var violation: String? {
-    loop.perform { groups.lazy.compactMap { group in group.violation.map { "group \(group.id): \($0)" } }.first }
+    loop.perform {
+      for group in groups {
+        if let text = group.violation ?? group.checkInvariants() { return "group \(group.id): \(text)" }
+      }
+      return nil
+    }
   }
 }
 

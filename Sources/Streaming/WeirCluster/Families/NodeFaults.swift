@@ -16,7 +16,9 @@ extension ClusterCatalog {
     },
     Builtin("startDataNode(nodes)") { call in
       let cluster = try call.cluster()
-      for node in try call.nodes(0, in: cluster) { try cluster.startWhenEnded(node) }
+      let nodes: [ClusterNode] = Array(try call.nodes(0, in: cluster))
+      for node in nodes { try cluster.startWhenEnded(node) }
+      for node in nodes { node.life?.gate?.awaitRestoration() }
       return .missing
     },
     Builtin("rebuildDataNode(node)") { call in

@@ -33,7 +33,10 @@ extension ClusterCatalog {
       if let owner = cluster.loop.perform({ cluster.groups.first { $0.table(definition.name) != nil } }) {
         throw KernelError.value(TableMachine.existing(definition.name, in: owner.id))
       }
-      _ = try group.commitAnywhere(.createTable(definition), for: node.id)
+      // The tables of stream graphs are closed to other users, on every node.
+      let creation: PartCreation = PartCreation(name: definition.name, owner: StreamOwner(of: call.session))
+      let isOwned: Bool = GraphHooks.isTableName(definition.name)
+      _ = try group.commitAnywhere(isOwned ? .create(creation, definition) : .createTable(definition), for: node.id)
       guard let table = try group.awaitTable(definition.name, on: node.id, isThere: true) else {
         throw KernelError.value("The HA stream table \(definition.name) is not on \(node.alias) yet.")
       }

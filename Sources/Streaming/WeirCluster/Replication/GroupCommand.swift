@@ -20,6 +20,8 @@ enum GroupCommand {
   /// Its handler has taken the rows up to an offset.
   case setOffset(String, Int)
   case checkpoint(CheckpointCommand)
+  /// Gives an engine its number and its owner. With a definition, it creates a table that has an owner.
+  case create(PartCreation, ReplicaDefinition?)
   /// Of MVCC tables.
   case versions(VersionCommand)
   /// A write of a request that its client may send again. It takes effect once.
@@ -27,7 +29,7 @@ enum GroupCommand {
 
   private enum Kind: UInt8 {
     case createTable = 1, dropTable, append, setFilterColumn, setTimestampColumn, subscribe, unsubscribe, setOffset
-    case versions, once, checkpoint
+    case versions, once, checkpoint, create
   }
 
   var name: String {
@@ -41,6 +43,7 @@ enum GroupCommand {
     case .unsubscribe: "unsubscribe"
     case .setOffset: "setOffset"
     case .checkpoint: "checkpoint"
+    case .create(_, let table): table == nil ? "createEngine" : "createTable"
     case .versions(let command): command.name
     case .once(_, let command): command.name
     }
@@ -48,7 +51,7 @@ enum GroupCommand {
 
   var changesCatalog: Bool {
     switch self {
-    case .createTable, .dropTable: true
+    case .createTable, .dropTable, .create(_, .some): true
     default: false
     }
   }
@@ -98,6 +101,10 @@ enum GroupCommand {
     case .checkpoint(let command):
       encoder.add(Kind.checkpoint.rawValue)
       command.encode(into: &encoder)
+    case .create(let creation, let table):
+      encoder.add(Kind.create.rawValue)
+      creation.encode(into: &encoder)
+      try table?.encode(into: &encoder)
     case .versions(let command):
       encoder.add(Kind.versions.rawValue)
       try command.encode(into: &encoder)
@@ -124,6 +131,9 @@ enum GroupCommand {
       case .setTimestampColumn: return .setTimestampColumn(table: try decoder.count(), name: try decoder.text())
       case .subscribe, .unsubscribe, .setOffset: return try Self.subscriptionCommand(bytes, at: place)
       case .checkpoint: return .checkpoint(try CheckpointCommand(from: &decoder))
+      case .create:
+        let creation: PartCreation = try PartCreation(from: &decoder)
+        return .create(creation, decoder.isAtEnd ? nil : try ReplicaDefinition(from: &decoder))
       case .versions: return .versions(try VersionCommand(from: &decoder))
       case .once: return .once(try WriteID(from: &decoder), try GroupCommand(Array(try decoder.rest()), at: place))
       case nil: throw place.damaged("there is no such command")

@@ -1,5 +1,6 @@
 import WeirRaft
 import WeirRuntime
+import WeirStreams
 import WeirTables
 
 /// Commands of scripts.
@@ -58,7 +59,7 @@ extension ReplicationGroup {
   }
 
   /// - Throws: what the command was refused for, or its session.
-  private func result(of outcome: ReplicatedState<TableMachine>.Outcome) throws -> CommandResult {
+  func result(of outcome: ReplicatedState<TableMachine>.Outcome) throws -> CommandResult {
     switch outcome {
     case .result(let bytes):
       let result = try CommandResult(bytes)
@@ -104,7 +105,7 @@ extension ReplicationGroup {
 
   private static let retryInterval: Int64 = 10_000_000
 
-  private func findLeader(for node: NodeID?, atMost nanoseconds: Int64) throws -> NodeID? {
+  func findLeader(for node: NodeID?, atMost nanoseconds: Int64) throws -> NodeID? {
     try loop.wait(for: "the leader of raft group \(id)", atMost: nanoseconds) { () -> NodeID? in
       leader(knownTo: node).flatMap { nodes[$0].isReachable && reaches(node, $0) ? $0 : nil }
     }
@@ -187,7 +188,10 @@ final class TableReplicator: RowReplicator {
 
   func append(_ columns: [Vector]) throws -> Int {
     let columns = group.isServed ? try withSymbols(columns) : columns
-    guard case .appended(_, let count) = try group.commit(.append(table: table, columns), on: node) else { return 0 }
+    let command: GroupCommand = .append(table: table, columns)
+    let result: CommandResult =
+      try PipelineOwner.ofTask.map { try group.forward(command, of: $0, from: node) } ?? group.commit(command, on: node)
+    guard case .appended(_, let count) = result else { return 0 }
     return count
   }
 

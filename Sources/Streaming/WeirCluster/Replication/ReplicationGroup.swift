@@ -64,6 +64,8 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   /// What the subscriptions of the group do, by name. The log has their names: functions are not written down.
   var subscriptions: [String: GroupSubscription] = [:]
   var engines = GroupEngines()
+  /// The clients of `AppliedWrites` under which stream graphs are writing at the moment.
+  var busyWriters: Set<Int> = []
   /// The nodes whose subscriptions run because they lead.
   private(set) var leading: NodeSet = []
   private var lastTicket = 0
@@ -363,6 +365,19 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   func machine(of node: NodeID) -> TableMachine { states[node].machine }
   func digest(of node: NodeID) -> UInt64 {
     digests[min(max(0, appliedIndex(of: node) - digestBase), digests.count - 1)]
+  }
+
+  /// Compares the running replicas that have applied the same entries.
+  /// - Returns: the first difference; nil for none.
+  func checkInvariants() -> String? {
+    let running: [NodeID] = servers.indices.filter { servers[$0].isUp }
+    for (one, other) in running.flatMap({ one in running.filter { $0 > one }.map { (one, $0) } }) {
+      guard appliedIndex(of: one) == appliedIndex(of: other),
+        let kind = machine(of: one).difference(from: machine(of: other))
+      else { continue }
+      return "the \(kind) of \(name(of: one)) and \(name(of: other)) differ after entry \(appliedIndex(of: one))"
+    }
+    return nil
   }
 
   func appliedIndex(of id: NodeID) -> LogIndex { states[id].appliedIndex }

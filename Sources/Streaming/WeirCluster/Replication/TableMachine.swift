@@ -28,6 +28,7 @@ struct TableMachine: StateMachine {
 
   private(set) var versions: VersionMachine
   private(set) var checkpoints = GroupCheckpoints()
+  private(set) var parts = GroupParts()
   private var writes = AppliedWrites()
 
   init(_ group: ReplicationGroup, on node: NodeID) {
@@ -65,6 +66,7 @@ struct TableMachine: StateMachine {
       // A replica on which something else happens is found by its digest.
       result = .refused(ScriptError(error, at: .none).text)
     }
+    checkInvariants(at: index)
     return result.bytes
   }
 
@@ -80,6 +82,12 @@ struct TableMachine: StateMachine {
       }
       try add(definition, id: index, rows: definition.shape.columns, from: 0)
       return .done
+    case .create(let creation, let definition):
+      guard table(creation.name) == nil || definition == nil else {
+        return .refused(Self.existing(creation.name, in: group.id))
+      }
+      try parts.add(PartCreation(name: creation.name, owner: creation.owner, number: index))
+      return try definition.map { try apply(.createTable($0), at: index) } ?? .done
     case .dropTable(let name):
       guard let place = members.firstIndex(where: { $0.definition.name == name }) else {
         return .refused("Can't find stream table \(name)")
@@ -87,6 +95,7 @@ struct TableMachine: StateMachine {
       group.withdrawPublications { [node, id = members[place].id] in $0.node == node && $0.table == id }
       let files = members.remove(at: place).files
       site?.shared.remove(name)
+      if GraphHooks.isTableName(name) { parts.remove(name) }
       // Remaining files do no harm: the directory has the number of the table in its name.
       try? files?.remove()
       return .done
@@ -116,6 +125,10 @@ struct TableMachine: StateMachine {
       return .done
     case .checkpoint(let command):
       try checkpoints.apply(command, subscriptions: subscriptions.map(\.name))
+      // A snapshot that stays keeps its owner.
+      for (name, _) in command.engines where command.kind == .drop && checkpoints.snapshots[name] == nil {
+        parts.remove(name)
+      }
       for (name, offset) in command.offsets { _ = try apply(.setOffset(name, offset), at: index) }
       return .done
     case .setFilterColumn(let id, let name): return try change(id) { $0.definition.filterColumn = name }
@@ -162,8 +175,14 @@ struct TableMachine: StateMachine {
       try Self.stamp(table, definition.timestampColumn, at: site)
     }
     table.beReplicated(by: TableReplicator(group, node, table: id, types: definition.shape.columns.map(\.type)))
-    try site?.shared.share(definition.name, .table(table))
+    if let site { try share(table, as: definition.name, at: site) }
     members.append(Member(id: id, definition: definition, table: table, files: openFiles(definition, id, from: offset)))
+  }
+
+  /// The sharer of a graph's table is its owner, whichever task applies the entry. Those of release 0.7.0 have none.
+  private func share(_ table: Table, as name: String, at site: Site) throws {
+    guard GraphHooks.isTableName(name) else { return try site.shared.share(name, .table(table)) }
+    try site.shared.share(name, .table(table), by: parts[name]?.owner.heir(at: site))
   }
 
   /// - Parameter offset: of the first row in memory. Missing earlier rows are copied from another node.
@@ -210,7 +229,8 @@ struct TableMachine: StateMachine {
       for column in rows.columns { try encoder.add(column) }
     }
     try versions.encode(into: &encoder)
-    if !writes.isEmpty || checkpoints.term > 0 { writes.encode(into: &encoder) }
+    if !writes.isEmpty || checkpoints.term > 0 || !parts.all.isEmpty { writes.encode(into: &encoder) }
+    for creation in parts.all { creation.encode(into: &encoder) }
     if checkpoints.term > 0 { checkpoints.encode(into: &encoder) }
   }
 
@@ -222,15 +242,58 @@ struct TableMachine: StateMachine {
       let name = try decoder.text()
       subscriptions.append((name, Int(try decoder.number(Int64.self))))
     }
+    var tables: [(id: Int, definition: ReplicaDefinition, offset: Int, rows: [Vector])] = []
     for _ in 0..<(try decoder.count()) {
       let id = try decoder.count()
       let definition = try ReplicaDefinition(from: &decoder)
       let offset = try decoder.count()
-      try add(definition, id: id, rows: try definition.shape.names.map { _ in try decoder.vector() }, from: offset)
+      tables.append((id, definition, offset, try definition.shape.names.map { _ in try decoder.vector() }))
     }
     try versions.restore(from: &decoder)
     writes = decoder.isAtEnd ? AppliedWrites() : try AppliedWrites(from: &decoder)
     checkpoints = GroupCheckpoints()
+    parts = GroupParts()
+    while !decoder.isAtEnd, try PartCreation.isNext(in: decoder) { try parts.add(try PartCreation(from: &decoder)) }
     while !decoder.isAtEnd { try checkpoints.apply(try CheckpointCommand(from: &decoder), subscriptions: []) }
+    // The tables come last, because they are shared for their owners.
+    for table in tables { try add(table.definition, id: table.id, rows: table.rows, from: table.offset) }
+    checkInvariants(at: .max)
+  }
+
+  // MARK: Invariants
+
+  /// Names are unique, and the numbers of tables and creations are indices of different applied entries.
+  private func checkInvariants(at index: LogIndex) {
+    #if WEIR_INTERNAL_CHECKS
+      let names: [String] = members.map(\.definition.name)
+      precondition(Set(names).count == names.count, "two tables of \(names) have one name")
+      precondition(Set(subscriptions.map(\.name)).count == subscriptions.count, "two subscriptions have one name")
+      precondition(subscriptions.allSatisfy { $0.offset >= -1 }, "a subscription has a negative offset")
+      for numbers in [members.map(\.id), parts.all.map(\.number)] {
+        precondition(zip([0] + numbers, numbers).allSatisfy { $0 < $1 }, "the numbers \(numbers) do not ascend")
+        precondition(numbers.last ?? 0 <= index, "the numbers \(numbers) pass the entry \(index)")
+      }
+      for member in members where GraphHooks.isTableName(member.definition.name) {
+        let number: Int = parts[member.definition.name]?.number ?? member.id
+        precondition(number == member.id, "the table \(member.definition.name) has the owner of another one")
+      }
+      precondition(checkpoints.snapshots.isEmpty || checkpoints.term > 0, "a checkpoint has come before any fence")
+    #endif
+  }
+
+  /// The first kind of state that differs from a replica at the same entry; nil for none. Unlike the digests of the
+  /// entries, this also finds a snapshot that has lost something.
+  func difference(from other: TableMachine) -> String? {
+    let hasSameTables: Bool = members.elementsEqual(other.members) { one, other in
+      one.id == other.id && one.definition.name == other.definition.name && one.table.endOffset == other.table.endOffset
+    }
+    guard hasSameTables else { return "tables" }
+    guard subscriptions.elementsEqual(other.subscriptions, by: { $0 == $1 }) else { return "subscriptions" }
+    guard parts == other.parts else { return "creations" }
+    var own: ByteEncoder = ByteEncoder()
+    var others: ByteEncoder = ByteEncoder()
+    checkpoints.encode(into: &own)
+    other.checkpoints.encode(into: &others)
+    return own.bytes == others.bytes ? nil : "checkpoints"
   }
 }

@@ -14,11 +14,18 @@ package final class NodeGate: @unchecked Sendable {
   private var phase = Phase.starting
   private var isPaused = false
   private var runningCount = 0
+  /// Whether requests wait for the graphs and jobs of the node.
+  private var isRestoring = false
+  /// Whether the task of `restore` is running.
+  private var hasRestorer = false
+  /// Stops that task when the node stops.
+  package let restoration = Cancellation()
 
   /// The time that running requests get to answer when a node stops in order.
   private static let drainMilliseconds = 500
   /// A waiting thread checks its connection at this interval.
   private static let pollMilliseconds = 100
+  private static let restorationMillisecondsMax = 60_000
 
   init(_ site: Site, node: NodeID) {
     self.site = site
@@ -36,7 +43,7 @@ package final class NodeGate: @unchecked Sendable {
     while true {
       let isOpen = try monitor.withLock {
         guard phase != .closed else { throw KernelError(.io, "The node \(site.alias) has stopped.") }
-        guard isPaused || phase == .starting else { return true }
+        guard isPaused || phase == .starting || isRestoring else { return true }
         monitor.wait(milliseconds: Self.pollMilliseconds)
         return false
       }
@@ -62,10 +69,64 @@ package final class NodeGate: @unchecked Sendable {
     }
   }
 
+  // MARK: Stored work
+
+  /// Waits until the replicas of the node have caught up. Returns false if they have not.
+  package typealias CatchingUp = () -> Bool
+
+  /// Starts the stored work of the node on a task of its own, because callers hold locks that this work needs.
+  /// Requests wait for `first`.
+  /// - Parameters:
+  ///   - first: gets a short wait. Returns false if some work needs replicas that have not caught up.
+  ///   - later: is then called when they have.
+  /// - Throws: when the system refuses the thread.
+  package func restore(
+    _ first: @escaping @Sendable (CatchingUp) -> Bool, later: @escaping @Sendable () -> Void
+  ) throws {
+    setRestoring(true, hasTask: true)
+    do {
+      _ = try site.host.threads.start(name: "weir node start", stackBytes: sessionStackBytes) { [self] in
+        let isComplete: Bool = first { awaitReplicas(isBrief: true) }
+        setRestoring(false, hasTask: true)
+        if !isComplete, awaitReplicas(isBrief: false) { later() }
+        setRestoring(false, hasTask: false)
+      }
+    } catch {
+      setRestoring(false, hasTask: false)
+      throw error
+    }
+  }
+
+  private func setRestoring(_ isRestoring: Bool, hasTask: Bool) {
+    change {
+      self.isRestoring = isRestoring
+      hasRestorer = hasTask
+    }
+  }
+
+  private func awaitReplicas(isBrief: Bool) -> Bool {
+    // A cluster that was dropped has no replicas to wait for.
+    (try? (site.network as? ClusterLink)?.cluster().awaitReplicas(behind: self, isBrief: isBrief)) == true
+  }
+
+  /// Waits for `first` of `restore`; after `close`, for the end of its task. It gives up on work that does not return.
+  /// - Precondition: the caller holds no lock of the cluster or its ports.
+  package func awaitRestoration() {
+    let deadline = Deadline(milliseconds: Self.restorationMillisecondsMax)
+    monitor.withLock {
+      while isRestoring || hasRestorer && phase == .closed, !deadline.isOver { monitor.wait(until: deadline) }
+    }
+  }
+
   // MARK: Called by the cluster
 
   func open() { change { if phase == .starting { phase = .running } } }
-  func close() { change { phase = .closed } }
+
+  func close() {
+    change { phase = .closed }
+    restoration.request()
+  }
+
   func setPaused(_ isPaused: Bool) { change { self.isPaused = isPaused } }
 
   /// Refuses new requests, and waits a moment for the running ones. A client repeats a request without an answer.

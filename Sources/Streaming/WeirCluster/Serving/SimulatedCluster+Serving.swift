@@ -1,4 +1,5 @@
 import WeirHost
+import WeirRaft
 import WeirRuntime
 import WeirTables
 
@@ -59,6 +60,23 @@ extension SimulatedCluster {
     loop.add(after: Self.pollNanoseconds) { [unowned self] in open(gate, before: end, when: isCurrent) }
   }
 
+  /// Waits until a node has the entries that the leaders of its stream tables have applied.
+  /// - Parameter isBrief: whether it gives up after the time of an election.
+  /// - Returns: false then, and when the node stops.
+  func awaitReplicas(behind gate: NodeGate, isBrief: Bool) throws -> Bool {
+    var goals: [Int: LogIndex] = [:]
+    let patience: Int64 = isBrief ? configuration.raft.electionTimeout * 3 : .max
+    let isCurrent: Bool? = try loop.wait(for: "the replicas of \(gate.site.alias)", atMost: patience) { () -> Bool? in
+      if gate.isClosed { return false }
+      for group in groups(of: gate.node, with: .streamTables) {
+        if goals[group.id] == nil { goals[group.id] = group.activeLeader.map(group.appliedIndex) }
+        guard let goal = goals[group.id], group.appliedIndex(of: gate.node) >= goal else { return nil }
+      }
+      return true
+    }
+    return isCurrent == true
+  }
+
   // MARK: Ends
 
   /// Closes the sockets of a node at once, and its site on another thread: the site waits for handlers and jobs, which
@@ -70,6 +88,7 @@ extension SimulatedCluster {
     life.site.incomingCalls.end()
     node.isEnding = true
     let end: @Sendable () -> Void = { [loop] in
+      life.gate?.awaitRestoration()
       life.end(isWanted: isWanted)
       loop.perform { node.isEnding = false }
     }

@@ -51,6 +51,13 @@ extension ClusterLink {
     }
   }
 
+  func publisher(ofNode alias: String) -> String? { (try? cluster())?.findNode(alias)?.address }
+
+  func publisher(ofGroup id: Int) -> String? {
+    guard let cluster = try? cluster(), let group = try? cluster.group(id) else { return nil }
+    return FeedSource.group(group).publisher(in: cluster)
+  }
+
   func subscribers(of site: Site) -> [TableSubscriber] {
     guard let cluster = try? cluster() else { return [] }
     return cluster.loop.perform {
@@ -103,7 +110,7 @@ extension ClusterLink {
       },
       last: Self.portable("unsubscribeTable", call, without: 3) { $0[3] = .bool(false) },
       exists: Self.portable("existsSubscriptionTopic", call, without: 2) { $0[2] = .string(action) },
-      of: call.session)
+      targets: StreamNode.ids(fedBy: call[Place.handler], in: call.session), of: call.session)
     // After a restart of the process the log has the name and the offset of a subscription, but not its handler.
     let stored = group.loop.perform { () -> Int? in
       guard group.isRestored, group.subscriptions[name] == nil else { return nil }

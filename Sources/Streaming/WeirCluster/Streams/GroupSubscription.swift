@@ -7,6 +7,8 @@ import WeirTables
 /// last rows of which the group knows that the handler has taken them.
 final class GroupSubscription: @unchecked Sendable {
   // Unchecked: the calls never change.
+  /// The ids of the `StreamNode`s that its handler was given or names.
+  let targets: [String]
   private let first: PortableCall
   private let later: PortableCall
   private let last: PortableCall
@@ -20,7 +22,11 @@ final class GroupSubscription: @unchecked Sendable {
   ///   - later: subscribes behind the rows that it has taken.
   ///   - last: unsubscribes.
   ///   - exists: tells whether a node has the subscription.
-  init(first: PortableCall, later: PortableCall, last: PortableCall, exists: PortableCall, of session: SessionContext) {
+  init(
+    first: PortableCall, later: PortableCall, last: PortableCall, exists: PortableCall, targets: [String],
+    of session: SessionContext
+  ) {
+    self.targets = targets
     (self.first, self.later, self.last, self.exists) = (first, later, last, exists)
     author = SessionFactory(inheriting: session)
     notify = session.site.settings.notify

@@ -1,4 +1,5 @@
 import WeirRaft
+import WeirRuntime
 import WeirStreams
 import WeirTables
 
@@ -31,19 +32,49 @@ final class LeaderLease: GroupLease {
   var groupID: Int { group.id }
   private var isValid: Bool { group.loop.perform { group.leadingTerm(of: node) == term } }
 
-  private func send(_ command: CheckpointCommand) throws {
+  private func send(_ command: CheckpointCommand) throws { try send(GroupCommand.checkpoint(command)) }
+
+  private func send(_ command: GroupCommand) throws {
     guard isValid else { throw KernelError.value("this node does not lead raft group \(group.id) any more") }
-    _ = try group.commit(.checkpoint(command), on: node)
+    _ = try group.commit(command, on: node)
   }
 
   func snapshot(of engine: String) -> [UInt8]? {
     group.loop.perform { group.machine(of: node).checkpoints.snapshots[engine]?.bytes }
   }
 
+  private func creation(of engine: String) -> PartCreation? {
+    group.loop.perform { group.machine(of: node).parts[engine] }
+  }
+
+  func owner(of engine: String) -> StreamOwner? { creation(of: engine)?.owner }
+
+  /// Gives the creation of an engine its number in the log, unless it has it.
+  /// - Throws: `<NoPrivilege>` if the group has an engine of that name of another user; as `commit`.
+  func record(_ recipe: EngineRecipe) throws {
+    if let number = recipe.creation.number, number == creation(of: recipe.name)?.number { return }
+    try send(GroupCommand.create(PartCreation(name: recipe.name, owner: recipe.owner), nil))
+    guard let number = creation(of: recipe.name)?.number else {
+      throw KernelError.value("the engine \(recipe.name) was dropped in raft group \(group.id)")
+    }
+    recipe.creation.number = number
+  }
+
+  /// Makes the creator of an engine the owner of its snapshot. A member without `raftGroup` has no recipe.
+  private func claimSnapshot(of engine: String) throws {
+    guard let creator = group.nodes[node].life.flatMap({ EngineBoard.existing(at: $0.site) })?.creator(of: engine)
+    else { return }
+    guard let owner = owner(of: engine) else {
+      return try send(GroupCommand.create(PartCreation(name: engine, owner: creator), nil))
+    }
+    guard owner.admits(creator) else { throw GroupParts.refusal(of: engine) }
+  }
+
   func commit(_ snapshots: [(engine: String, bytes: [UInt8])], offsets: [(store: any OffsetStore, offset: Int)]) throws
   {
     var last = CheckpointCommand(kind: .commit, term: term)
     for (engine, bytes) in snapshots {
+      try claimSnapshot(of: engine)
       for start in stride(from: 0, to: bytes.count, by: Self.pieceBytesMax) {
         let piece: [UInt8] = Array(bytes[start...].prefix(Self.pieceBytesMax))
         try send(CheckpointCommand(kind: .piece, term: term, engines: [(engine, start)], bytes: piece))
@@ -58,7 +89,10 @@ final class LeaderLease: GroupLease {
 
   func forget(_ engine: String) throws {
     guard isValid else { return }
-    group.loop.perform { group.engines.recipes.removeAll { $0.name == engine } }
+    group.loop.perform {
+      group.engines.recipe(engine)?.creation.end()
+      group.engines.recipes.removeAll { $0.name == engine }
+    }
     try send(CheckpointCommand(kind: .drop, term: term, engines: [(engine, 0)]))
   }
 }

@@ -26,6 +26,8 @@ final class StreamFeed: RemoteStream, @unchecked Sendable {
   let filterColumn: String?
   let areRowsSynced: Bool
   private let name: String
+  /// Nil unless the subscriber is a stream graph.
+  private let owner: PipelineOwner? = PipelineOwner.ofTask
   private let source: FeedSource
   private let cluster: SimulatedCluster
   /// Nil for the client, which reaches every node.
@@ -96,7 +98,7 @@ final class StreamFeed: RemoteStream, @unchecked Sendable {
       let table = source.table(name, on: node, in: cluster)
     else { return nil }
     return TableSubscriber(
-      tableName: name, actionName: action, address: address, lastOffset: table.endOffset - 1)
+      tableName: name, actionName: action, address: address, lastOffset: table.endOffset - 1, owner: owner)
   }
 
   func comes(from cluster: SimulatedCluster) -> Bool { self.cluster === cluster }

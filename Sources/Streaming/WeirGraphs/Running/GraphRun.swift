@@ -38,7 +38,7 @@ final class GraphRun: @unchecked Sendable {
   private(set) var checkpointTimer: GraphTimer?
   private let history: Mutex<[Checkpoint]> = Mutex([])
   /// The hub of its subscriptions; nil before they exist.
-  private var hub: StreamHub?
+  var hub: StreamHub?
   private let isOwnerDeleted: Atomic<Bool> = Atomic(false)
 
   private static let checkpointsMax: Int = 1000
@@ -47,20 +47,8 @@ final class GraphRun: @unchecked Sendable {
   /// The latest checkpoints of the timer, oldest first.
   var checkpoints: [Checkpoint] { history.withLock { $0 } }
 
-  /// The names of the engines and the topics of the subscriptions.
-  func members(at site: Site) -> [String] { engines.map(\.name) + subscriptions.map { $0.topic(at: site) } }
-
-  /// Reserves the engines and subscriptions for their owner and the administrators.
-  func reserve(for owner: String, in session: SessionContext) throws {
-    hub = try StreamHub.of(session)
-    hub?.setOwner(owner, of: members(at: session.site))
-  }
-
-  /// Leaves the engines and subscriptions to the administrators, so that a later account of that name has none.
-  func disown(at site: Site) {
-    guard !isOwnerDeleted.exchange(true, ordering: .relaxed) else { return }
-    hub?.setOwner(UserDirectory.administrator, of: members(at: site))
-  }
+  /// Notes that the account of its owner is gone.
+  func disown() { isOwnerDeleted.store(true, ordering: .relaxed) }
 
   /// The reason why the run cannot work as it was declared; nil if it can.
   var defect: String? {
@@ -90,14 +78,14 @@ final class GraphRun: @unchecked Sendable {
     guard let anchor, let pause = settings.checkpointPause else { return }
     let hub: StreamHub = try StreamHub.of(session)
     let clock: any Clock = session.host.clock
-    checkpointTimer = GraphTimer(graph, every: pause, cancellation: Cancellation()) { [unowned self] in
+    checkpointTimer = GraphTimer(graph, every: pause, cancellation: Cancellation()) { [weak self] in
       let started: Int = Int(clock.localNanoseconds() / 1_000_000)
       var generation: Int?
       var reason: String = ""
       // The hub reports a failure.
       do { generation = try hub.takeCheckpoint(of: anchor.value) } catch { reason = ScriptError(error, at: .none).text }
       let ended: Int = Int(clock.localNanoseconds() / 1_000_000)
-      history.withLock { history in
+      self?.history.withLock { history in
         history.append(Checkpoint(generation: generation, started: started, ended: ended, error: reason))
         if history.count > Self.checkpointsMax { history.removeFirst() }
       }
@@ -105,9 +93,9 @@ final class GraphRun: @unchecked Sendable {
     try checkpointTimer?.start(at: session.site)
   }
 
-  func endTimers() {
-    for timer in timers.values { timer.end() }
-    checkpointTimer?.end()
+  func endTimers(waits: Bool = true) {
+    for timer in timers.values { timer.end(waits: waits) }
+    checkpointTimer?.end(waits: waits)
   }
 
   /// Takes a checkpoint. It waits longer for a slow batch than `end`, which cannot save after it has interrupted one.
@@ -123,7 +111,6 @@ final class GraphRun: @unchecked Sendable {
     let site: Site = session.site
     let hub: StreamHub = try StreamHub.of(session)
     endTimers()
-    hub.setOwner(nil, of: members(at: site))
     // A function that does not return would keep its subscription from ending.
     let watch: GraphTimer = GraphTimer("stop", every: Self.patienceMilliseconds, cancellation: Cancellation()) {
       self.cancellation.request()

@@ -1,5 +1,6 @@
 import WeirHost
 import WeirRuntime
+import WeirStreams
 import WeirTables
 
 /// A task that repeats an action after a pause: the function of `timerEngine`, or a checkpoint.
@@ -9,6 +10,8 @@ final class GraphTimer: HeapObject, TextRepresentable, @unchecked Sendable {
   let name: String
   private let action: () throws -> Void
   private let cancellation: Cancellation
+  /// The graph that has created the timer.
+  private let owner: PipelineOwner? = PipelineOwner.ofTask
   private let monitor: Monitor = Monitor()
   private var pauseMilliseconds: Int
   /// Nil while the timer is stopped.
@@ -53,15 +56,15 @@ final class GraphTimer: HeapObject, TextRepresentable, @unchecked Sendable {
 
   func pause() { monitor.withLock { deadline = nil } }
 
-  /// Stops an action that is under way, and waits for the task.
-  func end() {
+  /// Stops an action that is under way, and waits for the task if `waits` is true.
+  func end(waits: Bool = true) {
     let running: (any RunningThread)? = monitor.withLock {
       isEnding = true
       monitor.wakeAll()
       return task.take()
     }
     cancellation.request()
-    running?.join()
+    if waits { running?.join() }
   }
 
   private func awaitTurn() -> Bool {
@@ -73,7 +76,9 @@ final class GraphTimer: HeapObject, TextRepresentable, @unchecked Sendable {
 
   private func run(_ notify: (String) -> Void) {
     var text: String?
-    do { try action() } catch { text = ScriptError(error, at: .none).text }
+    do { if let owner { try owner.acting(action) } else { try action() } } catch {
+      text = ScriptError(error, at: .none).text
+    }
     let isFirst: Bool = monitor.withLock {
       if deadline != nil { deadline = Deadline(milliseconds: pauseMilliseconds) }
       return !isEnding && exchange(&failure, with: text) == nil

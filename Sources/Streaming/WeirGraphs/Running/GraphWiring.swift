@@ -32,8 +32,30 @@ final class GraphWiring {
     self.run = run
     self.directory = directory
     self.session = session
-    let words: [Substring] = plan.definition.name.split(separator: ".")
-    prefix = (words.dropLast(2) + words.suffix(1)).joined(separator: "_")
+    prefix = Self.prefix(of: plan.definition)
+  }
+
+  private static func prefix(of definition: GraphDefinition) -> String {
+    let words: [Substring] = definition.name.split(separator: ".")
+    return (words.dropLast(2) + words.suffix(1)).joined(separator: "_")
+  }
+
+  /// Whether a start of a graph may give one of its engines this name.
+  static func mayName(engine: String, in definition: GraphDefinition) -> Bool {
+    let start: String = (prefix(of: definition) + "_").asEngineName
+    guard engine.hasPrefix(start) else { return false }
+    return (definition.steps.map(ownName) + ["variables"]).contains { own in
+      let stem: String = (start + own).asEngineName
+      guard engine == stem || engine.hasPrefix(stem + "_") else { return false }
+      return engine.dropFirst(stem.count).split(separator: "_").allSatisfy { Int($0) != nil || suffixes.contains($0) }
+    }
+  }
+
+  /// The words that `name(of:copy:_:)` gets for the engines around a step.
+  private static let suffixes: Set<Substring> = ["keys", "fork", "end"]
+
+  private static func ownName(of step: GraphStep) -> String {
+    step.table == nil ? GraphSchema.ownPart(of: step.label) : "table_\(step.number)"
   }
 
   // MARK: Tables
@@ -94,8 +116,7 @@ final class GraphWiring {
   }
 
   private func name(of step: GraphStep, copy: Int? = nil, _ suffix: String = "") -> String {
-    let own: String = step.table == nil ? GraphSchema.ownPart(of: step.label) : "table_\(step.number)"
-    return (prefix + "_" + own + (copy.map { "_\($0)" } ?? "") + suffix).asEngineName
+    (prefix + "_" + Self.ownName(of: step) + (copy.map { "_\($0)" } ?? "") + suffix).asEngineName
   }
 
   private func keep(_ engine: EmbeddedValue, _ name: String, of step: Int? = nil) -> EmbeddedValue {

@@ -26,17 +26,20 @@ final class GraphBoard: SiteService, Sendable {
   private let entries: Mutex<[String: GraphEntry]> = Mutex([:])
   /// The errors of the files that cannot be read, by the names of their graphs; nil before the folder is read.
   private let damage: Mutex<[String: String]?> = Mutex(nil)
+  private let isInCluster: Bool
 
   private init(_ site: Site) {
+    isInCluster = site.network != nil
     site.users.observe { [weak self, weak site] in
       guard let self, let site else { return }
-      for entry in self.all where entry.record.owner.isDeleted(at: site) { entry.run?.disown(at: site) }
+      for entry in self.all where entry.record.owner.isDeleted(at: site) { entry.run?.disown() }
     }
   }
 
   static func of(_ session: SessionContext) throws -> GraphBoard {
     let board: GraphBoard = session.site.services.service { GraphBoard(session.site) }
     try board.load(GraphFolder(of: session.site))
+    board.reserveNames(at: session.site)
     return board
   }
 
@@ -104,6 +107,7 @@ final class GraphBoard: SiteService, Sendable {
     try changing(in: session) {
       let former: GraphEntry? = entries.withLock { $0[given.name] }
       if former?.isDestroyed == false || unreadable[given.name] != nil { _ = try entry(given.name, for: session) }
+      if former?.isDestroyed != false { try session.requireCatalog(of: given.name) }
       guard former?.run == nil else {
         throw KernelError(
           .name, "the stream graph \(given.name) already exists",
@@ -156,22 +160,42 @@ final class GraphBoard: SiteService, Sendable {
   }
 
   /// Opens all tables, and starts the graphs of clients. A failure is reported, and the graph is kept.
-  func resume(in session: SessionContext) throws {
+  /// - Returns: as `GraphCatalog.resumeGraphs`.
+  func resume(in session: SessionContext, _ awaitReplicas: () -> Bool) throws -> Bool {
     let site: Site = session.site
-    func report(_ subject: String, _ body: () throws -> Void) {
-      do { try body() } catch { site.settings.notify("weir: \(subject): \(ScriptError(error, at: .none).text)") }
+    func report(_ subject: String, _ body: () throws -> Void) throws {
+      try session.checkCancellation()
+      do { try body() } catch {
+        try session.checkCancellation()
+        site.settings.notify("weir: \(subject): \(ScriptError(error, at: .none).text)")
+      }
     }
     for (name, reason) in unreadable.sorted(by: { $0.key < $1.key }) {
       site.settings.notify("weir: the stream graph \(name) cannot be loaded, and is kept: \(reason)")
     }
-    for name in try GraphFolder(of: site).names(.table) {
-      report("the stream table \(name) cannot be opened") { _ = try GraphTables.of(session).find(name, in: session) }
+    let tables: [String] = try GraphFolder(of: site).names(.table)
+    let hasReplicas: Bool = tables.isEmpty && all.isEmpty || awaitReplicas()
+    // A table without a readable record may be one that another node has declared.
+    func isPostponed(_ table: String) -> Bool {
+      !hasReplicas && (try? GraphTables.of(session).record(table, at: site))?.step.method.isReplicated != false
     }
-    for entry in all where entry.run == nil && entry.record.wish == .running && entry.record.owner.isRemote {
-      report("the stream graph \(entry.name) cannot start, and is kept") {
-        try lock.withLock { try start(entry, by: .serverStart, for: session, WarningOrigin(session, at: .none)) }
+    for name in tables where !isPostponed(name) {
+      try report("the stream table \(name) cannot be opened") {
+        _ = try GraphTables.of(session).find(name, in: session)
       }
     }
+    for known in all where !known.record.definition.tables.contains(where: isPostponed) {
+      try report("the stream graph \(known.name) cannot start, and is kept") {
+        try lock.withLock {
+          // A client may have changed the graph meanwhile.
+          guard let entry = entries.withLock({ $0[known.name] }), entry.run == nil, entry.record.wish == .running,
+            entry.record.owner.isRemote
+          else { return }
+          try start(entry, by: .serverStart, for: session, WarningOrigin(session, at: .none))
+        }
+      }
+    }
+    return hasReplicas
   }
 
   // MARK: Stopping
@@ -263,7 +287,8 @@ final class GraphBoard: SiteService, Sendable {
   func stopSources(isWanted: Bool) {
     for run in all.compactMap(\.run) {
       if !isWanted { run.cancellation.request() }
-      run.endTimers()
+      // A node may crash within an event of its cluster, for which a timer that writes is waiting.
+      run.endTimers(waits: isWanted || !isInCluster)
     }
   }
 

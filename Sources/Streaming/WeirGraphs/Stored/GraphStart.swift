@@ -48,7 +48,7 @@ final class GraphStart {
     do {
       try caller.cancellation.whileFollowed(by: run.cancellation) {
         let plan: GraphPlan = try makePlan(origin)
-        try session.enterAsOwner { try build(plan, origin) }
+        try session.enterAsOwner { try PipelineOwner(of: session).acting { try build(plan, origin) } }
       }
     } catch {
       do { try undo() } catch {
@@ -131,7 +131,7 @@ final class GraphStart {
     try folder.write(entry.record.bytes, entry.name, .graph)
     try wiring.subscribe()
     try run.startTimers(of: entry.name, entry.record.settings, in: session)
-    try run.reserve(for: entry.record.owner.name, in: session)
+    run.hub = try StreamHub.of(session)
     if !isSaved { try folder.remove(entry.name, .checkpoint) }
   }
 

@@ -59,6 +59,7 @@ final class GraphTables: SiteService, Sendable {
       }
       try GraphFolder.prepareWriting(at: session.site)
       try session.shared.require(.create, to: step.name)
+      try session.requireCatalog(of: step.name)
       let hasRows: Bool = try hasFiles(step.name, in: session)
       var own: GraphStep = GraphStep(method: step.method, name: step.name, arguments: step.arguments)
       own.arguments.append(try GraphArgument("table", try EmbeddedValue.table(like: shape).cell, in: session))

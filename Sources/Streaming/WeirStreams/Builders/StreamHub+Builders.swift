@@ -18,18 +18,6 @@ extension StreamHub {
     if offset >= 0, table.replicator == nil { _ = try firstOffset(offset, of: table, table.snapshot) }
   }
 
-  /// Reserves engines and topics for a user and the administrators; nil ends that.
-  package func setOwner(_ owner: String?, of names: [String]) {
-    monitor.withLock { for name in names { owners[name] = owner } }
-  }
-
-  func requireControl(of name: String) throws {
-    guard AccessGate.isActive, let owner = monitor.withLock({ owners[name] }), let caller = Principal.current,
-      caller.identity.name != owner, (caller.policy as? UserDirectory)?.isAdministrator(caller.identity) == false
-    else { return }
-    throw KernelError.noPrivilege("\(name) belongs to a stream graph of another user")
-  }
-
   /// Makes engines one pipeline, so that one checkpoint has them all.
   package func unite(_ engines: [EmbeddedValue]) {
     let nodes: [PipelineNode] = engines.compactMap { $0.cell.engine?.pipelineNode }

@@ -9,7 +9,7 @@ struct CheckpointRecord {
   }
 
   struct Offset {
-    let topic: String
+    var topic: String
     /// The offset of the last row that the states include.
     let handled: Int
     /// The stored offset at the time of the commit; -1 for none, and `handled` without `persistOffset`.

@@ -10,6 +10,8 @@ package protocol GroupLease: AnyObject, Sendable {
   var term: Int { get }
   /// The committed snapshot of an engine; nil for none.
   func snapshot(of engine: String) -> [UInt8]?
+  /// The user whose engine the group knows by this name; nil for none, and for a snapshot of release 0.7.0.
+  func owner(of engine: String) -> StreamOwner?
   /// Commits snapshots together with the offsets of the group's subscriptions.
   /// - Throws: `.value` after the term, and for an unknown outcome.
   func commit(_ snapshots: [(engine: String, bytes: [UInt8])], offsets: [(store: any OffsetStore, offset: Int)]) throws
@@ -37,7 +39,7 @@ extension StreamHub {
   /// - Throws: `.interrupted`, and the error of a snapshot that does not fit, after the other engines were restored.
   package func resumeEngines(with lease: any GroupLease) throws {
     typealias Candidate = (engine: StreamEngine, isInGroup: Bool, hasLed: Bool)
-    let candidates: [Candidate] = monitor.withLock {
+    let saved: [Candidate] = monitor.withLock {
       pipelines.nodes.compactMap { node in
         guard let engine = node.engine, engine.isSaved, node.pipeline?.hasSource(outside: lease.groupID) != true,
           node.lease.map({ $0.groupID == lease.groupID && $0.term < lease.term }) ?? true
@@ -47,6 +49,7 @@ extension StreamHub {
         return (engine, isInGroup, members.contains { $0.lease?.term ?? .max < lease.term })
       }
     }
+    let candidates: [Candidate] = saved.filter { lease.owner(of: $0.engine.name)?.admits($0.engine.creator) ?? true }
     var failure: (any Error)?
     for (engine, isInGroup, hasLed) in candidates {
       let bytes: [UInt8]? = lease.snapshot(of: engine.name)

@@ -10,6 +10,8 @@ final class PipelineNode: @unchecked Sendable {
   static let current = TaskLocal<PipelineNode>(isInherited: true)
 
   let hub: StreamHub
+  /// Nil unless it is a part of a stream graph.
+  let owner: PipelineOwner? = PipelineOwner.builder
   let outputs = PipelineOutputs()
   /// Whether it belongs to a pipeline. It stays set at the end of the site, so that a last batch stores no offset.
   let isMember = Atomic<Bool>(false)

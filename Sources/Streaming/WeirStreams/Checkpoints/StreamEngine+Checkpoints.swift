@@ -85,11 +85,6 @@ extension StreamEngine {
     }
   }
 
-  /// Whether a script that creates such an engine gets this one, which the group has created before it.
-  func isClaimed(by signature: [String]) -> Bool {
-    signature == self.signature && isInherited.exchange(false, ordering: .relaxed)
-  }
-
   /// Sets the alarm of an engine that is restored after its creation.
   private func resumeClock() {
     guard core.usesClock else { return }

@@ -132,10 +132,14 @@ extension StreamHub {
   }
 
   /// Stores the offsets of a restored checkpoint, if a crash came between its commit and that step.
-  func completeOffsets(of record: CheckpointRecord) throws {
-    for offset in record.offsets where offset.stored != offset.handled && !hasSubscription(offset.topic) {
-      try TopicOffset.advance(offset.topic, from: offset.stored, to: offset.handled, in: offsetDirectory, on: host.disk)
+  /// - Returns: the record with the names that its topics have in this process.
+  func completeOffsets(of record: CheckpointRecord) throws -> CheckpointRecord {
+    var present: CheckpointRecord = record
+    for (index, offset) in record.offsets.enumerated() {
+      present.offsets[index].topic = offsetFolder.presentName(of: offset.topic)
+      if !hasSubscription(present.offsets[index].topic) { try offsetFolder.complete(offset) }
     }
+    return present
   }
 
   func add(_ engine: StreamEngine) {

@@ -2,35 +2,41 @@ import WeirTables
 
 extension EngineBoard {
   /// For each kind of which there are engines a table of them.
-  func status() throws -> DictionaryObject {
-    let engines = all
+  static func status(for viewer: StreamViewer) throws -> DictionaryObject {
+    let engines = viewer.streamEngines
     let kinds = EngineKind.allCases.filter { kind in engines.contains { $0.engineKind == kind } }
     let tables = AnyVector(capacity: kinds.count)
-    for kind in kinds { tables.push(.table(try EngineBoard.table(kind, engines.filter { $0.engineKind == kind }))) }
-    let others = Dictionary(grouping: allNamed.compactMap { $0 as? any ReportingEngine }, by: \.kindName)
+    for kind in kinds { tables.push(.table(try table(kind, engines.filter { $0.engineKind == kind }, viewer))) }
+    let others = Dictionary(grouping: viewer.engines.compactMap { $0 as? any ReportingEngine }, by: \.kindName)
       .sorted { $0.key < $1.key }
-    for (_, engines) in others { tables.push(.table(try EngineBoard.table(of: try engines.map { try $0.status() }))) }
+    for (_, engines) in others { tables.push(.table(try table(of: engines, viewer))) }
     let names = kinds.map(\.rawValue) + others.map(\.key)
     return try DictionaryObject(keys: try StringVector(names), values: tables, isOrdered: true)
   }
 
-  /// A table with a row for each dictionary.
-  /// - Precondition: there is at least one, and all have the same keys and types.
-  private static func table(of rows: [DictionaryObject]) throws -> Table {
-    var columns = StatusColumns(try rows.map { try $0.values })
+  /// A table with a row for each engine.
+  /// - Precondition: there is at least one, and all are of one kind.
+  private static func table(of engines: [any ReportingEngine], _ viewer: StreamViewer) throws -> Table {
+    let rows: [DictionaryObject] = try engines.map { try $0.status() }
+    var columns = StatusColumns(try zip(rows, engines).map { (values: try $0.values, engine: $1) })
     let names = try rows[0].keys
     for index in 0..<names.count {
-      try columns.add(names.text(at: index), columns.rows[0].cell(at: index).elementType) { $0.cell(at: index) }
+      let name: String = names.text(at: index)
+      if name == "lastErrorMessage" {
+        try columns.text(name) { viewer.shown($0.values.cell(at: index).text, of: $0.engine) }
+      } else {
+        try columns.add(name, columns.rows[0].values.cell(at: index).elementType) { $0.values.cell(at: index) }
+      }
     }
     return try columns.table()
   }
 
-  private static func table(_ kind: EngineKind, _ engines: [StreamEngine]) throws -> Table {
+  private static func table(_ kind: EngineKind, _ engines: [StreamEngine], _ viewer: StreamViewer) throws -> Table {
     var columns = StatusColumns(try engines.map { ($0, try $0.status()) })
     try columns.text("name") { $0.0.name }
     try columns.text("user") { $0.0.user }
     try columns.text("status") { $0.1.lastError.isEmpty ? "OK" : "FATAL" }
-    try columns.text("lastErrMsg") { $0.1.lastError }
+    try columns.text("lastErrMsg") { viewer.shown($0.1.lastError, of: $0.0) }
     for column in kind.statusColumns { try add(column, of: kind, to: &columns) }
     // No engine drops rows that come in order: then the table is as documented.
     if columns.rows.contains(where: { $0.1.droppedRowCount > 0 }) {

@@ -13,11 +13,16 @@ package final class EngineBoard: SiteService, Sendable {
   private let outer: EngineBoard?
   /// Runs the wake of an engine of this board.
   private let waking: EngineClock.Waking
+  /// Throws if a name is kept for another user.
+  private let requireName: @Sendable (String) throws -> Void
+  /// The stale copies of engines of Raft groups that `retire` has removed, until their successors are created.
+  let retired = Mutex<[String: RetiredCopy]>([:])
 
   private init(_ session: SessionContext) {
     clock = EngineClock(session.host, notify: session.site.settings.notify)
     outer = nil
     waking = { try $0.wake() }
+    requireName = { [weak site = session.site] in try PartNames.require(.engine($0), at: site) }
   }
 
   /// An inner board.
@@ -26,6 +31,7 @@ package final class EngineBoard: SiteService, Sendable {
     clock = outer.clock
     self.outer = outer
     self.waking = waking
+    requireName = { _ in }
   }
 
   package static func of(_ session: SessionContext) -> EngineBoard {
@@ -42,7 +48,10 @@ package final class EngineBoard: SiteService, Sendable {
       return true
     }
     guard !isAdded else {
-      if let engine = engine as? StreamEngine { engine.pipelineNode.hub.add(engine) }
+      if let engine = engine as? StreamEngine {
+        engine.pipelineNode.hub.add(engine)
+        connectSuccessor(engine)
+      }
       return creators.withLock { $0[engine.name] = ScriptReading.current.value }
     }
     clock.forget(engine)
@@ -50,11 +59,17 @@ package final class EngineBoard: SiteService, Sendable {
   }
 
   /// Drops the engine with this name if an earlier run of the running script file has created it.
-  /// - Returns: whether it has dropped one.
-  /// - Throws: `.name` when any other engine has the name, and the errors of `didDrop`.
+  /// It also removes the copy of an engine that its Raft group has dropped.
+  /// - Returns: whether it has dropped one of the script.
+  /// - Throws: `.name` when any other engine has the name, `<NoPrivilege>` when it is kept for another user, and the
+  ///   errors of `didDrop`.
   @discardableResult
   func requireFree(_ name: String) throws -> Bool {
-    guard let existing = own(name) else { return false }
+    if let copy = own(name) as? StreamEngine, copy.recipe?.creation.isOver == true { retire(copy) }
+    guard let existing = own(name) else {
+      try requireName(name)
+      return false
+    }
     guard creators.withLock({ $0[name]?.isSuperseded == true }) else { throw EngineBoard.taken(name) }
     // Another engine may have the name of the pipeline.
     let dropped = existing.pipeline.map { pipeline in allNamed.filter { $0.pipeline == pipeline } } ?? [existing]
@@ -75,7 +90,7 @@ package final class EngineBoard: SiteService, Sendable {
   /// - Throws: `.name` when there is none of that name.
   package func named(_ name: String) throws -> any NamedEngine {
     guard let engine = own(name) ?? outer?.own(name) else { throw EngineBoard.unknown(name) }
-    try (engine as? StreamEngine)?.pipelineNode.hub.requireControl(of: name)
+    try (engine as? StreamEngine)?.pipelineNode.owner?.requireControl(of: name)
     return engine
   }
 
@@ -97,18 +112,24 @@ package final class EngineBoard: SiteService, Sendable {
       try (engine as? StreamEngine)?.require(.drop)
     }
     if let node = ((own(name) ?? own(name + "0")) as? StreamEngine)?.pipelineNode {
-      try node.hub.requireControl(of: name)
+      try node.owner?.requireControl(of: name)
       try node.hub.awaitCheckpoints(of: node, storesOffsets: true)
     }
+    let removed: [any NamedEngine] = takeOut(name)
+    guard !removed.isEmpty else { throw EngineBoard.unknown(name) }
+    for engine in removed { try engine.didDrop() }
+  }
+
+  /// Takes an engine, or all engines of a pipeline, off the board. The caller calls their `didDrop`.
+  func takeOut(_ name: String) -> [any NamedEngine] {
     let removed = engines.withLock { engines in
       let removed = engines[name].map { [$0] } ?? engines.values.filter { $0.pipeline == name }
       for engine in removed { engines[engine.name] = nil }
       return removed
     }
-    guard !removed.isEmpty else { throw EngineBoard.unknown(name) }
     creators.withLock { for engine in removed { $0[engine.name] = nil } }
     for engine in removed { clock.forget(engine) }
-    for engine in removed { try engine.didDrop() }
+    return removed
   }
 
   /// In alphabetical order.
@@ -134,6 +155,7 @@ package final class EngineBoard: SiteService, Sendable {
   }
 
   package func close() -> [ScriptError] {
+    _ = retired.withLock { exchange(&$0, with: [:]) }
     // Released after the lock, because engines may free much memory.
     let last = engines.withLock { engines in
       defer { engines = [:] }

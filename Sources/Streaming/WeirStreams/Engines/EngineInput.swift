@@ -23,6 +23,6 @@ final class EngineInput: HeapObject, RowTarget, TextRepresentable, @unchecked Se
 
 extension EngineInput: NamedObject {
   func counterpart(in session: SessionContext) throws -> Cell {
-    Cell(object: EngineInput(try EngineBoard.of(session).engine(engine.name), index), kind: .resource)
+    Cell(object: EngineInput(try engine.namesake(in: session), index), kind: .resource)
   }
 }

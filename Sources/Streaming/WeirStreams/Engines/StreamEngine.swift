@@ -28,8 +28,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     var statesBehind: [any SavedStates] = []
     /// What tells engines apart whose states do not fit each other.
     var signature: [String] = []
-    /// The Raft group whose leader it follows.
-    var groupID: Int?
+    /// Nil unless it follows the leader of a Raft group.
+    var recipe: EngineRecipe?
   }
 
   /// What `getStreamEngineStat` shows.
@@ -69,7 +69,11 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// The snapshots of an engine that is saved with its pipeline, in the directory of another member.
   var borrowedSnapshots: EngineSnapshots?
   var hasJoined = false
+  let creator: StreamOwner
   let groupID: Int?
+  let groupRecipe: Mutex<EngineRecipe?>
+  /// Whether it is a stale copy of an engine of its group, which passes its rows to its successor.
+  let isRetired = Atomic(false)
   /// Whether a new leader of that group has created it, and no script has claimed it since.
   let isInherited = Atomic(EngineRecipe.running.value != nil)
   /// On a node of a cluster, the engine before its first rows. A leader returns to it if its group has no checkpoint.
@@ -118,7 +122,9 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     settings = definition.settings
     self.core = core
     pipelineNode = PipelineNode(try StreamHub.of(session))
-    groupID = definition.groupID
+    self.creator = StreamOwner(of: session)
+    groupID = definition.recipe?.groupID
+    groupRecipe = Mutex(definition.recipe)
     graph = pipelineNode.hub.pipelines
     let outputs = (core as? any RoutingCore)?.outputs ?? [definition.output]
     destinations = outputs.compactMap(\.target)
@@ -251,6 +257,9 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   func append(
     _ columns: [Vector], input: Int, message: MessageID? = nil, writesResults: Bool = true
   ) throws -> Int {
+    if isRetired.load(ordering: .relaxed) {
+      return try successor().append(columns, input: input, message: message, writesResults: writesResults)
+    }
     try require(.insert)
     let rows = try rows(columns, of: inputs[input])
     guard rows.rowCount > 0 else { return 0 }
@@ -311,6 +320,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// - Parameter values: one for each column of the input.
   /// - Returns: false, with nothing done, for values that are not one element each.
   func append(row values: UnsafePointer<Cell>, input: Int, message: MessageID?) throws -> Bool {
+    if isRetired.load(ordering: .relaxed) { return false }
     try require(.insert)
     lineage.absorbCurrent()
     return try takesScalars && takeScalars(values, message: message) || take(values, input: input, message: message)
@@ -587,7 +597,9 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   }
 
   /// Lets the core do what is due by the clock.
-  func wake() throws {
+  func wake() throws { if let owner = pipelineNode.owner { try owner.acting(wakeCore) } else { try wakeCore() } }
+
+  private func wakeCore() throws {
     try run(rowCount: 0) { results in
       guard let time = core.wakeTime, time <= clock.monotonicNanoseconds() else { return }
       try core.wake(at: clock, results)
@@ -603,7 +615,7 @@ extension StreamEngine: NamedEngine {
 }
 
 extension StreamEngine: NamedObject {
-  func counterpart(in session: SessionContext) throws -> Cell { .engine(try EngineBoard.of(session).engine(name)) }
+  func counterpart(in session: SessionContext) throws -> Cell { .engine(try namesake(in: session)) }
 }
 
 extension StreamEngine: ReopenableObject {

@@ -22,8 +22,8 @@ extension Call {
     let texts = ["metrics", "metrics1", "metrics2"].filter { hasParameter($0) && isGiven($0) }
     let metrics = texts.map { codeText(self[index(of: $0)]) }.joined(separator: ", ")
     let recipe = try EngineRecipe.of(self, name: name, inputs: inputs)
-    if recipe != nil, let engine = board.own(name) as? StreamEngine,
-      engine.isClaimed(by: signature(kind, inputs, metrics: metrics))
+    if let recipe, let engine = board.own(name) as? StreamEngine,
+      engine.isClaimed(by: recipe, signature: signature(kind, inputs, metrics: metrics))
     {
       return .engine(engine)
     }
@@ -32,7 +32,7 @@ extension Call {
     let output = handsOn ? EngineOutput() : try output(isTimed ? timing : .none)
     var definition = StreamEngine.Definition(name: name, kind: kind, inputs: inputs, output: output, origin: origin)
     definition.metrics = metrics
-    definition.groupID = recipe?.groupID
+    definition.recipe = recipe
     for setting in kind.settings where hasParameter(setting.parameter) {
       var shown = value(of: setting)
       if ["windowSize", "step", "sessionGap"].contains(setting.parameter), shown.durationValue != nil {

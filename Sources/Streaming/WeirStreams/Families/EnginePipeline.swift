@@ -191,7 +191,9 @@ struct EnginePipeline {
     let board = EngineBoard.of(call.session)
     let recipe = try EngineRecipe.of(call, name: name + "0", inputs: [parts[0].input])
     let signature = parts.flatMap { call.signature($0.kind, [$0.input], metrics: $0.metrics) }
-    if let recipe, let first = board.own(recipe.name) as? StreamEngine, first.isClaimed(by: signature) {
+    if let recipe, let first = board.own(recipe.name) as? StreamEngine,
+      first.isClaimed(by: recipe, signature: signature)
+    {
       return .engine(first)
     }
     for index in parts.indices { try call.session.requireFree(engineName: "\(name)\(index)") }
@@ -206,7 +208,7 @@ struct EnginePipeline {
       if index == 0 {
         definition.snapshots = snapshots
         snapshots?.valuesChecksum = try MetricValues(of: call, over: [part.input]).checksum
-        (definition.signature, definition.groupID) = (signature, recipe?.groupID)
+        (definition.signature, definition.recipe) = (signature, recipe)
         definition.statesBehind = parts.dropFirst().map(\.core)
       }
       let engine = try StreamEngine(definition, part.core, in: call.session)

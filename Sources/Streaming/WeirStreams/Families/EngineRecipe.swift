@@ -1,6 +1,24 @@
+import Synchronization
 import WeirHost
 import WeirRuntime
+import WeirSyntax
 import WeirTables
+
+/// One creation of an engine in a Raft group. The nodes that have created the same engine share it.
+package final class EngineCreation: Sendable {
+  private let state: Mutex<(number: Int?, isOver: Bool)> = Mutex((nil, false))
+
+  /// Its index in the log of the group; nil until a leader has run the engine.
+  package var number: Int? {
+    get { state.withLock { $0.number } }
+    set { state.withLock { $0.number = newValue } }
+  }
+
+  /// Whether the group has dropped or replaced the engine.
+  package var isOver: Bool { state.withLock { $0.isOver } }
+
+  package func end() { state.withLock { $0.isOver = true } }
+}
 
 /// The call that has created an engine with `raftGroup`. The next leader of the group repeats it.
 package final class EngineRecipe: Sendable {
@@ -9,6 +27,10 @@ package final class EngineRecipe: Sendable {
 
   package let name: String
   package let groupID: Int
+  package let owner: StreamOwner
+  /// The texts of the arguments and of the functions that they name, which are equal in all copies of an engine.
+  private let definition: [String]
+  private let state: Mutex<(creation: EngineCreation, signature: [String])> = Mutex((EngineCreation(), []))
   private let call: PortableCall
   private let directory: String
   /// The variables of the author's session that the metrics name.
@@ -16,6 +38,14 @@ package final class EngineRecipe: Sendable {
 
   /// Makes sessions with the privileges and the file rules of the engine's author.
   package var author: SessionFactory { call.factory }
+
+  package var creation: EngineCreation {
+    get { state.withLock { $0.creation } }
+    set { state.withLock { $0.creation = newValue } }
+  }
+
+  /// Whether the engine of another recipe is a copy of this one's.
+  package func accepts(_ other: EngineRecipe) -> Bool { owner.admits(other.owner) && definition == other.definition }
 
   /// - Returns: nil without `raftGroup`, and with a warning for an engine that cannot follow its group.
   static func of(_ call: borrowing Call, name: String, inputs: [TableSnapshot]) throws -> EngineRecipe? {
@@ -45,24 +75,72 @@ package final class EngineRecipe: Sendable {
     self.name = name
     self.call = try PortableCall(function, arguments, from: session).relocated(from: session.site)
     directory = try call.string(call.index(of: "snapshotDir"))
-    variables = try MetricValues(of: call, over: inputs).globalNames.map {
-      ($0, try Parcel(session.globals.value($0) ?? .missing))
+    let values: MetricValues = try MetricValues(of: call, over: inputs)
+    variables = try values.globalNames.map { ($0, try Parcel(session.globals.value($0) ?? .missing)) }
+    owner = StreamOwner(of: session)
+    definition = [call.name, String(values.checksum)] + Self.texts(of: call)
+  }
+
+  /// The place of the snapshots, and the fixed arguments of a handler, may differ between the nodes.
+  private static func texts(of call: borrowing Call) -> [String] {
+    let session: SessionContext = call.session
+    var texts: [String] = []
+    var code: [String] = []
+    for index in 0..<call.count where call.has(index) && !call[index].isVoid {
+      if index == call.index(of: "snapshotDir") || index == call.index(of: "dummyTable") { continue }
+      if call[index].function != nil {
+        code.append(StreamHub.text(ofHandler: call[index]))
+      } else if call[index].rowTarget != nil {
+        texts.append("\(index): \(StreamNode.ids(fedBy: call[index], in: session))")
+      } else if call[index].code != nil || call[index].tuple != nil {
+        code.append(call.codeText(call[index]))
+      } else {
+        texts.append("\(index): \(call[index].text)")
+      }
     }
+    var seen: Set<Substring> = []
+    while let text = code.popLast() {
+      texts.append(text)
+      for word in text.split(whereSeparator: { !($0.isLetter || $0.isNumber || $0 == "_" || $0 == "!") })
+      where seen.insert(word).inserted {
+        guard let function = session.function(named: String(word)) as? ScriptFunction else { continue }
+        code.append(function.definition.source.text(function.definition.span))
+      }
+    }
+    return texts
   }
 
   /// Tells the group of the engine that a script has just created. After an error, the engine is gone.
   /// - Parameter name: the name that drops it.
   func register(as name: String, in session: SessionContext) throws {
     guard Self.running.value == nil else { return }
+    let signature: [String] = try EngineBoard.of(session).engine(self.name).signature
+    state.withLock { $0.signature = signature }
     do { try (session.site.network as? any PublishingNetwork)?.add(self, in: session) } catch {
       try EngineBoard.of(session).remove(name)
       throw error
     }
   }
 
-  /// Creates the engine, unless the site has one of its name.
-  package func create(in session: SessionContext) throws {
-    guard !EngineBoard.of(session).contains(name) else { return }
+  /// Gives a new leader the engine. It keeps a copy with the number of this creation, and replaces any other copy.
+  /// - Precondition: the creation has its number.
+  /// - Throws: `.name` if an unrelated engine has the name, and the errors of the call.
+  package func provide(in session: SessionContext) throws {
+    precondition(creation.number != nil, "the engine \(name) is not in the log of its group")
+    let board: EngineBoard = EngineBoard.of(session)
+    if let copy = board.own(name) as? StreamEngine, let own = copy.recipe, own.groupID == groupID {
+      if own.creation.number == creation.number { return }
+      board.retire(copy)
+    } else if let other = board.own(name) {
+      guard let engine = other as? StreamEngine, engine.recipe == nil, owner.admits(engine.creator),
+        engine.signature == state.withLock({ $0.signature })
+      else {
+        throw KernelError(.name, "an unrelated engine has its name", hint: "drop that engine, and transfer the lead")
+      }
+      // The owner or an administrator has created the same engine here without `raftGroup`.
+      engine.recipe = self
+      return
+    }
     try onDisk { try session.host.disk.makeDirectories(directory) }
     for (name, value) in variables { session.globals.set(name, try value.copy().unpack(in: session)) }
     try Self.running.withValue(self) { _ = try call.run(in: session) }

@@ -89,6 +89,7 @@ extension StreamCatalog {
       let lease = engine.flatMap { engine in engine.pipelineNode.hub.monitor.withLock { engine.pipelineNode.lease } }
       try board.remove(name)
       if let engine { try lease?.forget(engine.name) }
+      if let recipe = engine?.recipe { (call.session.site.network as? any PublishingNetwork)?.didDrop(recipe) }
       return .missing
     },
     Builtin("addAccessControl(table)") { call in
@@ -112,7 +113,7 @@ extension StreamCatalog {
       return .missing
     },
     Builtin("getStreamEngineList()") { call in
-      let engines = EngineBoard.of(call.session).allNamed
+      let engines = StreamViewer(call.session).engines
       return .table(
         try Table(
           names: ["engineType", "engineName", "user"],
@@ -122,7 +123,7 @@ extension StreamCatalog {
           ]))
     },
     Builtin("getStreamEngineStat()", aliases: ["getAggregatorStat"]) { call in
-      .dictionary(try EngineBoard.of(call.session).status())
+      .dictionary(try EngineBoard.status(for: StreamViewer(call.session)))
     },
   ]
   /// Lets go of groups as the parameters `keyPurgeFilter…` and `keyPurgeFreqInSecond` say.

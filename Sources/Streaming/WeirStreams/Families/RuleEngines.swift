@@ -37,9 +37,10 @@ extension StreamCatalog {
     },
     Builtin("getRules([engineName])") { call in
       let board = EngineBoard.of(call.session)
-      let engines =
+      let engines: [StreamEngine] =
         call.has(0)
-        ? try call.strings(0).map { try board.engine($0) } : board.all.filter { $0.engineKind == .rule }
+        ? try call.strings(0).map { try board.engine($0) }
+        : StreamViewer(call.session).streamEngines.filter { $0.engineKind == .rule && (try? $0.require(.alter)) != nil }
       let rules = try engines.map { try $0.withRules { try $0.description() } }
       return .dictionary(try StreamCatalog.dictionary(engines.map(\.name), rules))
     },

@@ -32,10 +32,10 @@ extension StreamCatalog {
         let isPersisted = table.sink is TablePersistence
         try call.session.removeShared(name)
         if isPersisted { try board.removeFiles(of: name) }
-        try StreamHub.of(call.session).removeOffsets(ofTable: name, at: call.session.site)
+        try StreamHub.of(call.session).removeOffsets(ofTable: name)
       } else if try call.bool(1, default: false), try board.hasFiles(of: name) {
         try board.removeFiles(of: name)
-        try StreamHub.of(call.session).removeOffsets(ofTable: name, at: call.session.site)
+        try StreamHub.of(call.session).removeOffsets(ofTable: name)
       } else {
         let hint = try board.hasFiles(of: name) ? "; its files are there: dropStreamTable(\"\(name)\", true)" : ""
         throw KernelError.value("Can't find stream table \(name)\(hint)")

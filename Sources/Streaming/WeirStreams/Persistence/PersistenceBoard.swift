@@ -11,8 +11,7 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
   private let host: Host
   private let inventory: Inventory
   private let isReadOnly: Bool
-  /// The site as the topics of its tables name it.
-  private let publisher: String
+  private let offsetFolder: OffsetFolder
   private let notify: @Sendable (String) -> Void
   private let workers: [PersistenceWorker]
   /// Held while a table gets files or loses them.
@@ -25,7 +24,7 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
     let (host, notify) = (site.host, site.settings.notify)
     (self.settings, self.host, isReadOnly, self.notify) = (settings, host, site.settings.isReadOnly, notify)
     inventory = Inventory(of: site.settings.directory, on: host.disk)
-    publisher = StreamHub.publisher(site)
+    offsetFolder = OffsetFolder(of: site)
     workers = (0..<settings.workerCount).map {
       PersistenceWorker(number: $0, on: host, queueRowsMax: settings.queueRowsMax, notify: notify)
     }
@@ -66,9 +65,7 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
         notify("weir: \(name): \(StreamCheck.advice(for: copy))")
       }
       let offsets = files.offsets
-      try TopicOffset.cutAll(
-        ofTable: StreamHub.topic(name, "", publisher: publisher), below: offsets.upperBound,
-        in: settings.offsetDirectory, on: host.disk)
+      try offsetFolder.cutAll(ofTable: name, below: offsets.upperBound)
       let first = max(offsets.lowerBound, offsets.upperBound - (loadedRows ?? offsets.count))
       let rows = try files.rows(from: first, rowsWanted: .max)
       let queue = options.isAsynchronous ? try worker(for: name).open(files, name) : nil

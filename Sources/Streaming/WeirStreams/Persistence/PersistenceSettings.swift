@@ -5,8 +5,6 @@ import WeirRuntime
 struct PersistenceSettings {
   /// See `SiteSettings.persistenceDirectory`.
   let directory: String?
-  /// See `SiteSettings.offsetDirectory`.
-  let offsetDirectory: String
   /// Threads that write for tables that do not wait for it: `persistenceWorkerNum`.
   let workerCount: Int
   /// A writer waits while more rows than these wait to be written: `maxPersistenceQueueDepth`.
@@ -19,7 +17,7 @@ struct PersistenceSettings {
   /// - Throws: `.value` for what is no such number.
   init(_ site: SiteSettings) throws {
     let configuration = site.configuration
-    (directory, offsetDirectory) = (site.persistenceDirectory, site.offsetDirectory)
+    directory = site.persistenceDirectory
     let workers = try configuration.number("persistenceWorkerNum", default: 1, least: 0)
     workerCount = min(max(1, workers), PersistenceSettings.workersMax)
     queueRowsMax = try configuration.number("maxPersistenceQueueDepth", default: 10_000_000)

@@ -49,6 +49,8 @@ final class HandlerRunner: @unchecked Sendable {
       at: session.site, output: HandlerOutput(topic, subscriber: session), cancellation: cancellation)
   }
 
+  /// The user who has subscribed.
+  var user: String { session.principal.identity.name }
   var mayRunScript: Bool { isScript.load(ordering: .relaxed) }
   var hasFilter: Bool { filter != nil }
   /// Empty for rows that are not told apart by a column.

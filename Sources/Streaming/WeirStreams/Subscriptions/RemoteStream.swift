@@ -28,6 +28,15 @@ package protocol PublishingNetwork: SiteNetwork {
   func groupID(_ call: borrowing Call, at index: Int) throws -> Int
   /// Lets a new engine follow the leader of its group. On the leader, it gets the states of its last checkpoint.
   func add(_ recipe: EngineRecipe, in session: SessionContext) throws
+  /// Tells the group that a script has dropped the engine of a recipe. That ends an engine which no leader has run.
+  func didDrop(_ recipe: EngineRecipe)
+  /// The owner of an engine in the groups of which a site is a member; nil for none.
+  func owner(ofEngine name: String, at site: Site) -> StreamOwner?
+
+  /// The first part of the topics of a node; nil if there is no such node.
+  func publisher(ofNode alias: String) -> String?
+  /// The first part of the topics of a group; nil if there is no such group.
+  func publisher(ofGroup id: Int) -> String?
 
   /// How a replicated table of a site is kept there; nil for any other table.
   /// - Throws: `.io` when its last rows cannot be written.
@@ -62,8 +71,11 @@ package struct TableSubscriber {
   package let address: String
   /// Of the last row of the table.
   package let lastOffset: Int
+  /// Nil unless the subscription is a part of a stream graph.
+  let owner: PipelineOwner?
 
-  package init(tableName: String, actionName: String, address: String, lastOffset: Int) {
+  package init(tableName: String, actionName: String, address: String, lastOffset: Int, owner: PipelineOwner? = nil) {
+    self.owner = owner
     (self.tableName, self.actionName, self.address, self.lastOffset) = (tableName, actionName, address, lastOffset)
   }
 }

@@ -31,17 +31,19 @@ extension StreamHub {
     let address = "\(session.site.address.host):\(session.site.address.port)"
     let board = try PersistenceBoard.of(session)
     // A cluster must not be asked under the monitor: it takes the monitor itself to deliver rows.
-    let publishers = publisherAliases(session.site.alias)
-    let others = (session.site.network as? any PublishingNetwork)?.subscribers(of: session.site) ?? []
-    let clients = monitor.withLock { publications }.map {
+    let viewer: StreamViewer = StreamViewer(session)
+    let seen: [Subscription] = viewer.subscriptions(of: self)
+    let publishers = Dictionary(grouping: seen) { $0.remote?.serverAlias ?? session.site.alias }
+    let others: [TableSubscriber] = viewer.remoteSubscribers
+    let clients = viewer.publications(of: self).map {
       TableSubscriber(
         tableName: $0.tableName, actionName: $0.actionName, address: $0.address, lastOffset: $0.table.endOffset - 1)
     }
     return try monitor.withLock {
-      if readsFailures { for subscription in topics.values { unreadFailures[subscription.number] = nil } }
-      let subscribers = ownSubscribers(address) + clients + others
+      if readsFailures { for subscription in seen { unreadFailures[subscription.number] = nil } }
+      let subscribers = ownSubscribers(seen, address) + clients + others
       return StreamingStatus([
-        "pubTables": try publishedTables(subscribers), "subWorkers": try subscriptionWorkers(),
+        "pubTables": try publishedTables(subscribers), "subWorkers": try subscriptionWorkers(seen, viewer),
         "pubConns": try publishingConnections(subscribers),
         "subConns": try subscribingConnections(publishers),
         "persistWorkers": try persistenceWorkers(board), "udpPubTables": try multicastTables(),
@@ -50,7 +52,7 @@ extension StreamHub {
   }
 
   /// The subscriptions within this site.
-  private func ownSubscribers(_ address: String) -> [TableSubscriber] {
+  private func ownSubscribers(_ subscriptions: [Subscription], _ address: String) -> [TableSubscriber] {
     subscriptions.filter { $0.remote == nil }.map {
       TableSubscriber(
         tableName: $0.tableName, actionName: $0.actionName, address: address, lastOffset: $0.table.endOffset - 1)
@@ -72,7 +74,7 @@ extension StreamHub {
     return try status.table()
   }
 
-  private func subscriptionWorkers() throws -> Table {
+  private func subscriptionWorkers(_ subscriptions: [Subscription], _ viewer: StreamViewer) throws -> Table {
     var status = StatusColumns(subscriptions)
     // Empty as long as no rows have come.
     try status.number("workerId", .int) { $0.lastTurn > 0 ? $0.worker.number : nil }
@@ -85,7 +87,7 @@ extension StreamHub {
     try status.number("failedMsgCount") { $0.counts.failed }
     try status.number("lastFailedMsgId") { $0.counts.lastFailedOffset }
     try status.number("lastFailedTimestamp", .timestamp) { $0.counts.lastFailure.map { Int($0 / 1_000_000) } }
-    try status.text("lastErrMsg", \.lastErrorText)
+    try status.text("lastErrMsg") { viewer.shown($0.lastErrorText, of: $0) }
     try status.flag("msgAsTable", \.options.messageAsTable)
     try status.number("batchSize", .int) { $0.options.batchRows }
     try status.number("throttle", .int) { Int($0.options.throttleNanoseconds / 1_000_000) }
@@ -110,17 +112,8 @@ extension StreamHub {
     return try status.table()
   }
 
-  /// The sites that publish the tables of subscriptions, by topic.
-  /// - Parameter own: the alias of this site.
-  private func publisherAliases(_ own: String) -> [String: String] {
-    let subscriptions = monitor.withLock { self.subscriptions }
-    return Dictionary(uniqueKeysWithValues: subscriptions.map { ($0.topic, $0.remote?.serverAlias ?? own) })
-  }
-
-  /// - Parameter publishers: by topic.
-  private func subscribingConnections(_ publishers: [String: String]) throws -> Table {
-    let known = subscriptions.filter { publishers[$0.topic] != nil }
-    let groups = Dictionary(grouping: known) { publishers[$0.topic] ?? "" }
+  /// - Parameter groups: by the alias of the publisher.
+  private func subscribingConnections(_ groups: [String: [Subscription]]) throws -> Table {
     var status = StatusColumns(groups.keys.sorted().map { (publisher: $0, subscriptions: groups[$0] ?? []) })
     try status.text("publisher") { $0.publisher }
     try status.number("cumMsgCount") { $0.subscriptions.reduce(0) { $0 + $1.counts.processed + $1.queueDepth() } }

@@ -30,8 +30,8 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   private var arrivalCount = 0
   /// Whether threads that append rows call the handlers themselves.
   var isSynchronous: Bool { schedule.isSynchronous }
-  /// Where the offsets of subscriptions are kept.
-  let offsetDirectory: String
+  let offsetFolder: OffsetFolder
+  private weak var site: Site?
   /// The failures of handlers that no script has read, by the number of the subscription, which may have ended.
   /// Lanes and checkpoints have the negated number of their `PipelineNode`.
   var unreadFailures: [Int: ScriptError] = [:]
@@ -39,8 +39,6 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   var finalFailures: [ScriptError] = []
   /// The feeds of dropped tables, for subscriptions that were being made during the drop.
   var endedFeeds: [EndedFeed] = []
-  /// The owners of the engines and subscriptions of stream graphs, by their names and topics.
-  var owners: [String: String] = [:]
   private var filterColumns: [ObjectIdentifier: FilterColumn] = [:]
   /// The number of entries from which those of tables that are gone are removed.
   private var filterColumnsMax = 0
@@ -57,7 +55,8 @@ package final class StreamHub: SiteService, @unchecked Sendable {
     probes = session.probes
     limits = try StreamLimits(session.site.settings.configuration)
     notify = session.site.settings.notify
-    offsetDirectory = try PersistenceSettings(session.site.settings).offsetDirectory
+    offsetFolder = OffsetFolder(of: session.site)
+    site = session.site
     schedule = SubscriptionSchedule(limits)
     workers = (0..<limits.workerCount).map(StreamWorker.init(number:))
   }
@@ -115,6 +114,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   func add(_ request: SubscriptionRequest, in session: SessionContext) throws -> Subscription {
     try (session.output as? any EngineObserver)?.didSubscribe(SubscriptionOutline(request, in: session), in: session)
     let topic = request.topic(at: session.site)
+    try PartNames.require(.subscription(table: request.tableName, action: request.actionName), at: site)
     try endSuperseded(topic)
     let runner = HandlerRunner(request, topic: topic, for: session)
     let store = try storedOffset(topic, request, session.site)
@@ -164,34 +164,38 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   private func storedOffset(
     _ topic: String, _ request: SubscriptionRequest, _ site: Site
   ) throws -> (any OffsetStore)? {
+    // The folder learns the alias of the publisher while its cluster is there.
+    if request.remote != nil { _ = offsetFolder.key(of: topic) }
     guard request.options.persistsOffset else { return nil }
     let network = site.network as? any PublishingNetwork
     if let store = network?.offsetStore(request.tableName, request.actionName, at: site) { return store }
     // An offset is as safe as the rows.
     let syncs = request.remote?.areRowsSynced ?? request.table.areRowsSynced
-    return try TopicOffset(topic, in: offsetDirectory, on: host.disk, syncs: syncs)
+    return try offsetFolder.open(topic, syncs: syncs)
   }
 
   /// The last offset that was stored for a topic; nil for none.
-  func processedOffset(of topic: String) throws -> Int? {
-    try TopicOffset.stored(topic, in: offsetDirectory, on: host.disk)
-  }
+  func processedOffset(of topic: String) throws -> Int? { try offsetFolder.stored(topic) }
 
   /// - Returns: false when none was stored.
   /// - Throws: `.value` while there is such a subscription, which would store it again.
   func removeOffset(of topic: String) throws -> Bool {
-    guard !hasSubscription(topic) else {
+    let key: TopicKey = offsetFolder.key(of: topic)
+    try PartNames.require(.subscription(table: key.names.table, action: key.names.action), at: site)
+    // The argument may name the publisher by another address.
+    let alike: [String] = monitor.withLock { (actions[key.names.table]?[key.names.action] ?? []).map(\.topic) }
+    guard !hasSubscription(topic), !alike.contains(where: { offsetFolder.key(of: $0) == key }) else {
       throw KernelError.value("Cancel the subscription \(topic) before you remove its offset.")
     }
-    removeEndedSubscriptions { $0.topic == topic }
-    return try TopicOffset.remove(topic, in: offsetDirectory, on: host.disk)
+    let present: String = offsetFolder.presentName(of: topic)
+    removeEndedSubscriptions { $0.topic == topic || $0.topic == present }
+    return try offsetFolder.remove(topic)
   }
 
   /// - Precondition: the table has no subscriptions.
-  func removeOffsets(ofTable table: String, at site: Site) throws {
-    let topic = StreamHub.topic(table, "", publisher: StreamHub.publisher(site))
+  func removeOffsets(ofTable table: String) throws {
     removeEndedSubscriptions { $0.tableName == table }
-    try TopicOffset.removeAll(ofTable: topic, in: offsetDirectory, on: host.disk)
+    try offsetFolder.removeAll(ofTable: table)
   }
 
   func setSynchronous(_ isSynchronous: Bool) {
@@ -303,7 +307,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// - Returns: false when there is no such subscription.
   /// - Throws: `.interrupted` while it waits for the handler.
   func unsubscribe(_ topic: String, because reason: String = "a script has unsubscribed it") throws -> Bool {
-    try requireControl(of: topic)
+    try monitor.withLock { topics[topic]?.pipelineNode.owner }?.requireControl(of: topic)
     if let node = monitor.withLock({ topics[topic]?.pipelineNode }) { try awaitFirstCalls(around: node) }
     // The rows that the pipeline has queued for the subscription belong to the checkpoint.
     if let node = monitor.withLock({ topics[topic].flatMap { $0.pipelineNode.owesRows ? $0.pipelineNode : nil } }) {

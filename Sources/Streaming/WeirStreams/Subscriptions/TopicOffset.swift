@@ -40,9 +40,9 @@ final class TopicOffset: OffsetStore, @unchecked Sendable {
 
   /// - Parameter syncs: whether an offset is to outlive the machine, and not the process alone.
   /// - Throws: `.io`
-  init(_ topic: String, in directory: String, on disk: any Disk, syncs: Bool) throws {
+  init(at path: String, on disk: any Disk, syncs: Bool) throws {
+    let directory: String = FilePath.parent(of: path)
     try onDisk { try disk.makeDirectories(directory) }
-    let path = TopicOffset.path(topic, directory)
     file = try onDisk { try disk.open(path, .readWrite) }
     if syncs { try onDisk { try disk.makeDurableDirectories(directory) } }
     unsyncedDisk = syncs ? nil : disk
@@ -50,42 +50,10 @@ final class TopicOffset: OffsetStore, @unchecked Sendable {
     (offset, writeCount, self.syncs) = (latest?.offset, latest?.writeCount ?? 0, syncs)
   }
 
-  private static let fileEnding = ".offset"
+  static let fileEnding = ".offset"
 
-  private static func fileName(_ topic: String) -> String {
-    topic.split(separator: "/", omittingEmptySubsequences: false).joined(separator: ",")
-  }
-
-  private static func path(_ topic: String, _ directory: String) -> String {
-    FilePath.join(directory, fileName(topic) + fileEnding)
-  }
-
-  /// Nil where no offset is stored.
-  static func stored(_ topic: String, in directory: String, on disk: any Disk) throws -> Int? {
-    let path = path(topic, directory)
-    guard try onDisk({ try disk.exists(path) }) else { return nil }
-    return try read(path, disk)?.offset
-  }
-
-  /// - Returns: false when there was none.
-  @discardableResult
-  static func remove(_ topic: String, in directory: String, on disk: any Disk) throws -> Bool {
-    let path = path(topic, directory)
-    return try onDisk {
-      guard try disk.exists(path) else { return false }
-      try disk.remove(path)
-      try disk.syncCommit(in: directory)
-      return true
-    }
-  }
-
-  /// Replaces a stored offset, unless it was changed or removed.
-  /// - Parameter old: -1 for a file without an offset.
-  static func advance(_ topic: String, from old: Int, to new: Int, in directory: String, on disk: any Disk) throws {
-    let path = path(topic, directory)
-    guard try onDisk({ try disk.exists(path) }), try read(path, disk)?.offset ?? -1 == old else { return }
-    try TopicOffset(topic, in: directory, on: disk, syncs: true).store(new)
-  }
+  /// Nil for a file that has never been written.
+  static func stored(in path: String, on disk: any Disk) throws -> Int? { try read(path, disk)?.offset }
 
   func sync() throws {
     guard !syncs else { return }
@@ -94,31 +62,6 @@ final class TopicOffset: OffsetStore, @unchecked Sendable {
       try unsyncedDisk?.makeDurableDirectories(FilePath.parent(of: file.path))
     }
     unsyncedDisk = nil
-  }
-
-  /// Removes the offsets of all subscriptions of a table: one that gets its name counts its rows anew.
-  /// - Parameter topic: that of a subscription without an action name.
-  static func removeAll(ofTable topic: String, in directory: String, on disk: any Disk) throws {
-    for topic in try topics(ofTable: topic, directory, disk) { try remove(topic, in: directory, on: disk) }
-  }
-
-  /// Lowers the offsets of a table's subscriptions to its last row on disk. A handler may have got rows that a crash
-  /// kept from the disk; new rows take their offsets, and have to be delivered.
-  /// - Parameter end: the offset of the table's next row.
-  static func cutAll(ofTable topic: String, below end: Int, in directory: String, on disk: any Disk) throws {
-    for topic in try topics(ofTable: topic, directory, disk) {
-      guard let offset = try stored(topic, in: directory, on: disk), offset >= end else { continue }
-      // Synced before the first new row is, or another crash would make the old offset look valid.
-      try TopicOffset(topic, in: directory, on: disk, syncs: true).store(end - 1)
-    }
-  }
-
-  /// The topics of a table that have a file, with commas in place of slashes.
-  private static func topics(ofTable topic: String, _ directory: String, _ disk: any Disk) throws -> [String] {
-    let own = fileName(topic)
-    let files = try onDisk { try disk.exists(directory) ? try disk.list(directory) : [] }
-    return files.filter { $0.hasSuffix(fileEnding) }.map { String($0.dropLast(fileEnding.count)) }
-      .filter { $0 == own || $0.hasPrefix(own + ",") }
   }
 
   /// Checks a file if it is one of these. One that has never been written has no bytes but zeros.

@@ -1,0 +1,56 @@
+/// The identity of a topic: its publisher, its table and its action. Host and port are no part of it.
+///
+///     TopicKey("localhost:8848:local8848/trades/sums", isOtherNode: { _ in false }).text  // local,trades,sums
+struct TopicKey: Equatable {
+  enum Publisher: Equatable {
+    case local
+    case node(alias: String)
+    case group(id: Int)
+    /// A text that names no publisher.
+    case unknown(String)
+  }
+
+  let publisher: Publisher
+  /// The table and the action, each after a comma.
+  let path: String
+
+  /// - Parameters:
+  ///   - topic: a topic that scripts see, or the name of a file of offsets without its ending.
+  ///   - isOtherNode: whether an alias is that of another node. Any other address is a former one of this site.
+  init(_ topic: String, isOtherNode: (String) -> Bool) {
+    let text: String = Self.flattened(topic)
+    let name: Substring = text.prefix { $0 != "," }
+    path = String(text[name.endIndex...])
+    let address: [Substring] = name.split(separator: ":", omittingEmptySubsequences: false)
+    if address.count >= 3, Int(address[address.count - 2]) != nil {
+      let alias: String = String(address[address.count - 1])
+      publisher = isOtherNode(alias) ? .node(alias: alias) : .local
+    } else if name == "local" {
+      publisher = .local
+    } else if name.hasPrefix("node=") {
+      publisher = .node(alias: String(name.dropFirst(5)))
+    } else if let separator = name.lastIndex(of: "_"), let id = Int(name[separator...].dropFirst()) {
+      publisher = .group(id: id)
+    } else {
+      publisher = .unknown(String(name))
+    }
+  }
+
+  /// A topic with commas in place of its slashes.
+  static func flattened(_ topic: String) -> String { String(topic.map { $0 == "/" ? "," : $0 }) }
+
+  /// The name of its file of offsets, without the ending.
+  var text: String {
+    switch publisher {
+    case .local: "local" + path
+    case .node(let alias): "node=" + alias + path
+    case .group(let id): "group_\(id)" + path
+    case .unknown(let name): name + path
+    }
+  }
+
+  var names: (table: String, action: String) {
+    let parts: [Substring] = path.split(separator: ",", omittingEmptySubsequences: false)
+    return (parts.count > 1 ? String(parts[1]) : "", parts.dropFirst(2).joined(separator: "/"))
+  }
+}
