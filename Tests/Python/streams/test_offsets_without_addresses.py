@@ -1,4 +1,4 @@
-"""The offsets of release 0.7.0, whose files have the node's address in their names, resume under any address."""
+"""Offsets resume under any address, also those of release 0.7.0, whose files have an address in their names."""
 
 import shutil
 import subprocess
@@ -58,3 +58,33 @@ def test_a_removed_offset_does_not_return_from_another_address(tmp_path: Path) -
     script = f"""before = getTopicProcessedOffset("{OTHER}/ticks"); removeTopicOffset("{OTHER}/ticks")
         [before, getTopicProcessedOffset("{OLD}/ticks")]"""
     assert run(home, OTHER, script) == "[3,-1]"
+
+
+@pytest.mark.parametrize(("table", "action"), [("t" * 70, "a" * 300), ("t" * 240, "sums")])
+def test_long_topics_keep_their_own_offsets(tmp_path: Path, table: str, action: str) -> None:
+    (home := tmp_path / "home").mkdir()
+    start = f"""enableTableShareAndPersistence(streamTable(1:0, [`v], [INT]), "{table}", asynWrite=false)
+        def resume(end) {{
+            return subscribeTable(, "{table}", "{action}" + end, -2, size, persistOffset=true)
+        }}
+        def feed(v) {{ objByName("{table}").tableInsert(v); flushStreaming() }}
+        topics = "{OTHER}/{table}/{action}" + ["1", "2"]
+        def offsets(topics) {{ return each(getTopicProcessedOffset, topics) }}
+        """
+    assert run(home, OLD, start + 'resume("1"); resume("2"); feed(1 2); offsets(topics)') == "[1,1]"
+    assert run(home, OTHER, start + 'resume("1"); feed(3); offsets(topics)') == "[2,1]"
+    assert run(home, OTHER, start + "removeTopicOffset(topics[1]); offsets(topics)") == "[2,-1]"
+    assert run(home, OTHER, start + f'dropStreamTable("{table}"); offsets(topics)') == "[-1,-1]"
+
+
+def test_a_graph_with_the_longest_names_resumes(tmp_path: Path) -> None:
+    (home := tmp_path / "home").mkdir()
+    graph, table, engine = (letter * 89 for letter in "gte")
+    script = f"""g = createStreamGraph("{graph}")
+        g.source("{table}", `id`v, [INT, INT]).reactiveStateEngine(<[id, cumsum(v) as total]>)
+            .setEngineName("{engine}").keyedSink("totals", `id)
+        g.submit({{"enable": true}})
+        appendOrcaStreamTable("{table}", table([ID] as id, [1] as v)); flushStreaming()
+        exec total from orca_table.totals"""
+    assert run(home, OLD, script.replace("ID", "1")) == "[1]"
+    assert run(home, OTHER, script.replace("ID", "2")) == "[1,2]"

@@ -35,7 +35,7 @@ package enum PathWord {
     return encoded(word) == name ? word : name
   }
 
-  static func hash(_ word: String) -> UInt64 {
+  package static func hash(_ word: String) -> UInt64 {
     word.utf8.reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x0000_0100_0000_01B3 }
   }
 }

@@ -57,7 +57,11 @@ final class OffsetFolder: @unchecked Sendable {
   // MARK: Files
 
   private func path(_ name: String) -> String { FilePath.join(directory, name + TopicOffset.fileEnding) }
-  private func exists(_ name: String) throws -> Bool { try onDisk { try disk.exists(path(name)) } }
+
+  private func exists(_ name: String) throws -> Bool {
+    guard TopicKey.isFileName(name) else { return false }
+    return try onDisk { try disk.exists(path(name)) }
+  }
 
   /// The names of all files, without their endings.
   private func names() throws -> [String] {
@@ -67,14 +71,16 @@ final class OffsetFolder: @unchecked Sendable {
   }
 
   private func names(of own: TopicKey) throws -> [String] {
-    try names().filter { $0.hasSuffix(own.path) && key(of: $0) == own }
+    let text: String = own.text
+    return try names().filter { $0 == text || $0.hasSuffix(own.path) && key(of: $0) == own }
   }
 
   private func names(ofTable table: String) throws -> [String] {
-    let own: String = "," + TopicKey.flattened(table)
+    let own: String = TopicKey.flattened(table)
+    let starts: [String] = [",\(own),", ",\(TopicKey.shortened(own)),"]
     return try names().filter { name in
       let other: TopicKey = key(of: name)
-      return other.publisher == .local && (other.path == own || other.path.hasPrefix(own + ","))
+      return other.publisher == .local && starts.contains { (other.path + ",").hasPrefix($0) }
     }
   }
 

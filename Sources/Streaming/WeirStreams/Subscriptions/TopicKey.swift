@@ -1,3 +1,5 @@
+import WeirStorage
+
 /// The identity of a topic: its publisher, its table and its action. Host and port are no part of it.
 ///
 ///     TopicKey("localhost:8848:local8848/trades/sums", isOtherNode: { _ in false }).text  // local,trades,sums
@@ -39,14 +41,27 @@ struct TopicKey: Equatable {
   /// A topic with commas in place of its slashes.
   static func flattened(_ topic: String) -> String { String(topic.map { $0 == "/" ? "," : $0 }) }
 
-  /// The name of its file of offsets, without the ending.
+  /// The name of its file of offsets, without the ending. If that would be too long, a long table or action keeps its
+  /// start and ends with a hash.
   var text: String {
-    switch publisher {
-    case .local: "local" + path
-    case .node(let alias): "node=" + alias + path
-    case .group(let id): "group_\(id)" + path
-    case .unknown(let name): name + path
-    }
+    let start: String =
+      switch publisher {
+      case .local: "local"
+      case .node(let alias): "node=" + alias
+      case .group(let id): "group_\(id)"
+      case .unknown(let name): name
+      }
+    if Self.isFileName(start + path) { return start + path }
+    return "\(start),\(Self.shortened(names.table)),\(Self.shortened(Self.flattened(names.action)))"
+  }
+
+  /// Whether a file system takes this name with the ending of a file of offsets.
+  static func isFileName(_ text: String) -> Bool { text.utf8.count + TopicOffset.fileEnding.utf8.count <= 255 }
+
+  /// A name of at most 100 bytes for a part of a file name.
+  static func shortened(_ name: String) -> String {
+    guard name.utf8.count > 100 else { return name }
+    return String(decoding: name.utf8.prefix(80), as: UTF8.self) + "%" + String(PathWord.hash(name), radix: 16)
   }
 
   var names: (table: String, action: String) {
