@@ -66,14 +66,15 @@ extension ClusterLink {
     }
   }
 
-  func stopPublishing(_ table: String, _ action: String, to address: String, at site: Site) -> Bool {
+  func stopPublishing(_ table: String, _ action: String, to address: String, at site: Site) throws -> Bool {
     guard let cluster = try? cluster() else { return false }
-    return cluster.loop.perform {
+    return try cluster.loop.perform { () throws -> Bool in
       guard let node = cluster.nodes.first(where: { $0.life?.site === site }) else { return false }
       let feed = cluster.feeds.compactMap(\.feed).first { feed in
         guard let subscriber = feed.subscriber(at: node.id) else { return false }
         return (subscriber.tableName, subscriber.actionName, subscriber.address) == (table, action, address)
       }
+      try feed?.subscriber(at: node.id)?.requireControl()
       feed?.end(.value("\(node.alias) has stopped publishing it"))
       return feed != nil
     }
@@ -103,6 +104,7 @@ extension ClusterLink {
     }
     let action = try call.string(2, default: "")
     let subscription = try GroupSubscription(
+      table: try call.string(1), action: action,
       first: Self.portable("subscribeTable", call, without: index) { $0[Place.persistOffset] = .bool(true) },
       later: Self.portable("subscribeTable", call, without: index) {
         $0[Place.persistOffset] = .bool(true)
@@ -110,7 +112,7 @@ extension ClusterLink {
       },
       last: Self.portable("unsubscribeTable", call, without: 3) { $0[3] = .bool(false) },
       exists: Self.portable("existsSubscriptionTopic", call, without: 2) { $0[2] = .string(action) },
-      targets: StreamNode.ids(fedBy: call[Place.handler], in: call.session), of: call.session)
+      targets: NamedTargets(of: call[Place.handler], in: call.session), of: call.session)
     // After a restart of the process the log has the name and the offset of a subscription, but not its handler.
     let stored = group.loop.perform { () -> Int? in
       guard group.isRestored, group.subscriptions[name] == nil else { return nil }
@@ -152,6 +154,8 @@ extension ClusterLink {
     let group = try call.group(index, in: cluster)
     let node = try call.member(of: group, in: cluster)
     let name = Self.name(try call.string(1), try call.string(2, default: ""))
+    let subscriber: String? = group.loop.perform { group.subscriptions[name]?.user }
+    try call.session.requireAccess(toOffsetsOf: try call.string(1), subscriber: subscriber)
     _ = try group.commitAnywhere(.unsubscribe(name), for: node.id)
     group.loop.perform {
       guard let subscription = group.subscriptions.removeValue(forKey: name) else { return }
@@ -176,8 +180,13 @@ extension ClusterLink {
       return nil
     }
     let name = Self.name(table, action)
-    let group = cluster.loop.perform {
-      cluster.groups.first { $0.machine(of: node.id).subscriptions.contains { $0.name == name } }
+    let caller: StreamOwner? = StreamOwner.limitedCaller
+    let group: ReplicationGroup? = cluster.loop.perform {
+      cluster.groups.first { (group: ReplicationGroup) -> Bool in
+        // Another user's subscription of that name must not move the offset of the group.
+        if let caller, let known = group.subscriptions[name], known.user != caller.name { return false }
+        return group.machine(of: node.id).subscriptions.contains { $0.name == name }
+      }
     }
     return group.map { GroupOffsetStore($0, node.id, name) }
   }

@@ -102,7 +102,7 @@ extension ReplicationGroup {
 
   /// Whether the handler of a subscription names an engine, or the last checkpoint has them both.
   private func feeds(_ name: String, _ calls: GroupSubscription, _ engine: String, on node: NodeID) -> Bool {
-    calls.targets.contains(StreamNode.Kind.engine.id(engine))
+    calls.targets.ids.contains(StreamNode.Kind.engine.id(engine))
       || loop.perform { machine(of: node).checkpoints.snapshots[engine]?.offsets.contains { $0.name == name } == true }
   }
 
@@ -178,6 +178,12 @@ extension ClusterLink {
       throw error
     }
     if let former, former.creation !== recipe.creation { former.creation.end() }
+    guard let own = group.loop.perform({ group.engines.recipe(recipe.name) }), own.creation !== recipe.creation else {
+      return
+    }
+    session.notify(
+      "weir: raft group \(group.id) runs another definition of the engine `\(recipe.name)`, which replaces this one "
+        + "when \(node.alias) leads. To change the engine, drop it and create it on the leader.")
   }
 
   func didDrop(_ recipe: EngineRecipe) {

@@ -7,14 +7,18 @@ import WeirTables
 /// last rows of which the group knows that the handler has taken them.
 final class GroupSubscription: @unchecked Sendable {
   // Unchecked: the calls never change.
-  /// The ids of the `StreamNode`s that its handler was given or names.
-  let targets: [String]
+  /// The engines and tables that its handler was given or names.
+  let targets: NamedTargets
+  private let table: String
+  private let action: String
   private let first: PortableCall
   private let later: PortableCall
   private let last: PortableCall
   private let exists: PortableCall
   /// Later leaders run the handler with the rights and the file rules of the user who has subscribed.
   let author: SessionFactory
+  /// The name of that user.
+  let user: String
   private let notify: @Sendable (String) -> Void
 
   /// - Parameters:
@@ -23,21 +27,28 @@ final class GroupSubscription: @unchecked Sendable {
   ///   - last: unsubscribes.
   ///   - exists: tells whether a node has the subscription.
   init(
-    first: PortableCall, later: PortableCall, last: PortableCall, exists: PortableCall, targets: [String],
-    of session: SessionContext
+    table: String, action: String, first: PortableCall, later: PortableCall, last: PortableCall, exists: PortableCall,
+    targets: NamedTargets, of session: SessionContext
   ) {
+    self.table = table
+    self.action = action
     self.targets = targets
     (self.first, self.later, self.last, self.exists) = (first, later, last, exists)
     author = SessionFactory(inheriting: session)
+    user = session.principal.identity.name
     notify = session.site.settings.notify
   }
 
   /// - Parameter isNew: whether the handler has taken no rows yet.
   /// - Returns: the topic.
-  func begin(in session: SessionContext, isNew: Bool) throws -> Cell { try (isNew ? first : later).run(in: session) }
+  func begin(in session: SessionContext, isNew: Bool) throws -> Cell {
+    try targets.requireSameOwners(in: session)
+    return try (isNew ? first : later).run(in: session)
+  }
 
-  /// A node that has led only for a moment may not have subscribed.
+  /// A node that has led only for a moment may not have subscribed, or another user may have taken the name there.
   func end(in session: SessionContext) throws {
+    guard try !StreamHub.of(session).hasOnlyOthers(than: user, ofTable: table, action: action) else { return }
     if try exists.run(in: session).asInt64() != 0 { _ = try last.run(in: session) }
   }
 

@@ -49,6 +49,8 @@ final class LeaderLease: GroupLease {
 
   func owner(of engine: String) -> StreamOwner? { creation(of: engine)?.owner }
 
+  func hasRecipe(for engine: String) -> Bool { group.loop.perform { group.engines.recipe(engine) != nil } }
+
   /// Gives the creation of an engine its number in the log, unless it has it.
   /// - Throws: `<NoPrivilege>` if the group has an engine of that name of another user; as `commit`.
   func record(_ recipe: EngineRecipe) throws {

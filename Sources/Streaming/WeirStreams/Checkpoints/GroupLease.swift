@@ -12,6 +12,8 @@ package protocol GroupLease: AnyObject, Sendable {
   func snapshot(of engine: String) -> [UInt8]?
   /// The user whose engine the group knows by this name; nil for none, and for a snapshot of release 0.7.0.
   func owner(of engine: String) -> StreamOwner?
+  /// Whether the group moves an engine of this name to its leaders.
+  func hasRecipe(for engine: String) -> Bool
   /// Commits snapshots together with the offsets of the group's subscriptions.
   /// - Throws: `.value` after the term, and for an unknown outcome.
   func commit(_ snapshots: [(engine: String, bytes: [UInt8])], offsets: [(store: any OffsetStore, offset: Int)]) throws
@@ -33,6 +35,14 @@ extension Pipeline {
   }
 }
 
+extension StreamEngine {
+  /// Whether the part that a group knows by the name of this engine is this engine.
+  fileprivate func mayResume(with lease: any GroupLease) -> Bool {
+    guard lease.owner(of: name)?.admits(creator) ?? true else { return false }
+    return recipe?.groupID == lease.groupID || !lease.hasRecipe(for: name)
+  }
+}
+
 extension StreamHub {
   /// Gives the engines of a group the states of its last checkpoints, unless they have run in this term already.
   /// - Precondition: the subscriptions of earlier terms have ended.
@@ -49,7 +59,7 @@ extension StreamHub {
         return (engine, isInGroup, members.contains { $0.lease?.term ?? .max < lease.term })
       }
     }
-    let candidates: [Candidate] = saved.filter { lease.owner(of: $0.engine.name)?.admits($0.engine.creator) ?? true }
+    let candidates: [Candidate] = saved.filter { $0.engine.mayResume(with: lease) }
     var failure: (any Error)?
     for (engine, isInGroup, hasLed) in candidates {
       let bytes: [UInt8]? = lease.snapshot(of: engine.name)

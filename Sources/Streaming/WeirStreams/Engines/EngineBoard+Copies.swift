@@ -76,11 +76,14 @@ extension StreamEngine {
   }
 
   /// The engine of this name on the site of a session.
-  /// - Throws: `.name` if there is none, and `<NoPrivilege>` for that of another user.
+  /// - Throws: `.name` if there is none or an unrelated one, and `<NoPrivilege>` for that of another user.
   func namesake(in session: SessionContext) throws -> StreamEngine {
     let other: StreamEngine = try EngineBoard.of(session).engine(name)
     guard creator.admits(other.creator) || StreamOwner(of: session).admits(other.creator) else {
       throw KernelError.noPrivilege("The engine \(name) on \(session.site.alias) is that of another user")
+    }
+    if let own = recipe, !own.creation.isOver, other.recipe?.groupID != own.groupID {
+      throw KernelError(.name, "the engine `\(name)` on \(session.site.alias) is not that of raft group \(own.groupID)")
     }
     return other
   }

@@ -7,6 +7,8 @@ import WeirTables
 /// One creation of an engine in a Raft group. The nodes that have created the same engine share it.
 package final class EngineCreation: Sendable {
   private let state: Mutex<(number: Int?, isOver: Bool)> = Mutex((nil, false))
+  /// Whether `addAccessControl` has closed a copy, and so closes those of later leaders.
+  let isProtected: Atomic<Bool> = Atomic(false)
 
   /// Its index in the log of the group; nil until a leader has run the engine.
   package var number: Int? {
@@ -30,9 +32,11 @@ package final class EngineRecipe: Sendable {
   package let owner: StreamOwner
   /// The texts of the arguments and of the functions that they name, which are equal in all copies of an engine.
   private let definition: [String]
-  private let state: Mutex<(creation: EngineCreation, signature: [String])> = Mutex((EngineCreation(), []))
+  private let state: Mutex<EngineCreation> = Mutex(EngineCreation())
   private let call: PortableCall
   private let directory: String
+  /// The objects that its `outputHandler` names; nil without one.
+  private let targets: NamedTargets?
   /// The variables of the author's session that the metrics name.
   private let variables: [(name: String, value: Parcel)]
 
@@ -40,8 +44,8 @@ package final class EngineRecipe: Sendable {
   package var author: SessionFactory { call.factory }
 
   package var creation: EngineCreation {
-    get { state.withLock { $0.creation } }
-    set { state.withLock { $0.creation = newValue } }
+    get { state.withLock { $0 } }
+    set { state.withLock { $0 = newValue } }
   }
 
   /// Whether the engine of another recipe is a copy of this one's.
@@ -77,17 +81,32 @@ package final class EngineRecipe: Sendable {
     directory = try call.string(call.index(of: "snapshotDir"))
     let values: MetricValues = try MetricValues(of: call, over: inputs)
     variables = try values.globalNames.map { ($0, try Parcel(session.globals.value($0) ?? .missing)) }
+    if call.isGiven("outputHandler") {
+      targets = NamedTargets(of: call[call.index(of: "outputHandler")], in: session)
+    } else {
+      targets = nil
+    }
     owner = StreamOwner(of: session)
-    definition = [call.name, String(values.checksum)] + Self.texts(of: call)
+    definition = Self.definition(of: call, checksum: values.checksum)
   }
 
-  /// The place of the snapshots, and the fixed arguments of a handler, may differ between the nodes.
-  private static func texts(of call: borrowing Call) -> [String] {
+  /// The definition of an engine that a group may adopt although it has no recipe; empty outside of clusters.
+  static func definition(of call: borrowing Call, with snapshots: EngineSnapshots?) -> [String] {
+    guard let snapshots, call.session.site.network != nil, call.isGiven("snapshotDir") else { return [] }
+    return definition(of: call, checksum: snapshots.valuesChecksum)
+  }
+
+  /// The arguments that may differ between the nodes, as may the fixed arguments of a handler.
+  private static let localParameters: Set<String> = [
+    "dummyTable", "snapshotDir", "snapshotIntervalInMsgCount", "raftGroup",
+  ]
+
+  private static func definition(of call: borrowing Call, checksum: UInt64) -> [String] {
     let session: SessionContext = call.session
-    var texts: [String] = []
+    var texts: [String] = [call.name, String(checksum)]
     var code: [String] = []
     for index in 0..<call.count where call.has(index) && !call[index].isVoid {
-      if index == call.index(of: "snapshotDir") || index == call.index(of: "dummyTable") { continue }
+      if localParameters.contains(call.parameterName(index)) { continue }
       if call[index].function != nil {
         code.append(StreamHub.text(ofHandler: call[index]))
       } else if call[index].rowTarget != nil {
@@ -114,8 +133,6 @@ package final class EngineRecipe: Sendable {
   /// - Parameter name: the name that drops it.
   func register(as name: String, in session: SessionContext) throws {
     guard Self.running.value == nil else { return }
-    let signature: [String] = try EngineBoard.of(session).engine(self.name).signature
-    state.withLock { $0.signature = signature }
     do { try (session.site.network as? any PublishingNetwork)?.add(self, in: session) } catch {
       try EngineBoard.of(session).remove(name)
       throw error
@@ -127,13 +144,19 @@ package final class EngineRecipe: Sendable {
   /// - Throws: `.name` if an unrelated engine has the name, and the errors of the call.
   package func provide(in session: SessionContext) throws {
     precondition(creation.number != nil, "the engine \(name) is not in the log of its group")
+    try targets?.requireSameOwners(in: session)
     let board: EngineBoard = EngineBoard.of(session)
+    try provideCopy(on: board, in: session)
+    if creation.isProtected.load(ordering: .relaxed) { (board.own(name) as? StreamEngine)?.protect() }
+  }
+
+  private func provideCopy(on board: EngineBoard, in session: SessionContext) throws {
     if let copy = board.own(name) as? StreamEngine, let own = copy.recipe, own.groupID == groupID {
       if own.creation.number == creation.number { return }
       board.retire(copy)
     } else if let other = board.own(name) {
       guard let engine = other as? StreamEngine, engine.recipe == nil, owner.admits(engine.creator),
-        engine.signature == state.withLock({ $0.signature })
+        engine.callTexts == definition
       else {
         throw KernelError(.name, "an unrelated engine has its name", hint: "drop that engine, and transfer the lead")
       }

@@ -23,6 +23,7 @@ extension StreamCatalog {
       let (table, action) = (try call.publisherName(1), try call.string(2, default: ""))
       let hub = try StreamHub.of(call.session)
       let topic = hub.topic(table, action, at: try SubscriptionArguments.server(call, 0), call.session.site)
+      if try call.bool(3, default: true) { try hub.requireAccess(toOffsetOf: topic, in: call.session) }
       guard try hub.unsubscribe(topic) else {
         throw KernelError.value("The subscription to \(table)/\(action) doesn't exist.")
       }
@@ -38,9 +39,12 @@ extension StreamCatalog {
       let names = actions.dropFirst().dropLast().split(separator: ",", omittingEmptySubsequences: false)
       for action in isList ? names.map(String.init) : [actions] {
         let topic = hub.topic(table, action, at: nil, site)
+        if site.names.contains(address), hub.hasSubscription(topic), try call.bool(4, default: true) {
+          try hub.requireAccess(toOffsetOf: topic, in: call.session)
+        }
         if site.names.contains(address), try hub.unsubscribe(topic) {
           if try call.bool(4, default: true) { _ = try hub.removeOffset(of: topic) }
-        } else if network?.stopPublishing(table, action, to: address, at: site) != true,
+        } else if try network?.stopPublishing(table, action, to: address, at: site) != true,
           !hub.stopPublishing(table, action, to: address, for: call.session), call.session.peer == nil
         {
           // A client gets no error: it cannot know whether its subscription has ended already.
@@ -73,7 +77,9 @@ extension StreamCatalog {
     },
     Builtin("removeTopicOffset(topic)") { call in
       let topic = try call.string(0)
-      guard try StreamHub.of(call.session).removeOffset(of: topic) else {
+      let hub = try StreamHub.of(call.session)
+      try hub.requireAccess(toOffsetOf: topic, in: call.session)
+      guard try hub.removeOffset(of: topic) else {
         throw call.invalid(0, "has no stored offset: '\(topic)'")
       }
       return .missing

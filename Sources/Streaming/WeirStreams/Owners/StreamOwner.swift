@@ -20,7 +20,7 @@ package struct StreamOwner: Sendable, Equatable {
   }
 
   /// The user of the calling task; nil for one who may have every part, and in the process's own work.
-  static var limitedCaller: StreamOwner? {
+  package static var limitedCaller: StreamOwner? {
     guard AccessGate.isActive, let caller = Principal.current, let users = caller.policy as? UserDirectory else {
       return nil
     }
@@ -38,6 +38,16 @@ package struct StreamOwner: Sendable, Equatable {
     accountCreated == 0 || site.users.user(name)?.created == accountCreated ? name : UserDirectory.administrator
   }
 
+  /// The account in the header of a snapshot.
+  var text: String { "\(accountCreated) \(name)" }
+
+  init(text: Substring) {
+    let number: Substring = text.prefix { $0 != " " }
+    name = String(text[number.endIndex...].dropFirst())
+    accountCreated = Int64(number) ?? 0
+    isAdministrator = false
+  }
+
   package func encode(into encoder: inout ByteEncoder) {
     encoder.add(name)
     encoder.add(accountCreated)
@@ -49,5 +59,15 @@ package struct StreamOwner: Sendable, Equatable {
     name = try decoder.text()
     accountCreated = try decoder.number(Int64.self)
     isAdministrator = try decoder.number(UInt8.self) != 0
+  }
+}
+
+extension SessionContext {
+  /// Checks that the user may remove the offset of a subscription to a table.
+  /// - Parameter subscriber: the user who has subscribed; nil if the subscription has ended.
+  /// - Throws: `<NoPrivilege>`
+  package func requireAccess(toOffsetsOf table: String, subscriber: String?) throws {
+    guard !isAdministrator, subscriber != principal.identity.name, shared.value(table) != nil else { return }
+    try shared.require(.read, to: table)
   }
 }

@@ -19,7 +19,7 @@ package struct StreamViewer {
     user = StreamOwner(of: session)
   }
 
-  private func sees(_ node: PipelineNode?) -> Bool { node?.owner?.user.admits(user) ?? true }
+  private func sees(_ node: PipelineNode?) -> Bool { node?.owner?.admits(user) ?? true }
   private func controls(_ creator: String) -> Bool { user.isAdministrator || user.name == creator }
 
   /// In alphabetical order.
@@ -54,7 +54,7 @@ package struct StreamViewer {
   /// The subscriptions by which nodes get the rows of this site's tables.
   var remoteSubscribers: [TableSubscriber] {
     let all: [TableSubscriber] = (session.site.network as? any PublishingNetwork)?.subscribers(of: session.site) ?? []
-    return all.filter { ($0.owner?.user.admits(user) ?? true) && mayRead($0.tableName) }
+    return all.filter { ($0.owner?.admits(user) ?? true) && mayRead($0.tableName) }
   }
 
   private func mayRead(_ table: Table) -> Bool { (try? table.require(.read)) != nil }

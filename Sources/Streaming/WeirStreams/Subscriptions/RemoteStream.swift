@@ -48,7 +48,7 @@ package protocol PublishingNetwork: SiteNetwork {
 
   /// Stops sending the rows of a table of `site` to a subscriber.
   /// - Returns: false when there is no such subscription.
-  func stopPublishing(_ table: String, _ action: String, to address: String, at site: Site) -> Bool
+  func stopPublishing(_ table: String, _ action: String, to address: String, at site: Site) throws -> Bool
 
   /// Where a group keeps the offset of such a subscription; nil for any other one.
   func offsetStore(_ table: String, _ action: String, at site: Site) -> (any OffsetStore)?
@@ -78,6 +78,9 @@ package struct TableSubscriber {
     self.owner = owner
     (self.tableName, self.actionName, self.address, self.lastOffset) = (tableName, actionName, address, lastOffset)
   }
+
+  /// - Throws: `<NoPrivilege>` if it is a part of another user's stream graph.
+  package func requireControl() throws { try owner?.requireControl(of: "\(tableName)/\(actionName)") }
 }
 
 /// A stream table that other sites publish. Its rows come to a table on this site.

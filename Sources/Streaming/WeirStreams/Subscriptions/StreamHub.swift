@@ -177,6 +177,14 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// The last offset that was stored for a topic; nil for none.
   func processedOffset(of topic: String) throws -> Int? { try offsetFolder.stored(topic) }
 
+  /// A removed offset makes a pipeline count its rows again, so only a user who may read them removes another's.
+  /// - Throws: `<NoPrivilege>`
+  func requireAccess(toOffsetOf topic: String, in session: SessionContext) throws {
+    let known: Subscription? = monitor.withLock { topics[topic] }
+    if let known, !known.options.persistsOffset { return }
+    try session.requireAccess(toOffsetsOf: offsetFolder.key(of: topic).names.table, subscriber: known?.runner.user)
+  }
+
   /// - Returns: false when none was stored.
   /// - Throws: `.value` while there is such a subscription, which would store it again.
   func removeOffset(of topic: String) throws -> Bool {
@@ -298,6 +306,12 @@ package final class StreamHub: SiteService, @unchecked Sendable {
 
   func hasSubscribers(_ table: String) -> Bool {
     monitor.withLock { actions[table] != nil || publications.contains { $0.tableName == table } }
+  }
+
+  /// Whether there are subscriptions with these names, and none is that of `user`.
+  package func hasOnlyOthers(than user: String, ofTable table: String, action: String) -> Bool {
+    let alike: [Subscription] = monitor.withLock { actions[table]?[action] ?? [] }
+    return !alike.isEmpty && !alike.contains { $0.runner.user == user }
   }
 
   func hasSubscription(_ topic: String) -> Bool { monitor.withLock { topics[topic] != nil } }
