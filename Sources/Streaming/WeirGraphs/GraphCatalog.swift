@@ -25,12 +25,12 @@ package enum GraphCatalog {
   /// Starts the graphs that the clients of a server have submitted. Errors are reported, and leave their files.
   /// - Parameters:
   ///   - sessions: makes remote sessions.
-  ///   - awaitReplicas: waits until the site has its replicated tables, and returns whether it has.
+  ///   - awaitReplicas: waits for the replicated tables of the site. Returns those that it has; nil if it has all.
   /// - Returns: false if it has left graphs and tables for a later call, because they need these replicas.
   @discardableResult
   package static func resumeGraphs(
     at site: Site, sessions: SessionFactory, cancellation: Cancellation = Cancellation(),
-    awaitReplicas: () -> Bool = { true }
+    awaitReplicas: () -> Set<String>? = { nil }
   ) -> Bool {
     let session: SessionContext = sessions.makeSession(at: site, cancellation: cancellation)
     do {

@@ -8,8 +8,6 @@ import pytest
 from test_serve_cluster import GROUP, NODES, SAMPLE, Cluster, cluster, eventually  # noqa: F401
 from test_wire_bytes import Client, call, string
 
-pytestmark = pytest.mark.optimised
-
 PASSWORD = "secret1"
 ACCOUNTS = f'for (user in `ann`bob) createUser(user, "{PASSWORD}")'
 TABLES = "for (name in `pays`totals) haStreamTable(11, table(1:0, `id`v, [INT, LONG]), name, 100000, `id)"
@@ -57,7 +55,7 @@ class Accounts:
         self.served.stop(signal.SIGKILL)
 
 
-@pytest.mark.parametrize("is_stored", [False, True])
+@pytest.mark.parametrize("is_stored", [pytest.param(False, marks=pytest.mark.optimised), True])
 def test_owners_outlive_the_process(cluster: Cluster, is_stored: bool) -> None:  # noqa: F811
     accounts = Accounts(cluster)
     if is_stored:
@@ -75,6 +73,7 @@ def test_owners_outlive_the_process(cluster: Cluster, is_stored: bool) -> None: 
     accounts.pay(2, [1, 2])
 
 
+@pytest.mark.optimised
 def test_a_graph_starts_when_its_node_has_caught_up(cluster: Cluster) -> None:  # noqa: F811
     accounts = Accounts(cluster)
     accounts.start()
@@ -89,3 +88,42 @@ def test_a_graph_starts_when_its_node_has_caught_up(cluster: Cluster) -> None:  
     eventually(lambda: accounts.client("admin", home).run(status) == ["running", "running"])
     accounts.client("admin").run('appendOrcaStreamTable("ticks", table([2] as v))')
     eventually(lambda: accounts.client("admin", home).run("exec total from orca_table.sums")[-1:] == [7])
+
+
+@pytest.mark.optimised
+def test_a_graph_waits_only_for_its_own_groups(cluster: Cluster) -> None:  # noqa: F811
+    accounts = Accounts(cluster)
+    cluster.configuration.write_text(GROUP.replace("NODE3", "NODE3,12:NODE1:NODE4:NODE5"))
+    accounts.start()
+    for group in [11, 12]:
+        script = f"""g = createStreamGraph("g{group}")
+            g.haSource("ticks{group}", [`v], [INT], {group}, 100000).sink("copies{group}"); g.submit()"""
+        lead = f"""try {{
+                leader = getStreamingLeader({group})
+                if (leader != `NODE1) transferStreamingLeader({group}, `NODE1)
+            }} catch (ex) {{ leader = "" }}
+            leader"""
+        eventually(lambda lead=lead: cluster.controller.run(lead) == "NODE1")
+        accounts.client("admin", "NODE1").run(script)
+    cluster.controller.run("crashDataNode(`NODE4`NODE5`NODE1); startDataNode(`NODE1)")
+    status = "exec status from getStreamGraphMeta()"
+    eventually(lambda: accounts.client("admin", "NODE1").run(status) == ["running", "stopped"])
+    assert "ticks12 has a leader" in accounts.client("admin", "NODE1").run("getStreamGraphMeta().reason[1]")
+    cluster.controller.run("startDataNode(`NODE4)")
+    eventually(lambda: accounts.client("admin", "NODE1").run(status) == ["running", "running"])
+
+
+@pytest.mark.optimised
+def test_a_node_that_stops_hands_on_its_last_results(cluster: Cluster) -> None:  # noqa: F811
+    accounts = Accounts(cluster)
+    accounts.start()
+    home = cluster.leader()
+    other = next(node for node in NODES if node != home)
+    accounts.client("admin", home).run("""def slow(rows) { sleep(300 * rows.size()); return rows }
+        g = createStreamGraph("slow")
+        g.source("ticks", [`v], [INT]).map(slow).haSink("copies", 11, 100000); g.submit()
+        def feed() { for (v in 1..6) appendOrcaStreamTable("ticks", table([v] as v)) }
+        submitJob("feed", "", feed)
+        do { sleep(10) } while (useOrcaStreamTable("ticks", size) < 6)""")
+    cluster.controller.run(f"stopDataNode(`{home})")
+    eventually(lambda: accounts.client("admin", other).run("exec v from orca_table.copies") == [1, 2, 3, 4, 5, 6])

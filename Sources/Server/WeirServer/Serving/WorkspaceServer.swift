@@ -60,8 +60,9 @@ package final class WorkspaceServer: Sendable {
         at: site, sessions: storedSessions, cancellation: gate.restoration, awaitReplicas: awaitReplicas)
       if !gate.isClosed { StoredJobs.start(at: site, sessions: storedSessions) }
       return isComplete
-    } later: { [self] in
-      GraphCatalog.resumeGraphs(at: site, sessions: storedSessions, cancellation: gate.restoration)
+    } later: { [self] awaitReplicas in
+      GraphCatalog.resumeGraphs(
+        at: site, sessions: storedSessions, cancellation: gate.restoration, awaitReplicas: awaitReplicas)
     }
   }
 

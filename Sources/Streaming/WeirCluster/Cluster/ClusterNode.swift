@@ -77,6 +77,8 @@ final class ClusterNode: @unchecked Sendable {
   private var endpoint: (host: String, port: Int)?
   /// Whether the site of a served node is still closing, so that the node cannot start yet.
   var isEnding = false
+  /// Whether it is ending after an orderly stop, so that its subscriptions get their last rows.
+  var isDraining: Bool = false
   /// Gets what scripts print here.
   private let print: (String) -> Void
   /// Whether the node answers nobody for a while, and its scripts stand still.

@@ -1,8 +1,18 @@
+import Synchronization
 import WeirHost
 import WeirRaft
 import WeirRuntime
 import WeirStreams
 import WeirTables
+
+/// A write of a stream graph whose outcome is not known yet.
+struct ForwardedWrite {
+  let id: WriteID
+  /// Whether a task is sending it.
+  var isRunning: Bool = true
+  /// Nil for a write that nobody will try again.
+  weak var batch: RetriedWrite?
+}
 
 // The writes of stream graphs. A graph stays on its node, so its writes go to whichever node leads.
 extension ReplicationGroup {
@@ -14,22 +24,29 @@ extension ReplicationGroup {
   /// - Throws: what the command was refused for; `.writeConflict` if no leader has confirmed it.
   func forward(_ command: GroupCommand, of graph: PipelineOwner, from node: NodeID) throws -> CommandResult {
     let site: Site? = nodes[node].life?.site
-    let (writer, write): (Int, WriteID) = loop.perform {
-      // A client of `AppliedWrites` has one write under way.
-      var writer: Int = 0
-      while !busyWriters.insert(writer).inserted { writer += 1 }
-      // The term tells the tickets of this process from those of an earlier one. Each attempt counts as a repetition.
-      let sequence: Int = (Int(servers[node].node.currentTerm) << 40) + makeTicket()
-      return (writer, WriteID(client: " graph \(writer)", sequence: -sequence, ordinal: 1))
+    let batch: RetriedWrite? = RetriedWrite.current
+    let (writer, write): (Int, WriteID) = loop.perform { beginWrite(of: batch, from: node) }
+    var isConfirmed: Bool = false
+    defer {
+      loop.perform {
+        if isConfirmed { forwardedWrites[writer] = nil } else { forwardedWrites[writer]?.isRunning = false }
+      }
     }
-    defer { loop.perform { _ = busyWriters.remove(writer) } }
     let content: LogEntry.Content = .command(session: 0, sequence: 0, try GroupCommand.once(write, command).encoded())
     let clock: any Clock = nodes[node].host.clock
     let limit: Int64 = PipelineOwner.keepsRefusedRows ? 2 * patience : max(2 * patience, Self.forwardingNanosecondsMax)
     let end: Int64 = clock.monotonicNanoseconds().clampedSum(limit)
-    while clock.monotonicNanoseconds() < end, !graph.cancellation.isRequested, let site, nodes[node].life?.site === site
-    {
-      guard let leader = try findLeader(for: node, atMost: settings.heartbeatInterval) else { continue }
+    var attemptCount: Int = 0
+    defer { if attemptCount > 1 { graph.waitingWriteCount.subtract(1, ordering: .relaxed) } }
+    while clock.monotonicNanoseconds() < end, !graph.cancellation.isRequested {
+      let isRunning: Bool = site != nil && nodes[node].life?.site === site
+      guard isRunning || loop.perform({ nodes[node].isDraining && hasRunningMajority }) else { break }
+      attemptCount += 1
+      if attemptCount == 2 { graph.waitingWriteCount.add(1, ordering: .relaxed) }
+      // A node that stops has no server any more, and so finds the leader as a client does.
+      guard let leader = try findLeader(for: isRunning ? node : nil, atMost: settings.heartbeatInterval) else {
+        continue
+      }
       let answer: Answer?
       do { answer = try ask(leader, atMost: patience) { .propose(content, ticket: $0) } } catch let error as KernelError
         where error.kind == .io
@@ -37,11 +54,45 @@ extension ReplicationGroup {
         // The leader has stopped since it was found.
         answer = nil
       }
-      if case .applied(let outcome)? = answer { return try result(of: outcome) }
+      if case .applied(let outcome)? = answer {
+        isConfirmed = true
+        return try result(of: outcome)
+      }
       clock.sleep(nanoseconds: Self.forwardingPause)
     }
     throw KernelError(
       .value, "no leader of raft group \(id) has confirmed the write",
       hint: "most members must be running: see `getRaftStatus(\(id))`", cause: .writeConflict)
+  }
+
+  private var hasRunningMajority: Bool {
+    let members: [NodeID] = Array(membership.members)
+    return 2 * members.filter { servers[$0].isUp }.count > members.count
+  }
+
+  /// Waits for a short time until a node has applied the entries that any member has.
+  /// - Throws: `.interrupted`
+  func awaitLeader(on node: NodeID) throws {
+    guard let goal = loop.perform({ latestReplica.map(appliedIndex) }) else { return }
+    _ = try loop.wait(for: "the entries of raft group \(id)", atMost: patience) { () -> Bool? in
+      appliedIndex(of: node) >= goal || nodes[node].life == nil ? true : nil
+    }
+  }
+
+  /// Returns the id of a write, with the number of its client. A client has one write until that is confirmed.
+  /// - Precondition: called under the monitor of the event loop.
+  private func beginWrite(of batch: RetriedWrite?, from node: NodeID) -> (Int, WriteID) {
+    forwardedWrites = forwardedWrites.filter { $0.value.isRunning || $0.value.batch != nil }
+    if let batch, let known = forwardedWrites.first(where: { $0.value.batch === batch }) {
+      forwardedWrites[known.key]?.isRunning = true
+      return (known.key, known.value.id)
+    }
+    var writer: Int = 0
+    while forwardedWrites[writer] != nil { writer += 1 }
+    // The term tells the tickets of this process from those of an earlier one. Each attempt counts as a repetition.
+    let sequence: Int = (Int(servers[node].node.currentTerm) << 40) + makeTicket()
+    let id: WriteID = WriteID(client: " graph \(writer)", sequence: -sequence, ordinal: 1)
+    forwardedWrites[writer] = ForwardedWrite(id: id, batch: batch)
+    return (writer, id)
   }
 }

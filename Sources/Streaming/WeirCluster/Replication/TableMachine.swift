@@ -57,6 +57,8 @@ struct TableMachine: StateMachine {
       retentionMinutes: member.definition.retentionMinutes, files: member.files)
   }
 
+  var tableNames: [String] { members.map(\.definition.name) }
+
   /// Releases the locks of the files.
   func close() { for member in members { member.files?.close() } }
 

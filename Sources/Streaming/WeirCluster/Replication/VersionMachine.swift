@@ -1,5 +1,6 @@
 import WeirLog
 import WeirStorage
+import WeirStreams
 import WeirTables
 
 /// The replicated MVCC tables of a group on one node.
@@ -31,7 +32,10 @@ struct VersionMachine {
   func id(of table: Table) -> Int? { members.first { $0.table === table }?.id }
   func definition(of id: Int) -> VersionDefinition? { members.first { $0.id == id }?.definition }
 
-  /// The index of the entry that changed a table last; nil when `snapshot` is outdated.
+  /// The index of the entry that changed a table last; nil for a dropped table.
+  func lastChange(of id: Int) -> Int? { members.first { $0.id == id }?.lastChange }
+
+  /// The same; nil also when `snapshot` is outdated.
   func lastChange(of id: Int, in snapshot: TableSnapshot) -> Int? {
     guard let member = members.first(where: { $0.id == id }), member.table.version === snapshot.version else {
       return nil
@@ -184,7 +188,24 @@ final class VersionReplicator: ChangeSink, @unchecked Sendable {
     }
     defer { group.loop.perform { next = nil } }
     // For a dropped table, `apply` gives the error.
-    _ = try group.commit(.versions(.changeRows(table: table, base: base ?? 0, tag: tag, change)), on: node)
+    let command: GroupCommand = .versions(.changeRows(table: table, base: base ?? 0, tag: tag, change))
+    if let graph = PipelineOwner.ofTask { return try forward(command, base: base, of: graph) }
+    _ = try group.commit(command, on: node)
+  }
+
+  /// A change builds on this node's version of the table, so the node catches up before the next one.
+  /// - Throws: `.writeConflict` if that version was outdated.
+  private func forward(_ command: GroupCommand, base: Int?, of graph: PipelineOwner) throws {
+    do { _ = try group.forward(command, of: graph, from: node) } catch let error as KernelError
+      where error.kind == .value && error.cause == nil
+    {
+      try group.awaitLeader(on: node)
+      let latest: Int? = group.loop.perform { group.machine(of: node).versions.lastChange(of: table) }
+      guard latest != nil, latest != base else { throw error }
+      throw KernelError(.value, error.text, cause: .writeConflict)
+    }
+    // The change is committed, so an interrupted wait must not make it look failed.
+    try? group.awaitLeader(on: node)
   }
 
   func takeNext(_ tag: Int) -> TableSnapshot? {

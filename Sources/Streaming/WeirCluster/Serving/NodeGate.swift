@@ -71,24 +71,30 @@ package final class NodeGate: @unchecked Sendable {
 
   // MARK: Stored work
 
-  /// Waits until the replicas of the node have caught up. Returns false if they have not.
-  package typealias CatchingUp = () -> Bool
+  /// Returns the replicated tables in which the node has caught up; nil if it has in all its groups.
+  package typealias CatchingUp = () -> Set<String>?
 
   /// Starts the stored work of the node on a task of its own, because callers hold locks that this work needs.
   /// Requests wait for `first`.
   /// - Parameters:
   ///   - first: gets a short wait. Returns false if some work needs replicas that have not caught up.
-  ///   - later: is then called when they have.
+  ///   - later: is then called each time that the node has caught up in a further group, until it returns true.
   /// - Throws: when the system refuses the thread.
   package func restore(
-    _ first: @escaping @Sendable (CatchingUp) -> Bool, later: @escaping @Sendable () -> Void
+    _ first: @escaping @Sendable (CatchingUp) -> Bool, later: @escaping @Sendable (CatchingUp) -> Bool
   ) throws {
     setRestoring(true, hasTask: true)
     do {
       _ = try site.host.threads.start(name: "weir node start", stackBytes: sessionStackBytes) { [self] in
-        let isComplete: Bool = first { awaitReplicas(isBrief: true) }
+        var current: Set<Int> = []
+        var isComplete: Bool = first { awaitReplicas(&current, isBrief: true) }
         setRestoring(false, hasTask: true)
-        if !isComplete, awaitReplicas(isBrief: false) { later() }
+        while !isComplete {
+          let formerCount: Int = current.count
+          let tables: Set<String>? = awaitReplicas(&current, isBrief: false)
+          guard !isClosed, tables == nil || current.count > formerCount else { break }
+          isComplete = later { tables }
+        }
         setRestoring(false, hasTask: false)
       }
     } catch {
@@ -104,9 +110,10 @@ package final class NodeGate: @unchecked Sendable {
     }
   }
 
-  private func awaitReplicas(isBrief: Bool) -> Bool {
+  private func awaitReplicas(_ current: inout Set<Int>, isBrief: Bool) -> Set<String>? {
     // A cluster that was dropped has no replicas to wait for.
-    (try? (site.network as? ClusterLink)?.cluster().awaitReplicas(behind: self, isBrief: isBrief)) == true
+    guard let cluster = try? (site.network as? ClusterLink)?.cluster() else { return [] }
+    do { return try cluster.awaitReplicas(behind: self, current: &current, isBrief: isBrief) } catch { return [] }
   }
 
   /// Waits for `first` of `restore`; after `close`, for the end of its task. It gives up on work that does not return.

@@ -61,20 +61,30 @@ extension SimulatedCluster {
   }
 
   /// Waits until a node has the entries that the leaders of its stream tables have applied.
-  /// - Parameter isBrief: whether it gives up after the time of an election.
-  /// - Returns: false then, and when the node stops.
-  func awaitReplicas(behind gate: NodeGate, isBrief: Bool) throws -> Bool {
+  /// - Parameters:
+  ///   - current: the ids of the groups in which it has them.
+  ///   - isBrief: whether it waits for all groups, but only for the time of an election. Else it waits for one more.
+  /// - Returns: the tables of the current groups; nil if all groups are current.
+  func awaitReplicas(behind gate: NodeGate, current: inout Set<Int>, isBrief: Bool) throws -> Set<String>? {
     var goals: [Int: LogIndex] = [:]
+    var known: Set<Int> = current
+    let formerCount: Int = current.count
+    var tables: Set<String>? = []
     let patience: Int64 = isBrief ? configuration.raft.electionTimeout * 3 : .max
-    let isCurrent: Bool? = try loop.wait(for: "the replicas of \(gate.site.alias)", atMost: patience) { () -> Bool? in
-      if gate.isClosed { return false }
-      for group in groups(of: gate.node, with: .streamTables) {
+    _ = try loop.wait(for: "the replicas of \(gate.site.alias)", atMost: patience) { () -> Bool? in
+      if gate.isClosed { return true }
+      let own: [ReplicationGroup] = groups(of: gate.node, with: .streamTables)
+      for group in own {
         if goals[group.id] == nil { goals[group.id] = group.activeLeader.map(group.appliedIndex) }
-        guard let goal = goals[group.id], group.appliedIndex(of: gate.node) >= goal else { return nil }
+        guard let goal = goals[group.id], group.appliedIndex(of: gate.node) >= goal else { continue }
+        known.insert(group.id)
       }
-      return true
+      let ready: [ReplicationGroup] = own.filter { known.contains($0.id) }
+      tables = ready.count == own.count ? nil : Set(ready.flatMap { $0.machine(of: gate.node).tableNames })
+      return tables == nil || !isBrief && known.count > formerCount ? true : nil
     }
-    return isCurrent == true
+    current = known
+    return tables
   }
 
   // MARK: Ends
@@ -87,10 +97,14 @@ extension SimulatedCluster {
     service.ports.close(node.alias)
     life.site.incomingCalls.end()
     node.isEnding = true
+    node.isDraining = isWanted
     let end: @Sendable () -> Void = { [loop] in
       life.gate?.awaitRestoration()
       life.end(isWanted: isWanted)
-      loop.perform { node.isEnding = false }
+      loop.perform {
+        node.isEnding = false
+        node.isDraining = false
+      }
     }
     do { _ = try host.threads.start(name: "weir node end", stackBytes: sessionStackBytes, end) } catch { end() }
   }
