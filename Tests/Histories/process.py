@@ -16,6 +16,7 @@ import select
 import shutil
 import subprocess
 import tempfile
+import time
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
@@ -106,6 +107,14 @@ class Process:
         self.settings = self.settings if settings is None else settings
         self.environment = self.environment if environment is None else environment
         self._start()
+
+    def kill_during(self, text: str, seconds: float) -> None:
+        """Begins a text, and sends SIGKILL after a while. `restart` has to follow."""
+        self.script.append(text)
+        self._child.stdin.write((text + NEXT_CELL).encode())
+        self._child.stdin.flush()
+        time.sleep(seconds)
+        self.stop(kill=True)
 
     def stop(self, kill: bool = False) -> None:
         """Ends the process and keeps its files."""

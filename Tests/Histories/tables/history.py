@@ -82,6 +82,7 @@ OTHERS = {
     physical.restore_home: 0.7,
     full_disk: 2,
     physical.lose_manifest: 0.4,
+    physical.compact: 1.5,
 }
 OPERATIONS = {operation.__name__: operation for operation in WRITES | OTHERS}
 WEIGHTS = {operation.__name__: weight for operation, weight in (WRITES | OTHERS).items()}

@@ -1,4 +1,4 @@
-"""Operations that must change no answer: restarts, kills, flushes and other settings; and backups of the home."""
+"""Operations that must change no answer: restarts, kills, flushes, compactions, settings and backups of the home."""
 
 import shutil
 import subprocess
@@ -58,6 +58,18 @@ def kill(state: State) -> bool:
 def flush(state: State) -> bool:
     state.judge(state.attempt(state.chance.choice(FLUSHES), state.scopes())[0].error, None)
     return True
+
+
+def compact(state: State) -> bool:
+    """Compacts all partitions. Some compactions end with a kill."""
+    function = state.chance.choice(["triggerTSDBCompaction", "triggerPKEYCompaction"])
+    text = f"{function}(exec chunkId from getChunksMeta(top=0))"
+    state.judge(state.attempt(text, state.scopes())[0].error, None)
+    if state.chance.random() < 0.7:
+        return True
+    state.verify()
+    state.process.kill_during(f"do {{ {text} }} while (true)", seconds=state.chance.uniform(0, 0.02))
+    return kill(state)
 
 
 def query(state: State) -> bool:

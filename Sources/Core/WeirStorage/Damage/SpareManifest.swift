@@ -78,7 +78,8 @@ package enum SpareNotice {
       + "makes one"
   }
 
-  static func give(for path: String, _ error: HostError) { receiver.withLock { $0 }?(text(for: path, error)) }
+  static func give(for path: String, _ error: HostError) { give(text(for: path, error)) }
+  static func give(_ text: String) { receiver.withLock { $0 }?(text) }
 }
 
 extension HomeCheck {

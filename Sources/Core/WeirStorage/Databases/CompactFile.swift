@@ -45,6 +45,9 @@ final class CompactFile: Sendable {
       case .packed(let bytes, _):
         directory.add(UInt8(1))
         file.add(bytes)
+      case .image(let bytes, let isPacked):
+        directory.add(UInt8(isPacked ? 1 : 0))
+        file.add(bytes)
       }
       directory.add(UInt32(file.bytes.count - start))
       directory.add(file.bytes.withUnsafeBytes { Checksum.of(UnsafeRawBufferPointer(rebasing: $0[start...])) })
@@ -73,6 +76,8 @@ final class CompactFile: Sendable {
     self.entries = entries
   }
 
+  var columnCount: Int { entries.count }
+
   func isPacked(_ column: Int) -> Bool { entries[column]?.isPacked ?? false }
 
   /// Returns the part of the file's bytes that holds a column.
@@ -93,7 +98,9 @@ extension DatabaseFile.Content {
   var byteCount: Int {
     switch self {
     case .plain(let encoded): encoded.byteCount
-    case .packed(let bytes, _): bytes.count
+    case .packed(let bytes, _), .image(let bytes, _): bytes.count
     }
   }
+
+  var isImage: Bool { if case .image = self { true } else { false } }
 }

@@ -38,6 +38,8 @@ final class DatabaseFile: Sendable {
   enum Content {
     case packed(bytes: [UInt8], identity: ColumnFile.Identity)
     case plain(EncodedColumn)
+    /// The bytes of a column in one compact file, which move to another one.
+    case image([UInt8], isPacked: Bool)
 
     init(_ column: Vector) throws {
       self =

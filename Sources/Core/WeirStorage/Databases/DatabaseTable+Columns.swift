@@ -1,6 +1,7 @@
+import WeirHost
 import WeirTables
 
-// Changes of a table's definition: they write a new manifest, and no column file.
+// Changes of a table's definition. Only a drop and a change of type write more than a manifest.
 extension DatabaseTable {
   /// Appends columns of nulls.
   package func addColumns(_ names: [String], like columns: [Vector]) throws {
@@ -22,7 +23,9 @@ extension DatabaseTable {
   }
 
   package func dropColumns(_ names: [String], by function: String) throws {
-    try changeDefinition(.drop(function)) { definition in
+    try check(.drop(function))
+    try altering {
+      var definition: TableDefinition = definition
       for name in names {
         let name = try definition.require(name)
         if definition.partitionColumns.contains(name) { throw KernelError.value("Can't drop a partitioning column.") }
@@ -33,6 +36,16 @@ extension DatabaseTable {
       }
       definition.olderCount = nil
       guard !definition.columns.isEmpty else { throw KernelError.value("A table must have at least one column.") }
+      func drop(erases: Bool) throws {
+        var write: PartitionWrite = PartitionWrite(self, current)
+        try write.dropColumns(leaving: definition, erases: erases)
+        try write.publish()
+      }
+      // A drop is a way to free a full disk, and to get rid of a damaged column.
+      do { try drop(erases: true) } catch let error as KernelError where error.cause?.preventsErasure == true {
+        try drop(erases: false)
+        SpareNotice.give("the dropped values stay in some files until a compaction, because \(error.text)")
+      }
     }
   }
 
@@ -81,20 +94,7 @@ extension DatabaseTable {
   /// Waits for all writers, because rows that are being written have the old columns.
   private func changeDefinition(_ operation: TableOperation, _ change: (inout TableDefinition) throws -> Void) throws {
     try check(operation)
-    try altering {
-      try publish { version in
-        try change(&version.definition)
-        let numbers = Set(version.definition.columns.map(\.number) + [DatabaseSegment.slotsColumn])
-        for partition in version.partitions.all where partition.files.count > 0 {
-          var segments = partition.segments
-          for index in segments.indices {
-            segments[index].files = segments[index].files.filter { numbers.contains($0.key) }
-          }
-          version.partitions[partition.path] = DatabasePartition(
-            labels: partition.labels, segments: segments, version: partition.version)
-        }
-      }
-    }
+    try altering { try publish { try change(&$0.definition) } }
   }
 
   /// Removes all rows.
@@ -117,6 +117,10 @@ extension DatabaseTable {
     let choose = { (view: DatabaseTableView) in view.all.filter { named.contains(view.path(of: $0)) } }
     try write(choosing: choose) { view, chosen, write in write.removeRows(in: chosen.map(view.path(of:))) }
   }
+}
+
+extension ErrorCause {
+  fileprivate var preventsErasure: Bool { self == .diskFull || self == .corruption }
 }
 
 extension TableDefinition {

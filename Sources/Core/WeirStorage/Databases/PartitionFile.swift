@@ -50,7 +50,7 @@ final class PartitionFile: Sendable {
   /// Writes a new file. Its bytes may not be durable yet.
   convenience init(writing parts: [Part], number: Int, in folder: PartitionFolder) throws {
     precondition(!parts.isEmpty, "a file has no column")
-    let column: Int? = parts.count == 1 ? parts[0].column : nil
+    let column: Int? = parts.count == 1 && !parts[0].content.isImage ? parts[0].column : nil
     let path: String = Self.path(number: number, column: column, in: folder)
     let identity: ColumnFile.Identity
     do { identity = try Self.write(parts, to: path, on: folder.disk) } catch {
@@ -76,7 +76,7 @@ final class PartitionFile: Sendable {
   private static func write(_ parts: [Part], to path: String, on disk: any Disk) throws -> ColumnFile.Identity {
     let file: (bytes: [UInt8], identity: ColumnFile.Identity)
     switch parts[0].content {
-    case _ where parts.count > 1: file = CompactFile.encoded(parts)
+    case _ where parts.count > 1, .image: file = CompactFile.encoded(parts)
     case .plain(let encoded): return try ColumnFile.write(encoded, to: path, on: disk, syncs: false)
     case .packed(let bytes, let identity): file = (bytes, identity)
     }
@@ -117,6 +117,24 @@ final class PartitionFile: Sendable {
       return (kept, isMapped: false)
     }
     return image
+  }
+
+  /// Returns a column for another compact file, without decoding it.
+  /// - Throws: `.io` for a missing or damaged file.
+  func part(of column: Int) throws -> Part {
+    precondition(isCompact, "only the columns of a compact file move")
+    let image: MappedFile
+    do { image = try self.image(of: column) } catch { throw try exists() ? error : FilePlace(path).missing }
+    let isPacked: Bool = directory.withLock { $0?.isPacked(column) } ?? false
+    return withExtendedLifetime(image) { (column, .image(Array(image.bytes), isPacked: isPacked)) }
+  }
+
+  /// Whether the file has no other columns than these, such as one that an earlier release has dropped.
+  /// - Throws: `.io` for a missing or damaged file.
+  func hasOnly(_ columns: [Int]) throws -> Bool {
+    guard isCompact else { return true }
+    if directory.withLock({ $0 == nil }) { _ = try image(of: columns[0]) }
+    return directory.withLock { $0?.columnCount } == columns.count
   }
 
   private func copy(of column: Int, in bytes: UnsafeRawBufferPointer) throws -> MappedFile {

@@ -161,10 +161,53 @@ struct PartitionWrite {
       return try replace(partition, movesRows ? try sorted(all) : all)
     }
     let columns = replaced.sorted { $0.key < $1.key }.map { (definition.columns[$0.key], $0.value) }
-    let files = partition.segments[0].files.merging(try write(columns, partition.labels)) { _, new in new }
-    let segment = DatabaseSegment(rowCount: partition.rowCount, files: files)
+    let segment: DatabaseSegment = try exchanging(
+      Set(columns.map(\.0.number)), for: columns, in: partition.segments[0], partition.labels)
     changed[partition.path] = DatabasePartition(
       labels: partition.labels, segments: [segment], version: partition.version + 1)
+  }
+
+  /// Returns a segment in which new columns take the place of old ones. The other columns of a compact file with an old
+  /// one move to a new file, so that no file keeps the old values.
+  /// - Parameter old: the numbers of columns.
+  private mutating func exchanging(
+    _ old: Set<Int>, for columns: [(column: DatabaseColumn, values: Vector)], in segment: DatabaseSegment,
+    _ labels: [String]
+  ) throws -> DatabaseSegment {
+    var moved: [PartitionFile.Part] = []
+    for (file, own) in segment.storedFiles where !old.isDisjoint(with: own) {
+      for column in own where !old.contains(column) { moved.append(try file.part(of: column)) }
+    }
+    var files: [Int: DatabaseFile] = segment.files.filter { !old.contains($0.key) }
+    for (column, file) in try write(columns, labels, moved: moved) { files[column] = file }
+    return DatabaseSegment(
+      rowCount: segment.rowCount, files: files, replacingCount: segment.replacingCount,
+      deletedCount: segment.deletedCount)
+  }
+
+  /// Gives the table a definition without some of its columns.
+  /// - Parameter erases: false writes no file, and leaves the values in those that they share with other columns.
+  mutating func dropColumns(leaving next: TableDefinition, erases: Bool) throws {
+    let dropped: Set<Int> = Set(definition.columns.map(\.number)).subtracting(next.columns.map(\.number))
+    for partition in before.partitions.all {
+      var segments: [DatabaseSegment] = partition.segments
+      for index in segments.indices {
+        if erases { segments[index] = try exchanging(dropped, for: [], in: segments[index], partition.labels) }
+        for column in dropped { segments[index].files[column] = nil }
+      }
+      changed[partition.path] = DatabasePartition(
+        labels: partition.labels, segments: segments, version: partition.version)
+    }
+    newDefinition = next
+  }
+
+  /// Writes the rows of a partition as one segment. Its version stays, because no row changes.
+  mutating func compact(_ partition: DatabasePartition) throws {
+    let columns: [Vector] = try DatabaseRows(partition, definition, levels).snapshot().columns
+    // Later rows may still come without the columns that these rows came without.
+    let stored: Int = partition.segments.reduce(0) { max($0, width(of: $1)) }
+    let whole: DatabaseSegment = try segment(of: columns, partition.labels, width: stored)
+    changed[partition.path] = DatabasePartition(labels: partition.labels, segments: [whole], version: partition.version)
   }
 
   /// Gives a column another type: it gets a new number, and files with the converted values.
@@ -193,13 +236,13 @@ struct PartitionWrite {
   ) throws -> DatabasePartition {
     var segments = partition.segments
     for index in segments.indices {
-      guard let file = segments[index].files.removeValue(forKey: old.number) else { continue }
+      guard let file = segments[index].files[old.number] else { continue }
       let given = try file.column()
       let values = try given.cast(to: new.type, scale: new.scale)
       var count = LossCount(to: new.type, scale: new.scale, isCast: true)
       try count.add(given, result: values)
       for loss in count.losses(in: "column `\(new.name)`") { try loss.report() }
-      segments[index].files[new.number] = try write([(new, values)], partition.labels)[new.number]
+      segments[index] = try exchanging([old.number], for: [(new, values)], in: segments[index], partition.labels)
     }
     return DatabasePartition(labels: partition.labels, segments: segments, version: partition.version + 1)
   }
@@ -250,9 +293,11 @@ struct PartitionWrite {
   }
 
   /// Writes columns of one segment. The small ones share a `CompactFile`.
+  /// - Parameter moved: columns of other compact files.
   /// - Returns: the files by the numbers of their columns.
   private mutating func write(
-    _ columns: [(column: DatabaseColumn, values: Vector)], _ labels: [String], slots: [Int] = []
+    _ columns: [(column: DatabaseColumn, values: Vector)], _ labels: [String], slots: [Int] = [],
+    moved: [PartitionFile.Part] = []
   ) throws -> [Int: DatabaseFile] {
     let rowCount: Int = columns.first?.values.count ?? 0
     let threads: any Threads = threads(forRows: rowCount)
@@ -270,6 +315,7 @@ struct PartitionWrite {
       small.append(part)
       smallBytes += part.content.byteCount
     }
+    for part in moved { try add(part) }
     // The files are written in one order, and only a few large columns wait in memory.
     let step: Int = 2 * threads.parallelism
     for first in stride(from: 0, to: ordered.count, by: step) {

@@ -59,4 +59,12 @@ package enum Warning: String, CaseIterable, Sendable {
   case midnightMatch = "midnight-match"
   case parameterHabit = "parameter-habit"
   case hiddenBuiltin = "hidden-builtin"
+  case dayInterval = "day-interval"
+  case skippedCompaction = "skipped-compaction"
+  case negativeSlice = "negative-slice"
+  case keptPlaceholder = "kept-placeholder"
+  case queryComma = "query-comma"
+  case graphCycle = "graph-cycle"
+  case changedState = "changed-state"
+  case unfinishedWindow = "unfinished-window"
 }

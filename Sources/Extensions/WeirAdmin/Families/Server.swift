@@ -23,9 +23,9 @@ extension AdminCatalog {
     withoutEffect("setOLAPCacheEngineSize(memSize)"),
     withoutEffect("setMaxConnections(value)"),
     withoutEffect("flushPKEYCache()").givingWay,
-    withoutEffect("triggerPKEYCompaction(chunkId, [async=true])").givingWay,
+    Builtin("triggerPKEYCompaction(chunkId, [async=true])") { try CompactionCall.run($0) }.givingWay,
     withoutEffect("updatePKEYDeleteBitmap(chunkId)").givingWay,
-    withoutEffect("triggerTSDBCompaction(chunkId, [level=0])"),
+    Builtin("triggerTSDBCompaction(chunkId, [level=0])") { try CompactionCall.run($0) },
   ]
 
   private static func withoutEffect(_ signature: String) -> Builtin {

@@ -1,16 +1,16 @@
-"""Random writes to large partitions, compared in their order with a list of rows.
+"""Random operations on large partitions, compared in their order with a list of rows.
 
-The tables of `Tests/Histories` are too small for the deltas of updates and deletes, and for skipped blocks.
+The tables of `test_tables.py` are too small for the deltas of updates and deletes, and for skipped blocks.
 """
 
+import os
 from collections.abc import Callable
 from dataclasses import dataclass, replace
-from pathlib import Path
 from random import Random
 
 import pytest
 
-from damaged_home import succeed
+from process import Process
 
 KINDS = {
     "ALL": ("TSDB", "sortColumns=`k"),
@@ -30,6 +30,10 @@ def digest(r) {
 }
 """
 ID_LIMIT = 60000
+OPEN = 't = loadTable("dfs://d", `t)\n'
+COMPACT = "for (chunk in exec chunkId from getChunksMeta(top=0)) triggerTSDBCompaction(chunk)\n"
+FIRST_SEED = int(os.environ.get("WEIR_TEST_SEED", 1))
+SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("WEIR_HISTORIES", 8)))
 
 
 @dataclass(frozen=True)
@@ -56,13 +60,14 @@ def digest(rows: list[Row]) -> str:
 
 
 class History:
-    """Each write changes `rows`, and returns its statement. `expected` collects the lines that the statements print."""
+    """Each write changes `rows`, and returns its statement. `expected` collects the values that the statements show."""
 
     def __init__(self, kind: str, seed: int) -> None:
         self.kind = kind
         self.chance = Random(seed)
         self.rows: list[Row] = []
         self.expected: list[str] = []
+        self.copied_rows: list[Row] | None = None
         self.hot_ids = [self.chance.randrange(ID_LIMIT) for _ in range(3)]
 
     def pick_id(self) -> int:
@@ -95,14 +100,14 @@ class History:
             self.rows += rows
         else:
             self.rows = [*{r.id: r for r in (rows + self.rows if self.kind == "FIRST" else self.rows + rows)}.values()]
-        return f"t.append!({text})"
+        return f"n = t.append!({text})"
 
     def upsert(self) -> str:
         text, rows = self.pick_batch()
         waiting = {row.id: row for row in rows}
         self.rows = [waiting.pop(row.id, row) for row in self.rows]
         self.rows += waiting.values()
-        return f"t.upsert!({text}, keyColNames=`id)"
+        return f"n = t.upsert!({text}, keyColNames=`id)"
 
     def update(self) -> str:
         settings: list[tuple[str, Callable[[Row], Row]]] = [
@@ -113,13 +118,33 @@ class History:
         (setting, change), (condition, matches) = self.chance.choice(settings), self.pick_condition()
         self.expected.append(str(sum(map(matches, self.rows))))
         self.rows = [change(row) if matches(row) else row for row in self.rows]
-        return f"update t set {setting} where {condition}\nprint(matchedRowCount())"
+        return f"update t set {setting} where {condition}\nstring(matchedRowCount())"
 
     def delete(self) -> str:
         condition, matches = self.pick_condition()
         self.expected.append(str(sum(map(matches, self.rows))))
         self.rows = [row for row in self.rows if not matches(row)]
-        return f"delete from t where {condition}\nprint(matchedRowCount())"
+        return f"delete from t where {condition}\nstring(matchedRowCount())"
+
+    def compact(self) -> str:
+        return COMPACT
+
+    def add_and_drop_column(self) -> str:
+        """The dropped column shares files with the others, also in a delta."""
+        condition, _ = self.pick_condition()
+        between = self.chance.choice(["", COMPACT])
+        update = f"update t set extra = 1 where {condition}"
+        return f"n = addColumn(t, `extra, INT); {OPEN}{update}\n{between}n = dropColumns!(t, `extra); {OPEN}"
+
+    def back_up(self) -> str:
+        self.copied_rows = list(self.rows)
+        return 'n = backupTable("copies", "dfs://d", `t)'
+
+    def restore(self) -> str:
+        if self.copied_rows is None:
+            return self.back_up()
+        self.rows = list(self.copied_rows)
+        return f'n = restoreTable("copies", "dfs://d", `t); {OPEN}'
 
     def check(self) -> str:
         self.rows.sort(key=lambda row: (row.part, row.k if self.kind == "ALL" else row.id))
@@ -127,28 +152,44 @@ class History:
         ids = [row.id for row in self.rows]
         self.expected += [digest([*filter(matches, self.rows)]), f"{len(ids)} {min(ids)} {max(ids)}", digest(self.rows)]
         return f"""
-            print(digest(select * from t where {condition}))
-            print(concat(long([exec count(*) from t, exec min(id) from t, exec max(id) from t]), " "))
-            print(digest(select * from t))
+            digest(select * from t where {condition})
+            concat(long([exec count(*) from t, exec min(id) from t, exec max(id) from t]), " ")
+            digest(select * from t)
         """
 
 
-def play(kind: str, seed: int, home: Path, processes: int, steps: int) -> None:
+@pytest.mark.optimised(except_every=8)
+@pytest.mark.parametrize("seed", SEEDS)
+def test_large_partitions_survive_their_histories(seed: int) -> None:
+    kind = list(KINDS)[seed % len(KINDS)]
     history, (engine, key) = History(kind, seed), KINDS[kind]
-    database = f'database("dfs://d", VALUE, 0 1, engine="{engine}")'
-    script = f"t = {database}.createPartitionedTable(batch(1..2, 0), `t, `part, {key})\n"
-    script += history.append(batch(range(0, ID_LIMIT, 1 + seed % 2 * 2), 0)) + history.check()
-    writes: list[Callable[[], str]] = [history.append, history.upsert, history.update, history.delete]
-    for _ in range(processes):
-        for write in history.chance.choices(writes, [2, 2, 3, 5], k=steps):
-            script += write() + history.check()
-        home.with_suffix(".dos").write_text(DEFINITIONS + script)
-        assert succeed("--home", str(home), str(home.with_suffix(".dos"))).splitlines() == history.expected, script
-        history.expected.clear()
-        script = 't = loadTable("dfs://d", `t)' + history.check()
-    succeed("verify", str(home))
+    chance = history.chance
+    operations: dict[Callable[[], str], float] = {
+        history.append: 2,
+        history.upsert: 2,
+        history.update: 3,
+        history.delete: 5,
+        history.compact: 1.5,
+        history.add_and_drop_column: 1,
+        history.back_up: 0.7,
+        history.restore: 0.7,
+    }
+    with Process() as weir:
 
+        def run(statement: str) -> None:
+            (answer,) = weir.run(statement + history.check())
+            assert answer.error is None, "\n".join([*weir.script, answer.error])
+            assert [value["data"] for value in answer.values] == history.expected, "\n".join(weir.script)
+            history.expected.clear()
 
-@pytest.mark.parametrize(("seed", "kind"), list(enumerate(KINDS, 1)))
-def test_random_writes_equal_those_of_a_list(seed: int, kind: str, tmp_path: Path) -> None:
-    play(kind, seed, tmp_path / "home", processes=3, steps=10)
+        database = f'database("dfs://d", VALUE, 0 1, engine="{engine}")'
+        creation = f"t = {database}.createPartitionedTable(batch(1..2, 0), `t, `part, {key})\n"
+        run(DEFINITIONS + creation + history.append(batch(range(0, ID_LIMIT, 1 + seed // 4 % 2 * 2), 0)))
+        for _ in range(3):
+            for operation in chance.choices(list(operations), list(operations.values()), k=10):
+                run(operation())
+            if chance.random() < 0.7:
+                weir.kill_during(f"do {{ {COMPACT} }} while (true)", seconds=chance.uniform(0, 0.1))
+            weir.restart(kill=chance.random() < 0.5)
+            run(DEFINITIONS + OPEN)
+        assert "skipped-compaction" not in weir.notices()
