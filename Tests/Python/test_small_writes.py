@@ -33,20 +33,18 @@ def test_a_small_write_makes_one_file_in_each_partition(width: int) -> None:
     create(width)
     assert len(data_files()) == 2
     run(OPEN + "update t set x0 = x0 + 1, x1 = x1 + 1")
-    assert len(data_files()) == (2 if width == 2 else 4)
+    assert len(data_files()) == 2
     assert run(OPEN + "t.append!(select * from t); exec sum(x1 - x0) + sum(x0) from t") == "10500\n"
     assert len(data_files()) == 2
 
 
-def test_a_shared_file_stays_until_its_last_column_goes() -> None:
+def test_a_shared_file_goes_with_any_of_its_columns() -> None:
     create(3)
-    first = data_files().keys()
-    for change in ["update t set x0 = 0", "dropColumns!(t, `x1)"]:
+    for change in ["update t set x0 = 0", "dropColumns!(t, `x1)", "replaceColumn!(t, `x2, [0.5])"]:
+        before = data_files().keys()
         run(OPEN + change)
-        assert first <= data_files().keys()
-    assert run(OPEN + "exec sum(x2 + x0) from t") == "5250\n"
-    run(OPEN + "replaceColumn!(t, `x2, [0.5])")
-    assert not first & data_files().keys() and run(OPEN + "exec sum(x2) from t") == "5250\n"
+        assert len(data_files()) == 2 and not before & data_files().keys()
+        assert run(OPEN + "exec sum(x2 + x0) from t") == "5250\n"
     succeed("verify", "home")
 
 
@@ -118,7 +116,7 @@ def test_updates_of_some_blocks_equal_those_in_memory(engine: str, key: str) -> 
     succeed("verify", "home")
 
 
-def test_a_rescue_keeps_plain_segments_behind_a_delta() -> None:
+def test_a_rescue_keeps_the_segments_after_a_lost_one() -> None:
     run("""t = database("dfs://d", VALUE, [1], engine="TSDB")
         .createPartitionedTable(table(1 as part, 1 as id, 1 as v), `t, `part, sortColumns=`id)
         t.append!(table(take(1, 40000) as part, 1..40000 as id, 1..40000 as v))""")
@@ -129,8 +127,8 @@ def test_a_rescue_keeps_plain_segments_behind_a_delta() -> None:
         for (ids in [40001..70000, 70001..79000]) t.append!(table(take(1, size(ids)) as part, ids as id, ids as v))"""
     )
     max(first, key=first.get).unlink()
-    assert "lost 70000 of 79000 rows" in succeed("recover", "home", "rescued")
-    assert succeed("--home", "rescued", "-c", OPEN + "exec min(v) from t") == "70001\n"
+    assert "lost 39999 of 79000 rows" in succeed("recover", "home", "rescued")
+    assert succeed("--home", "rescued", "-c", OPEN + "exec v from t where id <= 40001") == "[0,40001]\n"
 
 
 @pytest.mark.parametrize(("engine", "key"), [("PKEY", "primaryKey=`part`id"), ("TSDB", "sortColumns=`id")])
@@ -173,7 +171,7 @@ def test_a_rescue_reports_deleted_rows_that_are_back_and_keeps_keys_unique() -> 
     (slots,) = data_files().keys() - first.keys()
     run(KEYED + OPEN + "t.append!(batch([2]))")
     slots.unlink()
-    assert "lost up to 1 of 39991 rows, and up to 10 deleted rows are back" in succeed("recover", "home", "rescued")
+    assert "lost 0 of 39991 rows, and up to 10 deleted rows are back" in succeed("recover", "home", "rescued")
     assert succeed("--home", "rescued", "-c", OPEN + "exec id from t where id < 7") == "[2,4,6]\n"
 
 
@@ -186,7 +184,7 @@ def test_a_rescue_keeps_rows_that_share_a_segment_with_a_delete() -> None:
     run(f"{rows} t = {table}; delete from t where id = 5; t.append!(rows(20000..29999))")
     for file in first:
         file.unlink()
-    assert "lost up to 20000 of 29999 rows" in succeed("recover", "home", "rescued")
+    assert "lost 19999 of 29999 rows" in succeed("recover", "home", "rescued")
     assert succeed("--home", "rescued", "-c", f"eqObj((exec id from {table}), 20000..29999)") == "true\n"
     succeed("verify", "rescued")
 

@@ -103,8 +103,12 @@ final class DatabaseCheck {
         bad = Array(partition.segments.indices)
       }
       guard !bad.isEmpty else { continue }
-      let hasUniqueKeys: Bool = next.definition.dropsDuplicates
-      next.partitions[partition.path] = Self.remainder(of: partition, without: bad, hasUniqueKeys, rescue)
+      let reader: SegmentReader = SegmentReader(definition: next.definition, labels: partition.labels, levels: levels)
+      let remains: PartitionRescue = try PartitionRescue(partition, without: bad, reader, check)
+      let folder: PartitionFolder = PartitionFolder(partition.labels, table: table, in: path, on: disk)
+      let rescued: DatabasePartition? = try remains.write(in: folder, nextFile: &next.nextFile)
+      next.partitions[partition.path] = rescued
+      rescue.report("\(remains.loss), because \(rescue.reason)")
       isChanged = true
     }
     if isChanged { try next.write(to: file, on: disk) }
@@ -126,36 +130,5 @@ final class DatabaseCheck {
       }
     }
     return bad
-  }
-
-  private static func remainder(
-    of partition: DatabasePartition, without bad: [Int], _ hasUniqueKeys: Bool, _ rescue: HomeRescue
-  ) -> DatabasePartition? {
-    var kept: [DatabaseSegment] = Array(partition.segments[..<bad[0]])
-    var lostCount: Int = 0
-    var revivedCount: Int = 0
-    for (index, segment) in partition.segments.enumerated() where index >= bad[0] {
-      // A delta names rows by their positions among all earlier segments, so none can follow a gap. A later row may
-      // have the key of a deleted one that comes back.
-      if !kept.isEmpty { revivedCount += segment.deletedCount }
-      let hasOwnRows: Bool = !bad.contains(index) && segment.replacingCount == 0 && segment.rowCount > 0
-      if hasOwnRows, !hasUniqueKeys || revivedCount == 0 {
-        var plain: DatabaseSegment = segment
-        plain.deletedCount = 0
-        plain.files[DatabaseSegment.slotsColumn] = nil
-        kept.append(plain)
-      } else {
-        lostCount += segment.addedCount
-      }
-    }
-    let bound: String = partition.deletedCount == 0 || kept.isEmpty || lostCount == 0 ? "" : "up to "
-    var loss: String = "lost \(bound)\(min(lostCount, partition.rowCount)) of \(partition.rowCount) rows"
-    if !kept.isEmpty, partition.segments.contains(where: { $0.replacingCount > 0 }) {
-      loss += ", and the others may have older values"
-    }
-    if revivedCount > 0 { loss += ", and up to \(revivedCount) deleted rows are back" }
-    rescue.report("\(loss), because \(rescue.reason)")
-    guard !kept.isEmpty else { return nil }
-    return DatabasePartition(labels: partition.labels, segments: kept, version: partition.version + 1)
   }
 }
