@@ -15,11 +15,6 @@ extension StandardCatalog {
           createExternalTable listPluginsByCluster listRemotePlugins
           """),
       UnbuiltNames.Group(
-        advice: "`getBackupList` shows the copies",
-        names: """
-          getBackupStatus
-          """),
-      UnbuiltNames.Group(
         advice: "users have rights (`grant`), and nothing else is kept of them",
         names: """
           addIPBlackList addIPWhiteList authenticateByTicket

@@ -5,7 +5,7 @@ import WeirRuntime
 package enum AdminCatalog {
   package static var `extension`: LanguageExtension {
     let topics = [
-      FunctionTopic("Databases and data sources", databaseBackups, catalogs).forEveryone,
+      FunctionTopic("Databases and data sources", databaseBackups, backupStatus, catalogs).forEveryone,
       FunctionTopic("Jobs", runningJobs, scheduledJobs).forEveryone,
       FunctionTopic("Servers and clients", nodes, server, serverSettings, serverStatus, shell).forEveryone,
       FunctionTopic("Users and rights", users),

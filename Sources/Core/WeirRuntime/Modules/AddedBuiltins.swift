@@ -26,6 +26,7 @@ enum AddedBuiltins {
       warmupOrcaStreamEngine addAccessControl
       """
     ),
+    (9, "getBackupStatus"),
   ]
 
   static let formats: [String: UInt8] = {

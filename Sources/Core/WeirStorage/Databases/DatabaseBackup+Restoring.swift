@@ -148,7 +148,8 @@ private final class TableRestore {
     let replaced = try removeRows(for: copies, &write)
     var paths: [String] = []
     // One copy is in memory at a time.
-    for copy in copies {
+    for (index, copy) in copies.enumerated() {
+      backup.progress(request.newName, index, copies.count)
       let (rows, width) = try columns(of: copy)
       if let old = replaced?.rows[copy.path] {
         if try isUnchanged(old, rows) { continue }
@@ -158,6 +159,7 @@ private final class TableRestore {
       try append(rows, width: width, of: copy, &write)
       paths.append(copy.path)
     }
+    backup.progress(request.newName, copies.count, copies.count)
     return paths.sorted()
   }
 

@@ -224,13 +224,17 @@ private final class TableBackup {
   /// - Returns: their number.
   func copyRows(isForced: Bool, time: Int64) throws -> Int {
     let firstFile = list.nextFile
+    var doneCount: Int = 0
+    defer { backup.progress(list.name, doneCount, sources.count) }
     for source in sources {
+      backup.progress(list.name, doneCount, sources.count)
       var copy = try currentCopy(of: source, isForced: isForced, time: time)
       copy.columns = columns
       copy.hasIdentities = hasIdentities
       copy.isComplete = source.isComplete
       copy.stamp = source.stamp
       list.copies[source.path] = copy
+      doneCount += 1
     }
     return list.nextFile - firstFile
   }

@@ -25,6 +25,8 @@ package struct DatabaseBackup {
   let root: String
   let folder: String
   let disk: any Disk
+  /// Told how many partitions of a table a backup or a restore has done.
+  package var progress: (_ table: String, _ done: Int, _ total: Int) -> Void = { _, _, _ in }
 
   package init(_ folder: String, of directory: String, on disk: any Disk) {
     self.directory = directory

@@ -54,8 +54,15 @@ enum BackupCall {
     let folder = try call.string(0)
     if let notice = HomeBackup.notice(forTarget: folder) { call.warn([notice]) }
     let host = call.session.host
-    return try DatabaseBackup(folder, of: database.directory, on: host.disk).save(
-      names, of: database, call.session.databases, scope, isForced: isForced, time: host.clock.wallNanoseconds())
+    let session: SessionContext = call.session
+    let backup: DatabaseBackup = DatabaseBackup(folder, of: database.directory, on: host.disk)
+    let isQuery: Bool = if case .query = scope { true } else { false }
+    var count: Int = 0
+    try BackupTasks.recording("BACKUP", backup, byQuery: isQuery, in: database.directory, session) {
+      count = try $0.save(
+        names, of: database, session.databases, scope, isForced: isForced, time: host.clock.wallNanoseconds())
+    }
+    return count
   }
 
   // MARK: Inspecting

@@ -6,6 +6,10 @@ import WeirTables
 
 // Copies of databases on disk in directories outside of them.
 extension AdminCatalog {
+  static let backupStatus: [Builtin] = [
+    Builtin("getBackupStatus([userName])") { call in .table(try BackupTasks.report(call)) }.givingWay
+  ]
+
   static let databaseBackups: [Builtin] = [
     Builtin(
       "backup(backupDir, dbPath|sqlObj, [force=false], [parallel=false], [snapshot=true], [tableName], [partition], [keyPath])"

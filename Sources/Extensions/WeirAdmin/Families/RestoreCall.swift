@@ -14,9 +14,13 @@ enum RestoreCall {
     if try !call.string(call.index(of: "keyPath"), default: "").isEmpty {
       try call.warnOfIgnored(["keyPath"], "copies are not encrypted")
     }
-    let report = try backup.restore(tables, into: target, call.session.databases)
-    call.warn(report.notices)
-    return report.paths
+    let session: SessionContext = call.session
+    var report: DatabaseBackup.RestoreReport?
+    try BackupTasks.recording("RESTORE", backup, byQuery: try backup.isOfQueries(), in: target, session) {
+      report = try $0.restore(tables, into: target, session.databases)
+    }
+    call.warn(report?.notices ?? [])
+    return report?.paths ?? []
   }
 
   /// Runs `restore`.
