@@ -164,6 +164,22 @@ def test_an_upload_in_parts_outlasts_a_cut(s3, tmp_path):
         assert s3.answer["a"] == b"x" * 65536 * 257, offset
 
 
+@pytest.mark.parametrize(
+    ("request_start", "status", "code"),
+    [("POST /b/a?uploadId", 200, "InternalError"), ("PUT", 400, "RequestTimeout"), ("PUT", 408, "")],
+)
+def test_s3_is_asked_again_after_a_passing_error(s3, tmp_path, request_start, status, code):
+    bucket, failures = s3.answer, [(status, f"<Error><Code>{code}</Code></Error>".encode())]
+
+    def answer(method, target, sent):
+        fails = failures and f"{method} {target}".startswith(request_start)
+        return failures.pop() if fails else bucket(method, target, sent)
+
+    s3.answer = answer
+    printed(tmp_path, 'saveTextFile(repeat(repeat("x", 65536), 257), "s3://b/a")')
+    assert not failures and bucket["a"] == b"x" * 65536 * 257
+
+
 def test_a_shortened_object_is_an_error(s3, tmp_path):
     bucket = Bucket({"t/a.csv": ROWS})
     s3.answer = lambda method, path, sent: (200, ROWS[:500]) if path.endswith(".csv") else bucket(method, path, sent)

@@ -193,10 +193,10 @@ def test_a_query_reads_one_version_of_an_object(web, tmp_path):
 
 
 def test_an_upload_that_fails_inside_a_200_is_aborted(web, tmp_path):
-    bodies = [b"<UploadId>u+1</UploadId>", b"", b"", b"<Error><Code>InternalError</Code></Error>", b""]
+    bodies = [b"<UploadId>u+1</UploadId>", b"", b"", b"<Error><Code>InvalidPart</Code></Error>", b""]
     web.answers = [(200, {}, body) for body in bodies]
     script = 'saveTextFile(repeat(repeat("x", 65536), 257), "s3://b/d=1/a")'
-    assert "InternalError" in weir(tmp_path, script).stderr
+    assert "InvalidPart" in weir(tmp_path, script).stderr
     assert [request[3] for request in web.requests[1:3]] == [16 << 20, 65536]
     assert web.requests[4][:2] == ("DELETE", "/b/d%3D1/a?uploadId=u%2B1")
 

@@ -16,7 +16,7 @@ package struct RetryPolicy {
   }
 
   /// Whether the same request may succeed after this status of HTTP.
-  package static func isPassing(status: Int) -> Bool { status == 429 || (500...599).contains(status) }
+  package static func isPassing(status: Int) -> Bool { status == 408 || status == 429 || status / 100 == 5 }
 
   /// Waits 100 ms before the first retry, and twice as long before each later one, up to 10 s.
   /// - Parameter retryAfter: the header by which a server asks for a longer pause, in seconds.

@@ -83,6 +83,8 @@ struct HTTPExchange {
   /// Whether the request is safe to repeat. Only such a one takes a kept connection, on which libcurl itself may
   /// repeat it.
   var isRepeatable = false
+  /// Whether the body of a reply names a failure that passes, although its status does not.
+  var hasPassingFailure: (Reply) -> Bool = { _ in false }
 
   /// `CURLE_…`: `COULDNT_CONNECT`, `HTTP2`, `PARTIAL_FILE`, `SSL_CONNECT_ERROR`, `GOT_NOTHING`, `SEND_ERROR`,
   /// `RECV_ERROR`, `HTTP2_STREAM`
@@ -151,8 +153,8 @@ struct HTTPExchange {
       do {
         let reply: Reply = try sendOnce(to: address, milliseconds: milliseconds)
         reply.isRepeated = retries.retryCount > 0
-        guard RetryPolicy.isPassing(status: reply.status), try retries.allowsAnother(retryAfter: reply["retry-after"])
-        else { return reply }
+        let isPassing: Bool = RetryPolicy.isPassing(status: reply.status) || hasPassingFailure(reply)
+        guard isPassing, try retries.allowsAnother(retryAfter: reply["retry-after"]) else { return reply }
       } catch let loss as LostConnection {
         guard try retries.allowsAnother() else { throw loss.error }
       }

@@ -128,6 +128,8 @@ final class S3Bucket: ObjectStore, @unchecked Sendable {
     return nil
   }
 
+  private static let passingCodes: [String] = ["InternalError", "RequestTimeout", "ServiceUnavailable", "SlowDown"]
+
   /// Sends a request. All of them are safe to repeat: a second start of an upload leaves only an empty one behind.
   /// - Parameter accepted: the statuses above 299 that are no failure.
   @discardableResult
@@ -148,6 +150,11 @@ final class S3Bucket: ObjectStore, @unchecked Sendable {
     exchange.signingKeys = account.keys
     exchange.body = body
     exchange.sink = sink
+    exchange.hasPassingFailure = { reply in
+      // The completion of an upload has the status 200 before its outcome is known. Other bodies may be a user's data.
+      guard reply.status == 400 || reply.status == 200 && method == "POST" else { return false }
+      return Self.passingCodes.contains(S3Document(reply.body)["Code"] ?? "")
+    }
     let reply: Reply = try exchange.run(milliseconds: milliseconds)
     guard 200..<300 ~= reply.status || accepted.contains(reply.status) else { throw failure(reply) }
     return reply
