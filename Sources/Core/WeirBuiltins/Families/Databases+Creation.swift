@@ -174,10 +174,12 @@ enum DatabaseCreation {
     if call.isGiven(sort) { options.sortColumns = try call.strings(sort) }
     let key = call.index(of: "primaryKey")
     if call.isGiven(key) {
-      guard database.hasPrimaryKeys, options.sortColumns.isEmpty else {
+      guard database.engine != "OLAP", options.sortColumns.isEmpty else {
         throw call.invalid(key, "needs the engine PKEY, and no `sortColumns`")
       }
-      options.primaryKey = try call.strings(key)
+      // For the engine TSDB, it is another name of `sortColumns`.
+      let names: [String] = try call.strings(key)
+      if database.hasPrimaryKeys { options.primaryKey = names } else { options.sortColumns = names }
     }
     options.duplicates = try duplicates(call, sort + 1)
     let warnings = try options.check(for: name, in: database, call.session)

@@ -144,9 +144,23 @@ private struct QueryAssembly {
   }
 
   private mutating func order(_ call: borrowing Call, _ index: Int, ascending: Int) throws -> [OrderItem] {
-    let keys = try expressions(call, index)
+    let keys: [OrderItem] = QueryAssembly.given(call, index) ? try sortKeys(call[index]) : []
     let flags = try QueryAssembly.flags(call, ascending, count: keys.count)
-    return zip(keys, flags).map { OrderItem(expression: $0, isDescending: !$1, hasDirection: true) }
+    let hasFlags: Bool = QueryAssembly.given(call, ascending)
+    return zip(keys, flags).map {
+      OrderItem(expression: $0.expression, isDescending: hasFlags ? !$1 : $0.isDescending, hasDirection: true)
+    }
+  }
+
+  /// Reads metacode, and the dictionaries of `objectComponent`.
+  private mutating func sortKeys(_ value: borrowing Cell) throws -> [OrderItem] {
+    try NestingLimit.checkStack()
+    if let tuple = value.tuple { return try (0..<tuple.count).flatMap { try sortKeys(tuple.cell(at: $0)) } }
+    guard let key = value.dictionary, key.keyType == .string,
+      let column = try key.value(.string(QueryComponents.sortColumn))
+    else { return try assembly.expressions(value).map { OrderItem(expression: $0) } }
+    let isDescending: Bool = try key.value(.string(QueryComponents.isAscending))?.asInt64() == 0
+    return try assembly.expressions(column).map { OrderItem(expression: $0, isDescending: isDescending) }
   }
 
   /// Whether each of `count` keys goes upwards; one flag holds for all.
@@ -163,7 +177,8 @@ private struct QueryAssembly {
 
   private mutating func groupings(_ call: borrowing Call) throws -> [GroupingClause] {
     var keys = QueryAssembly.given(call, 3) ? try assembly.items(call[3]) : []
-    let flag = try call.int(4, default: 1)
+    let name: String? = call.has(4) ? call[4].stringValue : nil
+    let flag: Int = try QueryComponents.groupFlags.firstIndex(of: name ?? "") ?? call.int(4, default: 1)
     let cumulative = try cumulativeKeys(call, &keys)
     guard cumulative.isEmpty || flag == 1 else {
       throw KernelError.arguments("sql: `cgroupBy` cannot be combined with `context by` or `pivot by`")

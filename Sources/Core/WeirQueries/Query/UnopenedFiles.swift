@@ -20,9 +20,10 @@ package protocol UnopenedFiles: AnyObject {
 }
 
 extension TextAsTable {
-  /// The table of the files that a value after `from` names; nil for other values.
+  /// The table of the files that a value after `from` names, or the rows of a data source; nil for other values.
   /// - Parameter plans: of a query on only this table, whose conditions may leave files unopened.
   static func table(of value: borrowing Cell, name: String?, for plans: QueryPlans?, _ frame: Frame) throws -> Cell? {
+    if let source = value.dataSource { return try source.load(in: frame.session) }
     guard let table = try files(value, frame.session) else { return nil }
     guard table.heapKind == .resource, let files = table.object as? any UnopenedFiles else { return table }
     if Shortcut.pruning.isOn, let plans, let some = try matching(files, name: name, plans, frame) { return some }

@@ -93,19 +93,21 @@ struct DifferenceFinder {
     if let first = left.matrix, let second = right.matrix { return try matrices(first, second, path) }
     if let first = left.dictionary, let second = right.dictionary { return try dictionaries(first, second, path) }
     if let first = left.vector, let second = right.vector { return try vectors(first, second, path, unit: "index") }
-    guard left.elementType == right.elementType || Self.areIntegers(left.elementType, right.elementType) else {
+    guard left.elementType == right.elementType || Self.areAlike(left.elementType, right.elementType) else {
       return here("the types \(left.elementType.name) and \(right.elementType.name)")
     }
     return here(ValueMismatch.both(left, right))
   }
 
-  private static func areIntegers(_ left: ElementType, _ right: ElementType) -> Bool {
-    [left, right].allSatisfy { $0 == .short || $0 == .int || $0 == .long }
+  private static func areAlike(_ left: ElementType, _ right: ElementType) -> Bool {
+    let integers: [ElementType] = [.short, .int, .long]
+    if integers.contains(left), integers.contains(right) { return true }
+    return left.isFloating && right.isFloating
   }
 
   private func vectors(_ left: Vector, _ right: Vector, _ path: [String], unit: String) throws -> String? {
     let types = (Table.typeName(left), Table.typeName(right))
-    guard types.0 == types.1 || Self.areIntegers(left.type, right.type) else {
+    guard types.0 == types.1 || Self.areAlike(left.type, right.type) else {
       return ValueMismatch.located("the types \(types.0) and \(types.1)", at: path)
     }
     if let index = try firstDifferentIndex(left, right) {

@@ -213,8 +213,9 @@ package struct TableDefinition: Sendable {
 
   /// Rows of the columns' types.
   /// - Throws: `.type` for values that a column does not take, `.shape`.
-  func converted(_ rows: [Vector]) throws -> [Vector] {
+  func converted(_ given: [Vector]) throws -> [Vector] {
     let shape = try shape()
+    let rows: [Vector] = try Table.withLetters(given, for: shape)
     for (index, values) in rows.enumerated() where rows.count == columns.count && !values.isEmpty {
       guard let refused = values.type(refusedBy: columns[index].type.takes) else { continue }
       throw KernelError(

@@ -35,8 +35,8 @@ extension Cell {
   }
 
   private func incompatible(_ expected: ElementType) -> KernelError {
-    .type(
+    KernelError.type(
       "Incompatible type. Expected: \(expected.name), Actual: \(isScalar || form == .vector ? elementType.name : "\(form)".uppercased())"
-    )
+    ).hinting(form == .vector && elementType == expected ? "one element cannot take a vector" : nil)
   }
 }

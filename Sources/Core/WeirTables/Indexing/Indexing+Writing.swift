@@ -113,6 +113,10 @@ extension Indexing {
     if vector.storage == .any || vector.storage == .array { return try writeTuple(vector, index, value) }
     try Loss.check(value, for: vector)
     if !index.isHeap, index.elementType.category == .integral, !index.isNull {
+      // `exec` gives a vector also for one row.
+      if let one = value.vector, one.count == 1 {
+        return try vector.replace(.position(Int(index.rawInteger)), with: one.cell(at: 0))
+      }
       return try vector.replace(.position(Int(index.rawInteger)), with: value)
     }
     try vector.replace(try ResolvedIndex(index, extent: vector.count), with: value)

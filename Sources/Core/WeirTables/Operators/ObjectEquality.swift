@@ -4,7 +4,7 @@ package protocol ContentComparable: AnyObject {
 }
 
 /// Deep equality of form, type and elements: `eqObj`. Integers are one type, however wide, and so are
-/// STRING and SYMBOL.
+/// FLOAT and DOUBLE, and STRING and SYMBOL.
 package enum ObjectEquality {
   /// - Parameters:
   ///   - tolerance: the maximum difference of equal floats; 0 for exact equality.
@@ -45,10 +45,14 @@ package enum ObjectEquality {
       let isUntyped = types.0 == .void || types.1 == .void
       return left.isNull && right.isNull && (ignoringType || isUntyped || areAlike(types.0, types.1))
     }
-    if types.0 == types.1 {
-      guard types.0.isFloating, tolerance > 0 else { return left.scale == right.scale && KeyHash.equals(left, right) }
-      return left.rawDouble == right.rawDouble || abs(left.rawDouble - right.rawDouble) <= tolerance
+    func areNear(_ first: Double, _ second: Double) -> Bool { first == second || abs(first - second) <= tolerance }
+    if tolerance > 0, types.0.isFloating, types.1.isFloating { return areNear(left.rawDouble, right.rawDouble) }
+    if tolerance > 0, types == (.complex, .complex), let first = left.wideValue.map({ ComplexNumber($0) }),
+      let second = right.wideValue.map({ ComplexNumber($0) })
+    {
+      return areNear(first.real, second.real) && areNear(first.imaginary, second.imaginary)
     }
+    if types.0 == types.1 { return left.scale == right.scale && KeyHash.equals(left, right) }
     if areIntegers(types.0, types.1) { return left.rawInteger == right.rawInteger }
     guard ignoringType || areAlike(types.0, types.1) else { return false }
     if let first = left.stringValue, let second = right.stringValue { return first.hasSameBytes(as: second) }
@@ -57,7 +61,7 @@ package enum ObjectEquality {
   }
 
   private static func areAlike(_ left: ElementType, _ right: ElementType) -> Bool {
-    left == right || areIntegers(left, right)
+    left == right || areIntegers(left, right) || left.isFloating && right.isFloating
       || (left == .string || left == .symbol) && (right == .string || right == .symbol)
   }
 

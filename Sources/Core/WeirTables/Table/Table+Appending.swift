@@ -68,11 +68,11 @@ extension Table {
 
   /// Converts rows to the column types of the table before they are appended.
   /// - Throws: `.shape` and `.type`, with the documented texts.
-  package static func converted(_ columns: [Vector], for snapshot: TableSnapshot, _ kind: TableKind) throws -> [Vector]
-  {
-    guard columns.count == snapshot.columns.count else {
-      throw wrongColumnCount(kind, columns.count, expected: snapshot.names)
+  package static func converted(_ given: [Vector], for snapshot: TableSnapshot, _ kind: TableKind) throws -> [Vector] {
+    guard given.count == snapshot.columns.count else {
+      throw wrongColumnCount(kind, given.count, expected: snapshot.names)
     }
+    let columns: [Vector] = try withLetters(given, for: snapshot)
     let count = columns.first?.count ?? 0
     let rows: [Vector] = try columns.indices.map { index in
       guard columns[index].count == count else {

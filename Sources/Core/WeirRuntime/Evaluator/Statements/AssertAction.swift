@@ -31,7 +31,7 @@ final class AssertAction: Action {
     throw error
   }
 
-  /// A vector holds when all its elements do.
+  /// A vector or tuple holds when all its elements do.
   private func holds(_ frame: Frame) throws -> Bool {
     let value = try condition.eval(frame)
     guard value.table == nil else {
@@ -39,7 +39,7 @@ final class AssertAction: Action {
         .type, "an assertion needs true or false, got a table", at: condition.span,
         hint: "`eqObj(a, b)` compares two tables, and `exec` instead of `select` gives a value")
     }
-    guard let vector = value.vector, vector.storage.isFixedWidth else {
+    guard let vector = value.vector, vector.hasConditions else {
       return try Node.isTrue(value, at: condition.span)
     }
     if vector.count == 0 { observer.sawEmptyVector = true }
@@ -161,8 +161,15 @@ private final class OperandSlotNode: Node {
 }
 
 extension Vector {
-  /// The index of the first element that is false or null.
+  fileprivate var hasConditions: Bool { storage.isFixedWidth || storage == .any }
+
+  /// The index of the first element that is false or null, or that has such an element.
   fileprivate func firstFalse(at span: SourceSpan) throws -> Int? {
-    try (0..<count).first { try !Node.isTrue(cell(at: $0), at: span) }
+    try NestingLimit.checkStack()
+    return try (0..<count).first { index in
+      let element: Cell = cell(at: index)
+      guard let inner = element.vector, inner.hasConditions else { return try !Node.isTrue(element, at: span) }
+      return try inner.firstFalse(at: span) != nil
+    }
   }
 }

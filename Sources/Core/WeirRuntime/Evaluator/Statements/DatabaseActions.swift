@@ -123,12 +123,14 @@ final class CreateDatabaseTableAction: CatalogAction {
 
   private func storedOptions(_ frame: Frame, _ database: Database) throws -> StoredTableOptions {
     let other = database.hasPrimaryKeys ? "sortColumns" : "primaryKey"
-    if let node = options[other] {
+    // For the engine TSDB, `primaryKey` is another name of `sortColumns`.
+    let isAlias: Bool = database.engine == "TSDB" && options["sortColumns"] == nil
+    if let node = options[other], !isAlias {
       throw ScriptError(.value, "the engine \(database.engine) takes no `\(other)`", at: node.span)
     }
     var stored = StoredTableOptions()
-    stored.sortColumns = try options.texts("sortColumns", frame) ?? []
-    stored.primaryKey = try options.texts("primaryKey", frame) ?? []
+    stored.sortColumns = try options.texts(isAlias ? "primaryKey" : "sortColumns", frame) ?? []
+    stored.primaryKey = isAlias ? [] : try options.texts("primaryKey", frame) ?? []
     stored.duplicates = try duplicates(frame)
     guard !frame.session.legacy.ignoresStorageOptions else { return stored }
     stored.encryptMode = try options.text("encryptMode", frame) ?? stored.encryptMode
