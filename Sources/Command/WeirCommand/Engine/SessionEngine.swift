@@ -161,9 +161,10 @@ final class SessionEngine: Engine, @unchecked Sendable {
     let range = range(of: error.span, in: unit)
     let line = range?.start.line ?? spans.lazy.compactMap { self.range(of: $0, in: unit) }.first?.start.line ?? 0
     let prefix = error.kind == .syntax && line > 0 ? "Syntax Error: [line #\(line)] " : ""
+    let shown: ScriptError = unit.origin == .typed ? PromptWording.leading(error) : error
     var failure = ScriptFailure(
       code: error.code, message: prefix + error.text, line: line, range: range, hint: error.hint,
-      rendered: DiagnosticRenderer.render(error, in: session.sources, severity: severity, style: errorStyle()))
+      rendered: DiagnosticRenderer.render(shown, in: session.sources, severity: severity, style: errorStyle()))
     failure.place = range == nil ? place(of: error.span, in: session) : nil
     failure.callers = callers(of: error, in: session)
     return failure
