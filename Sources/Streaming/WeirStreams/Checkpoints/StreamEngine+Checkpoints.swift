@@ -7,10 +7,21 @@ import WeirTables
 extension StreamEngine {
   func resume(from snapshots: EngineSnapshots, notify: (String) -> Void) throws {
     guard let states else { throw KernelError.unsupported("a \(engineKind.rawValue) has no states to save") }
-    let counts = try snapshots.restore(states, of: pipelineNode, signature: signature, notify: notify)
-    if let counts, counts.count == rowCounts.count { rowCounts = counts }
+    let restored = try snapshots.restore(states, of: pipelineNode, fingerprint: fingerprint, notify: notify)
     toleratedDropCount = core.droppedRowCount
-    if counts != nil { resumeTimers() }
+    restoredDropCount = core.droppedRowCount
+    guard let (counts, changed) = restored else { return }
+    if counts.count == rowCounts.count { rowCounts = counts }
+    resumeTimers()
+    guard !changed.isEmpty else { return }
+    let names: String = changed.map { "`\($0)`" }.joined(separator: ", ")
+    let predicate = "resumes a snapshot that was taken with another \(names), so its next results may be wrong"
+    let hint = "restore the former arguments, or remove the snapshot from \(snapshots.directory) and replay the input"
+    // Only the call that creates an engine can fail at once.
+    guard pipelineNode.hub.monitor.withLock({ pipelineNode.isInGraph }) else {
+      return try origin.warn(.changedState, "the engine `\(name)` \(predicate)", hint: hint)
+    }
+    warn(.changedState, predicate, hint: hint)
   }
 
   /// Starts the timers of restored states. They wait at least a second, so that the script can connect the output.
@@ -105,8 +116,7 @@ extension StreamEngine {
     try hold {
       try joinPipeline()
       guard isSaved, let states, let other = first.snapshots else { return nil }
-      return try ownSnapshots(beside: other).copy(
-        states, of: pipelineNode, signature: signature, rowCounts: rowCounts, source: source)
+      return try ownSnapshots(beside: other).copy(states, of: self, source: source)
     }
   }
 

@@ -25,13 +25,6 @@ final class EngineSnapshots {
   /// Whether a script has made that id.
   private var hasOwnID = false
 
-  /// The last entry of a stored signature is this text and the format of the rules.
-  private static let rulesMark = "rules of format "
-  /// Precedes that entry since format 7, in which different metrics never share a state.
-  private static let distinctMark = "distinct states"
-  /// May precede both, with `valuesChecksum`.
-  private static let valuesMark = "values of checksum "
-
   /// - Parameter rules: for an engine without a snapshot.
   /// - Throws: `.io` when there is no such directory, and for a snapshot that is damaged or of a newer format.
   init(of engine: String, in directory: String, every interval: Int, rules: LegacyRules, on host: Host) throws {
@@ -48,7 +41,7 @@ final class EngineSnapshots {
     contents = try file.read()
     // The next checkpoint replaces the commit record, which a member that is created later would need.
     for member in contents?.record.members ?? [] { try SnapshotFile(member: member, disk: host.disk).recover() }
-    self.rules = try contents.map { try EngineSnapshots.header(of: $0.columns).rules } ?? rules
+    self.rules = try contents.map { try SnapshotHeader(of: $0.columns).rules } ?? rules
   }
 
   /// For an engine without `snapshotDir`, which is saved with the engine of `other`.
@@ -58,14 +51,10 @@ final class EngineSnapshots {
     file = SnapshotFile(member: member, disk: host.disk)
   }
 
-  private static func header(of columns: [Vector]) throws -> (signature: [String], rules: LegacyRules) {
-    guard columns.count >= 2, columns[0].type == .long, columns[0].count >= 2, let texts = try columns[1].literals()
-    else { throw RunningFunction.damaged }
-    guard let mark = texts.last, mark.hasPrefix(rulesMark) else { return (texts, .unmarkedSnapshots) }
-    guard let format = UInt8(mark.dropFirst(rulesMark.count)), format <= LegacyRules.currentFormat else {
-      throw KernelError(.io, "the snapshot was written by a newer Weir")
-    }
-    return (Array(texts.dropLast()), LegacyRules(format: format))
+  /// - Throws: `<NoPrivilege>` if the stored snapshot is that of another user.
+  func requireAccess(for user: StreamOwner) throws {
+    guard let contents, try SnapshotHeader(of: contents.columns).owner?.admits(user) == false else { return }
+    throw KernelError.noPrivilege("The snapshot of '\(engine)' in \(directory) is that of another user")
   }
 
   /// Counts rows that were computed.
@@ -77,62 +66,60 @@ final class EngineSnapshots {
     return rowsSinceLast >= interval
   }
 
-  /// - Parameters:
-  ///   - signature: says what was computed, so that no other engine takes the states.
-  ///   - source: the offset of the pipeline's only source. It stands for the id of the last message, unless the script
-  ///     makes its own ids.
-  func copy(
-    _ states: any SavedStates, of node: PipelineNode, signature: [String], rowCounts: [Int], source: Int?
-  ) throws -> EngineCopy {
+  /// - Parameter source: the offset of the pipeline's only source. It stands for the id of the last message, unless
+  ///   the script makes its own ids.
+  func copy(_ states: any SavedStates, of engine: StreamEngine, source: Int?) throws -> EngineCopy {
     if let source, !hasOwnID { lastMessage = Int64(source) }
     let now = host.clock.localNanoseconds() / 1_000_000
     var numbers = StateWriter()
-    try numbers.add([lastMessage, now] + rowCounts.map { Int64($0) })
-    let bytes = try SnapshotFile.encoded(numbers.columns + [try header(signature)] + (try states.encode()))
+    try numbers.add([lastMessage, now] + engine.rowCounts.map { Int64($0) })
+    let marks: Vector = try header(engine.fingerprint, owner: engine.creator)
+    let bytes = try SnapshotFile.encoded(numbers.columns + [marks] + (try states.encode()))
     rowsSinceLast = 0
-    return EngineCopy(node: node, snapshots: self, states: bytes, message: lastMessage, time: now)
+    return EngineCopy(node: engine.pipelineNode, snapshots: self, states: bytes, message: lastMessage, time: now)
   }
 
-  private func header(_ signature: [String]) throws -> Vector {
-    try StringVector(signature + [valuesEntry, Self.distinctMark, "\(Self.rulesMark)\(rules.format)"])
+  private func header(_ fingerprint: StateFingerprint, owner: StreamOwner? = nil) throws -> Vector {
+    try SnapshotHeader(fingerprint: fingerprint, valuesChecksum: valuesChecksum, rules: rules, owner: owner).column()
   }
-
-  private var valuesEntry: String { Self.valuesMark + String(valuesChecksum) }
 
   /// Gives a new engine the states of the last snapshot, if there is one.
   /// - Parameter notify: gets the notice about metrics whose states were wrong.
-  /// - Returns: the rows that each input had taken.
+  /// - Returns: the rows that each input had taken, and the changed arguments that release 0.7.0 did not compare.
   /// - Throws: `.io` for a damaged file, `.value` for the snapshot of another engine.
   func restore(
-    _ states: any SavedStates, of node: PipelineNode, signature: [String], notify: (String) -> Void
-  ) throws -> [Int]? {
+    _ states: any SavedStates, of node: PipelineNode, fingerprint: StateFingerprint, notify: (String) -> Void
+  ) throws -> (rowCounts: [Int], changed: [String])? {
     guard let (record, columns) = try contents.take() ?? file.read() else { return nil }
-    var saved = try EngineSnapshots.header(of: columns).signature
-    let values = saved.lastIndex { $0.hasPrefix(Self.valuesMark) }.map { saved.remove(at: $0) }
-    guard saved == signature || saved == signature + [EngineSnapshots.distinctMark] else {
-      throw KernelError.value(
-        "The snapshot of '\(engine)' has the states of other metrics, columns or keys. Remove it, or choose another name."
-      )
-    }
+    let saved = try SnapshotHeader(of: columns)
+    // An engine without states, such as a rule engine, can misread nothing.
+    var changed = columns.count == 2 ? [] : fingerprint.differences(from: saved.fingerprint)
+    let isSameEngine: Bool = fingerprint.signature == saved.fingerprint.signature
+    let refusal = KernelError.value(
+      "The snapshot of '\(engine)' has the states of other metrics, columns or keys. Remove it, or choose another name."
+    )
+    guard changed.isEmpty || isSameEngine else { throw refusal }
     do { try states.decode(Array(columns[2...])) } catch let error as KernelError where error.kind != .memory {
+      guard isSameEngine else { throw refusal }
       throw KernelError(
         error.kind, "the snapshot of '\(engine)' does not fit the engine: \(error.text)",
         hint: "restore the former metrics, or remove the snapshot from \(directory) and replay the input")
     }
-    if let values, values != valuesEntry {
+    if saved.valuesChecksum != 0, saved.valuesChecksum != valuesChecksum {
+      changed.removeAll { $0.hasPrefix("metrics") }
       notify(
         "weir: the engine `\(engine)` resumes from a snapshot that was computed with other values of the variables in "
           + "its metrics, so its next results mix both. To start afresh, drop the engine and remove its snapshot from "
           + "\(directory).")
     }
-    if saved == signature, !states.formerCollisions.isEmpty {
+    if !saved.hasDistinctStates, !states.formerCollisions.isEmpty {
       notify(
         "weir: the snapshot of the engine `\(engine)` is from release 0.5.0 or earlier, which gave "
           + "\(states.formerCollisions.map { "`\($0)`" }.joined(separator: ", ")) the values of another metric. "
           + "The stored results of these metrics are wrong, and the windows that are open may lack their earlier rows. "
           + "To recompute them, drop the engine, remove its snapshot from \(directory), and replay its input.")
       // The mark keeps a later start from giving the notice again.
-      let marked = try SnapshotFile.encoded([columns[0], try header(signature)] + states.encode())
+      let marked = try SnapshotFile.encoded([columns[0], try header(fingerprint)] + states.encode())
       try SnapshotFile.commit(record, [(file, marked)])
     }
     let numbers = try (0..<columns[0].count).map { try columns[0].cell(at: $0).asInt64() }
@@ -144,6 +131,6 @@ final class EngineSnapshots {
       node.record = present
       (node.status.message, node.status.time) = (numbers[0], numbers[1])
     }
-    return numbers[2...].map { Int($0) }
+    return (numbers[2...].map { Int($0) }, changed)
   }
 }

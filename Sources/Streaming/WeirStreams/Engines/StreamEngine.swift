@@ -26,10 +26,11 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     var snapshots: EngineSnapshots?
     /// The states of the engines behind this one, which its snapshots have too.
     var statesBehind: [any SavedStates] = []
-    /// What tells engines apart whose states do not fit each other.
-    var signature: [String] = []
+    var fingerprint = StateFingerprint()
     /// Nil unless it follows the leader of a Raft group.
     var recipe: EngineRecipe?
+    /// See `EngineRecipe.definition(of:with:)`.
+    var callTexts: [String] = []
   }
 
   /// What `getStreamEngineStat` shows.
@@ -70,7 +71,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   var borrowedSnapshots: EngineSnapshots?
   var hasJoined = false
   let creator: StreamOwner
-  let groupID: Int?
+  var groupID: Int? { recipe?.groupID }
+  let callTexts: [String]
   let groupRecipe: Mutex<EngineRecipe?>
   /// Whether it is a stale copy of an engine of its group, which passes its rows to its successor.
   let isRetired = Atomic(false)
@@ -82,7 +84,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   var refusal: (any Error)?
   /// Nil where the core's states cannot be saved.
   let states: (any SavedStates)?
-  let signature: [String]
+  let fingerprint: StateFingerprint
+  var signature: [String] { fingerprint.signature }
   let clock: any Clock
   private let threads: any Threads
   /// Knows its task, so that an engine that feeds itself gets an error and does not wait for ever.
@@ -104,6 +107,10 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   let origin: WarningOrigin
   /// The count of dropped rows above which there is a warning; `Int.max` after it.
   var toleratedDropCount = 0
+  /// The dropped rows that a restored state has counted.
+  var restoredDropCount = 0
+  /// The rows that it has dropped since then. Read without the lock.
+  let lateRowCount = Atomic(0)
   /// The creator, whose rights apply to metrics and output whoever appends the rows.
   private let author: Principal
   /// The creator's name, or the administrator's once the creator's account is deleted.
@@ -123,7 +130,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     self.core = core
     pipelineNode = PipelineNode(try StreamHub.of(session))
     self.creator = StreamOwner(of: session)
-    groupID = definition.recipe?.groupID
+    callTexts = definition.callTexts
     groupRecipe = Mutex(definition.recipe)
     graph = pipelineNode.hub.pipelines
     let outputs = (core as? any RoutingCore)?.outputs ?? [definition.output]
@@ -146,7 +153,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     rowCounts = definition.inputs.map { _ in 0 }
     singleRows = definition.inputs.map { _ in nil }
     scalarTypes = definition.inputs.map(ScalarTypes.init)
-    (snapshots, signature, pipeline) = (definition.snapshots, definition.signature, definition.pipeline)
+    (snapshots, fingerprint, pipeline) = (definition.snapshots, definition.fingerprint, definition.pipeline)
     rowWidth = definition.kind.isJoin ? nil : definition.inputs.first?.columns.count
     takesScalars =
       Shortcut.singleRows.isOn && core.takesRows && !definition.output.isTimed
@@ -177,7 +184,11 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// The engine in the graph of streams. Unlike `status`, it does not measure the states.
   func node(in session: SessionContext) throws -> StreamNode {
     var node = StreamNode(.engine, name, detail: engineKind.rawValue)
-    if let destination = output.destination { node.targets = StreamNode.ids(fedBy: destination, in: session) }
+    var receivers: [EmbeddedValue] = lanes.map(\.target)
+    for output in (core as? any RoutingCore)?.outputs ?? [output] {
+      if let destination = output.destination { receivers.append(EmbeddedValue(destination)) }
+    }
+    node.targets = Set(receivers.flatMap { StreamNode.ids(fedBy: $0.cell, in: session) }).sorted()
     (node.rows, node.lateRows) = try hold { (rowCounts.reduce(0, +), core.droppedRowCount) }
     node.checkpoints = pipelineNode.hub.monitor.withLock { pipelineNode.hub.figures(of: pipelineNode) }
     node.error = lastError.withLock { $0 }
@@ -200,7 +211,10 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     return object
   }
 
-  func protect() { isProtected.store(true, ordering: .relaxed) }
+  func protect() {
+    isProtected.store(true, ordering: .relaxed)
+    recipe?.creation.isProtected.store(true, ordering: .relaxed)
+  }
 
   /// - Throws: `.value` if the engine is protected, and the user of the task lacks the right.
   @inline(__always)
@@ -289,6 +303,9 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     guard rows.rowCount > 1, !(core is any RoutingCore), lanes.isEmpty, MetricFailures.isOfValues(error),
       pipelineNode.hub.monitor.withLock({ pipelineNode.pipeline?.mayReplay == true })
     else { throw error }
+    let function: (any BatchFunction)? = (core as? FunctionCore)?.function
+    function?.setRetrying(true)
+    defer { function?.setRetrying(false) }
     results.removeAll()
     var row: TableSnapshot = rows
     row.rowCount = 1
@@ -455,7 +472,9 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     try running(visits: mayReachPipeline) {
       let checkpoint: Checkpoint? = origin.isFatal && rowCount > 0 ? try makeCheckpoint() : nil
       defer {
-        hasDropped = !origin.isFatal && core.droppedRowCount > toleratedDropCount
+        let dropCount: Int = core.droppedRowCount
+        if dropCount > restoredDropCount { lateRowCount.store(dropCount - restoredDropCount, ordering: .relaxed) }
+        hasDropped = !origin.isFatal && dropCount > toleratedDropCount
         if hasDropped { toleratedDropCount = .max }
       }
       if checkpoint == nil, try quietStep() { return nil }
@@ -554,7 +573,11 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       drop.kind, "the engine `\(name)` drops rows \(drop.rows), and counts them as `numDropped`", hint: drop.hint)
   }
 
-  private func note(_ error: any Error) { lastError.withLock { $0 = ScriptError(error, at: .none).text } }
+  private func note(_ error: any Error) {
+    let failure = ScriptError(error, at: .none)
+    lastError.withLock { $0 = failure.text }
+    pipelineNode.noteFailedRows(failure)
+  }
 
   /// Looks at the core, or changes it, as the only task.
   func withCore<Result>(_ body: (any EngineCore) throws -> Result) throws -> Result {
@@ -572,7 +595,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
         let reason = snapshots == nil ? "a \(engineKind.rawValue)" : "an engine with snapshots"
         throw KernelError.unsupported("metrics cannot be added to \(reason)")
       }
-      try TrialRun.silently { try core.add(new) { try output.addColumns(like: columns, for: $0) } }
+      let count: Int = core.resultColumns.count
+      try TrialRun.silently { try core.add(new) { try output.addColumns(like: columns, for: $0, after: count) } }
       metricTexts.withLock { $0 += ", \(text)" }
     }
   }

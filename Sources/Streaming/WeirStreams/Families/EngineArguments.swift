@@ -14,13 +14,16 @@ extension Call {
     _ core: (borrowing Call) throws -> any EngineCore
   ) throws -> Cell {
     let (name, span, origin) = (try engineName(), self.span, WarningOrigin(self))
-    if let request = EngineRequest.of(name), request.isTrial {
-      request.resultColumns = try TrialRun.silently { try core(self) }.resultColumns
-      return .void
-    }
     let board = EngineBoard.of(session)
     let texts = ["metrics", "metrics1", "metrics2"].filter { hasParameter($0) && isGiven($0) }
     let metrics = texts.map { codeText(self[index(of: $0)]) }.joined(separator: ", ")
+    if let request = EngineRequest.of(name), request.isTrial {
+      let trial = try session.following(request.state?.rules ?? session.legacy) {
+        try TrialRun.silently { try core(self) }
+      }
+      try request.examine(trial, try fingerprint(kind, inputs, metrics: metrics))
+      return .void
+    }
     let recipe = try EngineRecipe.of(self, name: name, inputs: inputs)
     if let recipe, let engine = board.own(name) as? StreamEngine,
       engine.isClaimed(by: recipe, signature: signature(kind, inputs, metrics: metrics))
@@ -43,12 +46,20 @@ extension Call {
     }
     definition.snapshots = try snapshots(of: name)
     definition.snapshots?.valuesChecksum = try MetricValues(of: self, over: inputs).checksum
-    definition.signature = signature(kind, inputs, metrics: definition.metrics)
+    if recipe == nil { definition.callTexts = EngineRecipe.definition(of: self, with: definition.snapshots) }
+    if definition.snapshots != nil || kind.isSavedWithPipeline {
+      definition.fingerprint = try fingerprint(kind, inputs, metrics: metrics)
+    }
     let made = try session.following(definition.snapshots?.rules ?? session.legacy) {
       try TrialRun.silently { try core(self) }
     }
     let engine = try StreamEngine(definition, made, in: session)
     if !handsOn { try checkOutputOrder(of: engine.core, metrics: texts, timing: isTimed ? timing : .none, at: span) }
+    if isGiven("updateTime"), EngineRequest.of(name) == nil, let table = output.target?.cell.table,
+      table.kind.isStream, table.key != nil
+    {
+      try origin.warnOfUnfinishedWindows(of: "the engine `\(name)`", in: "its keyed stream table")
+    }
     try board.add(engine)
     try recipe?.register(as: name, in: session)
     try (session.output as? any EngineObserver)?.didCreate(outline(of: engine, core), in: session)
@@ -65,7 +76,7 @@ extension Call {
   }
 
   func snapshots(of name: String) throws -> EngineSnapshots? {
-    if let request = EngineRequest.of(name), hasParameter("snapshotDir") { return try request.snapshots(in: session) }
+    if let request = EngineRequest.of(name) { return try request.snapshots(in: session) }
     let parameters = ["snapshotDir", "snapshotIntervalInMsgCount"]
     guard parameters.allSatisfy({ hasParameter($0) }), parameters.contains(where: { isGiven($0) }) else { return nil }
     for parameter in parameters where !isGiven(parameter) {
@@ -73,11 +84,17 @@ extension Call {
     }
     let interval = try int(index(of: parameters[1]))
     guard interval > 0 else { throw invalid(index(of: parameters[1]), "must be greater than 0") }
-    return try EngineSnapshots(
+    let snapshots = try EngineSnapshots(
       of: name, in: try string(index(of: parameters[0])), every: interval, rules: session.legacy, on: session.host)
+    try snapshots.requireAccess(for: StreamOwner(of: session))
+    return snapshots
   }
 
-  /// The kind of an engine, its columns, and all arguments that say what it computes.
+  private func fingerprint(_ kind: EngineKind, _ inputs: [TableSnapshot], metrics: String) throws -> StateFingerprint {
+    try StateFingerprint(of: self, kind, inputs, signature: signature(kind, inputs, metrics: metrics))
+  }
+
+  /// See `StateFingerprint.signature`.
   func signature(_ kind: EngineKind, _ inputs: [TableSnapshot], metrics: String) -> [String] {
     let columns = inputs.flatMap { zip($0.names, $0.columns).map { "\($0) \($1.type.name)" } }
     let common = ["keyColumn", "keyColumn1", "keyColumn2", "filter", "timeColumn", "windowSize", "step", "closed"]
@@ -193,5 +210,14 @@ extension Call {
   func refuseUnbuilt(_ parameters: [String]) throws {
     guard let parameter = parameters.first(where: { isGiven($0) }) else { return }
     throw KernelError.unsupported("\(name): `\(parameter)` is not built yet")
+  }
+}
+
+extension WarningOrigin {
+  /// Warns that a keyed stream table drops all results of a window but the first, which `updateTime` writes early.
+  package func warnOfUnfinishedWindows(of engine: String, in table: String) throws {
+    try warn(
+      .unfinishedWindow, "\(engine) has `updateTime`, but \(table) keeps only the first, unfinished result of a window",
+      hint: "leave out `updateTime`, or write to a table without a key, or to one that replaces rows by their key")
   }
 }

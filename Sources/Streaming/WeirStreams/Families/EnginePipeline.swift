@@ -208,7 +208,10 @@ struct EnginePipeline {
       if index == 0 {
         definition.snapshots = snapshots
         snapshots?.valuesChecksum = try MetricValues(of: call, over: [part.input]).checksum
-        (definition.signature, definition.recipe) = (signature, recipe)
+        definition.fingerprint = try StateFingerprint(
+          of: call, part.kind, [part.input], signature: signature, stages: parts.map { "\($0.kind) \($0.metrics)" })
+        definition.recipe = recipe
+        if recipe == nil { definition.callTexts = EngineRecipe.definition(of: call, with: snapshots) }
         definition.statesBehind = parts.dropFirst().map(\.core)
       }
       let engine = try StreamEngine(definition, part.core, in: call.session)

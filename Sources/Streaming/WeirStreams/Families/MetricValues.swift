@@ -12,12 +12,74 @@ final class MetricValues {
   private(set) var globalNames: [String] = []
   private let session: SessionContext
   private let columns: Set<String>
+  /// Whether the engine may keep the arguments of any function of a script, for the rows of a window.
+  private var hasWindows: Bool = true
 
   init(of call: borrowing Call, over inputs: [TableSnapshot]) throws {
     session = call.session
     columns = Set(inputs.flatMap(\.names).map { $0.lowercased() })
     for name in ["metrics", "metrics1", "metrics2", "filter"] where call.hasParameter(name) && call.isGiven(name) {
       try add(call[call.index(of: name)])
+    }
+  }
+
+  /// Counts only the values in the arguments of calls that may have a state. `limit` in `<iif(sum(x) > limit, 1, 0)>`
+  /// affects only later results, and a function counts by the layout of its state.
+  init(
+    inCallsOf metrics: borrowing Cell, of kind: EngineKind, over inputs: [TableSnapshot], in session: SessionContext
+  ) throws {
+    self.session = session
+    hasWindows = ![.reactiveState, .narrowReactiveState, .dualOwnership].contains(kind)
+    columns = Set(inputs.flatMap(\.names).map { $0.lowercased() })
+    try addCalls(in: metrics)
+  }
+
+  @inline(never)
+  private func addCalls(in value: borrowing Cell) throws {
+    try NestingLimit.checkStack()
+    if let tuple = value.tuple { for index in 0..<tuple.count { try addCalls(in: tuple.cell(at: index)) } }
+    guard let code = value.code else { return }
+    for item in code.items {
+      try item.expression.forEachPart { part in
+        switch part.kind {
+        case .name, .embedded, .unary, .binary, .comparisons, .conditional, .vector, .tuple, .named: return true
+        case .caseWhen, .cast, .between, .isNull: return true
+        default: if isStateless(part) { return true }
+        }
+        try addData(in: part, code.variables)
+        return false
+      }
+    }
+  }
+
+  /// Whether an expression calls a function that computes each row by itself.
+  private func isStateless(_ expression: Expression) -> Bool {
+    guard let call = PlainCall(expression), let function = session.function(named: call.name) else { return false }
+    if let script = function as? ScriptFunction {
+      return !hasWindows && !script.definition.annotations.contains { $0.name.text == "state" }
+    }
+    guard let declaration = (function as? BuiltinFunction)?.declaration else { return false }
+    if declaration.isElementwise || declaration.rowArguments != nil { return true }
+    return call.arguments.count >= (declaration.rowwiseFrom ?? Int.max)
+  }
+
+  /// Adds values in the order of the text, because stored metacode has variables in place of embedded values.
+  private func addData(in expression: Expression, _ variables: CapturedVariables) throws {
+    var found: [EmbeddedValue] = []
+    expression.forEachPart { part in
+      if case .embedded(let value as EmbeddedValue) = part.kind { found.append(value) }
+      // The parameters of a function hide variables.
+      if case .lambda = part.kind { return false }
+      guard case .name = part.kind else { return true }
+      var words = NameCollector()
+      words.visit(part)
+      for name in words.allNames where !columns.contains(name.lowercased()) {
+        found.append(variables[name] ?? EmbeddedValue(session.globals.value(name) ?? .missing))
+      }
+      return false
+    }
+    for value in found where !value.cell.isMissing && value.cell.function == nil && value.cell.code == nil {
+      try add(value.cell)
     }
   }
 

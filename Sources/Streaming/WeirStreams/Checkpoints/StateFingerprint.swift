@@ -1,0 +1,122 @@
+import WeirRunning
+import WeirRuntime
+import WeirTables
+
+/// The identity of an engine's state: its layout, and the arguments of the engine by value.
+///
+///     let changed: [String] = fingerprint.differences(from: stored)  // ["sessionBegin"]
+///
+/// An argument with its default value has no entry, so a new parameter changes no stored fingerprint.
+package struct StateFingerprint: Sendable {
+  /// The kind, the metrics, the columns and eight arguments, as text. Snapshots of release 0.7.0 have nothing else.
+  var signature: [String] = []
+  /// Empty for such a snapshot.
+  private(set) var values: [String: String] = [:]
+
+  /// The arguments that affect only later rows, or that are no part of a computation. A kind of engine may qualify one.
+  private static let exemptions: Set<String> = [
+    // Inputs and outputs.
+    "name", "dummyTable", "leftTable", "rightTable", "outputTable", "outputTables", "outputHandler", "msgAsTable",
+    "outputElapsedMicroseconds", "outputElapsedTime", "outputThreshold", "outputLock", "outputColumns", "extraColumn",
+    "metricNames", "anomalyDescription", "useWindowStartTime", "useSessionStartTime", "keepOrder", "fill", "nullFill",
+    "isInnerJoin", "callback", "snapshotDir", "snapshotIntervalInMsgCount", "raftGroup", "AsofJoinEngine.sortByTime",
+    // Sizes and purging.
+    "garbageSize", "keyCapacity", "cachedTableCapacity", "queueDepth", "mode", "parallelism", "keyPurgeFilter",
+    "keyPurgeFilter1", "keyPurgeFilter2", "keyPurgeFreqInSec", "keyPurgeFreqInSecond", "keyPurgeDaily",
+    // Delays and triggers.
+    "acceptedDelay", "delayedTime", "maxDelayedTime", "forceTriggerTime", "forceTriggerSessionEndTime", "updateTime",
+    "timeoutTrigger", "checkTimes", "sessionGap", "triggeringPattern", "triggeringInterval", "lastBatchOnly",
+    "updatedContextGroupsOnly", "keyFilter", "CrossSectionalEngine.useSystemTime",
+    // Rules. A sparse engine saves the formula of each rule with its states.
+    "ruleSets", "ruleSetColumn", "policy", "StreamFilter.filter", "StreamFilter.msgSchema",
+    "SparseReactiveStateEngine.metrics",
+  ]
+
+  /// Precedes each value in the header of a snapshot.
+  private static let mark: String = "weirarg1:"
+  private static let inputNames: [String] = ["input columns", "right input columns"]
+
+  init() {}
+
+  /// - Parameter stages: the kinds and metrics of the engines after the first one that the state includes.
+  init(
+    of call: borrowing Call, _ kind: EngineKind, _ inputs: [TableSnapshot], signature: [String], stages: [String] = []
+  ) throws {
+    self.signature = signature
+    values["kind"] = (["\(kind.rawValue), layout \(StateWriter.layout)"] + stages).joined(separator: "; ")
+    for (name, input) in zip(Self.inputNames, inputs) {
+      let columns: [String] = zip(input.names, input.columns).map { name, column in
+        let scale: String = column.type.isDecimal ? "(\(column.scale))" : ""
+        return "\(name) \(Table.typeName(column))\(scale),"
+      }
+      // A stateless engine reads its last column, whatever its name is.
+      values[name] = columns.joined() + (kind == .reactiveStateless ? "." : "")
+    }
+    let declaration: String = call.session.catalog.function(call.name)?.declaration.signature ?? ""
+    for index in 0..<call.count where call.has(index) && !call[index].isVoid {
+      let name: String = call.parameterName(index)
+      guard !Self.exemptions.contains(name), !Self.exemptions.contains("\(kind.rawValue).\(name)") else { continue }
+      if name.hasPrefix("metrics") {
+        let data: MetricValues = try MetricValues(inCallsOf: call[index], of: kind, over: inputs, in: call.session)
+        values[name] = "\(call.codeText(call[index])) with \(data.checksum)"
+      } else if name == "filter" {
+        values[name] = call.codeText(call[index])
+      } else {
+        let value: String = try Self.text(of: call[index])
+        if value != Self.defaultText(of: name, in: declaration) { values[name] = value }
+      }
+    }
+  }
+
+  /// Reads the header of a snapshot, without its other marks.
+  /// - Throws: `.io` for the fingerprint of a later release.
+  init(header: [String]) throws {
+    for entry in header {
+      let start: Substring = entry.prefix(Self.mark.count)
+      guard start.dropLast(2) == Self.mark.dropLast(2), start.last == ":" else {
+        signature.append(entry)
+        continue
+      }
+      guard start == Self.mark else { throw KernelError(.io, "the snapshot was written by a newer Weir") }
+      let name: Substring = entry.dropFirst(start.count).prefix { $0 != "=" }
+      values[String(name)] = String(entry[name.endIndex...].dropFirst())
+    }
+  }
+
+  var header: [String] { signature + values.keys.sorted().map { "\(Self.mark)\($0)=\(values[$0] ?? "")" } }
+
+  /// The names of all that keeps a stored state from belonging to this engine. An input may have gained columns.
+  func differences(from stored: StateFingerprint) -> [String] {
+    guard !stored.values.isEmpty else { return signature == stored.signature ? [] : ["metrics, columns or keys"] }
+    guard values["kind"] == stored.values["kind"] else { return ["kind"] }
+    return Set(values.keys).union(stored.values.keys).sorted().filter { name in
+      guard Self.inputNames.contains(name), let own = values[name], let old = stored.values[name] else {
+        return values[name] != stored.values[name]
+      }
+      return !own.hasPrefix(old)
+    }
+  }
+
+  /// Equal values have equal texts: a scalar and a vector of one, times of any unit, and names in either case.
+  @inline(never)
+  private static func text(of value: borrowing Cell) throws -> String {
+    try NestingLimit.checkStack()
+    if let elements = value.vector ?? value.pair?.elements {
+      var parts: [String] = []
+      for index in 0..<elements.count { parts.append(try text(of: elements.cell(at: index))) }
+      return parts.joined(separator: elements.storage == .any ? ";" : ",")
+    }
+    guard value.isScalar, !value.isNull, value.elementType.nanosecondsPerUnit > 0 else {
+      return value.isScalar && value.elementType == .bool ? String(value.rawInteger) : value.text.lowercased()
+    }
+    return "\(value.rawInteger &* value.elementType.nanosecondsPerUnit)ns"
+  }
+
+  /// The default in the signature of a built-in, as `text` writes it. A flag without one is false.
+  private static func defaultText(of parameter: String, in declaration: String) -> String {
+    let start: String = parameter + "="
+    let entry: Substring? = declaration.split { $0 == "[" || $0 == "]" }.first { $0.hasPrefix(start) }
+    let given: String = entry.map { String($0.dropFirst(start.count)).filter { $0 != "'" }.lowercased() } ?? "false"
+    return ["false": "0", "true": "1"][given] ?? given
+  }
+}
