@@ -25,6 +25,13 @@ package struct StreamNode: Sendable {
   package var failedRows: Int?
   package var checkpoints: CheckpointFigures?
   package var error = ""
+  /// The name of the stream graph that it belongs to; empty for none.
+  package var graph = ""
+  /// The name of its step in that graph; empty for a node that only connects steps.
+  package var step = ""
+  /// Of a graph, as in `getStreamGraphMeta`.
+  package var semantics = ""
+  package var health = ""
 
   package init(_ kind: Kind, _ name: String, detail: String) {
     self.kind = kind

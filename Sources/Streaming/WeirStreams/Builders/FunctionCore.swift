@@ -8,11 +8,14 @@ package protocol BatchFunction: AnyObject {
   func results(for rows: TableSnapshot) throws -> [Vector]
   func encode() throws -> [Vector]
   func decode(_ columns: [Vector]) throws
+  /// Called before and after the single rows of a batch that has failed.
+  func setRetrying(_ isRetrying: Bool)
 }
 
 extension BatchFunction {
   package func encode() -> [Vector] { [] }
   package func decode(_ columns: [Vector]) {}
+  package func setRetrying(_ isRetrying: Bool) {}
 
   /// Creates an engine that passes each batch through this function.
   /// - Parameter directory: the place of its snapshots; nil if it is only saved with other engines.
@@ -37,7 +40,7 @@ final class FunctionCore: EngineCore, SavedStates {
   let leadingColumnCount: Int = 0
   let metricCount: Int = 0
   let groupCount: Int = 0
-  private let function: any BatchFunction
+  let function: any BatchFunction
 
   init(_ function: any BatchFunction, _ resultColumns: [Vector]) {
     self.function = function

@@ -18,6 +18,11 @@ extension StreamHub {
     if offset >= 0, table.replicator == nil { _ = try firstOffset(offset, of: table, table.snapshot) }
   }
 
+  /// The offset of the oldest row that a table still has.
+  package static func firstAvailableOffset(of table: Table) throws -> Int {
+    try firstOffset(MessageBlock.earliest, of: table, table.snapshot)
+  }
+
   /// Makes engines one pipeline, so that one checkpoint has them all.
   package func unite(_ engines: [EmbeddedValue]) {
     let nodes: [PipelineNode] = engines.compactMap { $0.cell.engine?.pipelineNode }

@@ -144,6 +144,33 @@ final class PipelineGraph {
       }
       start.hub.monitor.wakeAll()
     }
+    checkInvariants()
+  }
+
+  /// Connections are mutual, and stay in the graph. A pipeline has exactly the nodes that are connected to an engine
+  /// with snapshots, in the order of their creation.
+  private func checkInvariants() {
+    #if WEIR_INTERNAL_CHECKS
+      var connections: Set<[Int]> = []
+      var seen: Set<Int> = []
+      for (number, node) in nodesByNumber {
+        let partCount: Int = [node.engine != nil, node.subscription != nil, node.lane != nil].count { $0 }
+        precondition(
+          partCount == 1 && node.number == number, "node \(number) has \(partCount) parts, or another number")
+        precondition(
+          node.isMember.load(ordering: .relaxed) == (node.pipeline != nil), "node \(number) has a stale flag")
+        for other in node.neighbours {
+          precondition(other !== node && nodesByNumber[other.number] === other, "node \(number) has a lost neighbour")
+          precondition(connections.insert([number, other.number]).inserted, "node \(number) has a neighbour twice")
+        }
+        guard seen.insert(number).inserted else { continue }
+        let found: [PipelineNode] = Self.connected(to: node, seen: &seen).sorted { $0.number < $1.number }
+        let members: [PipelineNode] = found.contains { $0.engine?.snapshots != nil } ? found : []
+        precondition(found.allSatisfy { $0.pipeline === node.pipeline }, "node \(number) reaches another pipeline")
+        precondition(members.elementsEqual(node.pipeline?.nodes ?? [], by: ===), "node \(number) has a stale pipeline")
+      }
+      precondition(connections.allSatisfy { connections.contains([$0[1], $0[0]]) }, "a connection is not mutual")
+    #endif
   }
 }
 

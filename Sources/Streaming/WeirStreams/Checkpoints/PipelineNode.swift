@@ -1,5 +1,6 @@
 import Synchronization
 import WeirHost
+import WeirRuntime
 import WeirTables
 
 /// An engine, a subscription or a lane of a dispatch engine in the `PipelineGraph`.
@@ -54,6 +55,13 @@ final class PipelineNode: @unchecked Sendable {
 
   var address: Int { Int(bitPattern: ObjectIdentifier(self)) }
 
+  /// Notes an error of a call. A member keeps or replays the rows that a table has refused, and loses all others.
+  func noteFailedRows(_ failure: ScriptError) {
+    let isKept: Bool = PipelineOutputs.mayHaveLostResults(failure) && isMember.load(ordering: .relaxed)
+    guard failure.kind != .interrupted, !isKept else { return }
+    outputs.hasLostRows.store(true, ordering: .relaxed)
+  }
+
   /// Whether the subscription has rows from another node, which it has to handle before a checkpoint.
   var owesRows: Bool { lastInnerArrival.map { subscription?.hasRows(before: $0 + 1) == true } ?? false }
 
@@ -95,7 +103,7 @@ final class Pipeline: @unchecked Sendable {
   /// Whether no row is between two nodes, and no earlier checkpoint is being written.
   var isAtRest: Bool {
     nodes.allSatisfy { node in
-      guard node.visitorCount == 0, !node.isSaving, !node.owesRows, node.lane?.isIdle != false else { return false }
+      guard node.visitorCount == 0, !node.isSaving, !node.owesRows, node.lane?.isAtRest != false else { return false }
       guard let subscription = node.subscription, subscription.isBusy else { return true }
       // A lone engine saves within the call of its handler, unless the checkpoint needs the offset of that call. A
       // script may have given it only a part of the message so far.

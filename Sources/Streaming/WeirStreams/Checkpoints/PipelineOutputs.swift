@@ -10,11 +10,19 @@ import WeirTables
 /// Rows that a table refuses for a passing reason wait here. The error is thrown only when the batch has passed the
 /// whole pipeline, because it would keep the batch from the other branches.
 final class PipelineOutputs: @unchecked Sendable {
-  // Unchecked: `lock` guards `refused`.
+  // Unchecked: `lock` guards `refused` and its count.
   private struct Batch {
     let target: EmbeddedValue
     let columns: [Vector]
     let author: Principal?
+    /// Nil unless a graph writes it to a replicated table.
+    let write: RetriedWrite?
+
+    /// Whether one append may have the rows of both. Nobody subscribes to a table of a database.
+    func joins(_ next: Batch) -> Bool {
+      target.cell.rowTarget === next.target.cell.rowTarget && target.cell.rowTarget?.segmented != nil
+        && columns.elementsEqual(next.columns) { $0.scalarTag == $1.scalarTag && $0.storage == $1.storage }
+    }
   }
 
   /// A persisted or replicated stream table, and the offset of the first row written since the last checkpoint.
@@ -24,6 +32,12 @@ final class PipelineOutputs: @unchecked Sendable {
 
   private let lock = EngineLock()
   private var refused: [Batch] = []
+  private var refusedRowCount = 0
+  /// Whether rows wait because a table has refused them.
+  let isRefused = Atomic<Bool>(false)
+  /// Whether rows of the node have failed, and will not be tried again.
+  let hasLostRows = Atomic<Bool>(false)
+  private let hasForgottenKeys = Atomic<Bool>(false)
   private let written = Mutex<[Written]>([])
   private let failure = Mutex<ScriptError?>(nil)
 
@@ -50,13 +64,38 @@ final class PipelineOutputs: @unchecked Sendable {
         if target.cell.table.flatMap({ lease?.replicates($0) }) != true {
           outputs.postpone(ScriptError(error, at: .none))
         }
-        guard outputs.refused.reduce(0, { $0 + $1.columns[0].count }) < refusedRowsMax else {
-          return node.hub.noteLoss(error, at: node)
-        }
-        // An engine may use its columns again for the next row.
-        let copies: [Vector] = try columns.map { try $0.gather(Array(0..<$0.count)) }
-        outputs.refused.append(Batch(target: target, columns: copies, author: Principal.current?.copy()))
+        outputs.isRefused.store(true, ordering: .relaxed)
+        let (batch, reason) = (try copies(of: columns), ScriptError(error, at: .none))
+        do { try outputs.keep(batch, for: target, unlessFull: reason) } catch { node.hub.noteLoss(error, at: node) }
       }
+    }
+  }
+
+  /// An engine may use its columns again for the next row.
+  static func copies(of columns: [Vector]) throws -> [Vector] {
+    let rows: [Int] = Array(0..<(columns.first?.count ?? 0))
+    return try columns.map { try $0.gather(rows) }
+  }
+
+  func isFull() throws -> Bool {
+    var count: Int = 0
+    try lock.hold { count = refusedRowCount }
+    return count >= Self.refusedRowsMax
+  }
+
+  /// Adds rows to those that `retry` writes.
+  /// - Parameter obstacle: the reason why the earlier rows wait; nil if they have not been refused.
+  /// - Throws: that reason, if too many rows wait.
+  func keep(_ columns: [Vector], for target: EmbeddedValue, unlessFull obstacle: ScriptError?) throws {
+    try lock.hold {
+      if let obstacle, refusedRowCount >= Self.refusedRowsMax {
+        hasLostRows.store(true, ordering: .relaxed)
+        throw obstacle
+      }
+      let graph: PipelineOwner? = target.cell.table?.isInRaftGroup == true ? PipelineOwner.ofTask : nil
+      let write: RetriedWrite? = graph.map { RetriedWrite(of: $0) }
+      refused.append(Batch(target: target, columns: columns, author: Principal.current?.copy(), write: write))
+      refusedRowCount += columns.first?.count ?? 0
     }
   }
 
@@ -72,26 +111,67 @@ final class PipelineOutputs: @unchecked Sendable {
       || failure.kind == .value && failure.cause == nil && target.cell.table?.isReplicated == true
   }
 
-  /// Writes the refused rows in their order. Rows that fail for a lasting reason are reported and skipped.
+  /// Writes the waiting rows in their order. A batch that fails for a lasting reason is reported and skipped.
   func retry(only target: EmbeddedValue? = nil) throws {
     try lock.hold {
-      while let index = refused.firstIndex(where: {
+      guard !refused.isEmpty else { return }
+      // The batches that go one by one: the first after a refusal, and those that have failed together.
+      var singleCount: Int = isRefused.load(ordering: .relaxed) ? 1 : 0
+      while let start = refused.firstIndex(where: {
         target == nil || $0.target.cell.rowTarget === target?.cell.rowTarget
       }) {
-        let batch: Batch = refused[index]
-        let append: () throws -> Void = { _ = try batch.target.cell.rowTarget?.append(batch.columns) }
-        do { if let author = batch.author { try author.acting(append) } else { try append() } } catch {
+        let first: Batch = refused[start]
+        let end: Int =
+          singleCount > 0 ? start + 1 : start + 1 + refused[(start + 1)...].prefix(while: first.joins).count
+        do { try append(refused[start..<end]) } catch {
           let failure = ScriptError(error, at: .none)
-          if Self.isPassing(error, of: batch.target) || failure.kind == .interrupted { throw error }
+          if Self.isPassing(error, of: first.target) || failure.kind == .interrupted {
+            isRefused.store(true, ordering: .relaxed)
+            throw error
+          }
+          guard end == start + 1 else {
+            singleCount = end - start
+            continue
+          }
+          hasLostRows.store(true, ordering: .relaxed)
           postpone(failure)
         }
-        refused.remove(at: index)
+        singleCount -= 1
+        for batch in refused[start..<end] { refusedRowCount -= batch.columns.first?.count ?? 0 }
+        refused.removeSubrange(start..<end)
       }
+      if refused.isEmpty { isRefused.store(false, ordering: .relaxed) }
     }
   }
 
+  private func append(_ batches: ArraySlice<Batch>) throws {
+    guard let first = batches.first, let table = first.target.cell.rowTarget else { return }
+    let rows = EngineResults()
+    for batch in batches { try rows.add(batch.columns) }
+    let append: () throws -> Void = {
+      do {
+        // A table of a database discards the rows that have no partition.
+        guard try table.append(rows.columns) < rows.rowCount, table.segmented != nil else { return }
+        self.hasLostRows.store(true, ordering: .relaxed)
+      } catch {
+        // The table may have gained a column since the rows were computed.
+        try table.appendWithNulls(rows.columns, after: error)
+      }
+    }
+    guard rows.rowCount > 0 else { return }
+    if let stream = first.target.cell.table, stream.isReplicated, Self.member?.outputs === self {
+      noteWrite(to: stream, at: stream.endOffset)
+    }
+    let attempt: () throws -> Void = { if let write = first.write { try write.attempt(append) } else { try append() } }
+    if let author = first.author { try author.acting(attempt) } else { try attempt() }
+  }
+
   func discard() throws {
-    try lock.hold { refused = [] }
+    try lock.hold {
+      refused = []
+      refusedRowCount = 0
+      isRefused.store(false, ordering: .relaxed)
+    }
     _ = takeWritten()
   }
 
@@ -100,6 +180,17 @@ final class PipelineOutputs: @unchecked Sendable {
 
   func noteWrite(to table: Table, at offset: Int) {
     written.withLock { all in if !all.contains(where: { $0.table === table }) { all.append((table, offset)) } }
+  }
+
+  /// Whether a keyed table has ever held fewer rows in memory than a replay would have written again.
+  func checkKeys() -> Bool {
+    for (table, firstOffset) in writtenTables where table.key != nil {
+      let loaded: Int = (table.sink as? TablePersistence)?.loadedRows ?? .max
+      if table.endOffset - min(table.rowCount, loaded) > firstOffset {
+        hasForgottenKeys.store(true, ordering: .relaxed)
+      }
+    }
+    return hasForgottenKeys.load(ordering: .relaxed)
   }
 
   var writtenTables: [Written] { written.withLock { $0 } }

@@ -48,18 +48,16 @@ extension StreamHub {
   func checkOutputs(of pipeline: Pipeline) {
     guard let engine = monitor.withLock({ pipeline.nodes.compactMap { $0.engine }.first { $0.snapshots != nil } })
     else { return }
-    for (table, firstOffset) in pipeline.nodes.flatMap({ $0.outputs.writtenTables }) {
-      if table.key != nil {
-        let loaded: Int = (table.sink as? TablePersistence)?.loadedRows ?? .max
-        guard table.endOffset - min(table.rowCount, loaded) > firstOffset else { continue }
-        engine.warn(
-          .repeatedResults, "has a keyed output that holds fewer rows in memory than a restart may repeat",
-          hint: "raise the `cacheSize` and `preCache` of the table, or lower `snapshotIntervalInMsgCount`")
-      } else if let name = monitor.withLock({ nameAsSource(of: table) }) {
-        engine.warn(
-          .repeatedResults, "may repeat rows of `\(name)` after a restart, which the next pipeline would count twice",
-          hint: "make it a `keyedStreamTable`, or do not persist it")
-      }
+    if pipeline.nodes.count(where: { $0.outputs.checkKeys() }) > 0 {
+      engine.warn(
+        .repeatedResults, "has a keyed output that holds fewer rows in memory than a restart may repeat",
+        hint: "raise the `cacheSize` and `preCache` of the table, or lower `snapshotIntervalInMsgCount`")
+    }
+    for (table, _) in pipeline.nodes.flatMap({ $0.outputs.writtenTables }) where table.key == nil {
+      guard let name = monitor.withLock({ nameAsSource(of: table) }) else { continue }
+      engine.warn(
+        .repeatedResults, "may repeat rows of `\(name)` after a restart, which the next pipeline would count twice",
+        hint: "make it a `keyedStreamTable`, or do not persist it")
     }
   }
 

@@ -23,6 +23,8 @@ final class EngineOutput {
 
   private let receiver: Receiver
   private let timing: Timing
+  /// Whether a table gets nulls in the columns after the results; see `BuiltColumns`.
+  private var fillsColumns = false
   var isTimed: Bool { timing != .none }
 
   /// For an engine that computes nothing.
@@ -39,6 +41,7 @@ final class EngineOutput {
     receiver = .table(table)
     self.timing = timing
     self.table = timing == .none ? table.cell.table : nil
+    fillsColumns = BuiltColumns.areKept && table.cell.fedEngine == nil
     input = table.cell.fedEngine.flatMap { engine in
       table.cell.object as? EngineInput ?? (engine.engineKind.isJoin ? nil : EngineInput(engine, 0))
     }
@@ -81,7 +84,7 @@ final class EngineOutput {
     guard case .table(let value) = receiver, let target = value.cell.rowTarget else { return }
     let results = try timed(core.resultColumns, core, rowCount: 0, nanoseconds: 0)
     let shape = try target.columnShape()
-    let columns = shape.columns
+    let columns = fillsColumns ? Array(shape.columns.prefix(results.count)) : shape.columns
     let hint = EngineOutput.orderHint(results, leadingCount: core.leadingColumnCount)
     guard columns.count == results.count else {
       throw KernelError(
@@ -113,11 +116,18 @@ final class EngineOutput {
   }
 
   /// Adds columns to the table for further results.
-  /// - Parameter results: a column without rows for each of them.
+  /// - Parameters:
+  ///   - results: a column without rows for each of them.
+  ///   - count: the number of the results so far.
   /// - Throws: as `check`, and `.unsupported` for an output to which no columns can be added behind the others.
-  func addColumns(like shape: TableSnapshot, for results: [Vector]) throws {
-    guard case .table(let value) = receiver, let table = value.cell.table, timing != .elapsedAndRowsLast else {
+  func addColumns(like shape: TableSnapshot, for results: [Vector], after count: Int) throws {
+    guard case .table(let value) = receiver, timing != .elapsedAndRowsLast,
+      let table = value.cell.table ?? (value.cell.rowTarget as? TableWriter)?.table
+    else {
       throw KernelError.unsupported("metrics can be added to engines whose output is a table in memory without times")
+    }
+    guard try !fillsColumns || table.columnShape().columns.count == count else {
+      throw KernelError.shape("the output has columns after those of the engine; submit the graph with their metrics")
     }
     guard shape.columns.count == results.count else {
       throw KernelError.shape("The number of result columns must match the number of metrics. RefId: S03042")
@@ -157,7 +167,9 @@ final class EngineOutput {
   ) throws {
     guard results.rowCount > 0 else { return }
     if let table, PipelineOutputs.member == nil {
-      _ = try table.append(results.columns, on: threads)
+      do { _ = try table.append(results.columns, on: threads) } catch {
+        try fill(table, with: results.columns, of: core, after: error)
+      }
       return
     }
     let nanoseconds = isTimed ? clock.monotonicNanoseconds() - start : 0
@@ -166,13 +178,25 @@ final class EngineOutput {
     case .nobody: break
     case .table(let value):
       try PipelineOutputs.write(columns, to: value) {
-        _ = try table?.append(columns, on: threads) ?? value.cell.rowTarget?.append(columns)
+        do { _ = try table?.append(columns, on: threads) ?? value.cell.rowTarget?.append(columns) } catch {
+          try fill(value.cell.rowTarget, with: columns, of: core, after: error)
+        }
       }
     case .function(let handler, let session, let asTable, let names):
       let slab = ArgumentSlab(count: 1)
       slab[0] = asTable ? .table(try Table(names: names, columns: columns)) : .vector(AnyVector(vectors: columns))
       _ = try session.callFromOutside(handler, slab.cells, count: 1)
     }
+  }
+
+  /// Writes results to a table that has gained columns.
+  /// - Throws: `error` in any other case.
+  @inline(never)
+  private func fill(
+    _ target: (any RowTarget)?, with columns: [Vector], of core: any EngineCore, after error: any Error
+  ) throws {
+    guard fillsColumns, let target, columns.count == core.resultColumns.count else { throw error }
+    try target.appendWithNulls(columns, after: error)
   }
 
   /// Writes one row of results, as scalars where the receiver takes them.

@@ -160,6 +160,17 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
     settings.directory == nil ? false : try StreamFiles.hasTable(try directory(of: name), on: host.disk)
   }
 
+  /// Nil for a table without that file.
+  func storedSchema(of name: String) throws -> StreamSchema? {
+    guard try hasFiles(of: name) else { return nil }
+    let directory: String = try directory(of: name)
+    guard try onDisk({ try host.disk.exists(StreamCheck.schema(in: directory)) }) else { return nil }
+    return try StreamSchema.read(directory, on: host.disk)
+  }
+
+  /// The open table of a name, whatever the rights of the user.
+  func table(_ name: String) -> Table? { monitor.withLock { tables[name] } }
+
   /// Removes the files of a table that is not open.
   /// - Throws: `.io`, also where another process has it.
   func removeFiles(of name: String) throws {

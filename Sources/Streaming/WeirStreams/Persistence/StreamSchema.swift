@@ -67,6 +67,14 @@ struct StreamSchema: Equatable {
 
   private init(columns: [Column]) { self.columns = columns }
 
+  /// The columns, without rows.
+  func shape() throws -> TableSnapshot {
+    let vectors: [Vector] = try columns.map {
+      try $0.isList ? ArrayVector($0.type, scale: $0.scale) : Vector.empty($0.type, scale: $0.scale)
+    }
+    return try TableSnapshot(names: columns.map(\.name), columns: vectors)
+  }
+
   /// - Throws: `.io`
   func write(to directory: String, on disk: any Disk) throws {
     var encoder = ByteEncoder()

@@ -37,11 +37,17 @@ final class HandlerRunner: @unchecked Sendable {
   private var hasReportedLostTable = false
   /// Whether the handler is an engine that may run scripts, which `cancellation` has to stop.
   private let feedsScripts: Bool
+  /// See `BuiltColumns`.
+  private let columnCountMax: Int
+  /// The user who has subscribed.
+  let user: String
 
   init(_ request: SubscriptionRequest, topic: String, for session: SessionContext) {
     (handler, filter, options) = (request.handler, request.filter.map(FilterRunner.init), request.options)
     (self.topic, source) = (topic, request.table)
+    user = session.principal.identity.name
     lineage = RowLineage(of: request.table)
+    columnCountMax = BuiltColumns.count(of: request.actionName)
     if case .function = request.handler { isScript = Atomic(true) } else { isScript = Atomic(false) }
     feedsScripts =
       if case .target(let value) = request.handler { value.cell.rowTarget is any ReportingEngine } else { false }
@@ -49,8 +55,6 @@ final class HandlerRunner: @unchecked Sendable {
       at: session.site, output: HandlerOutput(topic, subscriber: session), cancellation: cancellation)
   }
 
-  /// The user who has subscribed.
-  var user: String { session.principal.identity.name }
   var mayRunScript: Bool { isScript.load(ordering: .relaxed) }
   var hasFilter: Bool { filter != nil }
   /// Empty for rows that are not told apart by a column.
@@ -64,6 +68,11 @@ final class HandlerRunner: @unchecked Sendable {
 
   /// - Throws: what the handler throws.
   func handle(_ rows: WaitingRows) throws {
+    guard rows.columnCount <= columnCountMax else {
+      let block: MessageBlock = rows.block(of: source)
+      let (names, columns) = (block.names.prefix(columnCountMax), block.columns.prefix(columnCountMax))
+      return try handle(WaitingRows(MessageBlock(names: Array(names), columns: Array(columns), offsets: block.offsets)))
+    }
     try RowLineage.ofTask.withValue(lineage) {
       try asSubscriber {
         if case .function(let call) = handler { try resolve(call) }

@@ -56,7 +56,7 @@ extension StreamHub {
     if isSynchronous { deliverHere(isFlushing: true, givesUp: givesUp) }
     monitor.withLock {
       schedule.flusherCount += 1
-      monitor.wakeAll()
+      retryWrites()
     }
     defer { monitor.withLock { schedule.flusherCount -= 1 } }
     var noticeTime = isAnnounced ? now + StreamHub.noticeNanoseconds : .max

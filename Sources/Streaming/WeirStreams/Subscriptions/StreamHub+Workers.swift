@@ -273,6 +273,7 @@ extension StreamHub {
       if PipelineOutputs.mayHaveLostResults(error) || error.kind == .interrupted && subscription.hasDurableSource {
         noteIncompleteBatch(error, at: node)
       }
+      node.noteFailedRows(error)
       report(error, of: subscription)
       return .failed(rows, error, at: host.clock.localNanoseconds())
     }

@@ -19,6 +19,8 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     /// Nanoseconds of the local clock.
     var lastFailure: Int64?
     var lastError: ScriptError?
+    /// Whether rows on disk could not be read.
+    var hasLostHistory = false
   }
 
   /// What a worker does next for a subscription.
@@ -350,6 +352,7 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
       receive(WaitingRows(block))
       endLoading(history?.behind(block))
     case .lost(let error, let time):
+      counts.hasLostHistory = true
       counts.failedCalls += 1
       (counts.lastFailure, counts.lastError) = (time, error)
       endLoading(nil)

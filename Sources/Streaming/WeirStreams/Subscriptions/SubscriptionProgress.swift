@@ -7,7 +7,7 @@ import WeirRuntime
 /// In a pipeline, a checkpoint stores it. Otherwise it is stored after each batch, once the receivers of dispatch
 /// engines have taken that batch and all earlier ones. It is withheld while the rows may still reach a pipeline.
 final class SubscriptionProgress: @unchecked Sendable {
-  // Unchecked: the monitor guards `store`, `receipts` and `withheld`.
+  // Unchecked: the monitor guards `store` and the variables.
 
   /// Counts the handler and the lanes that still have rows of one batch.
   final class Receipt: Sendable {
@@ -16,7 +16,7 @@ final class SubscriptionProgress: @unchecked Sendable {
     fileprivate let holderCount = Atomic<Int>(1)
     /// -1 unless the handler has succeeded outside a pipeline.
     fileprivate let offset = Atomic<Int>(-1)
-    private let progress: SubscriptionProgress
+    let progress: SubscriptionProgress
 
     fileprivate init(_ progress: SubscriptionProgress) { self.progress = progress }
 
@@ -41,6 +41,10 @@ final class SubscriptionProgress: @unchecked Sendable {
   private var receipts: [Receipt] = []
   /// The receipts that have `releaseWithheld` as a holder.
   private var withheld: [Receipt] = []
+  /// The number of writers that have rows of released receipts, and have not made them durable.
+  private var pauseCount = 0
+  /// The last offset that was not stored for that reason; -1 for none.
+  private var pausedOffset = -1
   private let receiptCount = Atomic<Int>(0)
   private let firstOffset = Atomic<Int>(-1)
   private let handledOffset = Atomic<Int>(-1)
@@ -135,7 +139,24 @@ final class SubscriptionProgress: @unchecked Sendable {
       let (count, offset): (Int, Int) = (done.count, done.reduce(-1) { max($0, $1.offset.load(ordering: .relaxed)) })
       receipts.removeFirst(count)
       defer { receiptCount.subtract(count, ordering: .relaxed) }
+      guard pauseCount == 0 else { return pausedOffset = max(pausedOffset, offset) }
       guard offset >= 0 else { return }
+      try store?.store(offset)
+      storedOffset.store(offset, ordering: .relaxed)
+    }
+  }
+
+  /// Stores no offset of a batch until `resume`.
+  func pause() { monitor.withLock { pauseCount += 1 } }
+
+  /// - Throws: `.io` when an offset cannot be stored.
+  func resume() throws {
+    try monitor.withLock {
+      pauseCount -= 1
+      guard pauseCount == 0 else { return }
+      let offset: Int = exchange(&pausedOffset, with: -1)
+      // A checkpoint may have stored a later one.
+      guard offset >= max(0, storedOffset.load(ordering: .relaxed)) else { return }
       try store?.store(offset)
       storedOffset.store(offset, ordering: .relaxed)
     }

@@ -2,7 +2,8 @@ import WeirHost
 import WeirRuntime
 import WeirTables
 
-/// The way of rows to one receiver of a dispatch engine: a queue, and a thread that takes rows out of it.
+/// The way of rows to one receiver of a dispatch engine, or to the table of a `TableWriter`: a queue, and a thread that
+/// takes rows out of it.
 final class DispatchLane: @unchecked Sendable {
   // Unchecked: everything that changes is read and written under the monitor of the hub.
   struct Block {
@@ -25,6 +26,13 @@ final class DispatchLane: @unchecked Sendable {
   private var blocks: [Block] = []
   private(set) var rowCount = 0
   var isClosed = false
+  var isOfWriter = false
+  /// Whether its writer has rows that the table has refused.
+  var isBlocked = false
+  /// Its writer's position among those that have rows for a table of a database; nil while it has none.
+  var turn: Int?
+  /// The number of the last block from a member of a pipeline; -1 for none.
+  private var lastInnerBlock = -1
   var failureCount = 0
   /// Since when rows are being written; nil while none are.
   private(set) var busySince: Int64?
@@ -39,6 +47,8 @@ final class DispatchLane: @unchecked Sendable {
   }
 
   var isIdle: Bool { blocks.isEmpty && busySince == nil }
+  /// Whether a checkpoint need not wait for it. A writer also has rows of subscriptions outside the pipeline.
+  var isAtRest: Bool { isOfWriter ? writtenCount > lastInnerBlock : isIdle }
   var isThisTask: Bool { task == TaskID.current }
 
   func hasRows(of owner: RowOrigin) -> Bool { origins.positions(of: owner) != nil }
@@ -47,6 +57,7 @@ final class DispatchLane: @unchecked Sendable {
 
   func add(_ block: Block) {
     origins.add(block.origin, at: addedCount)
+    if isOfWriter, PipelineOutputs.member != nil { lastInnerBlock = addedCount }
     addedCount += 1
     blocks.append(block)
     rowCount += block.columns.first?.count ?? 0
@@ -59,6 +70,16 @@ final class DispatchLane: @unchecked Sendable {
     rowCount -= block.columns.first?.count ?? 0
     busySince = now
     return block
+  }
+
+  /// Adds a block without columns, for which a writer tries its refused rows again.
+  func addRetry() { add(Block(columns: [], start: 0, origin: nil)) }
+
+  /// Takes all blocks. Each needs a call of `endBlock`.
+  func takeBlocks(now: Int64) -> [Block] {
+    rowCount = 0
+    busySince = now
+    return exchange(&blocks, with: [])
   }
 
   func endBlock() {
@@ -127,7 +148,9 @@ extension StreamHub {
   /// Lets the thread that brings rows wait while the queue is full, unless the rows come from its own receiver.
   private func waitForRoom(of lane: DispatchLane) {
     monitor.withLock {
-      while lane.rowCount >= lane.rowsMax, !lane.isClosed, !lanes.contains(where: \.isThisTask) {
+      // A writer waits for nobody, so the receivers of dispatch engines may wait for it.
+      guard !lanes.contains(where: { $0.isThisTask && ($0.isOfWriter || !lane.isOfWriter) }) else { return }
+      while lane.rowCount >= lane.rowsMax, !lane.isClosed {
         // The rows are there already: a statement that is to stop hears of it at its next step.
         do { try monitor.waitInterruptibly(for: "a receiver of the engine \(lane.engine)") } catch { return }
       }

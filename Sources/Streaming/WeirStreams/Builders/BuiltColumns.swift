@@ -1,0 +1,45 @@
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+/// Lets the engines and subscriptions of a builder keep the columns that they were built for, when a table gains one.
+///
+///     try BuiltColumns(of: "bars_0", count: 3).during { try subscribe() }
+///
+/// A subscription passes on only its first columns. An engine writes nulls to the further columns of its output.
+package final class BuiltColumns: Sendable {
+  private static let current: TaskLocal<BuiltColumns> = TaskLocal<BuiltColumns>()
+
+  private let action: String?
+  private let count: Int
+
+  /// - Parameter action: the subscription that gets `count` columns.
+  package init(of action: String? = nil, count: Int = .max) {
+    self.action = action
+    self.count = count
+  }
+
+  package func during(_ body: () throws -> Void) throws { try Self.current.withValue(self, body) }
+
+  static var areKept: Bool { current.value != nil }
+
+  static func count(of action: String) -> Int { current.value.flatMap { $0.action == action ? $0.count : nil } ?? .max }
+}
+
+extension RowTarget {
+  /// Appends rows that have failed for lack of the last columns, with nulls in these.
+  /// - Throws: `error` if it has another reason.
+  func appendWithNulls(_ columns: [Vector], after error: any Error) throws {
+    guard ScriptError(error, at: .none).kind == .shape, let rowCount = columns.first?.count else { throw error }
+    let missing: [Vector] = try columnShape().columns.dropFirst(columns.count).map { try $0.nulls(rowCount) }
+    guard !missing.isEmpty else { throw error }
+    try append(columns + missing)
+  }
+}
+
+extension StreamHub {
+  /// The columns in the files of a persisted stream table, without rows; nil if it has no files.
+  package static func storedColumns(of table: String, in session: SessionContext) throws -> TableSnapshot? {
+    try PersistenceBoard.of(session).storedSchema(of: table)?.shape()
+  }
+}
