@@ -91,7 +91,9 @@ extension GraphCatalog {
       guard let variables = GraphVariables.current.value else {
         throw KernelError.value("orcaObj: only the functions of a stream graph have shared variables")
       }
-      return try variables.value(try call.string(0)).cell.copy()
+      let name: String = try call.string(0)
+      try VariableUndo.willUse(name, of: variables, isShared: true)
+      return try variables.value(name).cell.copy()
     },
     Builtin("getUdfEngineVariable(engine, name)") { call in
       let name: String = try call.string(1)

@@ -10,6 +10,17 @@ final class GraphVariables: Sendable {
   static let current: TaskLocal<GraphVariables> = TaskLocal<GraphVariables>()
 
   private let values: Mutex<[String: EmbeddedValue]> = Mutex([:])
+  /// See `VariableUndo`.
+  let callLock: TableLock = TableLock()
+
+  var isEmpty: Bool { values.withLock { $0.isEmpty } }
+
+  /// The types of a declared variable, and the columns of a table.
+  static func layout(of value: EmbeddedValue) -> [String] {
+    if let dictionary = value.cell.dictionary { return [dictionary.keyType.name, dictionary.valueType.name] }
+    guard let rows = value.cell.table?.snapshot else { return [] }
+    return rows.names + rows.columns.map(Table.typeName) + (rows.key?.columns ?? [])
+  }
 
   /// Adds a copy of a value.
   func declare(_ name: String, _ value: EmbeddedValue, in session: SessionContext) throws {

@@ -1,3 +1,4 @@
+import Synchronization
 import WeirHost
 import WeirRuntime
 import WeirStreams
@@ -14,6 +15,9 @@ final class ScriptStep: BatchFunction {
   var isResultUsed: Bool = true
   /// The names of the columns that later steps expect. A result that has them in another order is rearranged.
   var resultNames: [String] = []
+  /// Set where the rows of a batch that fails are passed again.
+  var undo: VariableUndo?
+  private var isRetrying: Bool = false
 
   init(_ engine: String, _ values: StepValues, _ variables: GraphVariables, in author: SessionContext) throws {
     guard let given = (values["func"] ?? values["name"])?.cell.function else {
@@ -38,7 +42,10 @@ final class ScriptStep: BatchFunction {
   /// - Returns: nil if the function returns nothing.
   func call(_ rows: TableSnapshot) throws -> TableSnapshot? {
     let slab: ArgumentSlab = ArgumentSlab(count: ownKeys.count + 1)
-    for (index, key) in ownKeys.enumerated() { slab[index] = try variables.value(key).cell.copy() }
+    for (index, key) in ownKeys.enumerated() {
+      try VariableUndo.willUse(key, of: variables, isShared: false)
+      slab[index] = try variables.value(key).cell.copy()
+    }
     slab[ownKeys.count] = .table(try Table(names: rows.names, columns: rows.columns.map { $0.sharingHeader() }))
     let result: Cell = try GraphVariables.current.withValue(variables) {
       try session.callFromOutside(function, slab.cells, count: ownKeys.count + 1)
@@ -58,8 +65,16 @@ final class ScriptStep: BatchFunction {
     return try Table(names: names, columns: columns).snapshot
   }
 
+  func setRetrying(_ isRetrying: Bool) { self.isRetrying = isRetrying }
+
   func results(for rows: TableSnapshot) throws -> [Vector] {
-    guard let result = try call(rows) else { return [] }
+    var returned: TableSnapshot?
+    if let undo {
+      try undo.attempt(savesValues: isRetrying || rows.rowCount > 1) { returned = try call(rows) }
+    } else {
+      returned = try call(rows)
+    }
+    guard let result = returned else { return [] }
     guard result.names != resultNames, result.names.count == resultNames.count else { return result.columns }
     let order: [Int] = resultNames.compactMap { result.columnIndex($0) }
     return order.count == resultNames.count ? order.map { result.columns[$0] } : result.columns
@@ -68,14 +83,22 @@ final class ScriptStep: BatchFunction {
 
 /// Removes the rows that have no key, before `parallelize` distributes the others.
 final class NullKeyFilter: BatchFunction {
+  let name: String
   private let column: Int
+  private let droppedCount: Atomic<Int> = Atomic(0)
 
-  init(column: Int) { self.column = column }
+  init(_ name: String, column: Int) {
+    self.name = name
+    self.column = column
+  }
+
+  var droppedRowCount: Int { droppedCount.load(ordering: .relaxed) }
 
   func results(for rows: TableSnapshot) throws -> [Vector] {
     let keys: Vector = rows.columns[column]
     guard keys.hasNull else { return rows.columns }
     let kept: [Int] = (0..<rows.rowCount).filter { !keys.isNull(at: $0) }
+    droppedCount.add(rows.rowCount - kept.count, ordering: .relaxed)
     return try rows.columns.map { try $0.gather(kept) }
   }
 }
