@@ -257,6 +257,28 @@ def test_a_stream_graph_has_its_rate_lag_and_checkpoint(console: Console) -> Non
     expect(console.results).to_contain_text("orca_graph.sums")
 
 
+def test_a_stream_graph_is_one_piece_in_a_frame(console: Console) -> None:
+    console.run("""
+        g = createStreamGraph("sums")
+        totals = g.source("ticks", `k`v, [INT, INT]).parallelize(`k, 2)
+          .reactiveStateEngine(<cumsum(v) as total>, `k).setEngineName("adder").sync().sink("totals")
+        out = totals.map(rows -> select * from rows where total > 100).sink("large")
+        g.submit()
+        appendOrcaStreamTable("ticks", table([int()] as k, [1] as v))
+        print("submitted")""")
+    expect(console.results).to_contain_text("submitted")
+    console.show("Streams")
+    title, cards = console.page.locator(".node.title"), console.page.locator(".node:not(.title)")
+    expect(title).to_contain_text(re.compile("at-least-once.*lost rows"))
+    names = ["adder (1)", "adder (2)", "large", "map_4", "parallelize_1", "ticks", "totals"]
+    assert sorted(cards.locator("strong").all_text_contents()) == names
+    expect(console.page.locator(".graph > svg path")).to_have_count(8)
+    frame = console.page.locator(".frame").bounding_box()
+    for box in [card.bounding_box() for card in cards.all()]:
+        for start, length in [("x", "width"), ("y", "height")]:
+            assert frame[start] < box[start] and box[start] + box[length] < frame[start] + frame[length]
+
+
 def test_a_click_in_the_graph_does_not_run_a_name(console: Console) -> None:
     console.run("""
         share(streamTable([77] as a), "1); print(666); (1")

@@ -30,6 +30,10 @@ extension LanguageCatalog {
     try columns.number("checkpointAge") { $0.checkpoints?.age }
     try columns.number("checkpointBytes") { $0.checkpoints?.status.bytes }
     try columns.number("checkpointFailures") { $0.checkpoints?.status.failureCount }
+    try columns.text("graph") { $0.graph }
+    try columns.text("step") { $0.step }
+    try columns.text("semantics") { $0.semantics }
+    try columns.text("health") { $0.health }
     return .table(try columns.table())
   }
 

@@ -3,38 +3,55 @@
 import { compact, emptyView, grouped, html, poll, svg } from "./dom.js";
 
 const box = { width: 164, height: 96, gapX: 36, gapY: 18 };
+/** The space around the steps of a stream graph, and the height of its title. */
+const frame = { margin: 12, title: 50 };
 const samplesKept = 30;
 
-/** The pairs of ids between which rows flow. */
+/** Whether a node has a card. A graph is a frame, and the parts that only connect its steps are not drawn. */
+const hasCard = ({ kind, graph, step }) => kind !== "graph" && (!graph || Boolean(step));
+
+/** The pairs of cards between which rows flow, also through nodes without a card. */
 function edgesOf(nodes) {
-  const ids = new Set(nodes.map(({ id }) => id));
-  const pairs = nodes.flatMap(({ id, source, targets }) => [
-    [source, id],
-    ...(targets ?? "").split("\n").map((target) => [id, target]),
-  ]);
-  return pairs.filter(([from, to]) => from !== to && ids.has(from) && ids.has(to));
+  const next = new Map(nodes.map(({ id, targets }) => [id, (targets ?? "").split("\n")]));
+  for (const { id, source } of nodes) next.get(source)?.push(id);
+  const cards = new Set(nodes.filter(hasCard).map(({ id }) => id));
+  return [...cards].flatMap((from) => {
+    const reached = new Set(next.get(from));
+    for (const id of reached) if (!cards.has(id)) for (const to of next.get(id) ?? []) reached.add(to);
+    return [...reached].filter((to) => to !== from && cards.has(to)).map((to) => [from, to]);
+  });
 }
 
-/** Gives each node a column after those of its sources, and a row beside its first source where that is free. */
-function layout(nodes, edges) {
+/**
+ * Gives each card a column after those of its sources, and a row beside its first source where that is free.
+ * The cards of a graph have rows of their own, inside its frame. Returns the boxes of cards and frames by their ids.
+ */
+function layout(all, edges) {
+  const nodes = all.filter(hasCard);
+  const graphOf = new Map(nodes.map(({ id, graph }) => [id, graph || ""]));
   const next = new Map(nodes.map(({ id }) => [id, []]));
   for (const [from, to] of edges) next.get(from).push(to);
   const fed = new Set(edges.map(([, to]) => to));
   const starts = [...next.keys()].sort((a, b) => fed.has(a) - fed.has(b) || !next.get(a).length - !next.get(b).length);
   const places = new Map();
   const finished = [];
-  let rowCount = 0;
-  function visit(id, row) {
+  const rowCounts = new Map();
+  /** Without a row, the node begins a new one of its graph. */
+  function visit(id, given) {
+    const graph = graphOf.get(id);
+    const row = given ?? rowCounts.get(graph) ?? 0;
+    if (given === undefined) rowCounts.set(graph, row + 1);
     places.set(id, { column: 0, row });
     let isFirst = true;
     for (const to of next.get(id)) {
       if (places.has(to)) continue;
-      visit(to, isFirst ? row : rowCount++);
-      isFirst = false;
+      const isBeside = isFirst && graphOf.get(to) === graph;
+      visit(to, isBeside ? row : undefined);
+      isFirst &&= !isBeside;
     }
     finished.push(id);
   }
-  for (const id of starts) if (!places.has(id)) visit(id, rowCount++);
+  for (const id of starts) if (!places.has(id)) visit(id);
   // The reverse order of finishing is topological; an edge against it closes a cycle.
   const rank = new Map(finished.reverse().map((id, index) => [id, index]));
   for (const id of finished) {
@@ -42,8 +59,33 @@ function layout(nodes, edges) {
       places.get(to).column = Math.max(places.get(to).column, places.get(id).column + 1);
     }
   }
-  const point = ({ column, row }) => ({ x: column * (box.width + box.gapX), y: row * (box.height + box.gapY) });
-  return new Map([...places].map(([id, place]) => [id, point(place)]));
+  const graphs = all.filter(({ kind }) => kind === "graph");
+  const margin = graphs.length ? frame.margin : 0;
+  const boxes = new Map();
+  let top = 0;
+  for (const { id, name } of [...graphs, { name: "" }]) {
+    const first = top + (id ? frame.title + margin : 0);
+    const own = [...places].filter(([member]) => graphOf.get(member) === name);
+    for (const [member, { column, row }] of own) {
+      const [x, y] = [margin + column * (box.width + box.gapX), first + row * (box.height + box.gapY)];
+      boxes.set(member, { x, y, width: box.width, height: box.height });
+    }
+    if (!id) break;
+    const lefts = own.length ? own.map(([member]) => boxes.get(member).x) : [margin];
+    const x = Math.min(...lefts) - margin;
+    const width = Math.max(Math.max(...lefts) - x + box.width + margin, 3 * box.width);
+    const bottom = Math.max(first - margin, ...own.map(([member]) => boxes.get(member).y + box.height + margin));
+    boxes.set(id, { x, y: top, width, height: bottom - top });
+    top = bottom + box.gapY;
+  }
+  return boxes;
+}
+
+const isUnhealthy = ({ health }) => Boolean(health) && health !== "ok";
+
+function placed(element, { x, y, width, height }) {
+  Object.assign(element.style, { left: `${x}px`, top: `${y}px`, width: `${width}px`, height: `${height}px` });
+  return element;
 }
 
 function edgePath(from, to) {
@@ -95,13 +137,18 @@ export class Streams {
     }
     this.#sample(nodes);
     const edges = edgesOf(nodes);
-    const shape = JSON.stringify([nodes.map(({ id }) => id), edges]);
+    const shape = JSON.stringify([nodes.map(({ id, graph }) => [id, graph]), edges]);
     if (shape !== this.#shape) this.#build(nodes, edges);
     this.#shape = shape;
-    for (const node of nodes) this.#fill(this.#cards.get(node.id), node);
+    for (const node of nodes) if (this.#cards.has(node.id)) this.#fill(this.#cards.get(node.id), node);
     for (const { from, to, line } of this.#lines)
       line.classList.toggle("flowing", (this.#rate(from) ?? 1) > 0 && (this.#rate(to) ?? 1) > 0);
-    const failures = nodes.filter(({ lastError }) => lastError).map(({ name, lastError }) => `${name}: ${lastError}`);
+    // A graph has the last error of its parts.
+    const failures = nodes
+      .filter(({ graph }) => !graph)
+      .flatMap((node) => [node.lastError, isUnhealthy(node) && node.health].map((text) => [node.name, text]))
+      .filter(([, text]) => text)
+      .map(([name, text]) => `${name}: ${text}`);
     if (failures.join("") !== this.errors.textContent)
       this.errors.replaceChildren(...failures.map((text) => html("li", {}, text)));
   }
@@ -143,20 +190,24 @@ export class Streams {
       to,
       line: svg("path", { d: edgePath(places.get(from), places.get(to)) }),
     }));
-    this.#cards = new Map(nodes.map((node) => [node.id, this.#card(node, places.get(node.id))]));
+    const drawn = nodes.filter(({ id }) => places.has(id));
+    this.#cards = new Map(drawn.map((node) => [node.id, this.#card(node, places.get(node.id))]));
+    const frames = drawn
+      .filter(({ kind }) => kind === "graph")
+      .map(({ id }) => placed(html("div", { class: "frame" }), places.get(id)));
     if (!nodes.length) {
       const text =
         "Stream tables, subscriptions, engines and CREATE STREAMs appear here, with the rows that flow through them.";
       return this.element.replaceChildren(emptyView("No streams yet", text, this.offer));
     }
-    this.width = Math.max(...[...places.values()].map(({ x }) => x)) + box.width;
-    const height = Math.max(...[...places.values()].map(({ y }) => y)) + box.height;
+    this.width = Math.max(...[...places.values()].map(({ x, width }) => x + width));
+    const height = Math.max(...[...places.values()].map(({ y, height }) => y + height));
     const lines = svg(
       "svg",
       { width: this.width, height, "aria-hidden": "true" },
       this.#lines.map(({ line }) => line),
     );
-    this.graph = html("div", { class: "graph" }, lines, [...this.#cards.values()]);
+    this.graph = html("div", { class: "graph" }, frames, lines, [...this.#cards.values()]);
     this.element.replaceChildren(this.graph, this.errors);
     this.#fit();
   }
@@ -166,7 +217,7 @@ export class Streams {
     if (this.graph) this.graph.style.zoom = Math.max(0.75, Math.min(1.1, (this.element.clientWidth - 48) / this.width));
   }
 
-  #card({ kind, name, detail, rowCount }, { x, y }) {
+  #card({ kind, name, detail, rowCount }, place) {
     const scripts = {
       table: rowsScript({ name, rowCount }),
       subscription: "getStreamingStat(`subWorkers)",
@@ -183,14 +234,13 @@ export class Streams {
           : 'select * from getStreamTopology() where kind = "sink"',
     };
     // The class `graph` is that of the whole drawing.
-    const style = kind === "graph" ? "stream" : kind;
+    const style = kind === "graph" ? "stream title" : kind;
     const card = html("button", { class: `node ${style}`, "data-name": name, click: () => this.show(scripts[kind]) });
-    Object.assign(card.style, { left: `${x}px`, top: `${y}px`, width: `${box.width}px`, height: `${box.height}px` });
-    return card;
+    return placed(card, kind === "graph" ? { ...place, height: frame.title } : place);
   }
 
   #fill(card, node) {
-    const { id, kind, name, detail, backlog, lateRows, failedRows, lastError } = node;
+    const { id, kind, name, detail, backlog, lateRows, failedRows, lastError, step, semantics, health } = node;
     const { checkpointAge, checkpointBytes, checkpointFailures } = node;
     const savedSeconds = checkpointAge === null ? null : compact(Math.round(Number(checkpointAge) / 1000));
     const rowCount = this.#listed(node)?.count ?? node.rowCount;
@@ -214,6 +264,8 @@ export class Streams {
         sink: `${detail} sink`,
       }[kind] ?? detail;
     const counts = [
+      semantics && html("span", {}, semantics),
+      health && html("span", { class: isUnhealthy(node) && "bad" }, health.split(":")[0]),
       kind === "table" && count("rows", rowCount),
       count("waiting", backlog, "warn"),
       count("late", lateRows, "warn"),
@@ -221,7 +273,7 @@ export class Streams {
       (savedSeconds === null || Number(failedRows) > 0) && count("failed", failedRows, "bad"),
       savedSeconds !== null && html("span", {}, `saved ${savedSeconds} s ago`),
     ];
-    card.classList.toggle("failing", Boolean(lastError));
+    card.classList.toggle("failing", Boolean(lastError) || isUnhealthy(node));
     const checkpoints =
       checkpointBytes !== null && `checkpoint of ${grouped(Number(checkpointBytes))} bytes, ${checkpointFailures} failed`;
     card.title = [name, rowCount !== null && `${grouped(Number(rowCount))} rows so far`, checkpoints, lastError]
@@ -233,7 +285,7 @@ export class Streams {
       name.match(kind === "table" || kind === "stream" ? /^(?:([^.]*)\.)?([^]*)$/ : /^()(?:[^/]*\/(?=\S))?([^]*)$/);
     card.replaceChildren(
       html("small", {}, database ? `${heading} in ${database}` : heading),
-      html("strong", {}, own),
+      html("strong", {}, step || own),
       html("span", { class: "flow" }, rate, rates && sparkline(rates)),
       html("span", { class: "counts" }, counts),
     );

@@ -21,6 +21,7 @@ extension GraphCatalog {
       try columns.number("createTime", .timestamp) { $0.entry?.record.created }
       try columns.text("owner") { $0.entry?.record.owner.name ?? "" }
       try columns.text("reason") { $0.entry?.reason ?? all[$0.name] ?? "" }
+      try columns.text("health") { $0.entry?.run?.health ?? "" }
       return .table(try columns.table())
     },
     Builtin("getStreamGraphInfo([name])") { call in
@@ -148,6 +149,8 @@ extension GraphCatalog {
       graph.targets = entry.record.definition.steps.filter { $0.isSubscribed && $0.inputs.isEmpty }
         .map { StreamNode.Kind.table.id($0.name) }
       graph.error = entry.reason
+      graph.semantics = entry.semantics
+      graph.health = entry.run?.health ?? ""
       var rowsBySource: [String: Int] = [:]
       for subscription in entry.run?.subscriptions ?? [] {
         guard let node = nodes.first(where: { $0.name == "\(subscription.table)/\(subscription.action)" }) else {
@@ -162,7 +165,43 @@ extension GraphCatalog {
       graphs.append(graph)
     }
     let anchors: [String] = entries.compactMap { $0.run?.anchor?.name }
-    return graphs + nodes.filter { $0.kind != .engine || !anchors.contains($0.name) }
+    return graphs + assign(nodes.filter { $0.kind != .engine || !anchors.contains($0.name) }, to: entries, session)
+  }
+
+  /// Gives the parts of graphs the names of their graphs and steps, and adds the tables of databases that they write.
+  private static func assign(_ nodes: [StreamNode], to entries: [GraphEntry], _ session: SessionContext) -> [StreamNode]
+  {
+    var all: [StreamNode] = nodes
+    var parts: [String: (graph: String, step: String)] = [:]
+    for entry in entries where session.controls(entry) {
+      for step in entry.record.definition.steps {
+        // A table belongs to the first graph that declares it, or else to the first that reads it.
+        guard let id = step.table.map(StreamNode.Kind.table.id), parts[id] == nil else { continue }
+        let isDeclaredElsewhere: Bool = entries.contains { other in
+          session.controls(other)
+            && other.record.definition.steps.contains { $0.table == step.name && $0.method.role != .sourceByName }
+        }
+        if step.method.role != .sourceByName || !isDeclaredElsewhere {
+          parts[id] = (entry.name, GraphSchema.ownPart(of: step.name))
+        }
+      }
+      for engine in entry.run?.engines ?? [] {
+        parts[StreamNode.Kind.engine.id(engine.name)] = (entry.name, engine.label)
+      }
+      for reader in entry.run?.subscriptions ?? [] {
+        parts[StreamNode.Kind.subscription.id("\(reader.table)/\(reader.action)")] = (entry.name, "")
+      }
+      for writer in entry.run?.writers ?? [] where writer.isInDatabase && parts[writer.nodeID] == nil {
+        parts[writer.nodeID] = (entry.name, String(writer.name.split(separator: "/").last ?? ""))
+        all.append(StreamNode(.sink, writer.name, detail: "database"))
+      }
+    }
+    for index in all.indices {
+      guard let part = parts[all[index].id] else { continue }
+      all[index].graph = part.graph
+      all[index].step = part.step
+    }
+    return all
   }
 }
 
@@ -190,12 +229,16 @@ extension GraphEntry {
   fileprivate var reason: String {
     let checkpoint: String? = run?.checkpoints.last.flatMap { $0.generation == nil ? $0.error : nil }
     if let text = failure ?? defect { return text }
+    if let awaitedTable, run == nil, record.wish == .running {
+      return "it starts when the raft group of \(awaitedTable) has a leader, and this node has caught up"
+    }
     return checkpoint ?? run?.stepError ?? ""
   }
 
   fileprivate var semantics: String {
     let isSaved: Bool = record.settings.hasCheckpoints && record.isSaved
-    return isSaved && record.definition.hasKeyedOutputs ? "exactly-once" : "at-least-once"
+    let dropsRepeats: Bool = record.definition.hasKeyedOutputs && run?.mayRepeatKeys != true
+    return isSaved && dropsRepeats ? "exactly-once" : "at-least-once"
   }
 
   /// A running graph is one task of this node.

@@ -13,6 +13,8 @@ final class GraphRun: @unchecked Sendable {
     let step: Int?
     let name: String
     let value: EmbeddedValue
+    /// Its name in a drawing of the graph; empty for an engine that is not drawn.
+    let label: String
   }
 
   struct Checkpoint {
@@ -29,6 +31,8 @@ final class GraphRun: @unchecked Sendable {
   let cancellation: Cancellation = Cancellation()
   var engines: [Engine] = []
   var subscriptions: [GraphSubscription] = []
+  var writers: [TableWriter] = []
+  var keyFilters: [NullKeyFilter] = []
   /// The timers by the indices of their steps.
   var timers: [Int: GraphTimer] = [:]
   /// The types of the results of each step, such as `[TIMESTAMP,DOUBLE]`.
@@ -39,6 +43,7 @@ final class GraphRun: @unchecked Sendable {
   private let history: Mutex<[Checkpoint]> = Mutex([])
   /// The hub of its subscriptions; nil before they exist.
   var hub: StreamHub?
+  var owner: PipelineOwner?
   private let isOwnerDeleted: Atomic<Bool> = Atomic(false)
 
   private static let checkpointsMax: Int = 1000
@@ -63,6 +68,7 @@ final class GraphRun: @unchecked Sendable {
 
   /// The last error of a step. Later engines come first, because their errors reach the engines before them.
   var stepError: String? {
+    for writer in writers { if let text = hub?.lastError(of: writer), !text.isEmpty { return text } }
     for engine in engines {
       if let text = hub?.lastError(ofEngine: engine.value), !text.isEmpty { return "\(engine.name): \(text)" }
     }
@@ -121,9 +127,11 @@ final class GraphRun: @unchecked Sendable {
       // Without a checkpoint, no start would deliver the rows that wait behind a buffer.
       let isFlushed: Bool = subscription.isInner && anchor == nil
       watch.resume(every: Self.patienceMilliseconds * (isFlushed ? 20 : 1))
+      for writer in writers where isFlushed && writer.name == subscription.table { try writer.drain() }
       try hub.endSubscription(subscription.topic(at: site), isFlushed: isFlushed)
     }
     try hub.drop(engines.map(\.value), from: EngineBoard.of(session))
+    for writer in writers { try writer.close() }
   }
 }
 

@@ -1,0 +1,46 @@
+import Synchronization
+import WeirStreams
+
+// The rows that a run has lost since its start, and the writes that it waits for.
+extension GraphRun {
+  /// Later parts come first, because their errors reach the parts before them.
+  private var partHealths: [(name: String, health: PartHealth)] {
+    guard let hub else { return [] }
+    var all: [(name: String, health: PartHealth)] = writers.map { ($0.name, hub.health(of: $0)) }
+    for engine in engines {
+      if let health = hub.health(ofEngine: engine.value) { all.append((engine.name, health)) }
+    }
+    for reader in subscriptions {
+      if let health = hub.health(ofTable: reader.table, action: reader.action) { all.append((reader.action, health)) }
+    }
+    return all
+  }
+
+  /// `ok`, or a list of findings that begin with `lost rows` or `blocked writes`.
+  var health: String {
+    let parts: [(name: String, health: PartHealth)] = partHealths
+    var findings: [String] = []
+    if let failed = parts.first(where: \.health.hasLostRows) {
+      findings.append("lost rows: a failure in \(failed.name)")
+    }
+    for part in parts where part.health.lateRowCount > 0 {
+      findings.append("lost rows: \(part.health.lateRowCount) dropped in \(part.name)")
+    }
+    for filter in keyFilters where filter.droppedRowCount > 0 {
+      findings.append("lost rows: \(filter.droppedRowCount) without a key in \(filter.name)")
+    }
+    for part in parts where part.health.isBlocked { findings.append("blocked writes: rows wait in \(part.name)") }
+    if let owner, owner.waitingWriteCount.load(ordering: .relaxed) > 0 {
+      findings.append("blocked writes: rows wait for the leader of a raft group")
+    }
+    if parts.contains(where: \.health.needsRestart) {
+      findings.append("blocked writes: results are missing until the graph starts again")
+    } else if let last = checkpoints.last, last.generation == nil {
+      findings.append("blocked writes: the last checkpoint has failed")
+    }
+    return findings.isEmpty ? "ok" : findings.joined(separator: "; ")
+  }
+
+  /// Whether a keyed output has got more results between two checkpoints than it can recognise in a replay.
+  var mayRepeatKeys: Bool { partHealths.contains(where: \.health.mayRepeatKeys) }
+}
