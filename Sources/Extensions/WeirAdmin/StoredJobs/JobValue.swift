@@ -158,6 +158,38 @@ package final class JobValue: NamedObject {
       try SavedValue.decode(header: Array(saved[..<start]), body: Array(saved[start...]), in: path, at: 0))
   }
 
+  /// Whether two encoded values are equal, apart from the release and the kind of session that have stored their code.
+  package static func isSame(_ one: [UInt8], as other: [UInt8]) -> Bool {
+    if one == other { return true }
+    guard let own = try? comparableParts(of: one) else { return false }
+    return own == (try? comparableParts(of: other))
+  }
+
+  private static func comparableParts(of bytes: [UInt8]) throws -> [[UInt8]] {
+    try bytes.withUnsafeBytes { bytes in
+      var decoder: ByteDecoder = ByteDecoder(bytes, at: FilePlace("a stored value"))
+      var parts: [[UInt8]] = []
+      while !decoder.isAtEnd {
+        let form: UInt8 = try decoder.number()
+        parts.append([form])
+        for word in try decoder.names() { parts.append(Array(withoutOrigins(word).utf8)) }
+        parts.append(Array(String(try decoder.count()).utf8))
+        if form == Form.data.rawValue { parts.append(try decoder.counted()) }
+      }
+      return parts
+    }
+  }
+
+  /// Removes the format and the kind of session from the headers in the archive of a `StoredUnit`.
+  private static func withoutOrigins(_ archive: String) -> String {
+    var lines: [Substring] = []
+    for line in archive.split(separator: "\n", omittingEmptySubsequences: false) {
+      let fields: [Substring] = line.split(separator: ";", maxSplits: 3, omittingEmptySubsequences: false)
+      lines.append(fields.count == 4 && fields[0] == "// unit1" ? fields[3] : line)
+    }
+    return lines.joined(separator: "\n")
+  }
+
   private var unknownValue: KernelError { FilePlace(path).newer("an unknown kind of value") }
 
   private func known<Value>(_ value: Value?) throws -> Value {

@@ -58,6 +58,11 @@ struct EngineColumnNames {
     }
   }
 
+  /// Whether an engine has a column `time` for the time of the system, which DolphinDB names `system_timestamp`.
+  func hasSystemTime(_ method: StepMethod) -> Bool {
+    values["timeColumn"] == nil && method.parameters.split { !$0.isLetter }.contains("useSystemTime")
+  }
+
   private func time() throws -> String {
     let names: [String] = try columns("timeColumn")
     return names.count == 2 && inputs.count == 1 ? "concatDateTime" : names.first ?? "time"

@@ -26,6 +26,16 @@ struct GraphDefinition {
   /// Whether all of its outputs drop repeated rows.
   var hasKeyedOutputs: Bool { steps.allSatisfy { $0.isKeyed || ![.buffer, .sink].contains($0.method.role) } }
 
+  /// The keyed stream tables that get the results of a step without another engine in between.
+  @inline(never)
+  func keyedTables(after producer: Int) -> [GraphStep] {
+    consumers(of: producer).flatMap { consumer -> [GraphStep] in
+      let step: GraphStep = steps[consumer.index]
+      if [.map, .parallelize].contains(step.method.role) { return keyedTables(after: consumer.index) }
+      return step.table != nil && step.isKeyed ? [step] : []
+    }
+  }
+
   /// The steps that take the rows of a step. Sinks, timers and settings pass their rows on as they got them.
   @inline(never)
   func consumers(of producer: Int) -> [Consumer] {

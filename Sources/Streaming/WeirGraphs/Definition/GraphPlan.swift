@@ -11,6 +11,10 @@ final class GraphPlan {
   private(set) var shapes: [TableSnapshot?] = []
   /// The copies that pass on the rows of each step; nil outside of `parallelize` and `sync`.
   private(set) var widths: [Int?] = []
+  /// The fingerprints of the engines, by the indices of their steps.
+  private(set) var fingerprints: [Int: StateFingerprint] = [:]
+  private let columnCounts: [String: Int]
+  private var knownLayout: GraphLayout?
   private let session: SessionContext
   private let variables: GraphVariables = GraphVariables()
 
@@ -18,9 +22,13 @@ final class GraphPlan {
 
   /// - Parameters:
   ///   - last: the last step to plan; nil for a whole graph, which has to be complete.
+  ///   - columnCounts: the numbers of columns to read of tables that may have gained others.
   ///   - session: has the functions of the graph's author, and gets its variables.
-  init(_ definition: GraphDefinition, upTo last: Int? = nil, in session: SessionContext) throws {
+  init(
+    _ definition: GraphDefinition, upTo last: Int? = nil, columnCounts: [String: Int] = [:], in session: SessionContext
+  ) throws {
     self.definition = definition
+    self.columnCounts = columnCounts
     self.session = session
     for variable in definition.variables {
       session.globals.set(variable.name, try variable.value(in: session).cell.copy())
@@ -32,7 +40,7 @@ final class GraphPlan {
     for (index, step) in definition.steps.enumerated() where index <= last ?? .max {
       try step.explaining(of: definition.name) {
         widths.append(try width(of: step, values[index]))
-        shapes.append(try shape(of: step, at: index))
+        do { shapes.append(try shape(of: step, at: index)) } catch { throw advised(error, at: index) }
       }
     }
     guard last == nil else { return }
@@ -45,6 +53,48 @@ final class GraphPlan {
   }
 
   private static let missingSync: KernelError = .value("the steps after `parallelize` must end with `sync()`")
+
+  /// Adds a hint to the error for an unknown name, if the step gets the time of the system from an engine.
+  private func advised(_ error: any Error, at index: Int) -> any Error {
+    var failure: ScriptError = ScriptError(error, at: .none)
+    guard failure.kind == .name else { return error }
+    for input in definition.steps[index].inputs where shapes[input]?.columnIndex("time") != nil {
+      var origin: Int = input
+      while !definition.steps[origin].method.isBuiltinEngine, let next = definition.steps[origin].inputs.first {
+        origin = next
+      }
+      guard EngineColumnNames(values[origin], inputs: []).hasSystemTime(definition.steps[origin].method) else {
+        continue
+      }
+      let advice: String = "the engine before it names its time column `time`, where DolphinDB has `system_timestamp`"
+      failure.hint = failure.hint.map { $0 + "; " + advice } ?? advice
+      return failure
+    }
+    return error
+  }
+
+  func layout() throws -> GraphLayout {
+    let layout: GraphLayout = try knownLayout ?? GraphLayout(definition, in: session)
+    knownLayout = layout
+    return layout
+  }
+
+  /// The number of columns that the graph reads of each table for which it declares none.
+  var readColumnCounts: [String: Int] {
+    var counts: [String: Int] = [:]
+    for (step, shape) in zip(definition.steps, shapes) where [.sourceByName, .buffer].contains(step.method.role) {
+      counts[step.name] = shape?.columns.count
+    }
+    return counts
+  }
+
+  /// Warns of windows whose first, unfinished results would stay in a keyed table.
+  func checkUpdates(_ origin: WarningOrigin) throws {
+    for (index, step) in definition.steps.enumerated() where values[index]["updateTime"]?.cell.isNull == false {
+      guard let table = definition.keyedTables(after: index).first else { continue }
+      try origin.warnOfUnfinishedWindows(of: "\(definition.name), \(step.title),", in: table.name)
+    }
+  }
 
   /// Creates the shared variables with their first values.
   func declare(_ variables: GraphVariables) throws {
@@ -110,8 +160,10 @@ final class GraphPlan {
     case .variable, .graphSettings, .ruleChange: return nil
     case .timer, .sync, .localSettings: return shapes[step.inputs[0]]
     case .source: return try GraphTables.declaredShape(values, in: session)
-    case .sourceByName: return try GraphTables.of(session).table(step.name, in: session).shape()
-    case .buffer: return try GraphTables.of(session).find(step.name, in: session)?.shape() ?? inputs(of: step)[0]
+    case .sourceByName: return try readColumns(of: GraphTables.of(session).table(step.name, in: session), step)
+    case .buffer:
+      guard let table = try GraphTables.of(session).find(step.name, in: session) else { return try inputs(of: step)[0] }
+      return try readColumns(of: table, step)
     case .sink: return try inputs(of: step)[0]
     case .parallelize:
       let input: TableSnapshot = try inputs(of: step)[0]
@@ -127,12 +179,8 @@ final class GraphPlan {
       let names: [String] = try values.strings("outputColumns")
       return try Self.shape(names.count == result.names.count ? names : result.names, result.columns)
     case .engine:
-      let request: EngineRequest = EngineRequest(for: "trial", isTrial: true)
-      let output: TableSnapshot = try TableSnapshot(names: ["value"], columns: [try Vector.empty(.double)])
-      var trial: StepValues = values
-      // These conditions name the columns of the output.
-      for name in ["keyPurgeFilter", "keyPurgeFilter1", "keyPurgeFilter2"] { trial[name] = nil }
-      _ = try createEngine(step, trial, named: "trial", to: try .table(like: output), request)
+      let request: EngineRequest = try tryEngine(at: index)
+      fingerprints[index] = request.fingerprint
       let names: EngineColumnNames = EngineColumnNames(values, inputs: try inputs(of: step))
       var columns: [Vector] = request.resultColumns
       let metrics: [CodeObject?] = step.inputs.count == 1 && values["metricNames"] == nil ? names.metricOfColumns : []
@@ -142,6 +190,32 @@ final class GraphPlan {
       }
       return try Self.shape(try names.all(of: step.method, count: columns.count), columns)
     }
+  }
+
+  private func readColumns(of table: EmbeddedValue, _ step: GraphStep) throws -> TableSnapshot {
+    try table.shape().prefix(columnCounts[step.name] ?? .max)
+  }
+
+  /// Calls the built-in of an engine without creating it.
+  /// - Parameter state: a state that the engine tries to read.
+  private func tryEngine(at index: Int, with state: StoredState? = nil) throws -> EngineRequest {
+    let request: EngineRequest = EngineRequest(for: "trial", isTrial: true)
+    request.state = state
+    var output: TableSnapshot = try TableSnapshot(names: ["value"], columns: [try Vector.empty(.double)])
+    var trial: StepValues = values[index]
+    if state != nil, let results = shapes[index] {
+      output = results
+    } else {
+      // These conditions name the columns of the output.
+      for name in ["keyPurgeFilter", "keyPurgeFilter1", "keyPurgeFilter2"] { trial[name] = nil }
+    }
+    _ = try createEngine(definition.steps[index], trial, named: "trial", to: try .table(like: output), request)
+    return request
+  }
+
+  /// Whether a stored state has the layout of the engine of a step.
+  func canRead(_ state: StoredState, at index: Int) throws -> Bool {
+    try tryEngine(at: index, with: state).isStateReadable
   }
 
   /// The result of a metric in a query of an empty table; nil if it needs rows. An engine cannot tell the type of
@@ -181,5 +255,12 @@ final class GraphPlan {
     all["checkTimes"] = nil
     return EmbeddedValue(
       try request.during { try session.forward(all, to: function, tableNames: tableNames).cell.copy() })
+  }
+}
+
+extension TableSnapshot {
+  /// The first columns of a table without rows.
+  func prefix(_ count: Int) throws -> TableSnapshot {
+    try TableSnapshot(names: Array(names.prefix(count)), columns: Array(columns.prefix(count)))
   }
 }

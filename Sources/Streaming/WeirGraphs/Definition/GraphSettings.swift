@@ -25,6 +25,9 @@ struct GraphSettings {
     Key(name: "maxRetainedCheckpoints", usual: 3, range: 1...1024),
   ]
 
+  /// An option of one `submit`, which is not stored.
+  static let lossKey: Key = Key(name: "allowNonRestoredState", usual: 0, range: 0...1)
+
   static let subscriptionKeys: [Key] = [
     Key(name: "subscription.batchSize", usual: 0, range: 0...Int(Int32.max)),
     Key(name: "subscription.throttle", usual: 1, range: 0...100_000_000),

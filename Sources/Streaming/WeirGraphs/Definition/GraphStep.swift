@@ -108,13 +108,25 @@ struct GraphStep {
     StepValues(list: try arguments.map { ($0.name, try $0.value(in: session)) })
   }
 
+  /// The step in a message, such as `step 2, sink bars`.
+  var title: String {
+    let subject: String = name.isEmpty ? "" : " " + GraphSchema.ownPart(of: name)
+    return (method.isNode ? "step \(number), " : "") + method.name + subject
+  }
+
+  /// Whether both steps have the same method, and have stored the same arguments.
+  func isCopy(of other: GraphStep) -> Bool {
+    guard method === other.method else { return false }
+    return arguments.elementsEqual(other.arguments) {
+      $0.name == $1.name && !$0.stored.isEmpty && JobValue.isSame($0.stored, as: $1.stored)
+    }
+  }
+
   /// Runs `body`, and names this step in its error.
   func explaining(of graph: String, _ body: () throws -> Void) throws {
     do { try body() } catch {
       var failure: ScriptError = ScriptError(error, at: .none)
-      let step: String = method.isNode ? "step \(number), " : ""
-      let subject: String = name.isEmpty ? "" : " " + GraphSchema.ownPart(of: name)
-      failure.text = "\(graph), \(step)\(method.name)\(subject): \(failure.text)"
+      failure.text = "\(graph), \(title): \(failure.text)"
       throw failure
     }
   }

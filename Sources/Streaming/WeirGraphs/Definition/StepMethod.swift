@@ -42,6 +42,8 @@ final class StepMethod: Sendable {
   /// Whether its steps may have an engine name.
   var isEngine: Bool { if case .engine = role { true } else { [.map, .udf, .timer].contains(role) } }
 
+  var isBuiltinEngine: Bool { if case .engine = role { true } else { false } }
+  var isVariable: Bool { if case .variable = role { true } else { false } }
   var isReplicated: Bool { name.hasPrefix("ha") }
 
   static let all: [String: StepMethod] = Dictionary(

@@ -64,7 +64,9 @@ enum GraphMethods {
     Builtin("toGraphviz(self)") { call in .string(try call.graph().definition.graphviz) },
     Builtin("submit(self, [checkpointConfig])") { call in
       var settings: GraphSettings = GraphSettings()
-      if call.has(1), !call[1].isVoid { try settings.read(call[1], keys: GraphSettings.checkpointKeys) }
+      if call.has(1), !call[1].isVoid {
+        try settings.read(call[1], keys: GraphSettings.checkpointKeys + [GraphSettings.lossKey])
+      }
       try GraphBoard.of(call.session).submit(try call.graph().definition, settings, call)
       return .missing
     },

@@ -4,35 +4,39 @@ import WeirTables
 
 /// Creates the tables, engines and subscriptions of a plan, with the built-ins that a script would call.
 ///
-///     let wiring = GraphWiring(plan, run, savingIn: directory, in: session)
+///     let wiring = GraphWiring(plan, run, keptSteps: [], in: session)
 ///     try wiring.openTables()
-///     try wiring.createEngines()
-///     try wiring.planSubscriptions(resuming: [])
+///     try wiring.createEngines(savingIn: directory)
+///     try wiring.planSubscriptions(after: [], resumes: false)
 ///     try wiring.subscribe()
 ///
-/// An engine writes straight to the next one. A fork is a broadcast engine, and `parallelize` a dispatch engine.
+/// An engine writes straight to the next one. A fork is a broadcast engine, and `parallelize` a dispatch engine. A
+/// `TableWriter` writes each replicated table and each table of a database, and the stream tables for whose rows no
+/// checkpoint waits.
 final class GraphWiring {
   private let plan: GraphPlan
   private let run: GraphRun
   /// The place of the snapshots; nil without checkpoints.
-  private let directory: String?
+  private var directory: String?
+  /// The indices of the steps that the last run had too. Their tables may have gained columns since.
+  private let keptSteps: Set<Int>
   private let session: SessionContext
-  private let prefix: String
   /// For each step and each of its sides, the receivers of its parallel copies.
   private var inlets: [Int: [[EmbeddedValue]]] = [:]
-  /// The handlers and settings of the subscriptions of the run.
-  private var handlers: [(step: GraphStep, value: EmbeddedValue, settings: GraphSettings)] = []
+  /// The handlers of the subscriptions of the run.
+  private var handlers: [(route: GraphLayout.Route, value: EmbeddedValue)] = []
   /// The tables that did not exist before.
   private(set) var createdTables: [String] = []
+  /// The tables that have more columns than the graph writes.
+  private(set) var widerTables: Set<String> = []
 
   private var steps: [GraphStep] { plan.definition.steps }
 
-  init(_ plan: GraphPlan, _ run: GraphRun, savingIn directory: String?, in session: SessionContext) {
+  init(_ plan: GraphPlan, _ run: GraphRun, keptSteps: Set<Int>, in session: SessionContext) {
     self.plan = plan
     self.run = run
-    self.directory = directory
+    self.keptSteps = keptSteps
     self.session = session
-    prefix = Self.prefix(of: plan.definition)
   }
 
   private static func prefix(of definition: GraphDefinition) -> String {
@@ -58,6 +62,17 @@ final class GraphWiring {
     step.table == nil ? GraphSchema.ownPart(of: step.label) : "table_\(step.number)"
   }
 
+  /// The name of an engine or a subscription of a step.
+  static func name(of step: GraphStep, in definition: GraphDefinition, copy: Int?, _ suffix: String = "") -> String {
+    let own: String = ownName(of: step) + (copy.map { "_\($0)" } ?? "")
+    return "\(prefix(of: definition))_\(own)\(suffix)".asEngineName
+  }
+
+  /// The name of the engine that saves the shared variables.
+  static func anchorName(of definition: GraphDefinition) -> String {
+    (prefix(of: definition) + "_variables").asEngineName
+  }
+
   // MARK: Tables
 
   func openTables() throws {
@@ -72,7 +87,9 @@ final class GraphWiring {
         }
         if step.isSubscribed { try session.shared.require(.read, to: name) }
         if isWritten { try session.shared.require(.insert, to: name) }
-        inlets[index] = [[try tables.table(name, in: session)]]
+        let table: EmbeddedValue = try tables.table(name, in: session)
+        if isWritten, try table.shape().columns.count > shape.columns.count { widerTables.insert(name) }
+        inlets[index] = [[table]]
       }
     }
   }
@@ -82,14 +99,41 @@ final class GraphWiring {
     steps.contains { !$0.inputs.isEmpty && $0.table.flatMap { session.shared.value($0)?.table?.endOffset } ?? 0 > 0 }
   }
 
+  /// Returns the writer of a sink or a buffer in place of its table. Any other receiver stays.
+  private func writer(for receiver: EmbeddedValue, of index: Int) throws -> EmbeddedValue {
+    let step: GraphStep = steps[index]
+    let isStored: Bool = receiver.cell.segmentedTable != nil || receiver.cell.table?.isOnDisk == true
+    let isDurable: Bool = step.table != nil || isStored || receiver.cell.table?.isInRaftGroup == true
+    guard isDurable, !(receiver.cell.rowTarget is TableWriter) else { return receiver }
+    let name: String = step.table ?? GraphTables.name(of: receiver, in: session)
+    // Tables without a name cannot be told apart.
+    if let known = run.writers.first(where: { $0.name == name && name != GraphTables.namelessTable }) {
+      return EmbeddedValue(known.copiedForAssignment())
+    }
+    let writer: TableWriter = try TableWriter(of: receiver, named: name, columns: plan.inputs(of: step)[0], in: session)
+    run.writers.append(writer)
+    return EmbeddedValue(writer.copiedForAssignment())
+  }
+
   // MARK: Engines
 
   /// Creates the engines from the last to the first, because each needs its output.
-  func createEngines() throws {
+  /// - Parameter directory: the place of the snapshots; nil without checkpoints.
+  func createEngines(savingIn directory: String?) throws {
+    self.directory = directory
     try plan.declare(run.variables)
+    // Without checkpoints, these offsets are stored after each batch.
+    let storesOffsets: Bool = try directory == nil && plan.layout().routes.contains(where: { $0.sourceOffset == -2 })
+    for (index, step) in steps.enumerated() where step.table != nil && !step.inputs.isEmpty {
+      // A replicated table may be without a leader for a long time.
+      guard storesOffsets || step.method.isReplicated else { continue }
+      inlets[index] = try inlets[index].map { [[try writer(for: $0[0][0], of: index)]] }
+    }
     run.resultTypes = plan.shapes.map { "[" + ($0?.columns ?? []).map(Table.typeName).joined(separator: ",") + "]" }
-    for (index, step) in steps.enumerated().reversed() where step.table == nil {
-      try step.explaining(of: plan.definition.name) { try create(step, at: index) }
+    try BuiltColumns().during {
+      for (index, step) in steps.enumerated().reversed() where step.table == nil {
+        try step.explaining(of: plan.definition.name) { try create(step, at: index) }
+      }
     }
     for (index, step) in steps.enumerated() where step.method.role == .ruleChange {
       try step.explaining(of: plan.definition.name) {
@@ -97,7 +141,7 @@ final class GraphWiring {
       }
     }
     guard let directory else { return }
-    let name: String = (prefix + "_variables").asEngineName
+    let name: String = Self.anchorName(of: plan.definition)
     let shape: TableSnapshot = try TableSnapshot(names: ["unused"], columns: [try Vector.empty(.int)])
     let anchor: EmbeddedValue = try SavedVariables(run.variables, of: session)
       .makeEngine(name, input: shape, results: [], to: nil, savingIn: directory, in: session)
@@ -116,11 +160,13 @@ final class GraphWiring {
   }
 
   private func name(of step: GraphStep, copy: Int? = nil, _ suffix: String = "") -> String {
-    (prefix + "_" + Self.ownName(of: step) + (copy.map { "_\($0)" } ?? "") + suffix).asEngineName
+    Self.name(of: step, in: plan.definition, copy: copy, suffix)
   }
 
-  private func keep(_ engine: EmbeddedValue, _ name: String, of step: Int? = nil) -> EmbeddedValue {
-    run.engines.append(GraphRun.Engine(step: step, name: name, value: engine))
+  private func keep(_ engine: EmbeddedValue, _ name: String, of index: Int? = nil, copy: Int? = nil) -> EmbeddedValue {
+    let label: String = index.map { Self.ownName(of: steps[$0]) + (copy.map { " (\($0 + 1))" } ?? "") } ?? ""
+    let step: Int? = index.flatMap { steps[$0].method.role == .parallelize ? nil : $0 }
+    run.engines.append(GraphRun.Engine(step: step, name: name, value: engine, label: label))
     return engine
   }
 
@@ -135,13 +181,15 @@ final class GraphWiring {
         let request: EngineRequest = EngineRequest(for: name, savingIn: directory)
         let output: EmbeddedValue = try requiredOutput(of: index, copy: copy)
         let engine: EmbeddedValue = keep(
-          try plan.createEngine(step, values, named: name, to: output, request), name, of: index)
+          try plan.createEngine(step, values, named: name, to: output, request), name, of: index, copy: copy)
         sides[0].append(sides.count == 1 ? engine : try session.apply("getLeftStream", [engine]))
         if sides.count == 2 { sides[1].append(try session.apply("getRightStream", [engine])) }
       }
       inlets[index] = sides
     case .sink where values["name"]?.cell.function == nil:
-      inlets[index] = [[try storedTable(values["name"], for: try plan.inputs(of: step)[0])]]
+      let table: EmbeddedValue = try storedTable(of: index, for: try plan.inputs(of: step)[0])
+      let mayRefuse: Bool = table.cell.segmentedTable != nil || table.cell.table?.isInRaftGroup == true
+      inlets[index] = [[mayRefuse ? try writer(for: table, of: index) : table]]
     case .map, .udf, .sink: inlets[index] = [try copies.map { try createFunction(step, at: index, copy: $0) }]
     case .parallelize: inlets[index] = [[try createDispatcher(step, at: index, copies: copies)]]
     case .timer: run.timers[index] = try createTimer(step, values)
@@ -154,10 +202,11 @@ final class GraphWiring {
     let output: EmbeddedValue? = step.method.role == .sink ? nil : try output(of: index, copy: copy)
     let function: ScriptStep = try ScriptStep(name, plan.values[index], run.variables, in: session)
     function.isResultUsed = output != nil
+    if directory != nil, !run.variables.isEmpty { function.undo = VariableUndo(run.variables) }
     if plan.values[index]["outputColumns"] == nil { function.resultNames = plan.shapes[index]?.names ?? [] }
     let engine: EmbeddedValue = try function.makeEngine(
       name, input: try plan.inputs(of: step)[0], results: plan.shapes[index]?.columns ?? [], to: output, in: session)
-    return keep(engine, name, of: index)
+    return keep(engine, name, of: index, copy: copy)
   }
 
   private func createDispatcher(_ step: GraphStep, at index: Int, copies: [Int?]) throws -> EmbeddedValue {
@@ -165,9 +214,12 @@ final class GraphWiring {
     let key: String = try plan.values[index].strings("columnName")[0]
     let outputs: EmbeddedValue = .tuple(try copies.map { try requiredOutput(of: index, copy: $0) })
     let arguments: [EmbeddedValue] = [.text(name(of: step)), try .table(like: shape), .text(key), outputs]
-    let dispatcher: EmbeddedValue = keep(try session.apply("createStreamDispatchEngine", arguments), name(of: step))
-    let filter: EmbeddedValue = try NullKeyFilter(column: try Table.require(key, in: shape))
-      .makeEngine(name(of: step, "_keys"), input: shape, results: shape.columns, to: dispatcher, in: session)
+    let dispatcher: EmbeddedValue = keep(
+      try session.apply("createStreamDispatchEngine", arguments), name(of: step), of: index)
+    let keys: NullKeyFilter = NullKeyFilter(name(of: step), column: try Table.require(key, in: shape))
+    run.keyFilters.append(keys)
+    let filter: EmbeddedValue = try keys.makeEngine(
+      name(of: step, "_keys"), input: shape, results: shape.columns, to: dispatcher, in: session)
     return keep(filter, name(of: step, "_keys"))
   }
 
@@ -189,22 +241,13 @@ final class GraphWiring {
     }
   }
 
-  /// The table of `sink("dfs://db/t")`, of `sink("catalog.schema.t")`, or of `sink(t)`.
-  private func storedTable(_ destination: EmbeddedValue?, for shape: TableSnapshot) throws -> EmbeddedValue {
-    guard var table = destination else { throw KernelError.arguments("it has no destination") }
-    if let path = table.cell.stringValue {
-      let words: [String] = path.split(separator: ".").map(String.init)
-      let own: String = String(path.split(separator: "/").last ?? "")
-      var parts: [String] = [String(path.dropLast(own.count + 1)), own]
-      if !path.contains("/"), words.count > 1 {
-        let catalog: String = words.count > 2 ? words[0] : session.schemaCatalog
-        parts = [
-          try session.databases.schemas.directory(of: words[words.count - 2], in: catalog), words[words.count - 1],
-        ]
-      }
-      table = try session.apply("loadTable", parts.map(EmbeddedValue.text))
-    }
-    try GraphTables.requireColumnCount(of: try table.shape(), for: shape)
+  private func storedTable(of index: Int, for shape: TableSnapshot) throws -> EmbeddedValue {
+    guard let destination = plan.values[index]["name"] else { throw KernelError.arguments("it has no destination") }
+    let table: EmbeddedValue = try GraphTables.destination(destination, in: session)
+    let own: TableSnapshot = try table.shape()
+    try GraphTables.requireColumnCount(
+      of: keptSteps.contains(index) ? own.prefix(shape.columns.count) : own, for: shape)
+    if own.columns.count > shape.columns.count { widerTables.insert(GraphTables.name(of: table, in: session)) }
     table.cell.allowConcurrentUse()
     return table
   }
@@ -217,7 +260,12 @@ final class GraphWiring {
   }
 
   private func output(of index: Int, copy: Int?) throws -> EmbeddedValue? {
-    let all: [EmbeddedValue] = plan.definition.consumers(of: index).flatMap { receivers($0, copy: copy) }
+    let all: [EmbeddedValue] = try plan.definition.consumers(of: index).flatMap { consumer in
+      // Only an engine or a writer fills the columns that a table gains.
+      try receivers(consumer, copy: copy).map {
+        steps[index].method.role == .parallelize ? try writer(for: $0, of: consumer.index) : $0
+      }
+    }
     guard all.count > 1, let shape = plan.shapes[index] else { return all.first }
     let name: String = name(of: steps[index], copy: copy, "_fork")
     let arguments: [EmbeddedValue] = [.text(name), try .table(like: shape), .tuple(all)]
@@ -234,72 +282,50 @@ final class GraphWiring {
   // MARK: Subscriptions
 
   /// Chooses the first offset of each subscription. No rows flow before all are chosen.
-  /// - Parameter former: the subscriptions of the run whose checkpoint is restored.
+  /// - Parameters:
+  ///   - former: the subscriptions that go on from an earlier run, if they store their offsets.
+  ///   - resumes: whether the checkpoint of that run is restored.
   /// - Returns: the sources whose present rows will be read.
-  func planSubscriptions(resuming former: [GraphSubscription]) throws -> [String] {
+  func planSubscriptions(after former: [GraphSubscription], resumes: Bool) throws -> [String] {
     var replayed: Set<String> = []
-    for (index, step) in steps.enumerated() where step.isSubscribed {
-      let end: Int = session.shared.value(step.name)?.table?.endOffset ?? 0
-      for consumer in plan.definition.consumers(of: index) {
-        var settings: GraphSettings = GraphSettings()
-        for other in steps.indices.filter({ steps[$0].method.role == .graphSettings }) + consumer.settings {
-          try plan.values[other]["dict"].map { try settings.read($0.cell, keys: GraphSettings.subscriptionKeys) }
-        }
-        let isInner: Bool = step.method.role == .buffer
-        let offset: Int = settings["subscription.sourceOffset"]
-        // A keyed buffer drops the results of a replay, so the steps after it read its own rows again.
-        let first: Int = offset == -1 || isInner && !(step.isKeyed && offset == -3) ? end : offset
-        if !isInner, first != -2, max(first, 0) < end { replayed.insert(step.name) }
-        for (copy, handler) in receivers(consumer, copy: nil).enumerated() {
-          let action: String = name(of: steps[consumer.index], copy: copy, consumer.side == 0 ? "" : "_right")
-          let known: Int? = former.first { $0.table == step.name && $0.action == action }?.firstOffset
-          // A crash may have taken the last rows of the table.
-          let start: Int = known.map { min($0, end) } ?? first
-          if known == nil, !isInner, let table = session.shared.value(step.name)?.table {
-            try step.explaining(of: plan.definition.name) { try StreamHub.requireOffset(start, in: table) }
-          }
-          run.subscriptions.append(
-            try GraphSubscription(table: step.name, action: action, firstOffset: start, isInner: isInner)
-              .resolved(in: session))
-          handlers.append((step, handler, settings))
-        }
+    for route in try plan.layout().routes {
+      let table: Table? = session.shared.value(route.table.name)?.table
+      let end: Int = table?.endOffset ?? 0
+      let first: Int = route.firstOffset(before: end)
+      if !route.isInner, first != -2, max(first, 0) < end { replayed.insert(route.table.name) }
+      let known: Int? = resumes || first == -2 ? former.first { $0.isOf(route) }?.firstOffset : nil
+      // A crash may have taken the last rows of the table.
+      let start: Int = known.map { min($0, end) } ?? first
+      if known == nil, !route.isInner, let table {
+        try route.table.explaining(of: plan.definition.name) { try StreamHub.requireOffset(start, in: table) }
       }
+      run.subscriptions.append(
+        try GraphSubscription(table: route.table.name, action: route.action, firstOffset: start, isInner: route.isInner)
+          .resolved(in: session))
+      let receiver: EmbeddedValue = receivers(route.consumer, copy: nil)[route.copy]
+      handlers.append((route, try writer(for: receiver, of: route.consumer.index)))
     }
-    try requireSameReaders(as: former)
     return replayed.sorted()
   }
 
-  /// A subscription that replaces another one has no offset, so it would pass the restored engines their rows again.
-  private func requireSameReaders(as former: [GraphSubscription]) throws {
-    let before: Set<String> = Set(former.map { $0.topic(at: session.site) })
-    let after: Set<String> = Set(run.subscriptions.map { $0.topic(at: session.site) })
-    let left: Set<String> = Set(former.filter { !after.contains($0.topic(at: session.site)) }.map(\.table))
-    for (subscription, handler) in zip(run.subscriptions, handlers) where left.contains(subscription.table) {
-      guard !before.contains(subscription.topic(at: session.site)) else { continue }
-      try handler.step.explaining(of: plan.definition.name) {
-        throw KernelError(
-          .value, "the checkpoint has the offset of another step after this table",
-          hint: "keep the name or the number of that step, or drop the graph to start afresh")
-      }
-    }
-  }
-
   func subscribe() throws {
-    for (subscription, handler) in zip(run.subscriptions, handlers).reversed() {
-      try handler.step.explaining(of: plan.definition.name) {
-        let isStored: Bool = directory != nil || handler.settings["subscription.sourceOffset"] == -2
-        let topic: EmbeddedValue = .text(subscription.topic(at: session.site))
-        let hasOffset: Bool = try isStored && session.apply("getTopicProcessedOffset", [topic]).cell.asInt64() >= 0
+    for (subscription, (route, handler)) in zip(run.subscriptions, handlers).reversed() {
+      try route.table.explaining(of: plan.definition.name) {
+        let isStored: Bool = directory != nil || route.sourceOffset == -2
+        let hasOffset: Bool = try isStored && subscription.storedOffset(in: session) != nil
         var values: StepValues = StepValues(list: [
           ("tableName", .text(subscription.table)), ("actionName", .text(subscription.action)),
-          ("handler", handler.value), ("msgAsTable", EmbeddedValue(.bool(true))),
+          ("handler", handler), ("msgAsTable", EmbeddedValue(.bool(true))),
           ("offset", EmbeddedValue(.long(hasOffset ? -2 : subscription.firstOffset))),
           ("persistOffset", EmbeddedValue(.bool(isStored))), ("reconnect", EmbeddedValue(.bool(true))),
         ])
         for name in ["batchSize", "throttle", "timeTrigger"] {
-          values[name] = EmbeddedValue(.long(handler.settings["subscription." + name]))
+          values[name] = EmbeddedValue(.long(route.settings["subscription." + name]))
         }
-        try session.forward(values, to: "subscribeTable")
+        let columnCount: Int = plan.shapes[route.tableIndex]?.columns.count ?? .max
+        try BuiltColumns(of: subscription.action, count: columnCount).during {
+          try session.forward(values, to: "subscribeTable")
+        }
       }
     }
   }

@@ -14,6 +14,8 @@ struct GraphEntry: @unchecked Sendable {
   var run: GraphRun?
   /// The reason why its last start has failed.
   var failure: String?
+  /// A replicated table for which the start of the server has put it off.
+  var awaitedTable: String?
 
   var name: String { record.name }
   var isDestroyed: Bool { record.wish == .destroyed }
@@ -120,6 +122,7 @@ final class GraphBoard: SiteService, Sendable {
         record.created = earlier.created
         record.isSaved = earlier.isSaved
         record.subscriptions = earlier.subscriptions
+        record.revision = earlier.revision
       }
       let entry: GraphEntry = GraphEntry(
         record: record, author: (Definitions(of: session), SessionFactory(inheriting: session)))
@@ -155,13 +158,20 @@ final class GraphBoard: SiteService, Sendable {
       else { continue }
       throw KernelError(.name, "the engine \(name) already exists, in \(other.name)")
     }
-    let start: GraphStart = try GraphStart(given, replacing: former, by: occasion, for: caller)
-    put(try start.perform(origin))
+    try GraphCycle.warn(of: given, among: all, origin)
+    let attempts: [GraphStart.Attempt] = [.allColumns, .formerColumns, .allColumnsWithLoss]
+    for attempt in attempts {
+      let start: GraphStart = try GraphStart(given, replacing: former, by: occasion, for: caller)
+      start.attempt = attempt
+      do { return put(try start.perform(origin)) } catch {
+        guard attempt != .allColumnsWithLoss, start.hasReadNewColumns() else { throw error }
+      }
+    }
   }
 
   /// Opens all tables, and starts the graphs of clients. A failure is reported, and the graph is kept.
   /// - Returns: as `GraphCatalog.resumeGraphs`.
-  func resume(in session: SessionContext, _ awaitReplicas: () -> Bool) throws -> Bool {
+  func resume(in session: SessionContext, _ awaitReplicas: () -> Set<String>?) throws -> Bool {
     let site: Site = session.site
     func report(_ subject: String, _ body: () throws -> Void) throws {
       try session.checkCancellation()
@@ -174,28 +184,31 @@ final class GraphBoard: SiteService, Sendable {
       site.settings.notify("weir: the stream graph \(name) cannot be loaded, and is kept: \(reason)")
     }
     let tables: [String] = try GraphFolder(of: site).names(.table)
-    let hasReplicas: Bool = tables.isEmpty && all.isEmpty || awaitReplicas()
+    let ready: Set<String>? = tables.isEmpty && all.isEmpty ? nil : awaitReplicas()
     // A table without a readable record may be one that another node has declared.
     func isPostponed(_ table: String) -> Bool {
-      !hasReplicas && (try? GraphTables.of(session).record(table, at: site))?.step.method.isReplicated != false
+      guard ready?.contains(table) == false else { return false }
+      return (try? GraphTables.of(session).record(table, at: site))?.step.method.isReplicated != false
     }
     for name in tables where !isPostponed(name) {
       try report("the stream table \(name) cannot be opened") {
         _ = try GraphTables.of(session).find(name, in: session)
       }
     }
-    for known in all where !known.record.definition.tables.contains(where: isPostponed) {
+    for known in all {
       try report("the stream graph \(known.name) cannot start, and is kept") {
         try lock.withLock {
           // A client may have changed the graph meanwhile.
-          guard let entry = entries.withLock({ $0[known.name] }), entry.run == nil, entry.record.wish == .running,
+          guard var entry = entries.withLock({ $0[known.name] }), entry.run == nil, entry.record.wish == .running,
             entry.record.owner.isRemote
           else { return }
+          entry.awaitedTable = entry.record.definition.tables.first(where: isPostponed)
+          guard entry.awaitedTable == nil else { return put(entry) }
           try start(entry, by: .serverStart, for: session, WarningOrigin(session, at: .none))
         }
       }
     }
-    return hasReplicas
+    return ready == nil
   }
 
   // MARK: Stopping

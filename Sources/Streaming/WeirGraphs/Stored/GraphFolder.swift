@@ -23,6 +23,23 @@ package struct GraphFolder: Sendable {
 
   func path(_ name: String, _ kind: Kind) -> String { FilePath.join(directory, name + "." + kind.rawValue) }
 
+  /// The directory of a graph's snapshots: its folder, or one inside it after the graph was changed.
+  func checkpoint(of record: GraphRecord) -> String {
+    let folder: String = path(record.name, .checkpoint)
+    return record.revision == 0 ? folder : FilePath.join(folder, String(record.revision))
+  }
+
+  /// Removes the snapshots of all other revisions of a graph.
+  func removeCheckpoints(except record: GraphRecord) throws {
+    let folder: String = path(record.name, .checkpoint)
+    try onDisk {
+      let files: [String] = record.revision == 0 ? [] : try disk.paths(in: folder, of: .file)
+      let stale: [String] = files + (try disk.paths(in: folder, of: .directory)).filter { $0 != checkpoint(of: record) }
+      for path in stale { try disk.removeTree(path) }
+      if !stale.isEmpty { try disk.syncCommit(in: folder) }
+    }
+  }
+
   /// The full names of the graphs or tables, in alphabetical order.
   func names(_ kind: Kind) throws -> [String] {
     try disk.paths(in: directory, of: .file).filter { $0.hasSuffix("." + kind.rawValue) }

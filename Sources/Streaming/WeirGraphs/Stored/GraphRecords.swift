@@ -62,7 +62,9 @@ struct GraphRecord {
   /// The state that its owner has asked for.
   enum Wish: UInt8 { case running, stopped, destroyed }
 
-  static let mark: FormatMark = "weirgrf1"
+  static let mark: FormatMark = "weirgrf2"
+  /// Has no `revision` and no `columnCounts`.
+  private static let firstMark: FormatMark = "weirgrf1"
 
   var owner: GraphOwner
   var definition: GraphDefinition
@@ -74,6 +76,10 @@ struct GraphRecord {
   var isSaved: Bool = false
   /// The subscriptions of its last run.
   var subscriptions: [GraphSubscription] = []
+  /// Names the directory of its checkpoint. A changed graph gets the next one, so its record commits the change.
+  var revision: Int = 0
+  /// See `GraphPlan.readColumnCounts`.
+  var columnCounts: [String: Int] = [:]
 
   var name: String { definition.name }
 
@@ -81,32 +87,38 @@ struct GraphRecord {
     var encoder: ByteEncoder = ByteEncoder()
     owner.encode(into: &encoder)
     encoder.add(name)
-    encoder.add(numbers: [created, Int(wish.rawValue), isSaved ? 1 : 0])
+    encoder.add(numbers: [created, Int(wish.rawValue), isSaved ? 1 : 0, revision])
     let keys: [String] = settings.given.keys.sorted()
     encoder.add(keys)
     encoder.add(numbers: keys.map { settings[$0] })
     encoder.add(subscriptions.map(\.table))
     encoder.add(subscriptions.map(\.action))
     encoder.add(numbers: subscriptions.map(\.firstOffset))
+    let tables: [String] = columnCounts.keys.sorted()
+    encoder.add(tables)
+    encoder.add(numbers: tables.compactMap { columnCounts[$0] })
     encoder.add(arguments: definition.variables)
     for step in definition.steps { encoder.add(step: step) }
     return encoder.bytes
   }
 
   static func read(_ path: String, on disk: any Disk) throws -> GraphRecord {
-    try ManifestFile.read(path, kind: mark, on: disk) { decoder in
+    try ManifestFile.read(path, kind: mark, orEarlier: firstMark, on: disk) { decoder, isFirst in
       let owner: GraphOwner = try GraphOwner(from: &decoder)
       let name: String = try decoder.text()
-      let numbers: [Int] = try decoder.numbers()
-      guard numbers.count == 3, let wish = UInt8(exactly: numbers[1]).flatMap(Wish.init(rawValue:)) else {
+      let numbers: [Int] = try decoder.numbers() + (isFirst ? [0] : [])
+      guard numbers.count == 4, let wish = UInt8(exactly: numbers[1]).flatMap(Wish.init(rawValue:)) else {
         throw decoder.next.newer("an unknown state of a stream graph")
       }
       var record: GraphRecord = GraphRecord(
         owner: owner, definition: GraphDefinition(name: name), settings: GraphSettings(), created: numbers[0],
-        wish: wish, isSaved: numbers[2] != 0)
+        wish: wish, isSaved: numbers[2] != 0, revision: numbers[3])
       for (key, value) in zip(try decoder.names(), try decoder.numbers()) { record.settings.given[key] = value }
       for (names, offset) in zip(zip(try decoder.names(), try decoder.names()), try decoder.numbers()) {
         record.subscriptions.append(GraphSubscription(table: names.0, action: names.1, firstOffset: offset))
+      }
+      if !isFirst {
+        for (table, count) in zip(try decoder.names(), try decoder.numbers()) { record.columnCounts[table] = count }
       }
       record.definition.variables = try decoder.arguments(in: path)
       while !decoder.isAtEnd {

@@ -14,11 +14,21 @@ final class GraphStart {
     case serverStart
   }
 
+  /// The ways in which a submission reads tables that have gained columns since the last run, in the order of trial.
+  enum Attempt {
+    /// No step may lose its state.
+    case allColumns
+    case formerColumns
+    case allColumnsWithLoss
+  }
+
   /// The time for which a starting server waits for the functions of a graph.
   private static let patienceSeconds: Int = 20
 
   private var entry: GraphEntry
-  private let former: GraphEntry?
+  private var former: GraphEntry?
+  /// Whether steps may start without the states that they cannot resume.
+  private let allowsLoss: Bool
   private let occasion: Occasion
   private let caller: SessionContext
   private let session: SessionContext
@@ -26,10 +36,15 @@ final class GraphStart {
   private let folder: GraphFolder
   private var wiring: GraphWiring?
   private var hasWrittenRecord: Bool = false
+  var attempt: Attempt = .allColumns
+  /// Set when the record of a changed graph is written.
+  private var hasCommittedChange: Bool = false
 
   init(_ entry: GraphEntry, replacing former: GraphEntry?, by occasion: Occasion, for caller: SessionContext) throws {
     self.occasion = occasion
-    self.entry = entry
+    var own: GraphEntry = entry
+    allowsLoss = own.record.settings.given.removeValue(forKey: GraphSettings.lossKey.name) == 1
+    self.entry = own
     self.former = former
     self.caller = caller
     folder = GraphFolder(of: caller.site)
@@ -48,7 +63,11 @@ final class GraphStart {
     do {
       try caller.cancellation.whileFollowed(by: run.cancellation) {
         let plan: GraphPlan = try makePlan(origin)
-        try session.enterAsOwner { try PipelineOwner(of: session).acting { try build(plan, origin) } }
+        try session.enterAsOwner {
+          let owner: PipelineOwner = PipelineOwner(of: session)
+          run.owner = owner
+          try owner.acting { try build(plan, origin) }
+        }
       }
     } catch {
       do { try undo() } catch {
@@ -70,7 +89,11 @@ final class GraphStart {
     defer { watch.end() }
     do {
       return try session.enterFromOutside {
-        try session.principal.acting { try GraphPlan(entry.record.definition, in: session) }
+        try session.principal.acting {
+          let isNarrow: Bool = !isFresh && (occasion != .submission || attempt == .formerColumns)
+          let counts: [String: Int] = isNarrow ? try formerColumnCounts() : [:]
+          return try GraphPlan(entry.record.definition, columnCounts: counts, in: session)
+        }
       }
     } catch {
       guard occasion == .serverStart, run.cancellation.isRequested else { throw error }
@@ -78,6 +101,34 @@ final class GraphStart {
         .runtime, "its functions have not returned in \(Self.patienceSeconds) seconds",
         hint: "`resubmitStreamGraph` waits without a limit")
     }
+  }
+
+  /// Whether a submission that has failed may succeed in another `Attempt`.
+  func hasReadNewColumns() -> Bool {
+    guard occasion == .submission, !isFresh, !hasWrittenRecord else { return false }
+    // The start has reported a table that cannot be read.
+    let counts: [String: Int] = (try? formerColumnCounts()) ?? [:]
+    return counts.contains { name, count in
+      let shape: TableSnapshot? = try? caller.shared.value(name)?.table?.columnShape()
+      return (shape?.columns.count ?? 0) > count
+    }
+  }
+
+  /// The indices of the steps that the last run had too.
+  private func keptSteps() -> Set<Int> {
+    let steps: [GraphStep] = entry.record.definition.steps
+    guard let formers = former?.record.definition.steps, !isFresh else { return [] }
+    return Set(steps.indices.filter { occasion != .submission || formers.contains(where: steps[$0].isCopy) })
+  }
+
+  /// The columns that the last run has read. A record of release 0.7.0 lacks them, and had only tables as created.
+  private func formerColumnCounts() throws -> [String: Int] {
+    var counts: [String: Int] = former?.record.columnCounts ?? [:]
+    for step in entry.record.definition.steps where [.sourceByName, .buffer].contains(step.method.role) {
+      counts[step.name] =
+        try counts[step.name] ?? GraphTables.of(session).createdColumnCount(of: step.name, in: session)
+    }
+    return counts
   }
 
   /// Makes the plan, and then encodes a new definition in the session of its author.
@@ -101,18 +152,66 @@ final class GraphStart {
     return plan
   }
 
+  /// Compares a new definition with the graph that it replaces, before anything of that graph is changed.
+  /// - Returns: nil unless states or offsets have to move.
+  private func planChange(_ plan: GraphPlan, _ origin: WarningOrigin) throws -> GraphChange? {
+    guard occasion == .submission, !isFresh, let record = former?.record, record.isSaved || !isSaved else { return nil }
+    // A checkpoint that may be discarded need not be readable.
+    if allowsLoss, record.isSaved, !isSaved { return nil }
+    let directory: String? = record.isSaved ? folder.checkpoint(of: record) : nil
+    let change: GraphChange = try GraphChange(
+      from: record, savedIn: directory, to: entry.record.definition, plan, in: session)
+    if record.isSaved == isSaved { try change.resume() } else { try change.discardCheckpoint() }
+    try change.check(allowsLoss: allowsLoss && (attempt != .allColumns || !hasReadNewColumns()), origin)
+    guard record.isSaved == isSaved else { return nil }
+    try change.warnOfOtherSteps(origin)
+    return change.keepsAllNames ? nil : change
+  }
+
+  /// Returns the directory of the snapshots; nil without checkpoints. That of a changed graph is a new one.
+  private func prepareCheckpoint(for change: GraphChange?) throws -> String? {
+    guard isSaved else { return nil }
+    if !resumes { try folder.remove(entry.name, .checkpoint) }
+    if resumes { try folder.removeCheckpoints(except: entry.record) }
+    if change != nil { entry.record.revision += 1 }
+    let directory: String = folder.checkpoint(of: entry.record)
+    try onDisk { try folder.disk.makeDurableDirectories(directory) }
+    try change?.writeStates(in: directory)
+    return directory
+  }
+
+  /// Removes the stored offsets whose names change their meaning. The former record gets them first, so that the former
+  /// graph stays whole until the new record is written.
+  private func releaseOffsets(for change: GraphChange) throws {
+    former?.record.subscriptions = change.formerSubscriptions
+    if let former { try GraphBoard.of(session).save(former, at: session.site) }
+    let hub: StreamHub = try StreamHub.of(session)
+    for subscription in change.formerSubscriptions + run.subscriptions where !change.keepsOffset(of: subscription) {
+      try hub.forgetOffset(of: subscription.topic(at: session.site))
+    }
+  }
+
   private func build(_ plan: GraphPlan, _ origin: WarningOrigin) throws {
-    let directory: String? = isSaved ? folder.path(entry.name, .checkpoint) : nil
-    let wiring: GraphWiring = GraphWiring(plan, run, savingIn: directory, in: session)
+    let wiring: GraphWiring = GraphWiring(plan, run, keptSteps: keptSteps(), in: session)
     self.wiring = wiring
     try wiring.openTables()
     let earlier: [GraphSubscription] = try (former?.record.subscriptions ?? []).map { try $0.resolved(in: session) }
-    if let directory {
-      if !resumes { try folder.remove(entry.name, .checkpoint) }
-      try onDisk { try folder.disk.makeDurableDirectories(directory) }
+    if occasion == .submission { try plan.checkUpdates(origin) }
+    let change: GraphChange? = try planChange(plan, origin)
+    try wiring.createEngines(savingIn: try prepareCheckpoint(for: change))
+    let keepsOffsets: Bool = !isFresh && isSaved == former?.record.isSaved
+    let replayed: [String] = try wiring.planSubscriptions(
+      after: keepsOffsets ? change?.subscriptions ?? earlier : [], resumes: resumes)
+    if attempt == .formerColumns {
+      try origin.warn(
+        .fewerColumns, "\(entry.name) does not read the columns that its tables have gained",
+        hint: "its outputs, or the states of its engines, do not fit them")
     }
-    try wiring.createEngines()
-    let replayed: [String] = try wiring.planSubscriptions(resuming: resumes ? earlier : [])
+    for table in wiring.widerTables.sorted() {
+      try origin.warn(
+        .fewerColumns, "\(entry.name) writes nulls to the columns that were added to \(table)",
+        hint: "submit the graph with results for them")
+    }
     try requireOwnTopics()
     if !resumes, !replayed.isEmpty, !isFresh || wiring.hasResults {
       try origin.warn(
@@ -120,19 +219,32 @@ final class GraphStart {
         "\(entry.name) has no checkpoint, so it reads \(replayed.joined(separator: " and ")) again, and may repeat results",
         hint: "submit it with `{\"enable\": true}`, or set `subscription.sourceOffset` to -1")
     }
-    if !resumes, isFresh || isSaved || former?.record.isSaved == true {
+    if let change { try releaseOffsets(for: change) }
+    if !keepsOffsets {
       let hub: StreamHub = try StreamHub.of(session)
       for subscription in earlier + run.subscriptions { try hub.forgetOffset(of: subscription.topic(at: session.site)) }
     }
     entry.record.wish = .running
     entry.record.isSaved = isSaved
     entry.record.subscriptions = run.subscriptions
+    entry.record.columnCounts = plan.readColumnCounts
     hasWrittenRecord = true
-    try folder.write(entry.record.bytes, entry.name, .graph)
+    if change == nil {
+      try folder.write(entry.record.bytes, entry.name, .graph)
+    } else {
+      try GraphBoard.of(session).save(entry, at: session.site)
+      hasCommittedChange = true
+    }
     try wiring.subscribe()
     try run.startTimers(of: entry.name, entry.record.settings, in: session)
     run.hub = try StreamHub.of(session)
     if !isSaved { try folder.remove(entry.name, .checkpoint) }
+    guard isSaved, hasCommittedChange else { return }
+    // The former graph cannot come back after this, and the next start tries the removal again.
+    do { try folder.removeCheckpoints(except: entry.record) } catch {
+      caller.notify(
+        "weir: the former checkpoint of \(entry.name) is not removed: \(ScriptError(error, at: .none).text)")
+    }
   }
 
   /// Graphs such as `a.orca_graph.b` and `orca_graph.a_b` name their subscriptions alike, and would share offsets.
@@ -153,11 +265,26 @@ final class GraphStart {
     try cleaner.enterAsOwner {
       if !hasWrittenRecord { run.subscriptions = [] }
       try run.end(in: cleaner)
+      if hasCommittedChange, try !revertChange(in: cleaner) { return }
       if isFresh { try Self.forgetProgress(of: entry.name, run.subscriptions, in: cleaner) }
       if hasWrittenRecord, let former { try folder.write(former.record.bytes, entry.name, .graph) }
       if hasWrittenRecord, former == nil { try folder.remove(entry.name, .graph) }
+      if resumes, let former { try folder.removeCheckpoints(except: former.record) }
       for table in wiring.createdTables { try GraphTables.of(cleaner).drop(table, in: cleaner) }
     }
+  }
+
+  /// Brings the former graph back, unless the changed one has stored an offset past its first rows.
+  /// - Returns: whether it has done so.
+  private func revertChange(in cleaner: SessionContext) throws -> Bool {
+    guard let former else { return false }
+    for subscription in run.subscriptions {
+      if let stored = try subscription.storedOffset(in: cleaner), stored >= subscription.firstOffset { return false }
+    }
+    let hub: StreamHub = try StreamHub.of(cleaner)
+    for subscription in run.subscriptions { try hub.forgetOffset(of: subscription.topic(at: cleaner.site)) }
+    try GraphBoard.of(cleaner).save(former, at: cleaner.site)
+    return true
   }
 
   /// Removes the checkpoint and the offsets of a graph that does not run.

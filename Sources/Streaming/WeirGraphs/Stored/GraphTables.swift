@@ -1,5 +1,7 @@
 import WeirHost
 import WeirRuntime
+import WeirStorage
+import WeirStreams
 import WeirTables
 
 /// The stream tables of graphs. Each is shared under its full name, and is opened at its first use in a process.
@@ -40,6 +42,34 @@ final class GraphTables: SiteService, Sendable {
     return try session.apply("table", [size] + [values["colNames"], values["colTypes"]].compactMap(\.self)).shape()
   }
 
+  /// The table of `sink("dfs://db/t")`, of `sink("catalog.schema.t")`, or of `sink(t)`.
+  static func destination(_ value: EmbeddedValue, in session: SessionContext) throws -> EmbeddedValue {
+    guard let path = value.cell.stringValue else { return value }
+    let words: [String] = path.split(separator: ".").map(String.init)
+    let own: String = String(path.split(separator: "/").last ?? "")
+    var parts: [String] = [String(path.dropLast(own.count + 1)), own]
+    if !path.contains("/"), words.count > 1 {
+      let catalog: String = words.count > 2 ? words[0] : session.schemaCatalog
+      parts = [
+        try session.databases.schemas.directory(of: words[words.count - 2], in: catalog), words[words.count - 1],
+      ]
+    }
+    return try session.apply("loadTable", parts.map(EmbeddedValue.text))
+  }
+
+  static let namelessTable: String = "a table without a name"
+
+  /// The path or the shared name of such a table.
+  static func name(of table: EmbeddedValue, in session: SessionContext) -> String {
+    if let stored = table.cell.databaseTable, let name = stored.name { return stored.database.directory + "/" + name }
+    return session.shared.name(of: table.cell) ?? namelessTable
+  }
+
+  /// The number of columns with which a table was created; nil without its record.
+  func createdColumnCount(of name: String, in session: SessionContext) throws -> Int? {
+    try record(name, at: session.site)?.step.values(in: session)["table"]?.shape().columns.count
+  }
+
   static func requireColumnCount(of table: TableSnapshot, for rows: TableSnapshot) throws {
     guard table.columns.count != rows.columns.count else { return }
     throw KernelError.shape("the table has the columns \(text(of: table)), but would get \(text(of: rows))")
@@ -54,7 +84,7 @@ final class GraphTables: SiteService, Sendable {
   func provide(_ step: GraphStep, _ shape: TableSnapshot, in session: SessionContext) throws -> Bool {
     try lock.withLock {
       if let table = try find(step.name, in: session) {
-        try Self.check(table, for: step, shape, in: session)
+        try check(table, for: step, shape, in: session)
         return false
       }
       try GraphFolder.prepareWriting(at: session.site)
@@ -81,14 +111,20 @@ final class GraphTables: SiteService, Sendable {
     try session.apply("existsStreamTable", [.text(name)]).cell.asInt64() != 0
   }
 
-  private static func check(
+  private func check(
     _ table: EmbeddedValue, for step: GraphStep, _ wanted: TableSnapshot, in session: SessionContext
   ) throws {
     try session.shared.require(step.inputs.isEmpty ? .read : .insert, to: step.name)
-    let shape: TableSnapshot = try table.shape()
-    try requireColumnCount(of: shape, for: wanted)
-    if step.inputs.isEmpty, text(of: shape).lowercased() != text(of: wanted).lowercased() {
-      throw KernelError.value("the table exists with the columns \(text(of: shape)), and not \(text(of: wanted))")
+    var shape: TableSnapshot = try table.shape()
+    let count: Int = wanted.columns.count
+    // A step need not know the columns that were added to the table.
+    if count < shape.columns.count, try count >= createdColumnCount(of: step.name, in: session) ?? .max {
+      shape = try shape.prefix(count)
+    }
+    try Self.requireColumnCount(of: shape, for: wanted)
+    let (has, needs): (String, String) = (Self.text(of: shape), Self.text(of: wanted))
+    if step.inputs.isEmpty, has.lowercased() != needs.lowercased() {
+      throw KernelError.value("the table exists with the columns \(has), and not \(needs)")
     }
     let keys: [String] = try step.values(in: session).strings("keyColumn")
     guard !keys.isEmpty, let existing = table.cell.table else { return }
@@ -110,6 +146,13 @@ final class GraphTables: SiteService, Sendable {
       guard !record.step.method.isReplicated else {
         try session.forward(values, to: "haStreamTable")
         return
+      }
+      // The files have the columns that were added since the table's creation.
+      if let first = try values["table"]?.shape(),
+        let stored = try StreamHub.storedColumns(of: record.step.name, in: session),
+        stored.names.count > first.names.count, stored.names.starts(with: first.names)
+      {
+        values["table"] = try .table(like: stored)
       }
       let arguments: [EmbeddedValue] = ["keyColumn", "timeColumn", "table"].compactMap { values[$0] }
       let function: String = ["streamTable", "keyedStreamTable", "latestKeyedStreamTable"][arguments.count - 1]
