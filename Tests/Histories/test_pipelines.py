@@ -1,4 +1,4 @@
-"""After kills, full disks, power cuts and changes of leader, a pipeline has the results of an undisturbed run."""
+"""After kills, full disks, power cuts, changes of leader and edits, a pipeline has undisturbed results."""
 
 import json
 import os
@@ -7,10 +7,11 @@ import time
 
 import pytest
 
+from changing import CHANGES, NEUTRAL, ChangingGraph
 from graphs import GraphPipeline
 from pipelines import Pipeline, rows
 from process import Process
-from running import FIRST_SEED, SCALE
+from running import FIRST_SEED, SCALE, SWITCHED_OFF
 
 SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("WEIR_HISTORIES", 12 * SCALE)))
 ROW_COUNT = 150
@@ -78,6 +79,84 @@ def test_kills_and_full_disks(seed: int, kind: type) -> None:
             weir.restart(kill=fault != "exit")
             run(weir, start(pipeline))
         compare(seed, weir, [run(weir, text) for text in ending(pipeline)], kind)
+
+
+@pytest.mark.parametrize("sink", ['keyedSink("copies", `time)', 'sink("copies")', 'sink("dfs://d/copies")'])
+@pytest.mark.parametrize("seed", SEEDS[::4])
+def test_a_source_straight_to_a_sink(seed: int, sink: str) -> None:
+    """No kill loses a row, and a kill at rest repeats none."""
+    chance, is_stored = random.Random(f"straight {seed}"), "dfs" in sink
+    table = 'loadTable("dfs://d", `copies)' if is_stored else "orca_table.copies"
+    script = f"""share {rows(0, ROW_COUNT)} as input
+    g = createStreamGraph("g")
+    out = g.source("ticks", `time`sym`v, [TIMESTAMP, SYMBOL, LONG], asyncWrite=false).{sink}
+    g.submit({{"enable": true}})"""
+    with Process() as weir:
+        if is_stored:
+            run(weir, f'db = database("dfs://d", HASH, [LONG, 1]).createPartitionedTable({rows(0, 1)}, `copies, `v)')
+        run(weir, script)
+        for _ in range(3):
+            feed = appending("orca_table.ticks", 40, 1)
+            run(weir, f"def write() {{\n{feed}\n}}\nsubmitJob(`write, `write, write)")
+            time.sleep(chance.random() * 0.03)
+            weir.restart(kill=True)
+            run(weir, f"{script}\n{appending('orca_table.ticks', 2, 1)}\nflushStreaming()")
+        copies = run(weir, f"exec long(time) from {table}")
+        assert sorted(set(copies)) == run(weir, "exec long(time) from orca_table.ticks"), "\n".join(weir.script)
+        weir.restart(kill=True)
+        assert run(weir, f"{script}\nflushStreaming()\nexec long(time) from {table}") == copies
+
+
+def submit_change(weir: Process, graph: ChangingGraph, change: str) -> ChangingGraph:
+    """Submits a change of a graph that does not run. Returns the graph that runs afterwards."""
+    drafted = graph.draft(change)
+    if drafted is None:
+        run(weir, graph.script())
+        return graph
+    draft, verdict = drafted
+    (answer,) = weir.run(f"// {change}\n{draft.script()}")
+    story = "\n".join([f"{change}: {answer.error}", *weir.script])
+    if not answer.error:
+        assert verdict != "needs option", story
+        return draft
+    assert verdict != "accepted" and "cannot resume its checkpoint" in answer.error, story
+    if verdict == "needs option" and graph.chance.random() < 0.5:
+        run(weir, draft.script(allows_loss=True))
+        return draft
+    run(weir, 'startStreamGraph("g")')
+    return graph
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_changed_graphs(seed: int) -> None:
+    """A change is refused and leaves the former graph, or each step goes on with its own state and rows."""
+    chance = random.Random(f"changes {seed}")
+    graph = ChangingGraph(chance)
+    known = [name for name in [*CHANGES, "add column"] if name not in SWITCHED_OFF]
+    enabled = chance.sample(known, chance.randint(1, len(known)))
+    with Process() as weir:
+        run(weir, graph.script())
+        for _ in range(8):
+            change = chance.choice(enabled)
+            if change == "add column":
+                run(weir, graph.add_column())
+                change = "declare columns"
+            run(weir, "\n".join(graph.feed(chance.randint(1, 4)) for _ in range(chance.randint(1, 2))))
+            fault = chance.choice(["none", "none", "exit", "kill"])
+            if fault == "kill":
+                weir.restart(kill=True)
+            if fault == "kill" and change not in NEUTRAL:
+                run(weir, 'startStreamGraph("g")')
+            if fault != "kill" or change not in NEUTRAL:
+                run(weir, 'flushStreaming(); stopStreamGraph("g")')
+            if fault == "exit":
+                weir.restart()
+            graph = submit_change(weir, graph, change)
+            run(weir, f"{graph.feed(2)}; flushStreaming()")
+            for sink in graph.sinks:
+                stored = run(weir, f"select sym, id, v from orca_table.t{sink.number} order by id")
+                assert stored == sink.rows, "\n".join([f"{change}: wrong rows in t{sink.number}", *weir.script])
+        assert run(weir, "getStreamGraphMeta().health[0]") == "ok", "\n".join([*weir.script, weir.notices()])
 
 
 def on_node(text: str, node: str = "`NODE1") -> str:
