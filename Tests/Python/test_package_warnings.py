@@ -74,7 +74,12 @@ EXAMPLES = [
     ("file-format", "saveText(t, ?)", ["t.json"]),
     ("unused-option", "database(, VALUE, 1 2, engine=?)", ["TSDB"]),
     ("changed-meaning", "select * from t where id > ? + qty\n- 100", [0]),
+    ("day-interval", "set timezone 'Asia/Shanghai';\nselect count(*) from d.m where v > ? interval(24h)", [0]),
     ("hidden-builtin", "def rms(x): 1\nrms(?)", [0]),
+    ("skipped-compaction", "triggerTSDBCompaction(?)", ["any"]),
+    ("negative-slice", "x[-2:] + ?", [1]),
+    ("kept-placeholder", "select nullif(price, ?) from t", [-1]),
+    ("query-comma", "head(select * from t where id > ? order by qty, 2)", [0]),
     ("changed-value", ODBC + "odbc::query(c, ?)", ["select k from u"]),
     ("lost-zone", "set timezone 'America/New_York';\n" + ODBC + "odbc::query(c, ?)", ["select ts from u"]),
     ("digit-characters", ODBC + "odbc::append(c, table([char(?)] as k), `u)", [55]),
@@ -82,6 +87,7 @@ EXAMPLES = [
 ]
 # These need a restart, a cluster, a server, a million rows or an editor, and have their tests there.
 ELSEWHERE = "partial-checkpoint repeated-results local-engine unstored-job fewer-columns join-backlog closure-copy"
+ELSEWHERE += " graph-cycle changed-state unfinished-window"
 
 
 def literal(value):
