@@ -161,6 +161,7 @@ class GraphHistory:
         self.cluster.run("wire", "admin", "checkpointStreamingRaft(2)")
 
 
+@pytest.mark.optimised(except_every=8)
 @pytest.mark.parametrize("seed", seeds(2))
 def test_graphs_survive_in_a_served_cluster(cluster: ServedCluster, seed: int) -> None:
     chance = random.Random(f"served graphs {seed}")
