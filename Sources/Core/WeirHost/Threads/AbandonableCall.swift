@@ -20,7 +20,10 @@ package enum AbandonableCall {
   package static func run<Value: Sendable>(_ body: @escaping @Sendable () -> Value) -> Value? { start(body).wait() }
 
   /// Starts the call, so that the caller can do other work before it waits.
-  package static func start<Value: Sendable>(_ body: @escaping @Sendable () -> Value) -> Outcome<Value> {
+  /// - Parameter thread: runs the call after its earlier ones; nil for a new thread.
+  package static func start<Value: Sendable>(
+    on thread: LibraryThread? = nil, _ body: @escaping @Sendable () -> Value
+  ) -> Outcome<Value> {
     _ = exitHandler
     let outcome = Outcome<Value>()
     runningCount.add(1, ordering: .relaxed)
@@ -32,10 +35,8 @@ package enum AbandonableCall {
         outcome.lock.wakeAll()
       }
     }
-    do {
-      _ = try PosixThread(name: "weir-library", stackBytes: 8 << 20, work)
-    } catch {
-      // Without a thread, the call only cannot be interrupted. Neither may its wait for an earlier call.
+    do { try (thread ?? LibraryThread()).add(work) } catch {
+      // Without a thread, the call only cannot be interrupted.
       StopFlag.watching(nil, work)
     }
     return outcome

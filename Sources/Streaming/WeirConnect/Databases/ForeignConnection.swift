@@ -23,8 +23,8 @@ protocol DatabaseLink: AnyObject, Sendable {
 
 /// The value of `odbc::connect` and `mysql::connect`. Its last reference closes it.
 ///
-/// The libraries cannot be interrupted, so each call gets a thread. A task that is stopped leaves the call behind, and
-/// with it the connection.
+/// The libraries cannot be interrupted, so all calls run on a thread of the connection. A task that is stopped leaves
+/// the call behind, and with it the connection.
 ///
 ///     try connection.exclusively { try connection.run { try link.execute("delete from sales") } }
 final class ForeignConnection: SessionlessObject, TextRepresentable, @unchecked Sendable {
@@ -34,6 +34,8 @@ final class ForeignConnection: SessionlessObject, TextRepresentable, @unchecked 
   let link: any DatabaseLink
   let displayText: String
   private let lock: TaskLock = TaskLock()
+  /// Nil once the connection is closed.
+  private var thread: LibraryThread?
   private var running: Pending?
   /// The end of a sentence that says why the connection is closed; nil while it is open.
   private var closing: String?
@@ -43,6 +45,7 @@ final class ForeignConnection: SessionlessObject, TextRepresentable, @unchecked 
   private static let countMax: Int = 256
 
   init(_ link: any DatabaseLink, module: String) throws {
+    thread = try LibraryThread()
     self.link = link
     displayText = "<\(module) connection>"
     guard Self.count.add(1, ordering: .relaxed).newValue <= Self.countMax else {
@@ -85,7 +88,7 @@ final class ForeignConnection: SessionlessObject, TextRepresentable, @unchecked 
   @inline(never)
   func begin(_ work: @escaping @Sendable () throws -> [ForeignColumn]) {
     precondition(running == nil && closing == nil, "the calls of a link must not overlap")
-    running = AbandonableCall.start { Result(catching: work) }
+    running = AbandonableCall.start(on: thread) { Result(catching: work) }
   }
 
   @discardableResult
@@ -114,8 +117,7 @@ final class ForeignConnection: SessionlessObject, TextRepresentable, @unchecked 
   func finishResult() {
     guard closing == nil else { return }
     if !StopFlag.isRaised {
-      running = AbandonableCall.start { [link, running] in
-        _ = running?.wait()
+      running = AbandonableCall.start(on: thread) { [link] in
         link.finish()
         return .success([])
       }
@@ -127,8 +129,7 @@ final class ForeignConnection: SessionlessObject, TextRepresentable, @unchecked 
   func close(because reason: String = "is closed") {
     guard closing == nil else { return }
     closing = reason
-    let outcome: AbandonableCall.Outcome<Void> = AbandonableCall.start { [link, running] in
-      _ = running?.wait()
+    let outcome: AbandonableCall.Outcome<Void> = AbandonableCall.start(on: thread.take()) { [link] in
       link.close()
       Self.count.subtract(1, ordering: .relaxed)
     }

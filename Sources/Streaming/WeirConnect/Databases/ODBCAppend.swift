@@ -194,7 +194,7 @@ final class ODBCAppend: @unchecked Sendable {
       try insert(0..<whole, step: step, conflict: conflict)
       try insert(whole..<rows.rowCount, step: rows.rowCount - whole, conflict: conflict)
     }
-    if isInTransaction { try link.inSavepoint(insertAll) } else { try link.inTransaction(insertAll) }
+    try isInTransaction ? link.inSavepoint(on: table, insertAll) : link.inTransaction(on: table, insertAll)
   }
 
   /// Runs one prepared statement for each `step` rows.

@@ -18,6 +18,16 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
   private var cursor: PostgreSQLCursor?
   /// False saves the question, until the script runs another statement.
   private var mayBeInTransaction: Bool = false
+  /// Whether MySQL's driver has the option for several statements in one text; nil until that matters.
+  private var takesBatches: Bool?
+  /// Whether both the server and the driver are those of MariaDB.
+  private var isMariaDB: Bool = false
+  /// Whether the driver may have left the rows of the script's last statement unread.
+  var mayHaveUnreadRows: Bool = false
+  /// Whether that can happen to the running statement, if it shows no columns.
+  private(set) var expectsRows: Bool = false
+  /// The error of all statements after such rows. The driver would take them for the replies.
+  private var lastingError: KernelError?
   private var mysqlZone: ForeignZone = .unknown
   let uncommitted: UncommittedRows = UncommittedRows()
   private let givenDialect: ForeignDialect?
@@ -55,6 +65,7 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
     // `SQL_DBMS_NAME`
     let name: String = try ODBCLibrary.string { try check(library.information(handle, 17, $0, $1, $2)) }
     product = ForeignDialect(product: name) ?? .standard
+    isMariaDB = name.hasPrefix("MariaDB")
     // `SQL_GETDATA_EXTENSIONS` and `SQL_GD_BOUND`
     var extensions: UInt32 = 0
     try check(library.information(handle, 81, &extensions, 4, nil))
@@ -99,8 +110,9 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
       result = try cursor?.open(query, wantsInstants: wantsInstants)
     } else {
       mayBeInTransaction = mayBeInTransaction || words.plainQuery == nil
-      result = try ODBCResult(sql, needsTypes: needsTypes, self)
+      result = try sending(sql, words) { try ODBCResult($0, needsTypes: needsTypes, self) }
       note(words)
+      if result?.columns.isEmpty == true { try requireNoUnreadRows() }
     }
     // No fetch follows a result without columns.
     if result?.columns.isEmpty == true { try cursor.take()?.close(commits: true) }
@@ -121,13 +133,46 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
   /// Runs statements of the script to their end, and discards their rows.
   func execute(_ sql: String) throws {
     mayBeInTransaction = true
-    try run(sql)
-    guard product == .mysql || !uncommitted.isEmpty else { return }
+    let mayCopy: Bool = product == .postgresql && sql.lowercased().utf8.firstRange(of: "std".utf8) != nil
+    guard product == .mysql || mayCopy || !uncommitted.isEmpty else { return try run(sql) }
     let words: StatementWords = StatementWords(sql)
+    try sending(sql, words, run)
     note(words)
     // A procedure or a change of `autocommit` may commit.
     let mayCommit: Bool = words.statements.contains { $0.first == "call" || $0.contains("autocommit") }
     if mayCommit, !uncommitted.isEmpty, try !isInTransaction() { uncommitted.settle() }
+  }
+
+  /// Runs a text of the script, so that it neither crashes nor hangs the driver.
+  private func sending<Value>(
+    _ sql: String, _ words: StatementWords, _ send: (String) throws -> Value
+  ) throws -> Value {
+    if product == .postgresql, words.copiesWithClient {
+      throw KernelError(
+        .unsupported, "ODBC cannot carry the rows of `copy`", hint: "use `odbc::query` or `odbc::append` instead")
+    }
+    guard product == .mysql, !words.leavesNoRows else { return try send(sql) }
+    try requireNoUnreadRows()
+    // The driver reads the results of a block, and of a text with several parts that it takes as one statement.
+    if isMariaDB, words.hasUnreadRows, try !takesAsOneStatement(sql) {
+      let end: Int = sql.reversed().prefix { $0 == ";" || $0.isWhitespace }.count
+      return try send("begin not atomic \(sql.dropLast(end))\n; end")
+    }
+    expectsRows = true
+    defer { expectsRows = false }
+    return try send(sql)
+  }
+
+  /// Fails where the next query would crash the driver.
+  func requireNoUnreadRows() throws {
+    if let lastingError { throw lastingError }
+    guard exchange(&mayHaveUnreadRows, with: false) else { return }
+    // The driver does not prepare this statement, so it only fails.
+    do { try run("do 0 + 0") } catch let error as KernelError {
+      let hint: String = "the connection is lost, or the driver cannot read the last result: connect again"
+      lastingError = error.hinting(hint)
+      throw error.hinting(hint)
+    }
   }
 
   private func note(_ words: StatementWords) {
@@ -143,13 +188,28 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
     try statement.skipLaterResults()
   }
 
+  private func succeeds(_ sql: String) throws -> Bool {
+    do { try run(sql) } catch let error as KernelError where error.kind == .io { return false }
+    return true
+  }
+
+  /// Whether a text goes on after a semicolon, and MySQL can only run it as one statement, such as a procedure's
+  /// definition or an `if`.
+  func takesAsOneStatement(_ sql: String) throws -> Bool {
+    let semicolon: UInt8 = UInt8(ascii: ";")
+    guard product == .mysql, sql.utf8.drop(while: { $0 != semicolon }).contains(where: { $0 > 32 && $0 != semicolon })
+    else { return false }
+    if takesBatches == nil {
+      // The question comes through here too. The option may be in `odbc.ini`, and no call of ODBC reports it.
+      takesBatches = true
+      takesBatches = try succeeds("do 0; do 0")
+    }
+    return takesBatches == false
+  }
+
   /// Whether the script has begun a transaction. ODBC has no call for that, so other databases count as having none.
   func isInTransaction() throws -> Bool {
     guard mayBeInTransaction else { return false }
-    func succeeds(_ sql: String) throws -> Bool {
-      do { try run(sql) } catch let error as KernelError where error.kind == .io { return false }
-      return true
-    }
     switch product {
     case .postgresql: mayBeInTransaction = try !answer(to: "select 1 where now() <> statement_timestamp()").isEmpty
     // Outside a transaction, a savepoint ends with its statement.
@@ -161,16 +221,19 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
   }
 
   /// Makes the statements of `body` atomic inside the script's transaction, which stays open.
-  func inSavepoint(_ body: () throws -> Void) throws {
+  func inSavepoint(on table: String, _ body: () throws -> Void) throws {
     try run("savepoint weir_append")
     do { try body() } catch let error as KernelError {
       var outcome: String = "; no row was appended, and the transaction is still open"
       do {
         try run("rollback to savepoint weir_append")
+        if try hasKeptChanges(), try !isTransactional(table) {
+          outcome = Self.keptRows + ", and the transaction is still open"
+        }
         try run("release savepoint weir_append")
       } catch {
         // A deadlock or a lost connection has ended the transaction, with its savepoints.
-        outcome = "; the transaction was rolled back"
+        outcome = outcomeOfRollback(on: table)
         uncommitted.settle()
       }
       throw KernelError(error.kind, error.text + outcome, cause: error.cause)
@@ -178,20 +241,58 @@ final class ODBCLink: DatabaseLink, @unchecked Sendable {
     try run("release savepoint weir_append")
   }
 
-  func inTransaction(_ body: () throws -> Void) throws {
+  private static let keptRows: String = "; a table without transactions keeps the rows before the failed one"
+
+  /// Whether the last rollback has left changes, as it does in a MyISAM table.
+  private func hasKeptChanges() throws -> Bool {
+    // `ER_WARNING_NOT_COMPLETE_ROLLBACK`
+    guard product != .mysql else { return try strings(of: "show warnings").contains { $0.contains("1196") } }
+    // `SQL_TXN_CAPABLE` and `SQL_TC_NONE`
+    var capability: UInt16 = 1
+    return library.information(handle, 46, &capability, 2, nil) >= 0 && capability == 0
+  }
+
+  /// Whether MySQL says that a table has transactions. Kept changes then come from a trigger or earlier statements.
+  private func isTransactional(_ table: String) throws -> Bool {
+    guard product == .mysql, let definition = try answer(to: "show create table \(table)").first?.last else {
+      return false
+    }
+    let engines: [[String]] = try answer(to: "select engine from information_schema.engines where savepoints = 'YES'")
+    return engines.contains { definition.contains("\n) ENGINE=\($0[0]) ") }
+  }
+
+  /// The end of the message for an append whose transaction has just ended without a commit.
+  private func outcomeOfRollback(on table: String) -> String {
+    let undone: String = "; the transaction was rolled back"
+    do {
+      guard try hasKeptChanges() else { return undone }
+      return try isTransactional(table) ? undone + ", except in other tables that have no transactions" : Self.keptRows
+    } catch {
+      // A lost connection cannot tell.
+      return undone + ", unless the table has no transactions"
+    }
+  }
+
+  func inTransaction(on table: String, _ body: () throws -> Void) throws {
     let kind: Int16 = ODBCLibrary.Kind.connection.rawValue
     try set(.autocommit, 0)
-    var isWritten: Bool = false
+    var mayBeCommitted: Bool = false
     do {
       try body()
-      isWritten = true
-      try check(library.endTransaction(kind, handle, 0))
+      let status: Int16 = library.endTransaction(kind, handle, 0)
+      // A deferred constraint or a conflict with another transaction refuses the commit.
+      let state: String = status < 0 ? library.diagnosis(.connection, handle).state : ""
+      mayBeCommitted = !state.hasPrefix("23") && state != "40001"
+      try check(status)
     } catch let error as KernelError {
+      // After `on conflict rollback`, SQLite's driver would go on without a transaction. Within one, this fails.
+      if product == .sqlite { try? run("begin") }
       // These calls fail on a lost connection, which the database rolls back by itself.
       _ = library.endTransaction(kind, handle, 1)
+      let outcome: String = outcomeOfRollback(on: table)
       _ = library.setConnection(handle, Option.autocommit.rawValue, 1, 0)
-      if isWritten { throw KernelError.unknownOutcome(of: error) }
-      throw KernelError(error.kind, error.text + "; the transaction was rolled back", cause: error.cause)
+      if mayBeCommitted { throw KernelError.unknownOutcome(of: error) }
+      throw KernelError(error.kind, error.text + outcome, cause: error.cause)
     }
     try set(.autocommit, 1)
   }

@@ -68,7 +68,7 @@ final class ODBCResult {
     var count: Int16
     repeat {
       count = try statement.columnCount()
-    } while try count == 0 && statement.check(library.nextResult(statement.handle))
+    } while try count == 0 && statement.nextResult()
     for index in 0..<count { try describe(UInt16(index) + 1) }
     let zoned: [Int] = columns.indices.filter {
       descriptions[$0].typeName == (product == .mysql ? "timestamp" : "timestamptz") && product != .sqlite

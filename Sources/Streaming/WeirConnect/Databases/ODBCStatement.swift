@@ -4,9 +4,14 @@ import WeirTables
 final class ODBCStatement {
   let library: ODBCLibrary
   let handle: ODBCLibrary.Handle
+  private unowned let link: ODBCLink
   private var buffers: [Buffer] = []
+  /// Whether the text has several parts, and is one statement for the server.
+  private var isCompound: Bool = false
 
   init(_ link: ODBCLink) throws {
+    try link.requireNoUnreadRows()
+    self.link = link
     library = link.library
     handle = try library.allocate(.statement, in: link.handle)
   }
@@ -31,12 +36,24 @@ final class ODBCStatement {
   /// Sets `SQL_ATTR_CURSOR_TYPE` to `SQL_CURSOR_STATIC`.
   func holdResult() throws { try check(library.setStatement(handle, 6, 3, 0)) }
 
-  func execute(_ sql: String) throws { try check(library.executeText(handle, sql, Int32(ODBCLibrary.terminated))) }
+  func execute(_ sql: String) throws {
+    isCompound = try link.takesAsOneStatement(sql)
+    try check(library.executeText(handle, sql, Int32(ODBCLibrary.terminated)))
+    if link.expectsRows { link.mayHaveUnreadRows = try columnCount() == 0 }
+  }
 
   func columnCount() throws -> Int16 {
     var count: Int16 = 0
     try check(library.countColumns(handle, &count))
     return count
+  }
+
+  /// Moves to the next result; false if there is none.
+  func nextResult() throws -> Bool {
+    // The results of one statement end with one that has no columns. MariaDB's driver 3.1 would go on to the next part
+    // of a compound statement, for which it has no handle, and crash.
+    if isCompound, try columnCount() == 0 { return false }
+    return try check(library.nextResult(handle))
   }
 
   /// Runs a procedure or several statements to their end, and returns the number of further results with columns.
@@ -45,7 +62,7 @@ final class ODBCStatement {
     var count: Int = 0
     // `SQL_UNBIND`, because the buffers were made for other columns.
     try check(library.reset(handle, 2))
-    while try check(library.nextResult(handle)) {
+    while try nextResult() {
       guard try columnCount() > 0 else { continue }
       count += 1
       // An error may come in the place of any row.

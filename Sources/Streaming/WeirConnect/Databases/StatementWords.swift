@@ -76,6 +76,16 @@ struct StatementWords {
     return changes && tokens.contains("with") ? nil : first
   }
 
+  /// Whether a statement is PostgreSQL's `copy` from or to the client, for which the driver would wait without end.
+  var copiesWithClient: Bool {
+    statements.contains { tokens in
+      guard tokens.first == "copy" else { return false }
+      return zip(tokens, tokens.dropFirst()).contains {
+        ["from", "to"].contains($0) && ["stdin", "stdout"].contains($1)
+      }
+    }
+  }
+
   /// Whether a statement sets MySQL's `time_zone`.
   var setsZone: Bool { statements.contains { $0.first == "set" && $0.contains("time_zone") } }
 
