@@ -40,7 +40,12 @@ extension StandardCatalog {
       scalar: { ScalarForms.rounded($0, .toNearestOrAwayFromZero) }, rowwiseFrom: 1
     ) { call in
       let digits = try call.int(1, default: 0)
-      guard digits >= 0, digits <= 10 else { throw call.invalid(1, "must lie in 0 to 10") }
+      guard digits >= 0, digits <= 10 else {
+        let error: KernelError = call.invalid(1, "must lie in 0 to 10")
+        guard (-18..<0).contains(digits) else { throw error }
+        let unit: String = "1" + String(repeating: "0", count: -digits)
+        throw error.hinting("write `round(x \\ \(unit)) * \(unit)`")
+      }
       return digits == 0 ? try Rounding.toIntegers(valueToRound(call), .round) : try Rounding.toDigits(call[0], digits)
     }.usingScalars(.parameters).fusing,
     Builtin("signum(X)", aliases: ["sign"], rowwiseFrom: 1) { call in

@@ -3,6 +3,8 @@ import WeirTables
 
 // Habits from other languages that read as something else here show as errors that do not name them.
 extension ScriptError {
+  static let commaHint: String = "a comma continues the query: put the query in parentheses, `(select …)`"
+
   /// The error with a hint, where the line shows such a habit.
   func explained(in sources: SourceLibrary) -> ScriptError {
     guard let source = sources[span] else { return self }
@@ -17,6 +19,10 @@ extension ScriptError {
       error.hint = "`<-` joins values: write `\(comparison)`"
     } else if let hint = habit(in: source) ?? ForeignForm.hint(for: self, in: source) {
       error.hint = hint
+    } else if kind != .user, kind != .interrupted, cause != .warning, source.followsCommaOfOpenQuery(span) {
+      // The item may also belong to the query, with a slip in a name.
+      let guess: String? = kind == .name && hint?.hasSuffix(Self.commaHint) == false ? hint : nil
+      error.hint = (guess.map { $0 + ($0.hasSuffix("?") ? " Otherwise, " : "; ") } ?? "") + Self.commaHint
     } else if hint == nil, kind != .user {
       error.hint = ReferenceHints.hint(forMessage: text)
     }
@@ -30,9 +36,10 @@ extension ScriptError {
     }
     switch kind {
     case .name where source.isTextPrefix(span): return "there is no string interpolation: write `\"n = \" + n`"
+    case .operation where hint?.hasSuffix(FlatOperators.quoteHint) == true:
+      return source.operandBesideNumber(span).map { "`\($0)` has strings: write `double(\($0))`, or quote the number" }
     case .operation: return source.bitSignBetweenComparisons(span).map(FlatOperators.bitSignHint)
-    case .arguments where source.hasOpenQuery(span):
-      return "a comma continues the query: put the query in parentheses, `(select …)`"
+    case .arguments where source.hasOpenQuery(span): return Self.commaHint
     default: return nil
     }
   }
@@ -141,6 +148,42 @@ extension SourceText {
     let words = String(decoding: code, as: UTF8.self).split(whereSeparator: \.isWhitespace)
     guard let query = words.firstIndex(where: { $0 == "select" || $0 == "exec" }) else { return false }
     return words[query...].drop { $0 != "from" }.contains(",")
+  }
+
+  /// Whether `span` begins in an item after a comma, in a clause of a query that is an argument without parentheses.
+  fileprivate func followsCommaOfOpenQuery(_ span: SourceSpan) -> Bool {
+    let end: Int = min(Int(span.start), bytes.count)
+    let start: Int = startOfLine(at: UInt32(max(0, end - 1000)))
+    // For each open bracket, the word before it and the code within it that is in no further brackets.
+    var open: [(callee: String, code: [UInt8])] = [("", [])]
+    for byte in unquoted(SourceSpan(start..<end, file: span.file)) {
+      let last: Int = open.count - 1
+      if "([{".utf8.contains(byte) {
+        let word: [UInt8] = open[last].code.reversed().prefix { ($0 | 32) &- 97 < 26 || $0 &- 48 < 10 || $0 == 33 }
+        open.append((byte == UInt8(ascii: "(") ? String(decoding: word.reversed(), as: UTF8.self) : "", []))
+      } else if ")]}".utf8.contains(byte) {
+        if last > 0 { open.removeLast() }
+      } else {
+        open[last].code += ",=".utf8.contains(byte) ? [32, byte, 32] : [byte]
+      }
+    }
+    let operators: [String] = ["", "all", "and", "any", "as", "exists", "from", "in", "join", "not", "or", "union"]
+    return open.contains { callee, code in
+      let words: [Substring] = String(decoding: code, as: UTF8.self).lowercased().split(whereSeparator: \.isWhitespace)
+      guard !operators.contains(callee.lowercased()),
+        let query = words.firstIndex(where: { $0 == "select" || $0 == "exec" }),
+        query == 0 || words[query - 1] == "," || words[query - 1] == "=", words[query...].contains("from")
+      else { return false }
+      return words.last { [",", "select", "from", "where", "by", "csort", "having", "limit", "on"].contains($0) } == ","
+    }
+  }
+
+  /// `lot` for the comparison `lot > 20`, in which no side has quotes.
+  fileprivate func operandBesideNumber(_ span: SourceSpan) -> String? {
+    let code: String = text(span)
+    let sides: [String] = code.split { "<>=!".contains($0) }.map { $0.split(separator: " ").joined(separator: " ") }
+    let others: [String] = sides.filter { Double($0) == nil }
+    return sides.count == 2 && others.count == 1 && !code.contains { "\"'`".contains($0) } ? others[0] : nil
   }
 
   /// `k < -limit` for a span with `k<-limit`, where `<-` is an operator.

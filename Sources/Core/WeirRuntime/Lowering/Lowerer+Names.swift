@@ -185,6 +185,9 @@ extension Lowerer {
       return session.catalog.foreignHint(name, standsAlone: true) ?? "the query has no `from`"
     }
     let hint: String? = session.hint(for: name, among: known, standsAlone: standsAlone)
+    if isCalled, scope.columns != nil, hint == session.catalog.foreignHint("len") {
+      return "in Weir, write `strlen(text)` for each string of a column; `size(X)` counts the rows"
+    }
     guard standsAlone, session.catalog.foreignHint(name, standsAlone: true) == nil else { return hint }
     // Among thousands of functions, one resembles almost any column name.
     let isFunction: Bool =

@@ -26,6 +26,8 @@ package enum FlatOperators {
     return .operation("`\(operation.spelling)` is not defined for \(left.name) and \(right.name)")
   }
 
+  package static let quoteHint: String = "only strings are written in quotes"
+
   /// What to write instead of an operation that texts do not have.
   private static func textHint(_ operation: BinaryOperation, _ left: ElementType, _ right: ElementType) -> String {
     switch operation {
@@ -35,7 +37,7 @@ package enum FlatOperators {
     case .multiply where left.isLiteral != right.isLiteral:
       return "`repeat(text, n)` repeats a string, `double(text)` reads a number"
     case _ where operation.isComparison && left.isLiteral != right.isLiteral:
-      return "the left side is \(left.name), the right side \(right.name): only strings are written in quotes"
+      return "the left side is \(left.name), the right side \(right.name): \(quoteHint)"
     default: return "`\(operation.spelling)` is not defined for \(left.name) and \(right.name)"
     }
   }
