@@ -87,7 +87,7 @@ extension Lowerer {
   }
 
   private func hasNoOtherMeaning(_ name: String) -> Bool {
-    !isSchema(name) && !session.globals.isDefined(name) && session.shared.value(name) == nil
+    !isSchemaOfTables(name) && !session.globals.isDefined(name) && session.shared.value(name) == nil
       && session.modules.module(name) == nil
   }
 
