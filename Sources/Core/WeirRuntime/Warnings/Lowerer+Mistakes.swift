@@ -8,6 +8,7 @@ extension Lowerer {
     noteIntent(of: expression, scope)
     checkHours(in: expression, scope, columns)
     checkOperator(of: expression, columns)
+    checkComma(in: expression)
     checkBoundValues(in: expression) { checkOperator(of: $0, columns) }
   }
 
@@ -28,6 +29,7 @@ extension Lowerer {
       guard case .binary(let inner, _, let middle) = left.kind, inner.level == .comparison, !isInParentheses(left)
       else { return }
       checkBitOperator(middle)
+    case .index(_, let indexes): for case let index? in indexes { checkBounds(of: index) }
     default: return
     }
   }

@@ -19,10 +19,11 @@ extension ExpressionBinder {
       return nil
     }
     let unit: String = time.elementType == .date ? "days" : "seconds"
+    let number: UInt64 = try (smallCount(right) ?? smallCount(left) ?? 0).magnitude
     try caller.statementSession?.reportHabit(
       .dateUnit, at: whole.span,
       "this integer counts \(unit); up to release 0.6.0 it counted the ticks of the table",
-      hint: "write its unit, as in `30\(unit.prefix(1))`, or `30a` for milliseconds")
+      hint: "write its unit, as in `\(number)\(unit.prefix(1))`, or `\(number)a` for milliseconds")
     return try constant(time)
   }
 
@@ -104,13 +105,43 @@ extension ExpressionBinder {
     return value.rawInteger != 0 && abs(value.rawInteger) < Self.countsMax ? value.rawInteger : nil
   }
 
+  /// The value of a constant operand, also of a computed one.
+  private func scriptValue(_ expression: Expression) throws -> Cell? {
+    if let value = try scriptScalar(expression) { return value }
+    switch expression.kind {
+    case .constant, .name: return nil
+    default: return PlainCall(expression)?.name.lowercased() == "now" ? nil : computed(expression)
+    }
+  }
+
+  /// Warns of any number that counts ticks beside a DATETIME of the script, as in `latest - 86400`.
+  func warnOfSeconds(
+    after time: Expression, _ boundTime: VectorExpression, _ count: Expression, _ boundCount: VectorExpression
+  ) throws {
+    // Arithmetic on integers, as in `24 * 3600`, is bound as DOUBLE.
+    let form: ValueForm = boundCount.type.form
+    guard form.isInteger || form == .real, !legacy.shiftsDatesByTicks, let session = caller?.statementSession,
+      !count.hasPart(where: \.isDuration), try boundTime.wasDatetime || scriptValue(time)?.elementType == .datetime
+    else { return }
+    var hint: String = "write its unit, as in `(\(session.text(of: count.span))) * 1s`"
+    if let value = try scriptValue(count), !value.elementType.isFloating {
+      guard value.isScalar, value.elementType.category == .integral, !value.isNull, value.rawInteger != 0 else {
+        return
+      }
+      let number: UInt64 = value.rawInteger.magnitude
+      hint = "write its unit, as in `\(number)s`, or `\(number)a` for milliseconds"
+    }
+    try session.reportHabit(
+      .dateUnit, at: count.span, "on a time-series table, this number counts ticks, and not seconds", hint: hint)
+  }
+
   /// Warns of `today() - 30` and `day - 4 * 7`, and in a change of `now() - 30`. TDengine's own clients mean its units.
   private func warnOfTicks(after time: Expression, _ count: Expression, in session: SessionContext?) throws {
     guard let session, !session.prefersTimeSeries else { return }
     let name: String = (PlainCall(time)?.name ?? time.plainName)?.lowercased() ?? ""
     let isClock: Bool =
       try (name == "today" || name == "now" && session.changesRows) && !isColumn(time) && variables[name] == nil
-    guard try isClock || scriptTime(time) != nil,
+    guard try isClock || scriptTime(time)?.elementType == .date,
       let number = try smallCount(count) ?? Self.smallCount(computed(count) ?? .void)
     else { return }
     try session.reportHabit(

@@ -15,11 +15,16 @@ extension ExpressionBinder {
         return values[0]
       }
       let result = try binder.result(of: query)
-      guard let values = result.value.cell.vector else { return try binder.constant(result.value.cell) }
+      func marked(_ value: VectorExpression) -> VectorExpression {
+        var value: VectorExpression = value
+        value.wasDatetime = result.value.cell.elementType == .datetime
+        return value
+      }
+      guard let values = result.value.cell.vector else { return marked(try binder.constant(result.value.cell)) }
       guard values.count < 2 else {
         throw KernelError.shape("a subquery that is used as a value must return one row, but returns \(values.count) rows")
       }
-      guard values.isEmpty else { return try binder.constants(result.value.cell, exact: result.exact)[0] }
+      guard values.isEmpty else { return marked(try binder.constants(result.value.cell, exact: result.exact)[0]) }
       return try binder.constants(.vector(try values.gather([-1])), exact: result.exact?.gather([-1]))[0]
     }
   }
