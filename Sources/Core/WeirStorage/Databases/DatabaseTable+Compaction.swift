@@ -42,7 +42,7 @@ extension DatabaseCatalog {
     package let name: String
   }
 
-  /// The partitions of all tables in the home that the user may know of. A damaged database or table hides no other one.
+  /// The partitions of all tables in the home that the user may know of. A damaged one hides no other one.
   /// - Returns: also the first error of damage.
   package func chunks() throws -> (found: [Chunk], damage: KernelError?) {
     var found: [Chunk] = []
