@@ -245,8 +245,10 @@ final class GraphWiring {
     guard let destination = plan.values[index]["name"] else { throw KernelError.arguments("it has no destination") }
     let table: EmbeddedValue = try GraphTables.destination(destination, in: session)
     let own: TableSnapshot = try table.shape()
-    try GraphTables.requireColumnCount(
-      of: keptSteps.contains(index) ? own.prefix(shape.columns.count) : own, for: shape)
+    // A changed graph may have lost a column, which would move the later ones.
+    let hasFirstNames: Bool = own.names.map { $0.lowercased() }.starts(with: shape.names.map { $0.lowercased() })
+    let mayBeWider: Bool = keptSteps.contains(index) && (hasFirstNames || keptSteps.count == steps.count)
+    try GraphTables.requireColumnCount(of: mayBeWider ? own.prefix(shape.columns.count) : own, for: shape)
     if own.columns.count > shape.columns.count { widerTables.insert(GraphTables.name(of: table, in: session)) }
     table.cell.allowConcurrentUse()
     return table

@@ -114,11 +114,12 @@ final class GraphStart {
     }
   }
 
-  /// The indices of the steps that the last run had too.
+  /// The indices of the steps that the last run had too. It has all indices only if no step was removed.
   private func keptSteps() -> Set<Int> {
     let steps: [GraphStep] = entry.record.definition.steps
     guard let formers = former?.record.definition.steps, !isFresh else { return [] }
-    return Set(steps.indices.filter { occasion != .submission || formers.contains(where: steps[$0].isCopy) })
+    let kept: [Int] = steps.indices.filter { occasion != .submission || formers.contains(where: steps[$0].isCopy) }
+    return Set(steps.count == formers.count ? kept : kept.filter { steps[$0].method.role == .sink })
   }
 
   /// The columns that the last run has read. A record of release 0.7.0 lacks them, and had only tables as created.
