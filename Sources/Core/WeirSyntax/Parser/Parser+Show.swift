@@ -71,6 +71,8 @@ extension Parser {
     } else {
       try requireSQL(current.keyword != .none || isShowWord(current) || text(current).lowercased() == "privileges")
       statement.words.append(text(advance()).lowercased())
+      guard statement.words == ["table", "tags"], !isNext(.from, 0), !endsLine(current) else { return }
+      repeat { statement.columns.append(try parseIdentifier("a tag's name")) } while take(.comma)
     }
   }
 

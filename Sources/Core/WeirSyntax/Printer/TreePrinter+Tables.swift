@@ -194,6 +194,11 @@ extension TreePrinter {
 
   private func text(_ show: ShowStatement) -> String {
     let names = show.names.map(text).joined(separator: " ")
+    if !show.columns.isEmpty {
+      let columns: [String] = show.columns.map { text(QualifiedName(parts: [$0])) }
+      let tables: [String] = show.names.map { " from \(text($0))" }
+      return "show table tags \(columns.joined(separator: ", "))\(tables.joined())"
+    }
     return "show " + show.words.joined(separator: " ") + (names.isEmpty ? "" : " \(names)")
       + (show.pattern.map { " like \(text($0))" } ?? "")
   }

@@ -11,7 +11,7 @@ package struct LegacyRules: Sendable, Equatable {
   package let format: UInt8
 
   /// The format with which code is stored now.
-  package static let currentFormat: UInt8 = 8
+  package static let currentFormat: UInt8 = 9
   /// The rules of new code.
   package static let current = LegacyRules(format: currentFormat)
   /// The rules of functions that were stored before functions had a format mark.
@@ -35,6 +35,8 @@ package struct LegacyRules: Sendable, Equatable {
   package var ofStatement: LegacyRules { isUpTo2 ? self : .current }
   /// The rules of the subqueries among the values of a stream or view. Up to format 6, they followed each new release.
   package var ofSubqueries: LegacyRules { isUpTo6 ? LegacyRules(format: 6) : self }
+  /// The rules of the windows of a time-series query that reads only tables of the script, which no server has.
+  package var ofScriptTables: LegacyRules { combined(with: LegacyRules(format: 8)) }
   /// Whether all former meanings are those of SQL statements, so that other code computes as new code does.
   package var concernsOnlySQL: Bool { !isUpTo6 }
 
@@ -43,6 +45,7 @@ package struct LegacyRules: Sendable, Equatable {
   private var isUpTo5: Bool { format <= 5 }
   private var isUpTo6: Bool { format <= 6 }
   private var isUpTo7: Bool { format <= 7 }
+  private var isUpTo8: Bool { format <= 8 }
 }
 
 // MARK: Syntax
@@ -179,6 +182,15 @@ extension LegacyRules {
   package var streamsCallQuantifiers: Bool { isUpTo7 }
   /// An integer that is added to a DATE or DATETIME of the script counts ticks, and not days or seconds.
   package var shiftsDatesByTicks: Bool { isUpTo7 }
+
+  /// A FLOAT is widened before it is rounded or written as a string, and `cast` writes all digits of a DOUBLE.
+  package var widensFloatDigits: Bool { isUpTo8 }
+  /// A string with the second 60, or with several spaces before its time of day, is no timestamp.
+  package var readsTimesStrictly: Bool { isUpTo8 }
+  /// A member that is JSON's `null` does not match `is null`.
+  package var hasNonNullJSONNull: Bool { isUpTo8 }
+  /// `ins_columns` has the declared lengths of strings, and `ins_tags` has a JSON tag as it was written.
+  package var showsColumnsAsDeclared: Bool { isUpTo8 }
 }
 
 // MARK: Time-series queries
@@ -238,6 +250,21 @@ extension LegacyRules {
 
   /// A window of days that begins in a skipped hour ends an hour late, and so do those that follow from it.
   package var shiftsWindowsAfterSkippedHour: Bool { isUpTo7 }
+
+  /// An interval of whole days follows the time zone in any unit, so `24h` is `1d`.
+  package var alignsWholeDaysLocally: Bool { isUpTo8 }
+  /// A condition on `a.ts` does not bound the time of a join or subquery, so `fill` stops at its first and last row.
+  package var ignoresQualifiedBounds: Bool { isUpTo8 }
+  /// A window in which `first` or `last` finds only nulls has a row.
+  package var showsWindowsWithoutValues: Bool { isUpTo8 }
+  /// `select distinct` of tags lists child tables without rows, and `group by tbname` does not.
+  package var listsEmptyTablesByDistinct: Bool { isUpTo8 }
+  /// `fill(linear)` leaves timestamps null.
+  package var interpolatesTimesAsNull: Bool { isUpTo8 }
+  /// `leastsquares` of one row has the slope 0 instead of being null.
+  package var fitsLineToOneRow: Bool { isUpTo8 }
+  /// `histogram` of a window of nulls is one null instead of empty bins.
+  package var hasNullHistograms: Bool { isUpTo8 }
 }
 
 // MARK: Streams
@@ -274,4 +301,10 @@ extension LegacyRules {
   package var sharesSubtables: Bool { isUpTo4 }
   /// The status of a stream is `ready`, `paused` or `failed`, whatever its syntax is.
   package var showsFormerStatus: Bool { isUpTo4 }
+
+  /// The last state or count window of a partition is not written when the watermark passes its last row.
+  package var withholdsLastWindows: Bool { isUpTo8 }
+  /// `ignore expired 1` drops the rows of a table that lags, and `ignore update 1` counts values that a statement has
+  /// not written. Unlike the other options, this one holds only until the journal records the change of the rules.
+  package var beginsWithFormerRowRules: Bool { isUpTo8 }
 }

@@ -323,6 +323,8 @@ package struct ShowStatement: Sendable {
   /// `show db.tables`, `show create table t`, `show tags from t [from db]`.
   package var names: [QualifiedName]
   package var pattern: Expression?
+  /// `show table tags tbname, city from s`
+  package var columns: [Identifier] = []
 
   package init(words: [String], names: [QualifiedName] = [], pattern: Expression? = nil) {
     self.words = words

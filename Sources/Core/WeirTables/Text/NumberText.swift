@@ -112,6 +112,11 @@ package enum NumberText {
     NumberFormat.text(value, "%.*f", precision: Int32(digits))
   }
 
+  /// The number with at most `digits` significant digits, as C's `%g` writes it.
+  package static func significant(_ value: Double, digits: Int) -> String {
+    NumberFormat.text(value, "%.*g", precision: Int32(digits))
+  }
+
   private static func exponent(_ value: Double) -> String {
     let text = NumberFormat.text(value, "%.*E", precision: 6)
     guard let mark = text.firstIndex(of: "E") else { return text }

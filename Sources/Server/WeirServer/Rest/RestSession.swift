@@ -159,7 +159,7 @@ extension RestColumn {
       try self.init(declaration.name, instants: instants, ticksPerSecond: declaration.ticksPerSecond)
       return
     }
-    let values = declaration.documents ?? values
+    let values = declaration.sentValues ?? values
     let isShape = declaration.typeName == RestType.geometry.name
     try self.init(declaration.name, isShape ? try ShapeBinary.hexTexts(values) : values, zone: zone)
     if let type = declaration.typeName { try declare(type, length: declaration.length) }

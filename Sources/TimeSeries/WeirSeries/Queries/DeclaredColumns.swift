@@ -15,8 +15,9 @@ package final class DeclaredColumns {
     /// The ticks of a timestamp since 1970 UTC; nil for other types.
     package let instants: Vector?
     package let ticksPerSecond: Int64
-    /// The members of a JSON tag as JSON, where the table has their plain texts; nil for other columns.
-    package fileprivate(set) var documents: Vector?
+    /// The values to send where they differ from those of the table: the members of a JSON tag as JSON, and integers
+    /// that a client gets as DOUBLE. Nil for other columns.
+    package fileprivate(set) var sentValues: Vector?
 
     init(_ column: SeriesColumn, values: Vector, _ precision: TimePrecision) {
       let type = column.type
@@ -52,10 +53,15 @@ package final class DeclaredColumns {
 
   static func record(_ result: SeriesResult, _ precision: TimePrecision, shownAs shown: TableSnapshot) throws {
     guard let recorder = ofTask.value else { return }
-    var columns = zip(result.columns, result.values).map { Column($0, values: $1, precision) }
+    var columns = zip(result.columns, result.values).map {
+      Column(SeriesColumn(name: $0.name, type: $0.type.replied), values: $1, precision)
+    }
+    for index in columns.indices where result.columns[index].type.reply == .double {
+      columns[index].sentValues = try result.values[index].reals()
+    }
     for index in columns.indices where result.columns[index].type == .jsonMember {
       let batch = RowBatch(result.values, count: result.count, now: 0)
-      columns[index].documents = try VectorExpression.column(index, .jsonMember).document.values(batch)
+      columns[index].sentValues = try VectorExpression.column(index, .jsonMember).document.values(batch)
     }
     recorder.last = (columns, shown)
   }

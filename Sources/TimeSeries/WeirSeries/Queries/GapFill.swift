@@ -8,6 +8,8 @@ struct GapFill {
   let values: [Scalar]
   /// `surround(10s, 0)`: the distance beyond which a row gets one of `values`.
   var reach: Int64?
+  /// Whether `linear` gives values to timestamps too.
+  var interpolatesTimes = false
 
   var isForced: Bool { mode == .forcedNull || mode == .forcedValue }
 
@@ -63,6 +65,10 @@ struct GapFill {
     filler.forEachEnclosed { row, before, after in
       rows.append(row)
       let ends = ((times[before], Scalar(column, at: before)), (times[after], Scalar(column, at: after)))
+      if form == .time, interpolatesTimes, case (.integer(let first), .integer(let last)) = (ends.0.1, ends.1.1) {
+        let rise: Int128 = (Int128(last) - Int128(first)) * Int128(times[row] - times[before])
+        return values.append(.integer(Int64(Int128(first) + rise / Int128(times[after] - times[before]))))
+      }
       values.append(GapFill.between(ends.0, ends.1, at: times[row], form, clock))
     }
     return try column.replacing(rows, with: try Vector.of(values, form))

@@ -41,7 +41,7 @@ final class ItemScope: ExpressionScope {
         "`\(other.function.rawValue)` selects rows, so it cannot be combined with a function that returns a value for each row")
     }
     let index = width + sequences.count - 1
-    return VectorExpression(call.type) {
+    return VectorExpression(binder.replying(call.type, as: ReplyType(ofCall: name, [call.input.type]))) {
       try index < $0.columns.count ? $0.columns[index] : call.type.form.stored.nulls(count: $0.count)
     }
   }

@@ -172,6 +172,11 @@ extension QueryBinding {
     return (items, found.dropLast(hidden.count))
   }
 
+  private func intervalLength(_ written: Expression) throws -> TickSpan {
+    let length = try TickSpan(written, context.clock.precision)
+    return windowRules.alignsWholeDaysLocally ? length.inWholeDays(context.clock.precision) : length
+  }
+
   /// `interval(1m, auto)`: windows begin with the lower bound of the time.
   private func offset(_ length: Expression, _ offset: Expression?, _ sliding: Expression?) throws -> TickSpan? {
     guard let offset else { return nil }
@@ -179,8 +184,7 @@ extension QueryBinding {
     guard offset.seriesName?.text.lowercased() == "auto" else { return try TickSpan(offset, precision) }
     guard bounds.hasLow else { return nil }
     let plain = try IntervalRule(
-      length: TickSpan(length, precision), offset: nil, step: sliding.map { try TickSpan($0, precision) }, context.clock
-    )
+      length: intervalLength(length), offset: nil, step: sliding.map { try TickSpan($0, precision) }, context.clock)
     return TickSpan(ticks: bounds.low - plain.start(before: bounds.low))
   }
 
@@ -188,7 +192,10 @@ extension QueryBinding {
     let precision = context.clock.precision
     switch clause {
     case .interval(let length, let offset, let sliding):
-      let (whole, shift) = (try TickSpan(length, precision), try self.offset(length, offset, sliding))
+      if !windowRules.alignsWholeDaysLocally {
+        try context.warnOfWholeDays(in: clause, isBounded: bounds.hasLow, to: context.caller?.statementSession)
+      }
+      let (whole, shift) = (try intervalLength(length), try self.offset(length, offset, sliding))
       do {
         let step = try sliding.map { try TickSpan($0, precision) }
         return .interval(
@@ -227,7 +234,9 @@ extension QueryBinding {
     guard let clause = statement.fill else { return nil }
     guard isInterval else { throw KernelError.value("`fill` needs an `interval` clause") }
     guard clause.mode != .none else { return nil }
-    return try gapFill(for: items.count(where: \.isFilled))
+    var fill = try gapFill(for: items.count(where: \.isFilled))
+    fill.interpolatesTimes = !windowRules.interpolatesTimesAsNull
+    return fill
   }
 
   /// The clause `fill`, with its values.

@@ -28,7 +28,9 @@ final class QueryBinding {
     statement.conditions = try context.binder(RowScope(source, hasWindow: false, bounds: .min ... .max))
       .regrouped(written.conditions)
     (self.statement, self.source, self.context) = (statement, source, context)
-    bounds = try TimeBounds(statement.conditions, source, context)
+    var bounding: QueryContext = context
+    bounding.owner.legacy = context.windowRules(of: statement, on: source)
+    bounds = try TimeBounds(statement.conditions, source, bounding)
     rows = RowScope(source, hasWindow: statement.window != nil, bounds: bounds.range)
     rows.hasNullBounds = !context.owner.legacy.showsExtremeBounds
     binder = context.binder(rows)
@@ -63,6 +65,7 @@ final class QueryBinding {
   /// The columns that the items, the conditions and the keys read.
   var used: Set<Int> { rows.used.union(keyRows.named) }
   var keyColumns: Set<Int> { keyRows.named }
+  var windowRules: LegacyRules { context.windowRules(of: statement, on: source) }
   var order: OrderClause { OrderClause(statement, source, context) }
 
   /// Whether all rows of a child table belong to one partition.

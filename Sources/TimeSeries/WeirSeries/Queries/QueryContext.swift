@@ -79,6 +79,8 @@ struct QueryContext {
 
   func binder(_ scope: any ExpressionScope) -> ExpressionBinder {
     let entropy = site.site.host.entropy
+    var clock: SeriesClock = clock
+    clock.isLenient = !owner.legacy.readsTimesStrictly
     return ExpressionBinder(
       clock: clock, variables: variables, scope: scope, placeholders: moment?.values ?? [:],
       random: { entropy.makeRandom(for: "time-series rand") }, system: SystemFunctions(owner: owner), caller: caller,

@@ -75,8 +75,9 @@ final class QueryRun {
             + "next one; use `cast` in the first query"
         ])
       }
+      let spelt = type.isPlainText ? sides.map(context.constants.spelled) : sides
       return try .concatenated(
-        zip(sides, [first, second]).map { try $0.converted(to: type, clock).values($1.batch(now: context.now)) })
+        zip(spelt, [first, second]).map { try $0.converted(to: type, clock).values($1.batch(now: context.now)) })
     }
   }
 

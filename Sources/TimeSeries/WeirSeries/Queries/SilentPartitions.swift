@@ -2,8 +2,9 @@ import WeirSyntax
 import WeirTables
 
 extension QueryBinding {
-  /// Applies the rules for aggregates that find no row or no value, in a query without windows.
+  /// Applies the rules for aggregates that find no row or no value.
   func settlingEmptyInput(of query: WindowedQuery, in found: WindowTable) throws -> WindowTable {
+    if statement.window != nil, !windowRules.showsWindowsWithoutValues { return try withoutNullWindows(query, found) }
     guard statement.window == nil, source.areTags(keyColumns), !context.owner.legacy.settlesEmptyInputByCounts else {
       return try addingSilentPartitions(to: found, of: query)
     }
@@ -20,6 +21,29 @@ extension QueryBinding {
         table.values[index] = try snapshot.childRows(snapshot.tables, now: context.now).columns[tag]
       }
     }
+    return table
+  }
+
+  /// Leaves out the windows in which all aggregates are null, if one of them is `first` or `last`. A count, `last_row`
+  /// and a key of the partition or state keep all windows.
+  private func withoutNullWindows(_ query: WindowedQuery, _ found: WindowTable) throws -> WindowTable {
+    let functions: [AggregateFunction] = query.program.aggregates.map(\.function)
+    guard functions.contains(.first) || functions.contains(.last),
+      !functions.contains(where: { $0.isCount || $0 == .lastRow })
+    else { return found }
+    var results: [Vector] = []
+    for (wanted, known) in zip(query.values, found.values) {
+      switch wanted.value {
+      case .start, .end, .duration: continue
+      case .column: if !keys.isEmpty, tagColumn(wanted.value, query) != nil { return found }
+      case .partition, .tag, .state: return found
+      case .aggregate, .script:
+        guard let known, known.hasNull else { return found }
+        results.append(known)
+      }
+    }
+    var table: WindowTable = found
+    try table.repeatWindows(found.starts.indices.map { row in results.allSatisfy { $0.isNull(at: row) } ? 0 : 1 })
     return table
   }
 

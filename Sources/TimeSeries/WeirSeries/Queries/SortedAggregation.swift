@@ -131,7 +131,10 @@ final class SortedAggregation {
     return try windows.rows.indices.map { window in
       try Interruption.check()
       let own = positions(windows.rows[window])
-      guard let first = own.first, let last = own.last else { return .null }
+      guard let first = own.first, let last = own.last else {
+        return legacy.hasNullHistograms || windows.rows[window].isEmpty ? .null : function.resultOfNulls
+      }
+      if function.kind == .leastsquares, own.count == 1, !legacy.fitsLineToOneRow { return .null }
       var borders: WholeFunction.Borders = (nil, nil)
       if !partitions.isEmpty, partitions[window].contains(first - 1) {
         borders.first = point(first).point(at: windows.starts[window], towards: point(first - 1))
@@ -179,7 +182,7 @@ final class SortedAggregation {
 extension QueryBinding {
   /// Finds the windows of a query, with the values of their aggregates.
   func windows(of query: WindowedQuery) throws -> WindowTable {
-    let sorted = SortedAggregation(states: AggregateStates(query), now: context.now, legacy: context.owner.legacy)
+    let sorted = SortedAggregation(states: AggregateStates(query), now: context.now, legacy: windowRules)
     let table =
       try ScanAggregation(self, sorted.states).map { try $0.run() ?? sorted.withoutRows() } ?? sorted.run(self)
     for number in table.varyingConstants { try query.constants[number].report() }

@@ -16,12 +16,26 @@ struct TimeBounds {
     for condition in conditions { try narrow(by: condition, source, context) }
   }
 
-  private static func isTime(_ expression: Expression, of source: SeriesSource) -> Bool {
-    guard let time = source.timeColumn.map({ source.columns[$0] }), let name = expression.tableName else {
-      return false
+  private static func isTime(_ expression: Expression, of source: SeriesSource, _ legacy: LegacyRules) -> Bool {
+    var written: QualifiedName? = expression.tableName
+    // `db.a.ts`
+    if written == nil, !legacy.ignoresQualifiedBounds, case .member(let base, let member) = expression.kind,
+      let table = base.tableName, let column = member.identifier(at: expression.span)
+    {
+      written = QualifiedName(parts: [table.last, column])
     }
+    guard let time = source.timeColumn.map({ source.columns[$0] }), let name = written else { return false }
     guard let table = name.qualifiers.first else { return [time.name, "_rowts", "_c0"].contains(name.last.seriesText) }
-    return source.store != nil && table.seriesText == time.table && name.last.seriesText == time.name
+    let column: String = name.last.seriesText
+    guard !legacy.ignoresQualifiedBounds else {
+      return source.store != nil && table.seriesText == time.table && column == time.name
+    }
+    // After a table, `_rowts` is the first timestamp among its columns.
+    let owner: String = table.seriesText
+    let first: String? = source.columns.first { $0.table == owner && $0.type.form == .time }?.name
+    let wanted: String? = column == "_rowts" || column == "_c0" ? first : column
+    let times: [SeriesSource.Column] = [time] + source.equalTimeColumns.map { source.columns[$0] }
+    return times.contains { $0.table == owner && $0.name == wanted }
   }
 
   /// The tick that an expression stands for; nil for one that reads columns, and for fractions.
@@ -68,7 +82,7 @@ struct TimeBounds {
 
   /// Takes in a condition, as far as it compares the time with a constant.
   private mutating func narrow(by condition: Expression, _ source: SeriesSource, _ context: QueryContext) throws {
-    func isTime(_ expression: Expression) -> Bool { Self.isTime(expression, of: source) }
+    func isTime(_ expression: Expression) -> Bool { Self.isTime(expression, of: source, context.owner.legacy) }
     func value(_ expression: Expression) throws -> Int64? { try Self.constant(expression, source, context) }
     switch condition.kind {
     case .binary(.and, let left, let right): for part in [left, right] { try narrow(by: part, source, context) }

@@ -29,7 +29,7 @@ struct WindowList {
     if query.fill != nil, case .interval(let rule) = query.program.rule { filled = rule }
     for partition in try SortKernel.order(keys: (order ?? table.firstRows).map { SortKey($0) }) {
       let (first, own) = (windows.count, table.offsets[partition]..<table.offsets[partition + 1])
-      if let filled {
+      if let filled, !own.isEmpty {
         try fill(own, filled, bounds)
       } else {
         windows += own
@@ -38,7 +38,7 @@ struct WindowList {
       }
       if windows.count > first { parts.append((partition, first..<windows.count)) }
     }
-    if let filled, query.fill?.isForced == true, table.partitionCount == 0, query.keys.isEmpty {
+    if let filled, query.fill?.isForced == true, table.starts.isEmpty, query.keys.isEmpty {
       try fill(0..<0, filled, bounds)
       parts.append((0, 0..<windows.count))
     }

@@ -228,7 +228,8 @@ final class WindowScope: ExpressionScope {
     }
     let index = aggregates.firstIndex { $0.function == function && $0.input == input } ?? aggregates.count
     if index == aggregates.count { aggregates.append(PartitionProgram.Aggregate(function: function, input: input)) }
-    let result = value(.aggregate(index), function.resultType(of: type))
+    let resultType = rows.replying(function.resultType(of: type), as: ReplyType(ofCall: name, [type]))
+    let result = value(.aggregate(index), resultType)
     guard name == "hyperloglog", !rows.legacy.hasNullCardinality else { return (index, result) }
     return (index, try SeriesFunctions.call("ifnull", [result, .constant(.integer(0), .bigint)], rows.clock))
   }

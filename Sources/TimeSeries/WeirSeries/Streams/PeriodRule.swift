@@ -34,7 +34,8 @@ struct PeriodRule {
       // 1 January 1970 was a Thursday.
       let monday = length.ticks % (7 * PeriodRule.day) == 0 ? 4 * PeriodRule.day : 0
       grid = try IntervalRule(
-        length: length, offset: TickSpan(ticks: (shift + monday) % length.ticks), step: nil, clock, legacy: legacy)
+        length: length.inWholeDays(.nanoseconds), offset: TickSpan(ticks: (shift + monday) % length.ticks), step: nil,
+        clock, legacy: legacy)
     }
     (self.length, self.offset) = (length.ticks, shift)
     origin = clock.midnight(before: created) + shift

@@ -534,9 +534,6 @@ extension StreamTarget.Destination {
 }
 
 extension DataType {
-  /// Whether it is VARCHAR or NCHAR.
-  var isPlainText: Bool { kind == .varchar || kind == .nchar }
-
   /// The length that a string needs; nil where the type has that.
   fileprivate func neededLength(for value: Scalar) -> Int? {
     guard let text = value.letters, !holds(text) else { return nil }

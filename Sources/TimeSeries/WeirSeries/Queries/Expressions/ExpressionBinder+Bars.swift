@@ -23,7 +23,7 @@ extension ExpressionBinder {
     let chain = try binder.chain(expression)
     guard let operands = chain.concatenated else { return try binder.bind(chain.regrouped) }
     binder.flagConditions = []
-    return .texts(try operands.map { try binder.bind($0).converted(to: .text, clock) }) { row, bytes in
+    return .texts(try operands.map { spelled(try binder.bind($0)).converted(to: .text, clock) }) { row, bytes in
       for index in 0..<row.count { bytes += row.text(index) }
     }
   }

@@ -122,7 +122,9 @@ struct ExpressionBinder {
       return try .sharing([bindKeepingKind(value), bind(low), bind(high)]) {
         joined([try comparison(.greaterOrEqual, $0[0], $0[1]), try comparison(.lessOrEqual, $0[0], $0[2])], by: .and)
       }
-    case .isNull(let operand, let isNegated): return try bindKeepingKind(operand).nullTest(isNegated: isNegated)
+    case .isNull(let operand, let isNegated):
+      let value = try bindKeepingKind(operand)
+      return (legacy.hasNonNullJSONNull ? value : value.plain).nullTest(isNegated: isNegated)
     case .infix(let left, let function, let right) where expression.isOwnOperation:
       return try bindInfix(left, function.seriesName?.text.lowercased() ?? "", right)
     case .caseWhen(let cases): return exact(try bindCase(cases), of: [])
@@ -130,7 +132,7 @@ struct ExpressionBinder {
       let (value, type) = (try bind(operand), try DataType(type))
       try requireNoTicks(between: [value.type, type])
       let checked = try countingLosses(value, as: type, at: expression.span)
-      return exact(SeriesFunctions.cast(checked, to: type, clock), of: [value])
+      return exact(SeriesFunctions.cast(digits(of: checked, castTo: type), to: type, clock), of: [value])
     case .lambda(let function):
       guard let (table, column, member) = function.jsonMember else { break }
       return .jsonMember(member, of: try bindName(column, of: table))
@@ -221,7 +223,8 @@ struct ExpressionBinder {
         default: .double
         }
       let number = type == operand.type ? operand : operand.converted(to: type, clock)
-      return number.mapped(to: number.type) { try OperatorKernel.negate(.vector($0)).elements }
+      let negated = number.mapped(to: number.type) { try OperatorKernel.negate(.vector($0)).elements }
+      return type.form.isInteger && !operand.isConstant ? replying(negated, as: .double) : negated
     }
   }
 
@@ -261,6 +264,8 @@ struct ExpressionBinder {
       let isLength = left.isDuration && second.type.form == .text
       if !left.isDuration, !right.isDuration, first.type.form == .time || second.type.form == .time {
         try requireNoTicks()
+        if operation.level == .additive { try warnOfSeconds(after: left, first, right, second) }
+        if operation == .add { try warnOfSeconds(after: right, second, left, first) }
       }
       if let whole = exactArithmetic(operation, first, second), !isMoment { return whole }
       if operation == .add, !isMoment, !isLength, let sum = try sumWithString(first, second, of: left, right) {
@@ -367,7 +372,7 @@ struct ExpressionBinder {
       return try isMember(try bindKeepingKind(left), of: try members(ofList: right))
     case "like", "match", "nmatch", "regexp":
       let pattern = try bind(right).constantText("`\(function)` needs a string as its pattern")
-      let texts = try bindKeepingKind(left).onlyStrings.converted(to: .text, clock)
+      let texts = spelled(try bindKeepingKind(left)).onlyStrings.converted(to: .text, clock)
       return try function == "like" ? .like(texts, pattern) : .matches(texts, pattern, isNegated: function == "nmatch")
     case "contains":
       let member = try bind(right).constantText("`contains` takes the name of a member as text")
@@ -384,7 +389,8 @@ struct ExpressionBinder {
         cases.otherwise.map { try bind($0) } ?? .constant(.null, .bigint)
       ]
     try requireNoTicks(between: results.filter { !$0.isNull }.map(\.type))
-    let values = SeriesFunctions.unified(worded(results), clock)
+    let reply = ReplyType(ofChoiceAmong: results)
+    let values = SeriesFunctions.unified(worded(results), clock).map { replying($0, as: reply) }
     if try needsGuards(cases) {
       let conditions = try tests.map { test in try subject.map { try comparison(.equal, $0, test) } ?? condition(test) }
       return .guardedChoice(conditions, values)
@@ -400,7 +406,7 @@ struct ExpressionBinder {
     guard !legacy.keepsTruthValuesNumeric, SeriesFunctions.commonType(results).form == .text else {
       return inOneUnit(results)
     }
-    return results.map { $0.type == .bool ? SeriesFunctions.cast($0, to: .text, clock) : $0 }
+    return results.map { $0.type == .bool ? SeriesFunctions.cast($0, to: .text, clock) : spelled($0) }
   }
 
   /// Times of different units as timestamps of the database. Other values stay as they are.
@@ -416,7 +422,9 @@ struct ExpressionBinder {
     if name == "cast" { throw KernelError.arguments("write `cast(x as type)`") }
     var arguments = written
     if name == "rand", written.count < 2 { return try chance(written.first) }
-    if let value = try system?.call(name, argumentCount: written.count) { return value }
+    if let value = try system?.call(name, argumentCount: written.count) {
+      return replying(value, as: ReplyType(ofCall: name, []))
+    }
     // `position('a' in b)`
     if name == "position", written.count == 1, case .infix(let first, _, let second) = written[0].kind {
       arguments = [first, second]
@@ -433,13 +441,15 @@ struct ExpressionBinder {
     if let first = ["if": 1, "nvl2": 1, "ifnull": 0, "nvl": 0, "coalesce": 0][name] {
       bound = bound.prefix(first) + worded(Array(bound.dropFirst(first)))
     }
-    if name == "least" || name == "greatest" { bound = inOneUnit(bound) }
+    if name == "least" || name == "greatest" {
+      bound = SeriesFunctions.commonType(bound).form == .text ? inOneUnit(bound).map(spelled) : inOneUnit(bound)
+    }
     // There is no logarithm to the base 0.
     if name == "log", bound.count == 2, !legacy.acceptsLogarithmBaseZero, bound[1].known?.number ?? 0 == 0 {
       let base = bound[1].converted(to: .double, clock)
       bound[1] = try SeriesFunctions.call("nullif", [base, .constant(.real(0), .double)], clock)
     }
-    let result = try SeriesFunctions.call(name, bound, clock)
+    let result = replying(try callWithFloats(name, bound), as: ReplyType(ofCall: name, bound.map(\.type)))
     if refusesTicks {
       let values = bound.indices.filter { !SeriesFunctions.takesUnit(name, at: $0) && !bound[$0].isNull }
       try requireNoTicks(between: values.map { bound[$0].type } + [result.type])

@@ -42,6 +42,11 @@ enum SeriesFunctions {
     (name == "timediff" && index == 2) || (name == "timetruncate" && index == 1)
   }
 
+  /// Whether an argument is converted to a string.
+  static func takesString(_ name: String, at index: Int) -> Bool {
+    all[name].map { $0.takes[min(index, $0.takes.count - 1)] == .text } ?? false
+  }
+
   /// The type that holds the values of all; that of reals for integers among them.
   static func commonType(_ expressions: [VectorExpression]) -> DataType {
     let types = expressions.filter { !$0.isNull }.map(\.type)

@@ -58,6 +58,9 @@ extension ValueFunction {
     ValueFunction(counts, taking: [nil, .bigint]) { operands, clock in
       let (value, digits) = (operands[0].asNumber(clock), operands.dropFirst().first ?? .constant(.integer(0), .bigint))
       if value.type.form == .real, operands.count == 1 { return value.mappedReals { $0.rounded(rule) } }
+      if value.type.kind == .float {
+        return .reals([value, digits], value.type) { roundedAsFloat($0.real(0), $0[1], rule) }
+      }
       if value.type.form == .real, case .integer(let count)? = digits.known {
         let scale = scale(count)
         return .reals([value], value.type) { rounded($0.real(0), count, scale: scale, rule) }
@@ -74,6 +77,14 @@ extension ValueFunction {
 
   private static func rounded(_ number: Double, _ digits: Int64, _ rule: FloatingPointRoundingRule) -> Double {
     rounded(number, digits, scale: scale(digits), rule)
+  }
+
+  /// Computes in FLOAT, in which ten times 20.3 is 203 and not slightly less.
+  private static func roundedAsFloat(_ value: Double, _ digits: Int64, _ rule: FloatingPointRoundingRule) -> Double {
+    let (number, scale) = (Float(value), Float(scale(digits)))
+    if digits < 0, scale.isInfinite { return 0 }
+    let result: Float = digits < 0 ? (number / scale).rounded(rule) * scale : (number * scale).rounded(rule) / scale
+    return result.isFinite ? Double(result) : value
   }
 
   private static func scale(_ digits: Int64) -> Double {

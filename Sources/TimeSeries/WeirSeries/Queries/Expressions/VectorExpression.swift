@@ -25,7 +25,12 @@ struct RowBatch {
 /// An expression whose names are bound to the columns of a batch.
 struct VectorExpression {
   /// What the elements are; they lie in the vector as `type.form` says.
-  let type: DataType
+  private(set) var type: DataType
+  /// The only part of the type that may change without the values.
+  var reply: ReplyType? {
+    get { type.reply }
+    set { type.reply = newValue }
+  }
   /// Whether it reads no column: all its elements are equal.
   let isConstant: Bool
   /// The value that is written there, or that a variable or query has given; nil for a computed one.
@@ -36,6 +41,8 @@ struct VectorExpression {
   var isNull: Bool { known == .null }
   /// Whether it is a `NULL` as it is written, also where a subquery has selected it. A union gives it a type.
   var isUntyped = false
+  /// Whether it is a DATETIME that a subquery has returned.
+  var wasDatetime: Bool = false
   /// For a time that no column of this precision can hold: a tick beyond all rows. It can only be compared.
   private(set) var farTick: Int64?
   /// Gives a vector of as many elements as the batch has rows.

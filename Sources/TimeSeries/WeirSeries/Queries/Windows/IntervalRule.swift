@@ -10,7 +10,7 @@ struct IntervalRule {
   /// In ticks.
   private(set) var offset: Int64
   let clock: SeriesClock
-  /// Lengths of days begin at midnight in the session's zone.
+  /// Lengths in days, weeks or months begin at midnight in the session's zone.
   private let isLocal: Bool
 
   /// - Parameter allowsGaps: whether the step may be longer than the windows, as in the trigger of a stream.
@@ -51,7 +51,7 @@ struct IntervalRule {
     self.offset = shift
     self.clock = clock
     monthOffset = offset?.months ?? 0
-    isLocal = isCalendar || length.ticks % clock.precision.ticksPerDay == 0
+    isLocal = isCalendar || length.isInDays
     hasLocalTime = isLocal && !clock.zone.isUTC
   }
 

@@ -66,6 +66,9 @@ package struct WholeFunction: Hashable {
     }
   }
 
+  /// The result for rows that are all null.
+  var resultOfNulls: Scalar { bins.map { .text($0.counts([])) } ?? .null }
+
   /// A value at a moment.
   struct Point {
     let time: Int64

@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -151,7 +152,8 @@ package struct InformationSchema {
       zip(table.tagColumns, table.tags).map { tag, value -> [Scalar] in
         [
           .text(table.name), .text(table.database.name), table.family.map { .text($0.name) } ?? .null, .text(tag.name),
-          .text(tag.type.declaration), written(value, as: tag.type),
+          .text(tag.type.kind == .json && !isAsDeclared ? "JSON(16382)" : tag.type.declaration),
+          written(value, as: tag.type),
         ]
       }
     }
@@ -164,8 +166,34 @@ package struct InformationSchema {
     case (.bool, .integer(let flag)): .text(String(flag != 0))
     case (.float, .real(let number)): .text(NumberText.fixed(Double(Float(number)), digits: 5))
     case (.double, .real(let number)): .text(NumberText.fixed(number, digits: 9))
+    case (.json, .text(let text)) where !isAsDeclared: .text(Self.withSortedKeys(text))
     default: value.converted(to: .text, context.clock)
     }
+  }
+
+  private var isAsDeclared: Bool { context.owner.legacy.showsColumnsAsDeclared }
+
+  /// A JSON tag with its members in the order of their names. One with lists or objects stays as it is.
+  private static func withSortedKeys(_ text: String) -> String {
+    guard case .object(let members)? = try? JSONParser.document(text) else { return text }
+    var parts: [String] = []
+    for member in members.sorted(by: { $0.name.bytesPrecede($1.name) }) {
+      let name: String = SeriesResult.quoted(member.name)
+      switch member.value {
+      case .null: parts.append("\(name):null")
+      case .bool(let flag): parts.append("\(name):\(flag)")
+      case .number(let digits): parts.append("\(name):\(digits)")
+      case .string(let string): parts.append("\(name):\(SeriesResult.quoted(string))")
+      case .array, .object: return text
+      }
+    }
+    return "{\(parts.joined(separator: ","))}"
+  }
+
+  /// The bytes of a column in TDengine, where a string has two more for its length, and a letter of NCHAR has four.
+  private func length(of type: DataType) -> Int {
+    guard type.form == .text, !isAsDeclared else { return type.size }
+    return type.size * (type.kind == .nchar ? 4 : 1) + 2
   }
 
   private var columns: Content {
@@ -174,7 +202,7 @@ package struct InformationSchema {
       columns.map {
         [
           .text(table), .text(database), .text(type), .text($0.name), .text($0.type.declaration),
-          .integer(Int64($0.type.size)),
+          .integer(Int64(length(of: $0.type))),
         ]
       }
     }

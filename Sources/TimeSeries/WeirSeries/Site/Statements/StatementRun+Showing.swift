@@ -145,7 +145,7 @@ extension StatementRun {
       return .table(try Table(names: ["status"], columns: [session.prefersTimeSeries ? status.cast(to: .int) : status]))
     case ["table", "tags"]:
       guard let name = show.table else { break }
-      return try tagTable(of: name)
+      return try tagTable(of: name, columns: show.columns)
     case ["streams"]:
       let database = show.names.isEmpty ? nil : try shownDatabase(show).name
       return try list(
@@ -217,7 +217,8 @@ extension StatementRun {
   }
 
   /// The name and tags of a child table, or of all children of a super table.
-  private func tagTable(of name: QualifiedName) throws -> Cell {
+  /// - Parameter columns: those to show; empty for all.
+  private func tagTable(of name: QualifiedName, columns: [Identifier]) throws -> Cell {
     let (tags, database): ([SeriesColumn], SeriesDatabase) =
       switch try site.tableOrFamily(name, in: session) {
       case .family(let family): (family.tags, family.database)
@@ -227,7 +228,11 @@ extension StatementRun {
     let context = context(database.precision)
     var query = SelectStatement()
     query.readsTags = true
-    query.items = ([SeriesSource.tableName] + tags.map(\.name)).map {
+    let all: [String] = [SeriesSource.tableName] + tags.map(\.name)
+    if let unknown = columns.first(where: { !all.contains($0.seriesText) }) {
+      throw ScriptError(missing: .tag, "there is no tag `\(unknown.text)`", at: unknown.span)
+    }
+    query.items = (columns.isEmpty ? all : columns.map(\.seriesText)).map {
       SelectItem(expression: Expression(.quotedColumn($0)))
     }
     query.source = TableSource(.table(name.expression), span: .none)

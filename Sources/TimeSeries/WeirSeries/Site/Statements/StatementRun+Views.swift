@@ -20,6 +20,7 @@ extension StatementRun {
     if old != nil, create.ifNotExists { return }
     guard old == nil || create.replaces else { throw KernelError(existing: .view, "View already exists: \(name)") }
     try site.require(.create, to: .series(database.name, name))
+    try context(database.precision).warnOfWholeDays(inStored: create.query, to: session)
     let view = try view(create, try site.definition(text, create.reading, variables, session))
     database.setView(view, name)
     // A statement of format 2 was checked when it first ran.

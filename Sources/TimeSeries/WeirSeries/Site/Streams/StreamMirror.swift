@@ -21,7 +21,7 @@ struct StreamMirror {
   private let isNew: Bool
   private let fillsHistory: Bool
 
-  static let keyName = "_row"
+  static let keyName = SeriesSource.mirrorKeyName
 
   /// Nil for a stream that reads an ordinary time-series table.
   init?(for create: CreateStreamStatement, _ site: SeriesSite, _ session: SessionContext) throws {

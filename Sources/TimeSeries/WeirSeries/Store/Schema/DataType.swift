@@ -13,12 +13,23 @@ package struct DataType: Sendable, Hashable {
   }
 
   package var kind: Kind
+  /// Only a computed value of a client's query has one. It does not count when types are compared.
+  var reply: ReplyType?
   /// Letters that a text may have, bytes, or digits of a decimal; 0 for every other type.
   package var length = 0
 
   init(_ kind: Kind, length: Int = 0) {
     self.kind = kind
     self.length = length
+  }
+
+  package static func == (left: DataType, right: DataType) -> Bool {
+    left.kind == right.kind && left.length == right.length
+  }
+
+  package func hash(into hasher: inout Hasher) {
+    hasher.combine(kind)
+    hasher.combine(length)
   }
 
   package static let timestamp = DataType(.timestamp)
@@ -48,6 +59,8 @@ package struct DataType: Sendable, Hashable {
   }
 
   var isDecimal: Bool { if case .decimal = kind { true } else { false } }
+
+  var isPlainText: Bool { kind == .varchar || kind == .nchar }
 
   package var isNumeric: Bool { form.isInteger || form == .boolean || form.isFractional }
 }

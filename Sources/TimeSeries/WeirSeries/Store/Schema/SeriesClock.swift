@@ -6,6 +6,8 @@ import WeirTables
 struct SeriesClock: Sendable {
   let precision: TimePrecision
   let zone: TimeZone
+  /// Whether a time of day may follow several spaces, and have the second 60.
+  var isLenient: Bool = true
 
   /// `2022-09-26 15:15:01.5`, `2022-9-6`, with `T`, `Z` or `+08:00`. Digits finer than the tick are cut off,
   /// and blanks around the text are ignored.
@@ -17,7 +19,7 @@ struct SeriesClock: Sendable {
     let (text, offset) = SeriesClock.withoutOffset(TextEdit.trimmed(text, left: true, right: true, onlySpaces: true))
     let split = text.firstIndex(where: { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "T") })
     guard let day = TemporalParser.parse(text.bytes(0..<(split ?? text.count)), as: .date),
-      let nanoseconds = split.map({ SeriesClock.timeOfDay(text.bytes($0 + 1..<text.count)) }) ?? 0
+      let nanoseconds = split.map({ lenientTimeOfDay(text.bytes($0 + 1..<text.count)) }) ?? 0
     else { return nil }
     return ticks(ofLocal: day * 86_400 + nanoseconds / 1_000_000_000, nanoseconds % 1_000_000_000, offset: offset)
   }
@@ -68,6 +70,17 @@ struct SeriesClock: Sendable {
     }
     guard isPlain, text.count != 20 else { return nil }
     return (Int64(CivilDate(year: year, month: month, day: day).daysSinceEpoch * 86_400 + seconds), Int64(nanoseconds))
+  }
+
+  /// As `timeOfDay`. If the clock is lenient, the second 60 is the first one of the next minute.
+  private func lenientTimeOfDay(_ written: TextBytes) -> Int64? {
+    guard isLenient else { return Self.timeOfDay(written) }
+    let time: TextBytes = TextEdit.trimmed(written, left: true, right: false, onlySpaces: true)
+    if time.count >= 8, time.bytes(5..<8).elementsEqual(":60".utf8), time[2] == UInt8(ascii: ":") {
+      let last: String = time.bytes(0..<6).string + "59" + time.bytes(8..<time.count).string
+      return last.withBytes(Self.timeOfDay).map { $0 + 1_000_000_000 }
+    }
+    return Self.timeOfDay(time)
   }
 
   /// Nanoseconds since midnight. Finer digits are cut off.

@@ -8,6 +8,26 @@ package struct TickSpan: Sendable, Hashable {
   /// Calendar months; 0 for a length that is always the same.
   var months: Int64 = 0
 
+  /// Whether the length was written in days or weeks. An interval of such a length follows the time zone.
+  var isInDays = false
+
+  /// The unit does not count.
+  package static func == (left: TickSpan, right: TickSpan) -> Bool {
+    left.ticks == right.ticks && left.months == right.months
+  }
+
+  package func hash(into hasher: inout Hasher) {
+    hasher.combine(ticks)
+    hasher.combine(months)
+  }
+
+  /// This length, counted in days if it is a whole number of them.
+  func inWholeDays(_ precision: TimePrecision) -> TickSpan {
+    var span: TickSpan = self
+    span.isInDays = ticks % precision.ticksPerDay == 0
+    return span
+  }
+
   package var isCalendar: Bool { months != 0 }
 
   init(ticks: Int64) { self.ticks = ticks }
@@ -76,6 +96,7 @@ package struct TickSpan: Sendable, Hashable {
         : (count / (precision.nanosecondsPerTick / nanoseconds), false)
       guard !isOver else { throw TickSpan.tooLong(count, unit) }
       ticks = whole
+      isInDays = unit == "d" || unit == "w"
     }
   }
 
