@@ -9,13 +9,12 @@ struct StreamModel {
     var weight: Double?
   }
 
-  /// A window: its start, its end in a stream, the last tick that belongs to it, and whether another one may follow it.
+  /// A window: its start, its end in a stream, and the last tick that belongs to it.
   struct Window {
     var start: Int
     var end: Int
     var lastTick: Int
     var rows: [Row]
-    var isFollowed = true
   }
 
   enum Kind: CaseIterable {
@@ -42,6 +41,8 @@ struct StreamModel {
   static let tableCount = 3
   private(set) var rows: [[Int]: Row] = [:]
   private var latest = 0
+  /// The last written result of each state window, by its table and its start.
+  private var passedStates: [[Int]: String] = [:]
 
   mutating func insert(_ row: Row) {
     rows[[row.table, row.time]] = row
@@ -52,15 +53,29 @@ struct StreamModel {
     rows = rows.filter { !(first...last).contains($0.value.time) }
   }
 
+  /// A state window is written when the watermark passes its last row, and keeps that result while it continues.
+  mutating func endStatement(watermark: Int) {
+    let before: [[Int]: String] = passedStates
+    passedStates = [:]
+    for window in windows(of: .state) {
+      let key: [Int] = [window.rows[0].table, window.start]
+      passedStates[key] = window.lastTick < latest - watermark ? text(window) : before[key]
+    }
+  }
+
   /// The rows of a stream's target, one text for each.
   /// - Parameter watermark: ticks; nil for a stream that writes at once.
   func output(_ kind: Kind, closedWith watermark: Int?) -> [String] {
+    if kind == .state, watermark != nil { return passedStates.values.sorted() }
+    let watermark = watermark.map { kind == .count ? 1_000_000 : $0 }
+    return windows(of: kind).filter { window in watermark.map { window.lastTick < latest - $0 } ?? true }
+      .map(text).sorted()
+  }
+
+  private func windows(of kind: Kind) -> [Window] {
     let sorted = rows.values.sorted { ($0.time, $0.table) < ($1.time, $1.table) }
     let parts = kind.isParted ? (0..<Self.tableCount).map { table in sorted.filter { $0.table == table } } : [sorted]
-    let watermark = watermark.map { kind == .count ? 1_000_000 : $0 }
     return parts.flatMap { windows(kind, $0) }
-      .filter { window in watermark.map { window.isFollowed && window.lastTick < latest - $0 } ?? true }
-      .map(text).sorted()
   }
 
   private func windows(_ kind: Kind, _ rows: [Row]) -> [Window] {
@@ -118,11 +133,7 @@ struct StreamModel {
       }
       skipped = []
     }
-    return windows.enumerated().map { index, rows in
-      var window = plain(rows)
-      window.isFollowed = index < windows.count - 1
-      return window
-    }
+    return windows.map(plain)
   }
 
   private func events(_ rows: [Row]) -> [Window] {

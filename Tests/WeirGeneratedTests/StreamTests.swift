@@ -19,6 +19,7 @@ struct StreamTests {
     for step in 0..<20 {
       let statement = Self.statement(&random, &model)
       try session.evaluate(statement)
+      model.endStatement(watermark: watermark)
       guard step % 4 == 3 else { continue }
       for (index, kind) in StreamModel.Kind.allCases.enumerated() {
         for isClosed in [false, true] {

@@ -92,7 +92,7 @@ import WeirRuntime
     let path = "/home/series/journal0.log"
     var bytes = try disk.contents(of: path)
     let mark = try #require(bytes.firstRange(of: Array("weirmap4".utf8)))
-    bytes[mark.upperBound - 1] += 1
+    bytes[mark.upperBound - 1] = UInt8(ascii: "9")
     try disk.write(bytes, to: path)
     #expect(message { try Life(disk).run("use d") }.contains("newer Weir"))
     #expect(try disk.contents(of: path) == bytes)

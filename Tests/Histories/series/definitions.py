@@ -87,6 +87,11 @@ class Definition:
         return not (self.has_ignore_late or self.has_ignore_update or self.is_on_virtual_table)
 
     @property
+    def writes_passed_windows(self) -> bool:
+        """Whether a state or count window that may continue is written when the watermark passes its last row."""
+        return not self.is_newer and self.kind in ("state", "count") and bool(self.keys) and self.trigger != "at_once"
+
+    @property
     def has_windows(self) -> bool:
         return self.kind not in ("rows", "interp", "period")
 

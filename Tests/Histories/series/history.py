@@ -357,7 +357,6 @@ class StreamCheck:
                 other.source == stream.target and other.has_ignore_update for other in step.streams
             ):
                 changes[stream.target].repeated = self._repeated(stream, change, changes[stream.target], rows, computed)
-                changes[stream.target].overwritten = self._overwritten(stream, change, rows)
             if STATUS in answers and stream.name in self.cuts and "cuts" not in SWITCHED_OFF:
                 if not any(name == stream.name and message for name, _, message in answers[STATUS]):
                     raise Mismatch("a string is cut in silence", f"{STATUS}\n{stream.name} has no message")
@@ -385,6 +384,9 @@ class StreamCheck:
                     # The table cannot be read while a source is missing.
                     change.uncertain.append(old or new)
                 elif values(old) != values(new) or key[0] < step.first_kept:
+                    if stream.has_ignore_update and old and new and key[0] >= step.first_kept:
+                        # The statement has written the values that differ.
+                        new = new.only([column for column in "svw" if getattr(old, column) != getattr(new, column)])
                     (change.inserted if new else change.deleted).append(new or old)
         for key in self.aligned.keys() | step.aligned.keys() if change.relinked and stream.kind != "period" else ():
             # The stream does not process the rows again, but it may read them when it recomputes a window.
@@ -396,17 +398,15 @@ class StreamCheck:
 
     def _input(self, stream: Definition, step: Step, changes: dict) -> tuple[Change, list[Row]]:
         if stream.is_chained:
-            change = changes[stream.source]
-            if stream.has_ignore_update:
-                change = replace(change, inserted=change.overwritten + change.inserted)
-            return change, [*self.target_rows[stream.source].values()]
+            return changes[stream.source], [*self.target_rows[stream.source].values()]
         if stream.name in step.orphans:
             return Change(), []
         if stream.is_on_virtual_table:
             return self._virtual_input(stream, step)
         change, source = step.change, stream.source
         deleted = [row for row in change.deleted if belongs(row, source)]
-        inserted = [row for row in change.inserted if belongs(row, source)]
+        inserted = change.written if stream.has_ignore_update else change.inserted
+        inserted = [row for row in inserted if belongs(row, source)]
         if not stream.has_ignore_update:
             # A row that comes again with the same values is no change.
             inserted = [row for row in inserted if self.rows.get(row.key) != row or row.time < step.first_kept]
@@ -452,16 +452,6 @@ class StreamCheck:
             return False
         following = [window for window in model.runs.get(partition, ()) if window.start > start]
         return any((partition, one.start) in computed or {*one.rows} & {*rows} for one in following[:1])
-
-    def _overwritten(self, stream: Definition, cause: Change, rows: list[tuple]) -> list[Row]:
-        if stream.kind != "rows" or stream.has_composite_key:
-            return []
-        model, tables = self.models[stream.name], {key_of(stream, cells): cells[0] for cells in rows}
-        return [
-            Row(*model.row_result(row.time, row), table, table)
-            for row in model.overwritten(cause.inserted)
-            if (table := tables.get((stream.partition(row), row.time)))
-        ]
 
     def _tables(self, stream: Definition, step: Step) -> list[Row]:
         if stream.is_chained:

@@ -25,6 +25,8 @@ class OlderModel(StreamModel):
         super().__init__(stream)
         self.counted: list[Counted] = []
         self.latest = NEVER
+        self.table_latest: dict[object, int] = {}
+        """The latest time that the stream has had from each table, before the statement."""
         self.history_end = NEVER
         """The last time of the history under `continuous_window_close`."""
         self.earlier: set[tuple] = set()
@@ -35,7 +37,7 @@ class OlderModel(StreamModel):
         self.retired: dict[tuple, list[Row]] = defaultdict(list)
         """The rows that lie only in the final ones."""
         self.windows: dict[tuple, tuple[tuple, bool]] = {}
-        """The result of each window, and whether the window is closed."""
+        """The result of each window, and whether the window is closed, or passed and written like a closed one."""
         self.orphaned: set[tuple] = set()
         """The results among `stale`, before the statement."""
         self.owed: dict[tuple, tuple] = {}
@@ -110,6 +112,10 @@ class OlderModel(StreamModel):
             was_hidden = key not in before or not (before[key][1] or self._shows_open(key[1]))
             if key in self.orphaned and was_hidden and self._shown(key) is None:
                 # The result of a dropped table stays until another window with its start is written.
+                continue
+            if stream.writes_passed_windows and key in self.windows and self._shown(key) is None:
+                # A window that continues keeps its result until the watermark passes it again.
+                allowed[key] = (UNCHANGED,)
                 continue
             allowed[key] = (self._shown(key),)
             if stream.has_delay and not self.windows.get(key, (None, False))[1]:
@@ -213,7 +219,7 @@ class OlderModel(StreamModel):
         for partition in {self.stream.partition(row) for row in rows} if self.stream.keys else ():
             own = [row for row in rows if self.stream.partition(row) == partition]
             expired = [row.time < self.first_kept for row in own]
-            if may_begin and partition not in self.known and any(expired) and not self.stream.has_ignore_late:
+            if may_begin and partition not in self.known and any(expired):
                 self.loading[partition] = NEVER
             if partition in self.loading and not (all(expired) and all(map(self.stream.passes, own))):
                 # It is open at which row the loading ends.
@@ -253,6 +259,8 @@ class OlderModel(StreamModel):
             self._add(row, limit, is_moved=moves_rows)
         for row in change.inserted:
             self.latest = max(self.latest, row.time)
+            self.table_latest[row.table] = max(self.table_latest.get(row.table, NEVER), row.time)
+        self.table_latest = {table: time for table, time in self.table_latest.items() if table not in change.dropped}
 
     def _advance_loading(self, rows: list[Row]) -> None:
         for row in rows:
@@ -275,15 +283,19 @@ class OlderModel(StreamModel):
     def _shows_open(self, start: int) -> bool:
         return self.stream.trigger == "at_once" or start <= self.history_end
 
+    def _may_expire(self, row: Row) -> bool:
+        """`ignore expired 1` tests only a row before the latest one of its own table, so a table may lag."""
+        return self.stream.has_ignore_late and row.time < self.table_latest.get(row.table, NEVER)
+
     def _is_late(self, row: Row, limit: int) -> bool:
         """Whether `ignore expired 1` drops a row that would join no open session, state, event or count."""
-        if not self.stream.has_ignore_late or self.stream.kind == "interval" or row.time >= limit:
+        if not self._may_expire(row) or self.stream.kind == "interval" or row.time >= limit:
             return False
         return not self.joins_open_window(row, self.runs.get(self.stream.partition(row), []))
 
     def _add(self, row: Row, limit: int, is_moved: bool) -> None:
         stream, partition = self.stream, self.stream.partition(row)
-        floor = limit if stream.has_ignore_late and stream.kind == "interval" else NEVER
+        floor = limit if self._may_expire(row) and stream.kind == "interval" else NEVER
         versions = [] if stream.has_ignore_update else [each for each in self.counted if each.row.key == row.key]
         if row.time in self.doubts.uncertain.get(partition, ()):
             for each in versions:
@@ -365,5 +377,6 @@ class OlderModel(StreamModel):
                 # Copies of a row under `ignore update 1` begin several windows at one time.
                 self.doubts.add_row(window.rows[0])
             exists = self.stream.kind != "event" or ends_event(window.rows[-1].v)
-            results[window.start] = self.result(window.end + gap, window.rows) if exists else None, window.is_closed
+            is_due = window.is_closed or (self.stream.writes_passed_windows and window.end < self.threshold())
+            results[window.start] = self.result(window.end + gap, window.rows) if exists else None, is_due
         return results

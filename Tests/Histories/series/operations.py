@@ -220,7 +220,7 @@ class Plan:
         self, places: list[tuple[str, int]], as_lines: bool = False, values: dict | None = None, key: object = None
     ) -> None:
         chance, database = self._chance, self.database
-        parts, inserted, usings = [], [], {}
+        parts, inserted, written, usings = [], [], [], {}
         for table, _ in () if as_lines else places:
             self._family(table)
         for table, time, k in dict.fromkeys((*place, self._second_key() if key is None else key) for place in places):
@@ -260,6 +260,7 @@ class Plan:
                 database.add_child(table, host, g)
             row = database.store(table, time, given)
             inserted.append(row)
+            written.append(row.only(given))
             for version in [*self._earlier_versions(given), given]:
                 using = usings.get(table, "")
                 parts.append(self._line(row, version) if as_lines else self._values(row, version, using))
@@ -271,12 +272,11 @@ class Plan:
             request = f"insert into {' '.join(texts)}"
         if parts:
             reads = any(row.time < database.first_kept for row in inserted)
-            self._add(request, Change(inserted=inserted), reads=reads)
+            self._add(request, Change(inserted=inserted, written=written), reads=reads)
 
     def _earlier_versions(self, given: dict) -> list[dict]:
-        """Other values for the key of a row, earlier in its statement. Only topics and `ignore update 1` see them."""
-        is_seen = self.topics or any(stream.has_ignore_update for stream in self.streams.values())
-        if not self.repeats_keys or is_seen or self._chance.random() < 0.5:
+        """Other values for the key of a row, earlier in its statement. Only topics see them."""
+        if not self.repeats_keys or self.topics or self._chance.random() < 0.5:
             return []
         return [{name: 7 if name in ("s", "v") else value for name, value in given.items()}]
 
@@ -328,7 +328,8 @@ class Plan:
         if rows := [row for row in rows if row.v >= 0]:
             new = [self.database.store(row.tbname, row.time, {"k": row.k, "v": 9 - row.v}) for row in rows]
             condition = f"{self._between(first, last)} and v >= 0"
-            self._add(f"update {table} set v = 9 - v where {condition}", Change(inserted=new))
+            change = Change(inserted=new, written=[row.only(["v"]) for row in new])
+            self._add(f"update {table} set v = 9 - v where {condition}", change)
 
     def _delete(self) -> None:
         table, first, last = self._range()

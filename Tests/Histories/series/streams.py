@@ -136,7 +136,7 @@ class StreamModel:
         if stream.is_newer:
             shows_open = stream.has_delay or stream.has_open_events or stream.kind == "nested"
         else:
-            shows_open = stream.has_delay or stream.trigger == "at_once"
+            shows_open = stream.has_delay or stream.trigger == "at_once" or stream.writes_passed_windows
         for key, (end, *_) in self.shown.items():
             if key[1] >= self.first_kept:
                 continue

@@ -25,6 +25,10 @@ class Row(NamedTuple):
 
     key = property(attrgetter("time", "table", "k"))
 
+    def only(self, columns) -> "Row":
+        """The row with null in its other columns."""
+        return self._replace(**{name: null for name, null in dict(s=None, v=None, w="").items() if name not in columns})
+
 
 @dataclass(frozen=True)
 class Scale:
@@ -89,8 +93,8 @@ class Change:
     """The virtual tables that show other rows without a write, because their sources have changed."""
     repeated: list[Row] = field(default_factory=list)
     """The results that a stream may have written once more, which reading its target cannot tell."""
-    overwritten: list[Row] = field(default_factory=list)
-    """The results that a stream has surely written, and then replaced within the statement."""
+    written: list[Row] = field(default_factory=list)
+    """The inserted rows with only the values that the statement names, which `ignore update 1` counts."""
     uncertain: list[Row] = field(default_factory=list)
     """The rows of which the manual does not say whether, or with which values, a stream counts them from now on."""
 

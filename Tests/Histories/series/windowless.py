@@ -48,19 +48,6 @@ class RowModel(StreamModel):
                 allowed[partition, row.time] = results[-1:] or (None,)
         return allowed
 
-    def overwritten(self, inserted: list[Row]) -> list[Row]:
-        """The rows of the last statement that gave a result until the row of a later table came."""
-        partition, added, rows = self.stream.partition, list(filter(self.stream.passes, inserted)), []
-        for index, row in enumerate(added):
-            # An expired row has no rivals from earlier statements.
-            rivals = self.counted.values() if row.time >= self.first_kept else added
-            winners = {
-                one for one in rivals if one.time == row.time and partition(one) == partition(row) and one.key > row.key
-            }
-            if winners and winners.issubset(added[index:]):
-                rows.append(row)
-        return rows
-
 
 class PointModel(RowModel):
     """`interp` has a point at each multiple of its step between the first and the last row of a partition."""

@@ -6,8 +6,10 @@ extension SeriesSite {
   /// Writes effects to the journal as one record, and applies them.
   /// - Precondition: the statement has checked them.
   /// - Throws: `.io`, `.memory`. Nothing has changed then, unless the error says that the outcome is unknown.
-  func commit(_ effects: [SeriesEffect]) throws {
-    guard !effects.isEmpty else { return }
+  /// - Returns: as `apply`.
+  @discardableResult
+  func commit(_ effects: [SeriesEffect]) throws -> Int {
+    guard !effects.isEmpty else { return 0 }
     if hasRefusedDatabases { for effect in effects { try store(changedBy: effect)?.requireReadable() } }
     let record: Int
     do { record = try self.record(effects) } catch let error as KernelError where error.cause == .diskFull {
@@ -16,7 +18,7 @@ extension SeriesSite {
     }
     var isUndone = false
     do {
-      try SeriesSite.whole {
+      return try SeriesSite.whole {
         try apply(effects) { count, _ in
           let applied = count == 0 ? nil : JournalRecord.effects(Array(effects[..<count]), now: now).encoded()
           isUndone = journal?.amend(record, to: applied) != false && count == 0
@@ -36,9 +38,11 @@ extension SeriesSite {
   ///   - isOfImage: whether the effects restore an image, which gives topics no messages.
   ///   - failed: is given the number of effects that have taken place and the one that has failed, before the error is
   ///     thrown. Inserts that follow each other take place together, or not at all.
+  /// - Returns: the number of inserted rows that later rows of these effects have replaced.
+  @discardableResult
   func apply(
     _ effects: [SeriesEffect], isOfImage: Bool = false, failed: (Int, SeriesEffect) -> Void = { _, _ in }
-  ) throws {
+  ) throws -> Int {
     var (changes, count, present): ([SeriesChange], Int, Int) = ([], 0, 0)
     var grown: [GrownFamily] = []
     let scanned = scannedDelete(among: effects)
@@ -82,6 +86,7 @@ extension SeriesSite {
     if changes.isEmpty || scanned != nil { writeMessages() } else { try announce(changes) }
     if scanned != nil { try network.announce(deletions, now: now) }
     try followTags(after: effects)
+    return SeriesChange.repeatedKeyCount(changes)
   }
 
   /// A super table to which an insert adds children, and the number of its members before.
@@ -341,6 +346,7 @@ extension SeriesSite {
       stream.target.isOwned = isOwned
       stream.target.loss = loss
       return
+    case .renewRowRules(let pairs): return stream.renewRowRules(from: pairs, now: now)
     case .withhold(let step): return stream.withheld.append(step)
     case .release: return stream.withheld.discardFirst()
     case .pause:

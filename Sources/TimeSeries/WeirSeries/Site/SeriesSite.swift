@@ -109,6 +109,7 @@ package final class SeriesSite: @unchecked Sendable {
     network.didChange = { [unowned self] in try logRows(of: $0) }
     network.didSuspend = { [unowned self] in recordSuspension(of: $0) }
     network.didLose = { [unowned self] in reportLoss(of: $0) }
+    network.didIgnoreRows = { [unowned self] in reportIgnoredRows(of: $0) }
     network.widen = { [unowned self] stream, changes in
       let effects = changes.map { SeriesEffect.alter(SeriesPath(stream.targetDatabase, stream.targetName), $0) }
       guard !effects.isEmpty else { return }

@@ -11,6 +11,7 @@ final class HistoryLoad {
   let reach: Int64
   private let target: RowStore
   private let ignoresUpdates: Bool
+  private let takesWrittenValues: Bool
 
   /// The input that the stream has not taken yet.
   private var steps: [StreamStep] = []
@@ -33,6 +34,7 @@ final class HistoryLoad {
     reach = stream.core.reach
     target = stream.target.store
     ignoresUpdates = stream.options.ignoresUpdates
+    takesWrittenValues = stream.takesWrittenValues
     // The history itself is in memory, so the steps may take as much again.
     rowsMax = max(source.store.rowCount, 1 << 21)
   }
@@ -45,7 +47,10 @@ final class HistoryLoad {
     if needsStatements || !part.replaced.isEmpty || !part.deleted.isEmpty { needsCheckpoint = true }
     rowCount += Self.stepRows + part.inserted.count + part.replaced.count + part.deleted.count
     guard rowCount <= rowsMax else { return outdate() }
-    do { steps.append(StreamStep(.input(try lock.released { try source.input(of: part) }), now: now)) } catch {
+    do {
+      let input: StreamInput = try lock.released { try source.input(of: part, asWritten: takesWrittenValues) }
+      steps.append(StreamStep(.input(input), now: now))
+    } catch {
       // The writer has stored its rows, so the next attempt reads them from the table.
       outdate()
     }

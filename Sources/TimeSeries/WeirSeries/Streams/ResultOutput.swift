@@ -90,7 +90,7 @@ final class ResultOutput: WindowOutput {
   func renumber(_ number: (Int) -> Int?) { closing = closing.renumbered(number) }
 
   func schedule(_ core: WindowStreamCore, _ window: SeriesWindow, in partition: Int, _ limit: Int64) {
-    // A state or count window that the watermark has passed waits for rows instead.
+    // A state or count window that the watermark has passed closes only with further rows.
     guard case let tick = core.query.program.closingTick(of: window), tick >= limit else { return }
     closing.insert(DueWindow(time: tick, partition: partition, start: window.start))
   }
@@ -113,7 +113,9 @@ final class ResultOutput: WindowOutput {
 
   func showsUnfinished(_ core: WindowStreamCore, _ place: Int, in partition: Int, _ limit: Int64) -> Bool { false }
 
-  func keepsEarlyResult(_ core: WindowStreamCore, _ start: Int64, in partition: Int) -> Bool { false }
+  func keepsEarlyResult(_ core: WindowStreamCore, _ start: Int64, in partition: Int) -> Bool {
+    core.options.writesPassedWindows
+  }
 
   // MARK: Gaps
 

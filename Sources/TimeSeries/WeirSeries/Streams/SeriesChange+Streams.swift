@@ -14,8 +14,15 @@ extension SeriesChange {
       joined[place].inserted = joined[place].inserted.lowerBound..<change.inserted.upperBound
       joined[place].replaced += change.replaced
       joined[place].deleted += change.deleted
+      joined[place].omissions += change.omissions
     }
     return joined
+  }
+
+  /// The number of inserted rows whose key came again within some changes.
+  static func repeatedKeyCount(_ changes: [SeriesChange]) -> Int {
+    guard changes.contains(where: { !$0.replaced.isEmpty }) else { return 0 }
+    return joined(changes).reduce(0) { count, change in count + change.replaced.count(where: change.inserted.contains) }
   }
 
   /// Treats the deleted rows whose key is among the inserted ones as replaced.
@@ -28,7 +35,7 @@ extension SeriesChange {
 
   /// The change to all tables of the store.
   var whole: StreamChange {
-    StreamChange(inserted: RowNumbers(inserted), replaced: replaced, deleted: deleted)
+    StreamChange(inserted: RowNumbers(inserted), replaced: replaced, deleted: deleted, omissions: omissions)
   }
 
   /// The change to the tables of one source.
@@ -63,7 +70,7 @@ extension SeriesChange {
       if let place = places[table] { return body(&parts[place].change) }
       guard isWanted(table) else { return }
       places[table] = parts.count
-      parts.append((table, StreamChange()))
+      parts.append((table, StreamChange(omissions: omissions)))
       body(&parts[parts.count - 1].change)
     }
     for row in inserted { change(row) { $0.inserted.add(row) } }

@@ -22,6 +22,8 @@ struct StreamStep {
     case relink(TableState, SeriesSource.Rows)
     /// Saves the core for `resume stream ignore untreated`.
     case pause
+    /// Since format 9: see `SeriesStream.renewRowRules`.
+    case tableTicks([Word])
   }
 
   let work: Work
@@ -34,7 +36,7 @@ struct StreamStep {
   var mayBeLong: Bool {
     switch work {
     case .input, .wake, .retag: true
-    case .history, .output, .recalculate, .otherTags, .missingRows, .drop, .release, .relink, .pause: false
+    case .history, .output, .recalculate, .otherTags, .missingRows, .drop, .release, .relink, .pause, .tableTicks: false
     }
   }
 
@@ -119,6 +121,7 @@ extension SeriesStream {
       case .release(let tables): try releaseFinalRows(around: tables, now: step.now)
       case .relink(let table, let rows): try keepEvicted(rows, of: table, now: step.now)
       case .pause: pause?.state = savedState()
+      case .tableTicks(let pairs): core.windows?.keepTableTicks(from: pairs)
       }
     }
   }

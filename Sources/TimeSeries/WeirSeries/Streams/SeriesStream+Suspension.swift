@@ -31,7 +31,7 @@ extension SeriesStream {
   /// - Returns: nil for a suspended stream, which notes only their timestamps.
   func input(of change: StreamChange, sharing shared: SharedRows?, now: Int64) -> StreamInput? {
     if suspension == nil {
-      do { return try source.input(of: change, sharing: shared) } catch {
+      do { return try source.input(of: change, asWritten: takesWrittenValues, sharing: shared) } catch {
         handle(IncompleteState(cause: error), now: now)
       }
     }
@@ -138,7 +138,7 @@ extension StreamStep {
     case .input(let input): input.earliestTick
     case .history(let rows): rows.earliestTick
     case .recalculate(let ticks): ticks.lowerBound
-    case .wake, .output, .otherTags, .missingRows, .retag, .drop, .release, .relink, .pause: .max
+    case .wake, .output, .otherTags, .missingRows, .retag, .drop, .release, .relink, .pause, .tableTicks: .max
     }
   }
 }

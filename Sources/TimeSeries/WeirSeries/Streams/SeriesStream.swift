@@ -21,6 +21,10 @@ final class SeriesStream {
   var bindings = BindingResults()
   /// See `noteCollision`.
   var hasNotedCollision = false
+  /// See `SeriesStream+RowRules`. False for a stream that has neither option.
+  var hasPresentRowRules = false
+  /// A greater `ignoredRowCount` gives the notice. It is `Int.max` after that.
+  var quietIgnoredCount: Int = 0
   /// Whether its input comes from the journal.
   var isReplaying = false
   /// Whether it waits for `resume stream`: see `RecoveryAttempts`.
@@ -93,7 +97,9 @@ final class SeriesStream {
   /// Why something could not be computed the last time; nil when everything could.
   private(set) var failure: String?
   /// What `ins_streams` tells of the stream; nil where all is well.
-  var message: String? {
+  var message: String? { errorText ?? (ignoredRowCount > 0 ? "the stream \(ignoredRowsText)" : nil) }
+  /// The reason why the stream does not work, or has lost results.
+  var errorText: String? {
     if let holdReason { return holdReason }
     return lostSourceReason ?? (core as? EventStreamCore)?.failure?.text ?? failure ?? target.loss
       ?? (core.unfilledGap == nil ? nil : StreamGap.reason)
@@ -382,6 +388,7 @@ final class SeriesStream {
   /// - Parameter first: the tick from which the stream will get the stored rows.
   func beginRebuilding(from first: Int64, now: Int64) {
     core = core.emptied(now: now)
+    if hasPresentRowRules { core.windows?.keepTableTicks(from: []) }
     target.forgetChildren()
     let expiry = expiry(now: now)
     core.rereadSource?.ledger.expiry = expiry

@@ -8,6 +8,7 @@ struct StreamChange {
   /// Rows whose key came again; they may be among `inserted`.
   var replaced: [Int] = []
   var deleted: [Int] = []
+  var omissions: [SeriesChange.Omission] = []
 
   var isNothing: Bool { inserted.isEmpty && replaced.isEmpty && deleted.isEmpty }
 
@@ -15,7 +16,7 @@ struct StreamChange {
     if rows.isEmpty { return self }
     return StreamChange(
       inserted: RowNumbers(inserted.map { $0 }.filter { !rows.contains($0) }),
-      replaced: replaced.filter { !rows.contains($0) }, deleted: deleted)
+      replaced: replaced.filter { !rows.contains($0) }, deleted: deleted, omissions: omissions)
   }
 }
 
@@ -23,7 +24,7 @@ struct StreamChange {
 struct StreamInput {
   var deleted: SeriesSource.Rows?
   var replaced: SeriesSource.Rows?
-  /// All rows that came, in the order in which they came.
+  /// All rows that came, in the order in which they came. With `SeriesStream.takesWrittenValues` it equals `stored`.
   var inserted: SeriesSource.Rows
   /// Of several rows with one key the last one.
   var stored: SeriesSource.Rows

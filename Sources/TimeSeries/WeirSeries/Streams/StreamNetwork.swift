@@ -52,6 +52,8 @@ final class StreamNetwork {
   var didRemove: (SeriesStream) -> Void = { _ in }
   /// Called once for each new `StreamTarget.loss`.
   var didLose: (SeriesStream) -> Void = { _ in }
+  /// Called when a stream first ignores a late row. Replay calls it again.
+  var didIgnoreRows: (SeriesStream) -> Void = { _ in }
   /// Lengthens strings of a stream's target.
   var widen: (SeriesStream, [SchemaChange]) throws -> Void = { _, _ in }
   /// Whether another process writes the journal.
@@ -311,11 +313,10 @@ final class StreamNetwork {
         changed += try announceRows(of: store, now: now)
       } else {
         // The rows that have waited go along, so that the table is not ahead of what the streams are given.
-        let inserted = min(store.announcedCount, change.inserted.lowerBound)..<store.count
-        let whole = SeriesChange(store: store, inserted: inserted, replaced: change.replaced, deleted: change.deleted)
+        change.inserted = min(store.announcedCount, change.inserted.lowerBound)..<store.count
         forgetNote(of: store)
         store.announcedCount = store.count
-        changed += try announce(whole, to: known, now: now)
+        changed += try announce(change, to: known, now: now)
       }
     }
     for stream in changed where writesAtOnce(stream) { try publish(stream, now: now) }
@@ -486,6 +487,10 @@ final class StreamNetwork {
     if stream.target.isLossNew {
       stream.target.isLossNew = false
       didLose(stream)
+    }
+    if stream.ignoredRowCount > stream.quietIgnoredCount {
+      stream.quietIgnoredCount = .max
+      didIgnoreRows(stream)
     }
     if stream.isDirty { owedSince = min(owedSince, lock.holder.now) }
     if stream.isDirty, !stream.isWaiting {

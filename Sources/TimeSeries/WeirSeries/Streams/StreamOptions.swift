@@ -26,6 +26,8 @@ struct StreamOptions {
   var ignoresExpired = false
   var ignoresUpdates = false
   var fillsHistory = false
+  /// Whether a state or count window is written when the watermark passes its last row, although it may continue.
+  var writesPassedWindows = false
 
   init() {}
 

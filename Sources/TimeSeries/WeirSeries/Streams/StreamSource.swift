@@ -93,7 +93,8 @@ final class StreamSource {
   }
 
   /// The rows of a change of the head.
-  func input(of change: StreamChange, sharing shared: SharedRows? = nil) throws -> StreamInput {
+  /// - Parameter asWritten: see `SeriesStream.takesWrittenValues`.
+  func input(of change: StreamChange, asWritten: Bool, sharing shared: SharedRows? = nil) throws -> StreamInput {
     let inserted = try read(change.inserted, sharing: shared)
     guard !change.replaced.isEmpty || !change.deleted.isEmpty else {
       return StreamInput(deleted: nil, replaced: nil, inserted: inserted, stored: inserted)
@@ -106,9 +107,11 @@ final class StreamSource {
       let rows = rows.filter { $0 < new }
       return rows.isEmpty ? nil : try read(RowNumbers(rows))
     }
+    var last = stored.count == change.inserted.count ? inserted : try read(stored)
+    if asWritten, !stored.isEmpty { last = try written(stored, by: change, last) }
     return StreamInput(
-      deleted: try old(change.deleted), replaced: try old(change.replaced), inserted: inserted,
-      stored: stored.count == change.inserted.count ? inserted : try read(stored))
+      deleted: try old(change.deleted), replaced: try old(change.replaced), inserted: asWritten ? last : inserted,
+      stored: last)
   }
 
   private func values(of column: SeriesColumn, at place: Int, in rows: RowNumbers) throws -> Vector {

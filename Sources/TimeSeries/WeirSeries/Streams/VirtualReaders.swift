@@ -271,7 +271,8 @@ final class VirtualReaders {
         return counted?.contains(RowLedger.Key(time: tick, table: table)) == true
       }
     }
-    return try difference(from: try aligned(earlier), to: new, used: used, expiry: expiry)
+    let written: Range<Int> = stream.takesWrittenValues ? 1..<stream.source.source.valueCount : 0..<0
+    return try difference(from: try aligned(earlier), to: new, used: used, written: written, expiry: expiry)
   }
 
   /// The rows that a stored table had before a change, at the times of its `present` rows and of the change.
@@ -288,9 +289,11 @@ final class VirtualReaders {
     return all
   }
 
-  /// - Parameter expiry: an earlier row counts even without a change, because a flush may have removed the old one.
+  /// - Parameters:
+  ///   - written: the columns that are null in a new row unless the statement has changed them.
+  ///   - expiry: an earlier row counts even without a change, because a flush may have removed the old one.
   private func difference(
-    from old: SeriesSource.Rows, to new: SeriesSource.Rows, used: Set<Int>, expiry: Int64
+    from old: SeriesSource.Rows, to new: SeriesSource.Rows, used: Set<Int>, written: Range<Int>, expiry: Int64
   ) throws -> StreamInput? {
     let (oldTimes, newTimes) = (old.columns[0].words, new.columns[0].words)
     let predecessors = AlignedRows.positions(of: newTimes, in: oldTimes)
@@ -306,7 +309,15 @@ final class VirtualReaders {
       try part.keep(indices)
       return part
     }
-    let (replaced, rows) = (inserted.map { predecessors[$0] }.filter { $0 >= 0 }, try part(new, inserted))
+    let replaced: [Int] = inserted.map { predecessors[$0] }.filter { $0 >= 0 }
+    var rows: SeriesSource.Rows = try part(new, inserted)
+    for column in written where used.contains(column) && !replaced.isEmpty {
+      let changed: [Int] = inserted.map { row in
+        guard predecessors[row] >= 0, newTimes[row] >= expiry else { return row }
+        return Scalar(new.columns[column], at: row) == Scalar(old.columns[column], at: predecessors[row]) ? -1 : row
+      }
+      rows.columns[column] = try new.columns[column].gather(changed)
+    }
     return StreamInput(
       deleted: deleted.isEmpty ? nil : try part(old, deleted),
       replaced: replaced.isEmpty ? nil : try part(old, replaced), inserted: rows, stored: rows)

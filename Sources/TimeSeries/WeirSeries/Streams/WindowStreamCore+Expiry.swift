@@ -155,7 +155,8 @@ extension WindowStreamCore {
 
   /// Whether the new partitions of an input may be loading history.
   private func mayLoad(_ input: StreamInput) -> Bool {
-    !query.keys.isEmpty && !options.ignoresExpired && !input.isMove && input.deleted == nil
+    guard !options.ignoresExpired || tableTicks != nil else { return false }
+    return !query.keys.isEmpty && !input.isMove && input.deleted == nil
   }
 
   /// Notes how far the partitions have come that are loading history.
@@ -266,8 +267,9 @@ extension WindowStreamCore {
   /// Whether a result depends on the window before it, however long ago that has expired.
   var readsFinalNeighbours: Bool { readsPreviousInterval || keepsAllWindows }
 
-  /// Whether a dropped table takes rows along that tell where the final windows end.
-  var remembersFinalEnds: Bool { book.dropsShortenFinalWindows }
+  /// Whether a dropped table takes rows along that tell where the final windows end. Count windows need that only
+  /// where a table that is created again may lag.
+  var remembersFinalEnds: Bool { book.dropsShortenFinalWindows || tableTicks != nil && query.program.rule.isCount }
 
   /// Keeps the final windows of some partitions as long as they are now, whichever rows they lose.
   func rememberFinalEnds(in partitions: [Int], now: Int64) throws {

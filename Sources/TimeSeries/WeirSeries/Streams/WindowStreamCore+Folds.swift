@@ -59,9 +59,10 @@ extension WindowStreamCore {
     }
     let ignoresLateRows = options.ignoresExpired && input.deleted == nil
     for rows in input.allRows where rows.earliestTick < end {
-      for (time, partition) in zip(rows.ticks, try knownPartitions(of: rows, now: now))
-      where time < end && partition >= 0 {
-        if !ignoresLateRows || !book.isExpired(time, partition, limit) { note(time...time, in: partition) }
+      let partitions: [Int] = try knownPartitions(of: rows, now: now)
+      for (row, time) in rows.ticks.enumerated() where time < end && partitions[row] >= 0 {
+        let isTested: Bool = ignoresLateRows && mayExpire(time, of: rows.tables[row])
+        if !isTested || !book.isExpired(time, partitions[row], limit) { note(time...time, in: partitions[row]) }
       }
     }
     // A row that was counted under other values may be in any partition.

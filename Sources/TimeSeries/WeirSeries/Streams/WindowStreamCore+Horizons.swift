@@ -77,6 +77,7 @@ extension WindowStreamCore {
     let candidates = ledger.mayHaveMovedRows(of: dropped) ? nil : try partitions(of: tables)
     try forgetRows(of: dropped.contains, among: candidates, now: now)
     ledger.forget(dropped)
+    tableTicks?.forget(dropped)
   }
 
   /// The partitions that the tags of some tables give; nil where their rows may be in any.
@@ -166,7 +167,7 @@ extension WindowStreamCore {
       let spread = isRemoved ? spreadTables(of: rows) : []
       for (key, partition) in zip(rows.ledgerKeys(query.encoder), try knownPartitions(of: rows, now: now)) {
         let (time, horizon) = (firstChanged(key.time), states[partition].horizon)
-        let isIgnored = options.ignoresExpired && !isDeleted && time < limit
+        let isIgnored = options.ignoresExpired && !isDeleted && time < limit && mayExpire(key.time, of: key.table)
         if isIgnored, book.ignoresRow(at: time, in: partition, horizon, limit) { continue }
         if spread.contains(key.table) { earliestOfAll = min(earliestOfAll, time) }
         guard let horizon, time < horizon.safeTick else { continue }

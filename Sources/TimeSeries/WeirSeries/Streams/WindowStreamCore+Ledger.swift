@@ -9,9 +9,11 @@ extension WindowStreamCore {
     guard options.ignoresExpired || options.ignoresUpdates || !ledger.formerTags.isEmpty, keepsLedger else { return }
     // An earlier row lies in a closed window, which keeps the version that it has counted.
     let lateEnds = (options.ignoresExpired ? threshold : nil).map(book.lateEnds) ?? (closed: .min, shared: .min)
+    /// - Parameter end: `Int64.max` for all rows.
     func part(_ rows: SeriesSource.Rows, before end: Int64) throws -> SeriesSource.Rows? {
+      guard end < .max else { return rows }
       guard rows.earliestTick < end || rows.earliestTick <= ledger.lastRetaggedTick else { return nil }
-      return try rows.selecting { $0 < end || ledger.tags(at: $0, of: $1) != nil }
+      return try rows.selecting { $0 < end && mayExpire($0, of: $1) || ledger.tags(at: $0, of: $1) != nil }
     }
     let hasCopies = options.ignoresUpdates && input.stored.count < input.inserted.count
     try mark(

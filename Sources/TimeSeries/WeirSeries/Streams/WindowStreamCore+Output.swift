@@ -43,8 +43,36 @@ extension WindowStreamCore {
   var hasMoreOutput: Bool { output.hasMoreResults }
   var wakeTime: Int64 { agenda.clockRule.wakeTime }
 
-  /// Output that the clock has made due must not show the rows of later statements.
-  var hasComputedOutput: Bool { !agenda.clockRule.due.isEmpty || !agenda.clockRule.passed.isEmpty }
+  /// Output that the clock has made due must not show the rows of later statements. Early output takes memory.
+  var hasComputedOutput: Bool {
+    !agenda.clockRule.due.isEmpty || !agenda.clockRule.passed.isEmpty
+      || options.writesPassedWindows && earlyOutputs.count >= Self.earlyOutputsMax
+  }
+
+  private static let earlyOutputsMax: Int = 256
+
+  /// Whether an input may open a window again whose result stays then, so that it has to be computed before.
+  func mayReopenResults(with input: StreamInput, now: Int64) throws -> Bool {
+    let hasDelay: Bool = if case .maxDelay = options.trigger { true } else { false }
+    guard hasDelay || options.writesPassedWindows, let limit = threshold else { return false }
+    if lateEffect(of: input, from: input.earliestTick) == .bounds { return true }
+    guard options.writesPassedWindows else { return false }
+    collectChanges()
+    let hasPassedMore: Bool = output.closing.first.map { $0.time < limit } ?? false
+    guard hasPassedMore || !agenda.changes.isEmpty else { return false }
+    return try Set(knownPartitions(of: input.inserted, now: now)).contains { partition in
+      guard partition >= 0, case let place = book.firstOpenPlace(in: partition, limit),
+        place < book.windowCount(of: partition)
+      else { return false }
+      let window: SeriesWindow = book.window(place, of: partition)
+      return isPassed(window, limit) && (hasPassedMore || agenda.changes.contains(window.start, in: partition))
+    }
+  }
+
+  /// Whether a window is written although it may continue.
+  func isPassed(_ window: SeriesWindow, _ limit: Int64) -> Bool {
+    options.writesPassedWindows && query.program.closingTick(of: window) < limit
+  }
 
   func wake(now: Int64) throws {
     try lowerHorizons(before: [:], now: clock.precision.ticks(ofNanoseconds: now))
@@ -135,7 +163,7 @@ extension WindowStreamCore {
       return isDue && output.showsUnfinished(self, place, in: partition, limit) ? .shown : .hidden
     }
     if case .atOnce = options.trigger { return .shown }
-    if book.isClosed(window, at: place, in: partition, limit) { return .shown }
+    if book.isClosed(window, at: place, in: partition, limit) || isPassed(window, limit) { return .shown }
     output.schedule(self, window, in: partition, limit)
     switch options.trigger {
     case .maxDelay: return due.contains(WindowID(partition: partition, start: window.start)) ? .shown : .unchanged

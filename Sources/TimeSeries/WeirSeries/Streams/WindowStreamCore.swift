@@ -23,6 +23,8 @@ final class WindowStreamCore: StreamCore {
   var cachedWakeTime: Int64?
   /// See `WindowStreamCore+Removal`.
   var removedPartitions = RemovedPartitions()
+  /// Nil unless the stream ignores late rows, and lets its tables lag.
+  var tableTicks: TableTicks?
   /// No result of a dropped table starts after this tick.
   var lastDroppedTick = Int64.min
   /// During a step that comes near final windows: which ones these are.
@@ -71,7 +73,7 @@ final class WindowStreamCore: StreamCore {
   var dependsOnStatements: Bool {
     if case .maxDelay = options.trigger { return true }
     return options.ignoresExpired || options.ignoresUpdates || readsClock || agenda.clockRule.isForced
-      || historyEnd != nil
+      || historyEnd != nil || options.writesPassedWindows
   }
 
   var needsOnlyRows: Bool { if case .maxDelay = options.trigger { false } else { !agenda.clockRule.isForced } }
@@ -171,10 +173,8 @@ final class WindowStreamCore: StreamCore {
   }
 
   func take(_ input: StreamInput, now: Int64) throws {
-    // With `max_delay`, a closed window keeps its result if it opens again, so it has to be written before.
-    if case .maxDelay = options.trigger, lateEffect(of: input, from: input.earliestTick) == .bounds {
-      try computeEarly(now: now)
-    }
+    if try mayReopenResults(with: input, now: now) { try computeEarly(now: now) }
+    defer { tableTicks?.note(input.inserted) }
     try restoreRemovedPartitions(for: input, now: now)
     let knownCount = book.keys.count
     let (admitted, final) = try admit(input, now: now)
@@ -221,8 +221,10 @@ final class WindowStreamCore: StreamCore {
     if agenda.clockRule.isForced { noteChanged([input.deleted, input.replaced], now) }
     intake.ignoresExpired = options.ignoresExpired
     try output.takeNewRows(self) {
-      if let replaced = input.replaced, !options.ignoresUpdates { try remove(replaced, intake) }
-      try add(options.ignoresUpdates ? input.inserted : input.stored, intake, now)
+      if let replaced = input.replaced, !options.ignoresUpdates {
+        try forEachPart(of: replaced, intake) { try remove($0, $1) }
+      }
+      try forEachPart(of: options.ignoresUpdates ? input.inserted : input.stored, intake) { try add($0, $1, now) }
     }
     let times = input.inserted.columns[query.encoder.timeColumn]
     let ticks = times.pointer(Int64.self)

@@ -202,8 +202,7 @@ package final class PreparedInsert {
           part.newChildren.flatMap { options.effects(for: SeriesPath(part.database.name, $0.name)) }
         }
       }
-      try site.store(parts, further: further)
-      return parts.reduce(0) { $0 + $1.rows.count }
+      return try site.store(parts, further: further)
     }
   }
 

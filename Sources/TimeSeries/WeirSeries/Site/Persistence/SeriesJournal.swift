@@ -37,9 +37,11 @@ final class SeriesJournal {
   /// The size of the file below which a failed renewal is not tried again.
   private var retryBytes = 0
 
-  /// The mark of the file is `weirmap4` for format 6, `weirmap3` for formats 4 and 5, `weirmap2` for format 3, and
-  /// `weirmap1` for format 2.
-  private static let version = 4
+  /// The mark of the file is `weirmap5` for an image of format 9, `weirmap4` for formats 6 to 8, `weirmap3` for
+  /// formats 4 and 5, `weirmap2` for format 3, and `weirmap1` for format 2.
+  private static let version = 5
+  /// The first version with the present `JournalLayout`. The first journal has no image, so it keeps this mark.
+  private static let layoutVersion = 4
   static let format = JournalLayout.presentFormat
   /// The first version whose records are effects.
   private static let effectsVersion = 2
@@ -102,10 +104,11 @@ final class SeriesJournal {
   ///   - tell: gets a notice if the disk refuses the `JournalSpare`; nil for an image that needs none.
   ///   - image: adds the records of the image.
   static func draft(
-    in directory: String, _ disk: any Disk, tell: ((String) -> Void)?,
+    in directory: String, _ disk: any Disk, isFirst: Bool = false, tell: ((String) -> Void)?,
     _ image: ((UnsafeRawBufferPointer) throws -> Void) throws -> Void
   ) throws -> SharedLog {
-    let log = try SharedLog.create(FilePath.join(directory, draftName), on: disk, identity: identity, version: version)
+    let log = try SharedLog.create(
+      FilePath.join(directory, draftName), on: disk, identity: identity, version: isFirst ? layoutVersion : version)
     try image { try log.append($0) }
     try JournalRecord.imageEnd.encoded().withUnsafeBytes { try log.append($0) }
     try log.sync()
@@ -116,8 +119,8 @@ final class SeriesJournal {
   /// Makes the spare of a damaged first journal, unless another release has written that. All first journals of one
   /// format begin with the same bytes.
   static func makeFirstSpare(in directory: String, on disk: any Disk, tell: @escaping (String) -> Void) throws {
-    guard try markedVersion(ofDamaged: path(directory, 0), on: disk) == version else { return }
-    _ = try draft(in: directory, disk, tell: tell) { _ in }
+    guard try markedVersion(ofDamaged: path(directory, 0), on: disk) >= layoutVersion else { return }
+    _ = try draft(in: directory, disk, isFirst: true, tell: tell) { _ in }
     try JournalSpare(directory: directory, disk: disk).name(0)
     try disk.remove(FilePath.join(directory, draftName))
   }
@@ -139,7 +142,7 @@ final class SeriesJournal {
   /// Begins a journal without databases.
   static func create(in directory: String, on disk: any Disk) throws -> SeriesJournal {
     try onDisk { try disk.makeDurableDirectories(directory) }
-    let log = try draft(in: directory, disk, tell: nil) { _ in }
+    let log = try draft(in: directory, disk, isFirst: true, tell: nil) { _ in }
     try name(log, 0, in: directory, disk)
     let journal = SeriesJournal(directory, disk, log, number: 0, imageBytes: log.byteCount)
     journal.isNameDurable = false
@@ -213,7 +216,7 @@ final class SeriesJournal {
     fileprivate mutating func take(_ bytes: UnsafeRawBufferPointer, at place: FilePlace, _ replay: Replay) throws {
       let record = try JournalRecord(bytes, at: place)
       if case .imageEnd = record { imageBytes = place.offset }
-      try replay(record, place, version < SeriesJournal.version ? version + 1 : SeriesJournal.format)
+      try replay(record, place, version < SeriesJournal.layoutVersion ? version + 1 : SeriesJournal.format)
     }
   }
 
@@ -281,7 +284,7 @@ final class SeriesJournal {
 
   /// Whether an earlier release began the file. One of format 3 takes all effects except the options of tables, so a
   /// full disk or a damaged segment, which prevents a new image, does not prevent the drop that removes the cause.
-  var hasEarlierFormat: Bool { log.version < SeriesJournal.version }
+  var hasEarlierFormat: Bool { log.version < SeriesJournal.layoutVersion }
 
   /// Whether the file may differ from the databases, because a write or a statement has failed.
   var needsRepair: Bool { log.isBroken || isOutdated }

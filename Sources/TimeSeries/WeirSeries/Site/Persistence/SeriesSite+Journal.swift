@@ -134,7 +134,8 @@ extension SeriesSite {
   ) throws -> JournalStatement {
     var definition = JournalStatement(
       text: text, now: now, zone: zone(of: session).name, database: session.timeSeriesDatabase ?? "",
-      variables: try JournalStatement.scriptValues(of: text, variables, in: session), rules: rules)
+      variables: try JournalStatement.scriptValues(of: text, variables, in: session),
+      rules: min(rules, session.legacy.format))
     if reading != .script { try definition.keep(setting: JournalStatement.readingName, reading.rawValue) }
     try definition.keepHostFunctions(of: session)
     return definition

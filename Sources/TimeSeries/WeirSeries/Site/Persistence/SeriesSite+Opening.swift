@@ -42,6 +42,9 @@ extension SeriesSite {
     segments.endReplay(removesItsFiles: false)
     if attempts?.holdsStreams == true, !streams.isEmpty { tell("streams are held: \(SeriesStream.recoveryHoldReason)") }
     releaseStreams()
+    // Only a new image has the mark by which an earlier release knows that it cannot read the new rules.
+    let hasNewRules: Bool = streams.contains(where: \.hasFormerRowRules)
+    renewRowRules()
     for stream in streams where stream.bindings.collision != nil {
       stream.noteCollision()
       network.note(stream)
@@ -52,7 +55,7 @@ extension SeriesSite {
     removeDroppedSegments()
     segments.makeReserve()
     findNextExpiry()
-    guard let journal, !journal.isWritable || journal.hasEarlierFormat || hasFlushed else { return }
+    guard let journal, !journal.isWritable || journal.hasEarlierFormat || hasFlushed || hasNewRules else { return }
     do { try complete(try beginFlush(.routine)) } catch {
       // The old file has everything and can be read. A write that needs a new one tries again, and reports the error.
     }

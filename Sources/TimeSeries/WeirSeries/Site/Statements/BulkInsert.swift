@@ -23,9 +23,10 @@ struct BulkInsert {
   func insert(_ rows: TableSnapshot, into target: SeriesSite.Found, columns: [String]?) throws {
     session.matchedRowCount = rows.rowCount
     guard rows.rowCount > 0 else { return }
-    try site.store(rows.rowCount, in: target.database) {
+    let keyCount: Int = try site.store(rows.rowCount, in: target.database) {
       try site.lock.released { [try checkedPart(rows, for: target, columns: columns)] }
     }
+    if session.prefersTimeSeries { session.matchedRowCount = keyCount }
   }
 
   /// Adds the result of a query, whose timestamps are in UTC.

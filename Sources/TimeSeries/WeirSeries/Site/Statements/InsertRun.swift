@@ -92,7 +92,7 @@ final class InsertRun {
     if site.schemaVersion != schemaVersion || !written.areConstant {
       try (convertedDrafts + drafts).forEach(requireUnchanged)
     }
-    try site.store(rowCount, in: database, further: options) {
+    let keyCount = try site.store(rowCount, in: database, further: options) {
       let check: InsertCheck = InsertCheck(zone: site.zone(of: owner.session))
       try site.lock.released {
         try convertValues()
@@ -101,7 +101,8 @@ final class InsertRun {
       isChecked = true
       return parts
     }
-    owner.session.matchedRowCount = rowCount
+    // TDengine's clients count the rows with one key as one.
+    owner.session.matchedRowCount = owner.session.prefersTimeSeries ? keyCount : rowCount
   }
 
   /// Runs the first pass, and then `last`.

@@ -4,18 +4,23 @@ import WeirTables
 extension SeriesSite {
   /// Stores rows that were checked, as one statement for streams.
   /// - Parameter further: effects on the new children, for the same record.
-  func store(_ parts: [InsertPart], further: [SeriesEffect] = []) throws {
+  /// - Returns: the number of distinct keys among the rows.
+  @discardableResult
+  func store(_ parts: [InsertPart], further: [SeriesEffect] = []) throws -> Int {
     let database = parts.allSatisfy { $0.database === parts[0].database } ? parts.first?.database : nil
-    try store(parts.reduce(0) { $0 + $1.rows.count }, in: database, further: further) { parts }
+    return try store(parts.reduce(0) { $0 + $1.rows.count }, in: database, further: further) { parts }
   }
 
   /// Checks and stores rows, many of them with a claim on their database.
   /// - Parameter database: nil for rows of several databases.
+  /// - Returns: the number of distinct keys among the rows.
+  @discardableResult
   func store(
     _ rowCount: Int, in database: SeriesDatabase?, further: [SeriesEffect] = [], _ checked: () throws -> [InsertPart]
-  ) throws {
+  ) throws -> Int {
     try requireNoCall()
     var hasLoaded = false
+    var keyCount = rowCount
     func write() throws {
       let parts = try checked()
       // A large insert writes its segments before its effects are recorded.
@@ -34,7 +39,7 @@ extension SeriesSite {
       }
       hasLoaded = try parts.count == 1 && isBulk(parts[0])
       let effects: [SeriesEffect] = try (hasLoaded ? load(parts[0]) : nil) ?? parts.map { .insert(JournalRows($0)) }
-      try commit(further.isEmpty ? effects : effects + further)
+      keyCount -= try commit(further.isEmpty ? effects : effects + further)
       WrittenRows.series.add(rowCount)
       try finishRecord(parts.map { $0.database })
     }
@@ -49,6 +54,7 @@ extension SeriesSite {
       try write()
     }
     try flushIfDue()
+    return keyCount
   }
 
   /// Removes the files of a failed load. While a flush or another load may be writing files that no store names yet,

@@ -34,6 +34,9 @@ extension StatementRun {
     }
     let stream = try StreamBuilder(self, create).build()
     try site.requireRights(for: stream)
+    if admitsWriters, !stream.source.source.isMirror {
+      try warnOfWholeDays(in: create, stream.source.source.precision)
+    }
     (stream.bindings, bindings.isBinding) = (bindings, false)
     let target = stream.target.destination
     let isNew = !target.isAttached && !target.name.isEmpty
@@ -47,6 +50,8 @@ extension StatementRun {
       try site.requireFree(stream.target, for: stream.source, hasTrigger: stream.core is EventStreamCore)
     }
     try add(stream, withNewTarget: isNew, after: load)
+    // Stored code of an earlier format may have made the stream.
+    site.renewRowRules()
     return true
   }
 
@@ -143,5 +148,22 @@ extension StreamTarget.Destination {
     let tags: [SeriesColumn]? = if case .family(let family) = self { family.tags } else { nil }
     return .createTable(
       SeriesPath(database.name, name), columns: columns, tags: tags, hasSecondKey: store.hasSecondKey)
+  }
+}
+
+extension StatementRun {
+  /// The binder of a stream has no session to warn, so the statement checks the windows.
+  fileprivate func warnOfWholeDays(in create: CreateStreamStatement, _ precision: TimePrecision) throws {
+    let triggers: [StreamEvent.Kind] = create.event.map { [$0.kind] + $0.layers.map(\.kind) } ?? []
+    let windows: [WindowClause?] = triggers.map { trigger in
+      switch trigger {
+      case .window(let window, _): window
+      case .sliding(let length, let offset): .interval(length: length, offset: offset, sliding: nil)
+      case .period: nil
+      }
+    }
+    let context: QueryContext = context(precision)
+    for window in windows { try context.warnOfWholeDays(in: window, isBounded: false, to: session) }
+    try context.warnOfWholeDays(inStored: create.query, to: session)
   }
 }

@@ -183,7 +183,8 @@ struct StatementRun {
       try create.kind == .virtualTable
       ? virtualEffects(of: create, columns, in: database, options) : options.effects(for: path)
     guard isFamily else {
-      return try site.commit([.createTable(path, columns: columns, tags: nil, hasSecondKey: hasSecondKey)] + further)
+      try site.commit([.createTable(path, columns: columns, tags: nil, hasSecondKey: hasSecondKey)] + further)
+      return
     }
     let tags = try self.columns(create.tags)
     guard !tags.isEmpty else { throw KernelError.value("a super table needs at least one tag") }

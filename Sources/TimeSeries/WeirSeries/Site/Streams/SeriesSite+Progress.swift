@@ -47,7 +47,7 @@ extension SeriesSite {
           rows: stream.receivedRowCount,
           backlogRows: stream.lagRows,
           lateRows: ((stream.core as? WindowStreamCore)?.agenda.lateRows.count ?? 0) + stream.untreated.count,
-          error: stream.message ?? "", receivers: stream.outbox?.routes.map(ReceiverProgress.init) ?? [])
+          error: stream.errorText ?? "", receivers: stream.outbox?.routes.map(ReceiverProgress.init) ?? [])
       }
     }
   }

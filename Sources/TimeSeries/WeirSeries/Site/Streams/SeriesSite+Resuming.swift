@@ -18,6 +18,21 @@ extension SeriesSite {
     recordApplied([.stream(stream.number, .target(isOwned: stream.target.isOwned, loss: loss))])
   }
 
+  func reportIgnoredRows(of stream: SeriesStream) {
+    if !isRepeating { tell("the stream `\(stream.name)` \(stream.ignoredRowsText)") }
+  }
+
+  /// Gives the present row rules to the streams of earlier formats, and journals that.
+  func renewRowRules() {
+    for stream in network.streams where !isRepeating && stream.hasFormerRowRules {
+      let pairs: [Word] = stream.storedTableTicks
+      stream.renewRowRules(from: pairs, now: now)
+      recordApplied([.stream(stream.number, .renewRowRules(pairs))])
+      // The earlier release gave no notice, so the next ignored row does.
+      stream.quietIgnoredCount = stream.ignoredRowCount
+    }
+  }
+
   /// - Parameter ignoresUntreated: writes nothing for the rows that came while the stream was suspended.
   /// - Throws: `.value` when the stream is suspended again. The next call goes on after the batches that were written.
   func rebuild(_ stream: SeriesStream, ignoresUntreated: Bool) throws {

@@ -34,6 +34,7 @@ struct StreamBuilder {
   private func placed(_ stream: SeriesStream) -> SeriesStream {
     stream.database = run.database(of: create) ?? stream.sourceDatabase
     stream.hasLocalName = create.hasLocalName
+    if !LegacyRules(format: stream.definition.rules).beginsWithFormerRowRules { stream.beginWithPresentRowRules() }
     return stream
   }
 
@@ -59,9 +60,11 @@ struct StreamBuilder {
     let options = try StreamOptions(create.options, source.precision)
     try StreamChecks(query: query, options: options, written: create.options, source: source).check()
     let computation = try computation(source, options, context)
+    let order: [Int]? = database.superTable(name.last.seriesText).flatMap(serverOrder)
     let target = try TargetBuilder(
-      namedInOrder(), name.last.seriesText, database, output: computation.columns, keys: computation.keys, context
-    ).build()
+      order == nil ? namedInOrder() : create, name.last.seriesText, database, output: computation.columns,
+      keys: computation.keys, context
+    ).build(order: order)
     connect(computation, of: source, to: target)
     let streamSource = try StreamSource(source, used: computation.used)
     try site.requireFree(target, for: streamSource)
@@ -131,6 +134,10 @@ struct StreamBuilder {
       default: false
       }
     }
+    var options = options
+    if windows.program.rule.isState || windows.program.rule.isCount, !windows.keys.isEmpty {
+      options.writesPassedWindows = options.trigger != .atOnce && !context.owner.legacy.withholdsLastWindows
+    }
     let columns = windows.items.map { SeriesColumn(name: $0.name, type: $0.expression.type) }
     let core = WindowStreamCore(
       windows, try StreamSource(source, used: windows.used), options, context.clock,
@@ -165,6 +172,16 @@ struct StreamBuilder {
       guard case .name(let name) = item.expression.kind else { return false }
       return query.window == nil ? name.text.lowercased() == "_irowts" : WindowWord(name.text) == .start
     }
+  }
+
+  /// TDengine leaves a `_wstart` that is not the first item in its place, and adds another one before the items.
+  /// - Returns: the output column for each of these values; nil unless an existing target expects as many.
+  private func serverOrder(for target: SuperTable) -> [Int]? {
+    let count: Int = create.columns.isEmpty ? target.columns.count : create.columns.count
+    guard let place = timePlace, place > 0, count == query.items.count + 1 else { return nil }
+    var order: [Int] = Array(query.items.indices)
+    order.insert(0, at: place + 1)
+    return order
   }
 
   /// The statement whose list of columns has the time first, as the output has.

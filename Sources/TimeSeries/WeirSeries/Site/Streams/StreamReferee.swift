@@ -29,7 +29,11 @@ struct StreamReferee {
     windows = stream.core as? WindowStreamCore
     switch stream.core {
     case let core as WindowStreamCore:
-      written = core.states.indices.map { (core.key($0), core.states[$0].written.times) }
+      written = core.states.indices.map { partition in
+        // A window that has continued keeps its earlier result until the watermark passes it again.
+        let open: Int64? = core.options.writesPassedWindows ? core.firstOpenStart(in: partition) : nil
+        return (core.key(partition), core.states[partition].written.times.filter { $0 < open ?? .max })
+      }
       outputs = try StreamReferee.output(of: core, stream, rows, now: site.now)
     case let core as PointStreamCore where !core.isForced:
       written = core.written.indices.map { (core.key($0), core.written[$0].times) }

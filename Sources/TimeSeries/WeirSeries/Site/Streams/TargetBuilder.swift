@@ -19,10 +19,12 @@ final class TargetBuilder {
     (self.output, self.keys, self.context) = (output, keys, context)
   }
 
+  /// - Parameter order: for an existing super table, the output column of each value that it gets; nil for all in
+  ///   their order.
   /// - Returns: a target whose table may have to be added to its database.
-  func build() throws -> StreamTarget {
+  func build(order: [Int]? = nil) throws -> StreamTarget {
     if create.event != nil, keys.isEmpty { return try normalTable() }
-    if let family = database.superTable(name) { return try existing(family) }
+    if let family = database.superTable(name) { return try existing(family, order) }
     guard !database.hasTable(name) else {
       throw KernelError.value("a stream writes to a super table, and `\(name)` is none")
     }
@@ -139,23 +141,24 @@ final class TargetBuilder {
 
   // MARK: A super table that is there
 
-  private func existing(_ family: SuperTable) throws -> StreamTarget {
-    try target(.family(family), try sources(in: family.columns), try existingTags(family))
+  private func existing(_ family: SuperTable, _ order: [Int]?) throws -> StreamTarget {
+    try target(.family(family), try sources(in: family.columns, order), try existingTags(family))
   }
 
   /// For each column of a table that is there the output column that it takes.
-  private func sources(in columns: [SeriesColumn]) throws -> [Int?] {
+  private func sources(in columns: [SeriesColumn], _ order: [Int]? = nil) throws -> [Int?] {
+    let order: [Int] = order ?? Array(output.indices)
     var sources = [Int?](repeating: nil, count: columns.count)
     if create.columns.isEmpty {
-      guard output.count == columns.count else { throw wrongColumnCount(columns.count) }
-      for index in sources.indices { sources[index] = index }
+      guard order.count == columns.count else { throw wrongColumnCount(columns.count) }
+      for index in sources.indices { sources[index] = order[index] }
     } else {
-      guard create.columns.count == output.count else { throw wrongColumnCount(create.columns.count) }
+      guard create.columns.count == order.count else { throw wrongColumnCount(create.columns.count) }
       for (index, column) in create.columns.enumerated() {
         guard let place = columns.index(of: column.name), sources[place] == nil else {
           throw ScriptError(.name, "the target has no column `\(column.name.text)`", at: column.name.span)
         }
-        sources[place] = index
+        sources[place] = order[index]
       }
       guard sources[0] != nil else { throw KernelError.value("a stream writes the timestamps of its target") }
     }

@@ -170,7 +170,11 @@ final class RowStore {
       if let row = insert(next) { replaced.append(row) }
       next += 1
     }
-    return SeriesChange(store: self, inserted: first..<count, replaced: replaced)
+    var change = SeriesChange(store: self, inserted: first..<count, replaced: replaced)
+    if !replaced.isEmpty, !new.omitted.isEmpty {
+      change.omissions = [SeriesChange.Omission(rows: first..<count, columns: new.omitted)]
+    }
+    return change
   }
 
   /// Takes the last `write` back. It allocates no column, so it cannot fail.

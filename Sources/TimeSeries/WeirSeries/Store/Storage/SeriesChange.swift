@@ -9,6 +9,14 @@ struct SeriesChange {
   /// Rows whose key came again; they may be among `inserted`.
   var replaced: [Int] = []
   var deleted: [Int] = []
+  /// In the order of their rows. Rows that replace none need no entry, because their omitted columns are null.
+  var omissions: [Omission] = []
+
+  /// Inserted rows for which the statement has not named some columns.
+  struct Omission {
+    let rows: Range<Int>
+    let columns: Set<Int>
+  }
 
   var isNothing: Bool { inserted.isEmpty && deleted.isEmpty }
 

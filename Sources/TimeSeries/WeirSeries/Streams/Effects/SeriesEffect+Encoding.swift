@@ -175,7 +175,7 @@ extension KeyRange: SavedState {
 extension StreamCommand: SavedState {
   private enum Kind: UInt8 {
     case drop = 1, pause, resume, recalculate, published, format5Checkpoint, suspend, claim
-    case checkpoint, target, withhold, release, openTicks
+    case checkpoint, target, withhold, release, openTicks, renewRowRules
   }
 
   func save(_ encoder: inout ByteEncoder) {
@@ -200,6 +200,9 @@ extension StreamCommand: SavedState {
       encoder.add(Kind.withhold.rawValue)
       encoder.add(step)
     case .release: encoder.add(Kind.release.rawValue)
+    case .renewRowRules(let pairs):
+      encoder.add(Kind.renewRowRules.rawValue)
+      encoder.add(words: pairs)
     case .suspend(let reason, let unwrittenFrom):
       encoder.add(Kind.suspend.rawValue)
       encoder.add(reason)
@@ -232,6 +235,7 @@ extension StreamCommand: SavedState {
       self = .target(isOwned: isOwned, loss: loss.isEmpty ? nil : loss)
     case .withhold: self = .withhold(try decoder.states())
     case .release: self = .release
+    case .renewRowRules: self = .renewRowRules(try decoder.words())
     case .suspend: self = .suspend(try decoder.text(), unwrittenFrom: try decoder.number())
     case .openTicks: self = .openTicks(try decoder.records(width: 2).reduce(into: [:]) { $0[$1[0]] = $1[1] })
     case .claim:
@@ -249,7 +253,7 @@ extension StreamCommand: SavedState {
 extension StreamStep: SavedState {
   private enum Kind: UInt8 {
     case input = 1, history, wake, output, recalculate, otherTags, missingRows
-    case move, retag, drop, pause, relink, release
+    case move, retag, drop, pause, relink, release, tableTicks
   }
 
   func save(_ encoder: inout ByteEncoder) {
@@ -286,6 +290,9 @@ extension StreamStep: SavedState {
       table.save(&encoder)
       rows.save(&encoder)
     case .pause: begin(.pause)
+    case .tableTicks(let pairs):
+      begin(.tableTicks)
+      encoder.add(words: pairs)
     }
   }
 
@@ -302,6 +309,7 @@ extension StreamStep: SavedState {
     case .release: self.init(.release(try decoder.states()), now: now)
     case .relink: self.init(.relink(try TableState(saved: &decoder), try SeriesSource.Rows(saved: &decoder)), now: now)
     case .pause: self.init(.pause, now: now)
+    case .tableTicks: self.init(.tableTicks(try decoder.words()), now: now)
     case .history: self.init(.history(try SeriesSource.Rows(saved: &decoder)), now: now)
     case .wake: self.init(.wake, now: now)
     case .output: self.init(.output, now: now)

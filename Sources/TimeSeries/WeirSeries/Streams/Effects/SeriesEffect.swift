@@ -90,6 +90,8 @@ enum StreamCommand {
   case withhold([StreamOutput])
   /// The oldest withheld step has been written. The other effects of the same record are that output.
   case release
+  /// Since format 9: later statements reach the stream under the present row rules. The words are `TableTicks.pairs`.
+  case renewRowRules([Word])
 }
 
 extension SeriesChange {

@@ -116,8 +116,12 @@ struct SavedStream: SavedState {
 }
 
 extension SeriesStream {
+  /// Since format 9: the bit of `hasPresentRowRules` among the flags.
+  private static let rowRulesFlag: UInt8 = 0x80
+
   func save(_ encoder: inout ByteEncoder) {
-    encoder.add(deviations.rawValue << 1 | (isPaused ? 1 : 0))
+    let rules: UInt8 = hasPresentRowRules ? Self.rowRulesFlag : 0
+    encoder.add(rules | deviations.rawValue << 1 | (isPaused ? 1 : 0))
     // Earlier formats have the input of a pause here.
     encoder.add(UInt64(0))
     untreated.save(&encoder)
@@ -141,7 +145,8 @@ extension SeriesStream {
 
   private func restoreFlags(_ decoder: inout ByteDecoder) throws {
     let flags = try decoder.number(UInt8.self)
-    deviations = Deviations(rawValue: flags >> 1)
+    deviations = Deviations(rawValue: (flags & ~Self.rowRulesFlag) >> 1)
+    hasPresentRowRules = flags & Self.rowRulesFlag != 0
     if flags & 1 == 1 { beginPause() }
   }
 

@@ -120,6 +120,8 @@ extension WindowStreamCore {
     case removedPartitionsOverflow = -3
     /// Since format 7: the number of partitions whose folds follow the states.
     case folds = -4
+    /// Since format 9: `TableTicks.pairs` follow the folds.
+    case tableTicks = -5
   }
 
   func saveHistory(_ encoder: inout ByteEncoder) {
@@ -129,11 +131,13 @@ extension WindowStreamCore {
     if removedPartitions.hasOverflowed { words += [HistoryTag.removedPartitionsOverflow.rawValue, 0] }
     let folded = foldEnd > .min ? partitions.filter { !book.folds(in: $0).isEmpty } : []
     if !folded.isEmpty { words += [HistoryTag.folds.rawValue, Word(folded.count)] }
+    if tableTicks != nil { words += [HistoryTag.tableTicks.rawValue, 0] }
     states.saveHistory(of: partitions, tagged: words, book, &encoder)
     for partition in folded {
       encoder.add(Word(partition - partitions.lowerBound))
       encoder.add(book.folds(in: partition))
     }
+    if let tableTicks { encoder.add(words: tableTicks.pairs) }
   }
 
   /// Reads the folds of one partition.
@@ -155,6 +159,7 @@ extension WindowStreamCore {
       case .removedPartition: removedPartitions.insert(hash: words[1])
       case .removedPartitionsOverflow: removedPartitions.hasOverflowed = true
       case .folds: for _ in 0..<max(0, words[1]) { try restoreFolds(into: &folds, &decoder) }
+      case .tableTicks: keepTableTicks(from: try decoder.words())
       case nil: throw decoder.next.damaged("a stream has an unknown border of its windows")
       }
     }

@@ -47,7 +47,7 @@ extension SequenceBook {
   }
 
   var dropsShortenFinalWindows: Bool {
-    // A partition of count windows ends with its table, or else its stream ignores all late rows.
+    // A partition of count windows ends with its table, or else its stream ignores late rows.
     !program.rule.isCount
   }
 
