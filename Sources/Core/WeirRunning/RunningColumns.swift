@@ -28,7 +28,8 @@ private final class ColumnFunctions {
 
   func step(_ column: Vector, _ rows: BatchGroups) throws -> Vector {
     guard let lists = column as? ArrayVector else { throw KernelError.type("byColumn: a column of lists is expected") }
-    let width = (0..<lists.count).map { lists.offsets[$0 + 1] - lists.offsets[$0] }.max() ?? 0
+    func length(_ row: Int) -> Int { lists.offsets[row + 1] - lists.offsets[row] }
+    let width: Int = (0..<lists.count).map(length).max() ?? 0
     while functions.count < max(width, 1) { functions.append(try begun(like: lists.values)) }
     let results = try functions.enumerated().map { index, function in
       try function.step([try lists.column(index)], rows)
@@ -36,8 +37,8 @@ private final class ColumnFunctions {
     countRows(rows)
     let all = try results[0].emptyLike(capacity: lists.count * results.count)
     for result in results { try all.append(contentsOf: result) }
-    let places = (0..<lists.count).flatMap { row in
-      (0..<lists.offsets[row + 1] - lists.offsets[row]).map { $0 * lists.count + row }
+    let places: [Int] = (0..<lists.count).flatMap { (row: Int) -> [Int] in
+      (0..<length(row)).map { (index: Int) -> Int in index * lists.count + row }
     }
     let first = lists.offsets[0]
     return ArrayVector(offsets: lists.offsets.map { $0 - first }, values: try all.gather(places))

@@ -177,7 +177,10 @@ private struct JSONTimes {
     guard bytes.count > 10, bytes[0] == 50, bytes[1] == 48, bytes[3] &- 48 <= 9, bytes[4] &- 48 > 9 else {
       return false
     }
-    return (0...36).contains((Int(bytes[2]) - 48) * 10 + Int(bytes[3]) - 48)
+    let tens: Int = Int(bytes[2]) - 48
+    let ones: Int = Int(bytes[3]) - 48
+    let year: Int = tens * 10 + ones
+    return year >= 0 && year <= 36
   }
 
   /// Whether the text differs from `model` in digits only.

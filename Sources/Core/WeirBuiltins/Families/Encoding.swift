@@ -269,8 +269,8 @@ extension MessageCode {
     var digest = MD5()
     digest.update(message)
     let result = digest.finish()
-    return [result.high, result.low].flatMap { word in
-      (0..<8).map { UInt8(truncatingIfNeeded: word >> UInt64(56 - $0 * 8)) }
+    return [result.high, result.low].flatMap { (word: UInt64) -> [UInt8] in
+      stride(from: 56, through: 0, by: -8).map { (shift: Int) -> UInt8 in UInt8(truncatingIfNeeded: word >> shift) }
     }
   }
 }

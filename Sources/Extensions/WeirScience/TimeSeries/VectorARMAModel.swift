@@ -73,8 +73,10 @@ package struct VectorARMAModel: Sendable {
     let stateCount = size * max(terms.autoregression, terms.movingAverage + 1)
     try DenseMatrix.checkRoom(stateCount, stateCount, copies: 4)
     let scales = (0..<size).map { column -> Double in
-      let mean = series.column(column).reduce(0, +) / Double(rows)
-      return (series.column(column).reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / Double(rows)).squareRoot()
+      let mean: Double = series.column(column).reduce(0, +) / Double(rows)
+      var squares: Double = 0
+      for value in series.column(column) { squares += (value - mean) * (value - mean) }
+      return (squares / Double(rows)).squareRoot()
     }
     var standard = series
     for column in 0..<size { for row in 0..<rows { standard[row, column] /= scales[column] } }

@@ -83,8 +83,10 @@ package final class SearchQueryService: Sendable {
   package func clientInfo() -> String {
     let tables = state.withLock { $0.tables }.sorted { $0.key < $1.key }.filter(\.value.isLoaded).flatMap {
       name, table in
-      [(name, table.schema.columns.indices.filter { table.schema.columns[$0].hasIndex }, table)]
-        + (table.schema.summaryColumns.map { [(name + "_summary_", $0, table)] } ?? [])
+      let indexed: [Int] = table.schema.columns.indices.filter { table.schema.columns[$0].hasIndex }
+      var entries = [(name, indexed, table)]
+      if let summary = table.schema.summaryColumns { entries.append(("\(name)_summary_", summary, table)) }
+      return entries
     }
     let described = tables.map { name, columns, table -> (String, JSONValue) in
       let fields = columns.map { table.schema.columns[$0] }.map {

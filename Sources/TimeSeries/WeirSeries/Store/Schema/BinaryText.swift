@@ -18,6 +18,9 @@ package enum BinaryText {
     guard text.utf8.starts(with: prefix), text.utf8.count % 2 == 0 else { return nil }
     let values = text.utf8.dropFirst(prefix.count).compactMap { digits.firstIndex(of: $0) }
     guard values.count == text.utf8.count - prefix.count else { return nil }
-    return stride(from: 0, to: values.count, by: 2).map { UInt8(16 * values[$0] + values[$0 + 1]) }
+    return stride(from: 0, to: values.count, by: 2).map { (index: Int) -> UInt8 in
+      let high: Int = 16 * values[index]
+      return UInt8(high + values[index + 1])
+    }
   }
 }

@@ -84,10 +84,12 @@ private struct LocatedShape {
   }
 
   private static func isLeftTurning(_ ring: [ShapeCorner]) -> Bool {
-    zip(ring, ring.dropFirst()).reduce(Int128(0)) { sum, side in
-      sum + Int128(side.0.x - ring[0].x) * Int128(side.1.y - ring[0].y) - Int128(side.1.x - ring[0].x)
-        * Int128(side.0.y - ring[0].y)
-    } > 0
+    var area: Int128 = 0
+    for (start, end) in zip(ring, ring.dropFirst()) {
+      area += Int128(start.x - ring[0].x) * Int128(end.y - ring[0].y)
+      area -= Int128(end.x - ring[0].x) * Int128(start.y - ring[0].y)
+    }
+    return area > 0
   }
 
   func part(at corner: ShapeCorner) -> ShapeRelation.Part {
