@@ -1,4 +1,5 @@
 import Glibc
+import TestSamples
 import Testing
 import Weir
 import WeirBuiltins
@@ -10,6 +11,7 @@ import WeirRuntime
   private static let isRewriting = getenv("WEIR_REWRITE") != nil
 
   @Test(arguments: try Page.chosen()) func showsWhatWeirDoes(page: Page) throws {
+    guard SharedCases.claim(page.name) else { return }
     let written = try PagePart.parse(page.lines())
     let shell = try ScratchShell()
     let actual = try PageRun(written, in: shell).parts

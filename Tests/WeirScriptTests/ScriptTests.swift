@@ -12,10 +12,10 @@ struct ScriptTests {
 
   @Test(arguments: ScriptFile.all)
   func givesItsAnswers(file: ScriptFile) throws {
-    guard !ModeExceptions.skips(file.name), !file.isLeftOut else { return }
+    guard !ModeExceptions.skips(file.name), !file.isLeftOut, SharedCases.claim(file.name) else { return }
     let text = try file.text()
     let script = GoldenScript(text)
-    // Some scripts write to fixed paths, and CI tests two builds at once.
+    // Some scripts write to fixed paths, and several processes play scripts at once.
     let descriptor = open(ScriptFile.root, O_RDONLY | O_CLOEXEC)
     defer { close(descriptor) }
     if text.contains("/tmp/") { try #require(flock(descriptor, LOCK_EX) == 0) }
