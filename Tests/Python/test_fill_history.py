@@ -13,6 +13,7 @@ import pytest
 from conftest import BINARY, Server
 
 START = 1_704_067_000_000  # 200 seconds before a simulation begins
+LATE_ROWS = 'weir: the stream `s` has ignored late rows, which `lateRows("s")` lists\n'
 DEFINITIONS = f"""
 create database d; use d;
 create stable m (ts timestamp, v int) tags (g int);
@@ -52,7 +53,7 @@ def simulate(directory: Path, script: str, seed: int = 1) -> list[str]:
     (directory / "script.dos").write_text(script)
     command = [BINARY, f"--simulate={seed}", "--home", "home", "script.dos"]
     done = subprocess.run(command, cwd=directory, capture_output=True, text=True, timeout=200)
-    assert (done.returncode, done.stderr) == (0, "")
+    assert done.returncode == 0 and done.stderr in ("", LATE_ROWS), done.stderr
     return done.stdout.splitlines()
 
 

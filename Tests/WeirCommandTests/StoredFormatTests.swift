@@ -97,7 +97,10 @@ import WeirHost
   func theHistoryOfAStreamOpens(name: String) throws {
     let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/\(name)'")
     #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
-    #expect(try sandbox.run("weir \(folder)/read.dos | diff \(folder)/expected.txt -") == "")
+    // That script inserts a row into a final window.
+    let late: String = "weir: the stream `visits` has ignored late rows, which `lateRows(\"visits\")` lists\n"
+    let notices: String = name == "paused-removals" ? late : ""
+    #expect(try sandbox.run("weir \(folder)/read.dos | diff \(folder)/expected.txt -") == notices)
   }
 
   @Test func theRemovedPartitionsOfAStreamOpen() throws {

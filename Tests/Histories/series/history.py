@@ -358,7 +358,8 @@ class StreamCheck:
             ):
                 changes[stream.target].repeated = self._repeated(stream, change, changes[stream.target], rows, computed)
             if STATUS in answers and stream.name in self.cuts and "cuts" not in SWITCHED_OFF:
-                if not any(name == stream.name and message for name, _, message in answers[STATUS]):
+                messages = [message for name, _, message in answers[STATUS] if name == stream.name and message]
+                if all("ignored late rows" in message for message in messages):
                     raise Mismatch("a string is cut in silence", f"{STATUS}\n{stream.name} has no message")
         self.rows, self.aligned = step.rows, step.aligned
 
