@@ -7,7 +7,10 @@ struct WireVector: Sendable, CustomStringConvertible {
   init(_ name: String, _ script: String, _ hex: String) {
     let digits = hex.compactMap(\.hexDigitValue)
     (description, self.script) = (name, script)
-    bytes = stride(from: 0, to: digits.count, by: 2).map { UInt8(digits[$0] * 16 + digits[$0 + 1]) }
+    bytes = stride(from: 0, to: digits.count, by: 2).map { (index: Int) -> UInt8 in
+      let (high, low): (Int, Int) = (digits[index], digits[index + 1])
+      return UInt8(high * 16 + low)
+    }
   }
 
   static let all: [WireVector] = [

@@ -150,7 +150,9 @@ import WeirRuntime
 
   @Test func eachSyntaxErrorHasAPlace() throws {
     let error = #expect(throws: WeirError.self) { try Session().evaluate("a = )\nb = 1\nc = ]") }
-    #expect([error?.place?.line] + (error?.others.map { $0.place?.line } ?? []) == [1, 3])
+    let laterLines: [Int?]? = error?.others.map { $0.place?.line }
+    #expect(error?.place?.line == 1)
+    #expect(laterLines == [3])
   }
 
   @Test func sessionsOfOneWorkspaceRunOnSeveralThreads() throws {

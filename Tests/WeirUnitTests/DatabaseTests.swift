@@ -97,7 +97,8 @@ import WeirTables
         }
         disk.inject(DiskFaults())
         let partitions = try table.partitions()
-        #expect((0..<partitions.count).map(partitions.rowCount).reduce(0, +) == 6, "change \(failing)")
+        let rowCount: Int = (0..<partitions.count).map(partitions.rowCount).reduce(0, +)
+        #expect(rowCount == 6, "change \(failing)")
       }
     }
     #expect(unknownCount > 0)

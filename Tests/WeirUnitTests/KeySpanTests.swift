@@ -11,16 +11,23 @@ struct KeySpanTests {
   private static func keyLists(bits: Int, type: ElementType, rows: Int) -> [[Int64]] {
     let greatest = Int128(type == .int ? Int64(Int32.max) : Int64.max)
     var random = SeededRandom(seed: UInt64(bits))
-    let spans = (-2...2).map { (Int128(1) << bits) + Int128($0) }.filter { $0 >= 0 && $0 <= 2 * greatest }
-    return spans.flatMap { span in
-      [-greatest, -span / 2, greatest - span].flatMap { lowest in
-        [false, true].map { hasNull in
-          let offsets = [0, span, min(1, span), max(span - 1, 0), span / 2]
-          let keys = offsets.map { Int64(lowest + $0) } + (hasNull ? [Int64.min] : [])
-          return keys + (keys.count..<rows).map { _ in keys[Int(random.next(below: UInt64(keys.count)))] }
+    var lists: [[Int64]] = []
+    for step: Int128 in [-2, -1, 0, 1, 2] {
+      let span: Int128 = (Int128(1) << bits) + step
+      guard span >= 0, span <= 2 * greatest else { continue }
+      let half: Int128 = span / 2
+      let offsets: [Int128] = [0, span, min(1, span), max(span - 1, 0), half]
+      for lowest: Int128 in [-greatest, -half, greatest - span] {
+        for hasNull in [false, true] {
+          var keys: [Int64] = offsets.map { Int64(lowest + $0) }
+          if hasNull { keys.append(Int64.min) }
+          let choices: UInt64 = UInt64(keys.count)
+          while keys.count < rows { keys.append(keys[Int(random.next(below: choices))]) }
+          lists.append(keys)
         }
       }
     }
+    return lists
   }
 
   private static func column(_ keys: [Int64], _ type: ElementType) throws -> Vector {

@@ -330,7 +330,9 @@ import WeirTables
       let own = (0..<rows.rowCount).filter { rows.columns[0].text(at: $0) == "\(thread)" }.map {
         rows.columns[1].text(at: $0)
       }
-      #expect(own == (0..<40).filter { $0 % 10 != 7 }.flatMap { ["\($0)", "\($0)"] })
+      var expected: [String] = []
+      for row in 0..<40 where row % 10 != 7 { expected += [String(row), String(row)] }
+      #expect(own == expected)
     }
     // Another process would wait for the end of this one; a lock file of its own lets it in.
     #expect(throws: KernelError.self) { try TableStore.load("t", in: directory, on: disk, among: StoredTables()) }

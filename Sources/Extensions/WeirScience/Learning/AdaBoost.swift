@@ -47,7 +47,9 @@ package struct AdaBoost: Sendable {
       let tree = TreeGrower.grow(samples, weights: weights, settings, SeededRandom(seed: seed &+ UInt64(index)))
       let nodes = (0..<count).map { tree.answer(samples.features, row: $0) }
       let isWrong = (0..<count).map { tree.mostLikelyClass(nodes[$0]) != Int(samples.targets[$0]) }
-      let error = (0..<count).reduce(0) { $0 + (isWrong[$1] ? weights[$1] : 0) } / weights.reduce(0, +)
+      var wrongWeight: Double = 0
+      for row in 0..<count where isWrong[row] { wrongWeight += weights[row] }
+      let error: Double = wrongWeight / weights.reduce(0, +)
       guard error > 0 else {
         add(tree, weight: 1)
         return

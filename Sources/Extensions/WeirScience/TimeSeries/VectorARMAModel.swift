@@ -82,13 +82,14 @@ package struct VectorARMAModel: Sendable {
     for column in 0..<size { for row in 0..<rows { standard[row, column] /= scales[column] } }
     let columns = terms.trend + terms.factors
     // Every column enters every series.
-    let inputs =
-      [ARMAFilter.Input(observed: standard.transposed.values)]
-      + columns.flatMap { column in
-        (0..<size).map { place in
-          ARMAFilter.Input(added: column.flatMap { value in (0..<size).map { $0 == place ? value : 0 } })
-        }
+    var inputs: [ARMAFilter.Input] = [ARMAFilter.Input(observed: standard.transposed.values)]
+    for column in columns {
+      for place in 0..<size {
+        var added: [Double] = [Double](repeating: 0, count: column.count * size)
+        for (row, value) in column.enumerated() { added[row * size + place] = value }
+        inputs.append(ARMAFilter.Input(added: added))
       }
+    }
     let start = try VectorARMAModel.start(standard, terms)
     guard rows * size > start.count + columns.count * size else {
       throw KernelError.value("\(rows) rows are too few for a model of this order")
