@@ -32,7 +32,7 @@ bool weir_edit_is_pasted_tab(struct weir_edit *editor) {
   if (next < 0) return false;
   const LineInfo *info = el_line(editor->line);
   bool follows_word = info->cursor > info->buffer && (unsigned char)info->cursor[-1] > ' ';
-  bool ends_word = (next <= ' ' && next != '\t') || strchr("(),", next) != NULL;
+  bool ends_word = (next <= ' ' && next != '\t') || strchr("(),;", next) != NULL;
   return info->cursor == info->lastchar && !(follows_word && ends_word);
 }
 
