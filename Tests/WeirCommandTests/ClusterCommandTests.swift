@@ -25,7 +25,7 @@ import WeirHost
     try enter("x = 40", expecting: "NODE1> ")
     try enter(".node node2", expecting: "did you mean `NODE2`?")
     try enter(".node EXTRA", expecting: "started the node EXTRA")
-    try enter("x", expecting: "Cannot recognize the token x")
+    try enter("x", expecting: "the name `x` is not defined")
     try enter(".node NODE1", expecting: "NODE1> ")
     try enter("print(x * 2); sleep(100000)", expecting: "80\r\n")
     terminal.type("\u{3}")
@@ -36,7 +36,7 @@ import WeirHost
     try enter(".node", expecting: "weir> ")
     try enter("startDataNode(`NODE1)", expecting: "weir> ")
     try enter(".node NODE1", expecting: "NODE1> ")
-    try enter("x", expecting: "Cannot recognize the token x")
+    try enter("x", expecting: "the name `x` is not defined")
     terminal.type("exit(3)\n")
     #expect(try terminal.waitForExit() == 3)
   }
