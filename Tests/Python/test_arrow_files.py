@@ -58,6 +58,7 @@ WRITERS = {
 }
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize("count", [1, 30_000])
 @pytest.mark.parametrize("writer", WRITERS)
 def test_a_file_gives_its_rows(tmp_path, writer, count):
@@ -110,6 +111,7 @@ def test_a_frame_without_rows_keeps_its_columns(tmp_path):
     assert run(tmp_path, 't = feather::load("a.feather"); [t.colNames(), size(t)]').stdout == '(["a","b"],0)\n'
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("writer", WRITERS)
 def test_a_damaged_file_never_ends_the_process(tmp_path, writer):
     WRITERS[writer](rows(20), str(tmp_path / "a.arrow"))

@@ -93,6 +93,7 @@ def simulate(directory: Path, script: str, *options: str) -> list[str]:
     return done.stdout.splitlines()
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("seed", range(3 * SCALE))
 def test_changes_during_a_flush_are_kept(tmp_path: Path, seed: int) -> None:
     """In a simulation the thread of a flush runs only when the script waits, so the changes come in between."""
@@ -148,6 +149,7 @@ def metric(server: Server, name: str) -> int:
     return int(value)
 
 
+@pytest.mark.optimised
 def test_kills_lose_no_acknowledged_row(server: Server) -> None:
     """Each writer appends batches to its own table, and replaces or deletes a row of an earlier batch after each."""
     tables, batch, chance = ["d.a", "d.b", "e.a"], 5000, random.Random(1)
@@ -229,6 +231,7 @@ def test_a_failed_flush_is_reported_and_loses_nothing(server: Server) -> None:
     assert metric(server, "index_bytes") > 0
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize(
     "work, after",
     [
@@ -265,6 +268,7 @@ def test_queries_do_not_wait_for_long_statements(server: Server, work: str, afte
     assert any(first + margin < sent and answered < last for sent, _, answered in answers[:-1])
 
 
+@pytest.mark.optimised
 def test_segment_indexes_have_a_bound(server: Server) -> None:
     """The indexes of these 12,000 segments would take about 10 MB."""
     start(server, "maxMemSize=0.1\n")
@@ -277,6 +281,7 @@ def test_segment_indexes_have_a_bound(server: Server) -> None:
         assert 0 < metric(server, "index_bytes") <= 2**30 // 160
 
 
+@pytest.mark.optimised
 def test_queries_do_not_wait_for_a_delete_while_a_statement_awaits_all_databases(server: Server) -> None:
     """`show` waits for the first delete. The second one begins meanwhile, and must still let queries in."""
     start(server, "")

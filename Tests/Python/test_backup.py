@@ -59,6 +59,7 @@ def home(tmp_path: Path) -> Path:
     return tmp_path / "home"
 
 
+@pytest.mark.optimised
 def test_copies_beside_a_writer_show_one_instant(server: Server, tmp_path: Path) -> None:
     (tmp_path / "out").mkdir()
     server.start("--allow-files", tmp_path / "out")
@@ -162,6 +163,7 @@ def zero(path: Path) -> None:
         file.write(bytes(32))
 
 
+@pytest.mark.optimised(except_every=4)
 @pytest.mark.parametrize("harm", [flip, zero, Path.unlink])
 @pytest.mark.parametrize(
     "pattern",
@@ -189,6 +191,7 @@ def test_a_backup_repairs_its_copy_on_request(server, home, tmp_path, is_served)
     assert counts(tmp_path / "copy") == [3, 3, 3, 3]
 
 
+@pytest.mark.optimised
 def test_verify_names_each_damaged_or_missing_file(home: Path, tmp_path: Path) -> None:
     succeed("backup", tmp_path / "copy", "--home", home)
     patterns = [
@@ -233,6 +236,7 @@ def test_search_tables_are_copied_and_verified(tmp_path: Path) -> None:
     succeed("verify", home)
 
 
+@pytest.mark.optimised(except_every=4)
 @pytest.mark.parametrize("sample", sorted(Path(__file__).parents[1].glob("StoredFormats/*/home.tar.gz")), ids=str)
 def test_homes_of_each_format_verify_unchanged(sample: Path, tmp_path: Path) -> None:
     def contents() -> dict[Path, bytes]:

@@ -193,6 +193,7 @@ def way(plan):
     return dict(zip(*plan, strict=True))["compute"]
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("kind", TRIGGERS)
 @pytest.mark.parametrize("number", range(2 * SCALE))
 def test_both_ways_give_the_same(kind, number, tmp_path):
@@ -212,6 +213,7 @@ def test_both_ways_give_the_same(kind, number, tmp_path):
     assert row_count > 0
 
 
+@pytest.mark.optimised
 def test_windows_of_all_sizes_close_together(tmp_path):
     """Some windows have more rows than a batch takes, and there are more events than wait for each other."""
     lines = [

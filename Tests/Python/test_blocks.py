@@ -98,6 +98,7 @@ def answers(folder: Path, script: str, queries: list[str], block_rows=4096, thre
     return dict(zip(queries, done.stdout.decode("latin-1").removesuffix("\n").split("\n"), strict=True))
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize(("table", "count", "threads"), [(IN_MEMORY, 200, 3), (IN_MEMORY, 40, 1), (ON_DISK, 80, 2)])
 def test_drawn_expressions(tmp_path, table, count, threads):
     script, queries = ROWS.replace("COUNT", "1100") + table, drawn(count, seed=threads)
@@ -106,6 +107,7 @@ def test_drawn_expressions(tmp_path, table, count, threads):
     assert answers(tmp_path / "blocks", script, queries, block_rows=37, threads=threads) == expected
 
 
+@pytest.mark.optimised
 def test_every_function(tmp_path):
     script, queries = ROWS.replace("COUNT", "48") + IN_MEMORY, [f"select {call} as c from t" for call in calls()]
     expected = answers(tmp_path / "whole", script, queries)

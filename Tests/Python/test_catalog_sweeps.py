@@ -5,6 +5,8 @@ import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
+import pytest
+
 from conftest import BINARY
 
 TOPICS = Path(__file__).parents[2] / "Sources/Libraries/CWeir/Topics"
@@ -93,6 +95,7 @@ KEYS = """def judge(f, text) {
 }"""
 
 
+@pytest.mark.optimised
 def test_key_columns_pass_unchanged(tmp_path):
     operators = ["x * 2 + 1", "2 - x", "x + x", "-x", "!x", "x > 3", "x$DOUBLE", "clip(x, 2, 4)", "cumsum(abs(x))"]
     found = verdicts(tmp_path, KEYS, calls() + operators)

@@ -93,6 +93,7 @@ SHAPES = {
 }
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize("mode", ["sync", "async"])
 @pytest.mark.parametrize("name", SHAPES)
 def test_each_row_counts_once(tmp_path: Path, name: str, mode: str) -> None:

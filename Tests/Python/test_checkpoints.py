@@ -136,6 +136,7 @@ def test_an_engine_without_its_group_runs_locally(tmp_path: Path) -> None:
     assert run(tmp_path, script)[0] == SIX
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize("is_killed", [False, True])
 @pytest.mark.parametrize(
     "output", ["kept", "queue", "createStreamDispatchEngine(`lane, ticks, `v, [kept])", "forwarded"]

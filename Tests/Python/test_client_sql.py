@@ -82,6 +82,7 @@ def history(server, names=NAMES, spell=lambda statement: statement):
     return answers
 
 
+@pytest.mark.optimised
 def test_each_space_can_be_a_line_break_or_a_comment(server):
     expected = history(server.start())
     gaps = ["\n", " -- it's; a note\n", "/* a\nnote */", "\r\n\r\n\t", " --note\n", "\f"]
@@ -96,6 +97,7 @@ def test_each_space_can_be_a_line_break_or_a_comment(server):
             assert history(server, spell=spell) == expected, (place, gap)
 
 
+@pytest.mark.optimised
 def test_each_name_can_be_a_keyword_of_scripts(server):
     expected = history(server.start())
     for first in range(0, len(WORDS), 1 if "WEIR_TEST_SCALE" in os.environ else 3):

@@ -144,6 +144,7 @@ def test_regressions_by_group_have_the_bits_of_the_general_solver():
     assert answers(setup, queries, "eager") == answers(setup, queries, "plain")
 
 
+@pytest.mark.optimised
 def test_large_matrices_agree_with_numpy_and_without_openblas():
     def numbers(rows, columns):
         return (np.arange(1, rows * columns + 1) ** 2 * 7919 % 100003 / 128).reshape(columns, rows).T

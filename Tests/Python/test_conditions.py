@@ -130,6 +130,7 @@ def answers(kind, scripts, restores, directory):
     return found
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("place", PLACES, ids=[place.name for place in PLACES])
 @pytest.mark.parametrize("kind", ["memory", "dfs", "series"])
 def test_a_condition_selects_the_rows_that_duckdb_selects(kind, place, tmp_path):

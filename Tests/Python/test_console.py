@@ -449,6 +449,7 @@ def test_the_console_has_no_shell(server: Server, connect: Connect, line: str) -
     assert not (server.directory / "made").exists()
 
 
+@pytest.mark.optimised
 def test_an_import_refuses_bad_input_and_leaves_no_file(
     connect: Connect, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

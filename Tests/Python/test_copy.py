@@ -47,6 +47,7 @@ def copy(folder, *words, status=0):
     return done.stdout + done.stderr
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("precision", ["ms", "us", "ns"])
 def test_every_type_survives_both_ways(server, target, tmp_path, precision):
     server.start("--portable", zone="Asia/Kolkata").rows(f"create database d precision '{precision}'")
@@ -73,6 +74,7 @@ def test_every_type_survives_both_ways(server, target, tmp_path, precision):
     assert not list(tmp_path.glob("weir-copy-*"))
 
 
+@pytest.mark.optimised
 def test_nothing_is_overwritten_unasked(server, target, tmp_path):
     server.start().rows("create database d; create stable d.s (ts timestamp, v int) tags (g int)")
     server.rows("insert into d.t using d.s tags (1) values ('2024-01-01', 1) ('2024-02-01', 2)")
@@ -117,6 +119,7 @@ def test_a_refused_value_leaves_out_only_its_row(server, target, tmp_path):
     assert target.rows("select x from d.s order by ts") == [["x"], ["y"], ["z"]]
 
 
+@pytest.mark.optimised
 def test_a_copy_resumes_after_each_lost_answer(server, target, tmp_path):
     """A proxy loses the answer to every second insert. Children, rows and statements each take several pages."""
     server.start().rows("create database d; create table d.a (ts timestamp, v int); insert into d.a values (1, 1)")
@@ -148,6 +151,7 @@ def test_a_copy_resumes_after_each_lost_answer(server, target, tmp_path):
         assert target.rows(query, "/d") == server.rows(query, "/d")
 
 
+@pytest.mark.optimised
 def test_a_resumed_copy_overwrites_nothing_unasked(server, target, tmp_path):
     """Other tags stop the copy at the supertable `t`, when it has sent a part of `a`."""
     for side, tag in [(server.start(), 1), (target, 2)]:

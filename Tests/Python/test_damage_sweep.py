@@ -136,6 +136,7 @@ def flip_anywhere(path: Path) -> None:
 HARMS = [flip, truncate, Path.unlink] + [flip_anywhere] * ("WEIR_TEST_SEED" in os.environ)
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("harm", HARMS)
 def test_each_file(sample: Path, harm: Callable[[Path], None]) -> None:
     names = sorted(without_locks(sample / "home"), reverse=True)
@@ -154,11 +155,13 @@ def test_each_file(sample: Path, harm: Callable[[Path], None]) -> None:
     assert not failures
 
 
+@pytest.mark.optimised(except_every=16)
 @pytest.mark.parametrize("name", FOLDERS)
 def test_a_lost_folder(sample: Path, name: str) -> None:
     trial(sample, name, shutil.rmtree)
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("options", [[], ["--skip-bad-records"]], ids=["stopping", "skipping"])
 def test_each_record_of_the_journal(sample: Path, tmp_path: Path, options: list[str]) -> None:
     journal = next(shutil.copytree(sample / "home/series", tmp_path / "home/series").glob("*.log"))

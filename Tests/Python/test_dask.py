@@ -65,6 +65,7 @@ def steps(query, tables, **options):
     return [line.split(maxsplit=2)[2] for line in weir.dask.explain(query, tables, **options).splitlines()[1:]]
 
 
+@pytest.mark.optimised(except_every=4)
 @pytest.mark.parametrize(
     "query, shuffles",
     [
@@ -87,6 +88,7 @@ def test_rows_move_only_by_the_keys_of_the_plan(tables, query, shuffles):
     weir.dask.sql(query, tables, verify=True)
 
 
+@pytest.mark.optimised
 def test_the_frame_is_lazy_and_has_the_rows_of_one_process(tables):
     def fail(part):
         raise RuntimeError("computed")
@@ -102,6 +104,7 @@ def test_the_frame_is_lazy_and_has_the_rows_of_one_process(tables):
     assert sum(len(result.partitions[index].compute()) for index in range(3)) == 60
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("query", ["select id, price from t", "select id, same(price) as price from t context by sym"])
 def test_operations_of_dask_keep_the_rows_of_the_result(tables, query, client):
     result = weir.dask.sql(query, tables, script="def same(x) { return x }")
@@ -113,6 +116,7 @@ def test_operations_of_dask_keep_the_rows_of_the_result(tables, query, client):
     assert changed(result).compute().values.tolist() == changed(result.compute().reset_index(drop=True)).values.tolist()
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize(
     "query",
     [
@@ -128,6 +132,7 @@ def test_subqueries_have_the_types_and_forms_of_one_process(tables, query):
     weir.dask.sql(query, tables, script="def mixed(x) { return x[0] == 0 ? 1.5 : 1 }", verify=True)
 
 
+@pytest.mark.optimised(except_every=4)
 @pytest.mark.parametrize(
     "query",
     [
@@ -145,6 +150,7 @@ def test_added_keys_and_constants_are_those_of_one_process(tables, query: str) -
     weir.dask.sql(query, tables, verify=True)
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("method", ["tasks", "p2p"])
 def test_each_shuffle_keeps_the_order_of_a_key(tables, method, client):
     with dask.config.set({"dataframe.shuffle.method": method}):
@@ -157,6 +163,7 @@ def test_a_result_for_a_cluster_also_runs_in_this_process(tables, client):
     assert sorted(result["total"].compute(scheduler="sync")) == [870, 900]
 
 
+@pytest.mark.optimised(except_every=16)
 @pytest.mark.parametrize(
     "query, culprit",
     [
@@ -181,6 +188,7 @@ def test_a_step_that_needs_all_rows_runs_on_one_worker_up_to_a_limit(tables, que
     assert query.splitlines()[refusal.value.line - 1][refusal.value.column - 1 :].startswith(culprit)
 
 
+@pytest.mark.optimised(except_every=8)
 @pytest.mark.parametrize(
     "query",
     [
@@ -199,6 +207,7 @@ def test_except_and_correlated_subqueries_run_on_one_worker_up_to_a_limit(tables
         weir.dask.sql(query, tables, script="id = 1", gather_limit=10).compute()
 
 
+@pytest.mark.optimised(except_every=4)
 @pytest.mark.parametrize("items", ["iif(no, id, 1) as c", "sum(iif(no, id, 1)) as c", "transFreq(ts, rule) as c"])
 def test_the_values_of_variables_decide_the_steps(tables, items):
     weir.dask.sql(f"select {items} from t", tables, script="no = false; rule = '7min'", verify=True)
@@ -209,6 +218,7 @@ def test_a_function_of_the_pivoted_columns(tables):
     weir.dask.sql("select ffill(last(price)) from t pivot by minute(ts), sym", tables, verify=True)
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize(
     "query",
     [
@@ -245,6 +255,7 @@ def test_each_named_level_of_an_index_is_a_column(tables):
     assert list(weir.dask.sql("select * from g", {"g": totals}).compute().columns) == ["price", "sym", "odd"]
 
 
+@pytest.mark.optimised
 def test_bad_arguments(tables):
     for query, options, message in [
         ("exec id from t", {}, "one `select`"),
@@ -290,18 +301,21 @@ def test_a_frame_whose_partitions_dask_joins(tmp_path):
     assert result.npartitions < 8 and result["id"].compute().tolist() == list(range(0, 480, 2))
 
 
+@pytest.mark.optimised
 def test_a_table_of_with_is_computed_once(tables):
     query = """with r as (select id, rand(1.0, size(id)) as x from t context by sym)
         select count(*) as same from r as a join r as b on a.id = b.id where a.x = b.x"""
     assert weir.dask.sql(query, tables)["same"].compute().tolist() == [60]
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize("finish", ["compute", "persist"])
 def test_the_small_side_of_a_join_is_computed_once(tables, client, finish):
     query = "select x from cj(t, (select m + rand(1.0) as x from (select max(price) as m from t)))"
     assert len(set(getattr(weir.dask.sql(query, tables), finish)()["x"])) == 1
 
 
+@pytest.mark.optimised
 def test_a_fused_frame_is_the_table_of_another_query(tables, client):
     ours = weir.dask.sql("select sum(id) as id from t group by sym", tables, partitions=2)
     theirs = tables["t"].assign(id=lambda rows: rows["id"] + 1).query("id > 0").optimize()
@@ -310,6 +324,7 @@ def test_a_fused_frame_is_the_table_of_another_query(tables, client):
         assert result["id"].sum().compute() == total
 
 
+@pytest.mark.optimised
 def test_a_partition_has_few_tasks_on_a_cluster(tables, client):
     frame = weir.dask.sql("select sum(price) as total from t group by sym", tables, partitions=2)
     with distributed.get_task_stream() as stream:
@@ -335,6 +350,7 @@ def test_files_that_change_after_planning_are_noticed(tmp_path):
         result.compute()
 
 
+@pytest.mark.optimised
 def test_types_and_nulls_survive_a_shuffle(client):
     columns = {
         "flag": pyarrow.array([True, False, None]),
@@ -375,6 +391,7 @@ def test_objects_that_are_no_strings_are_refused():
             weir.dask.sql("select * from t", {"t": frame}).compute()
 
 
+@pytest.mark.optimised
 def test_modules_travel_and_the_types_of_functions_are_found(tables, tmp_path, client):
     (tmp_path / "labels.dos").write_text("module labels\ndef numbered(x) { return 'n' + string(cumcount(x)) }")
     options = {"script": "use labels", "module_dirs": tmp_path}

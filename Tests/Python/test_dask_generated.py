@@ -179,6 +179,7 @@ def spread(dice, table, folder):
     )
 
 
+@pytest.mark.optimised(except_every=32)
 @pytest.mark.parametrize("seed", range(SEED, SEED + 30 * SCALE))
 def test_the_answer_of_one_process(seed, tmp_path):
     dice = random.Random(seed)

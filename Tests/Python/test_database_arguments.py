@@ -26,6 +26,7 @@ def weir(folder, script, file_bytes=None):
     )
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize(
     ("script", "words"),
     [
@@ -61,6 +62,7 @@ def test_a_warning(tmp_path, script, words):
     assert run.returncode == 0 and words in run.stderr and len(run.stderr.splitlines()) == 1, run.stderr
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize(
     ("script", "words"),
     [

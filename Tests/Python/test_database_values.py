@@ -106,6 +106,7 @@ def are_equal(database, family, found, text):
     return PARSERS[family](found) == PARSERS[family](text)
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize(("locale", "zone"), [("C.UTF-8", ""), ("C", "set timezone 'America/New_York';")])
 def test_a_value_arrives_equal_or_with_a_warning(database, tmp_path, locale, zone):
     cases = [

@@ -74,6 +74,7 @@ async def test_positions_count_utf16(client):
     assert not client.diagnostics[uri]
 
 
+@pytest.mark.optimised
 async def test_edits_of_a_long_file_reach_the_functions_that_they_affect(client):
     text = "def base(x): x\n" + "".join(f"def f{n}(x) {{\n  local = base(x)\n  return local\n}}\n" for n in range(1000))
     cursor = await show(client, text + "z = 1")
@@ -173,6 +174,7 @@ COMPLETIONS = [
 ]
 
 
+@pytest.mark.optimised(except_every=4)
 @pytest.mark.parametrize("text, wanted, unwanted", COMPLETIONS)
 async def test_completion(client, text, wanted, unwanted):
     result = await client.text_document_completion_async(types.CompletionParams(**await show(client, text)))

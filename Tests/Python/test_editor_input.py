@@ -47,6 +47,7 @@ def codes(messages):
     return [item["error"]["code"] for item in messages if "error" in item]
 
 
+@pytest.mark.optimised
 def test_scripts_cut_off():
     step = max(1, 100 // int(os.environ.get("WEIR_TEST_SCALE", "1")))
     for number, script in enumerate(sampled(SCRIPTS, 4)):

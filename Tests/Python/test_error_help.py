@@ -68,6 +68,7 @@ def test_the_command_line_gets_advice(tmp_path: Path, words: list[str], advice: 
     assert advice in run(tmp_path, *words).stderr
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize(
     ("script", "advice"),
     [

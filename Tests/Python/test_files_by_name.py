@@ -51,6 +51,7 @@ CONDITIONS = [
 ]  # fmt: skip
 
 
+@pytest.mark.optimised
 def test_skipping_files_changes_no_answer(s: weir.Session) -> None:
     for day in range(1, 7):
         pq.write_table(ticks(day), f"{day}.parquet", row_group_size=3)
@@ -121,6 +122,7 @@ def outcome(s: weir.Session, query: str) -> str:
         return error.message
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("seed", range(3))
 def test_filters_in_the_reader_change_no_answer(s: weir.Session, seed: int) -> None:
     chance = random.Random(seed)

@@ -72,6 +72,7 @@ def during_history(directory: Path, stream: str, changes: str, end: str = SHOW, 
     pytest.fail("the job has never run during the history")
 
 
+@pytest.mark.optimised(except_every=16)
 @pytest.mark.parametrize(
     "stream, changes",
     [(stream, "appends") for stream in STREAMS]
@@ -132,6 +133,7 @@ def test_a_conflict_is_reported_and_leaves_no_target(tmp_path: Path, changes: st
     assert error in message and target_count == "0"
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("stream", ["intervals", "trigger"])
 def test_rows_of_concurrent_writers_count_once(server: Server, stream: str) -> None:
     """Flushes run meanwhile. The first attempt ends with a kill."""

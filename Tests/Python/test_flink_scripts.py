@@ -33,6 +33,7 @@ def jobs(run: subprocess.CompletedProcess[str]) -> list[tuple[str, str]]:
     return re.findall(r"^-- (\w+) \(s.dos:(\d+)\) -> ", run.stdout, re.MULTILINE)
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize(
     "change",
     [

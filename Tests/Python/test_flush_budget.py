@@ -3,6 +3,8 @@
 import subprocess
 from pathlib import Path
 
+import pytest
+
 from conftest import BINARY
 
 TABLES = 400
@@ -31,6 +33,7 @@ def segment_bytes(directory: Path) -> list[int]:
     return [path.stat().st_size for path in directory.glob("home/series/*.segment")]
 
 
+@pytest.mark.optimised
 def test_small_tables_are_flushed_into_few_files(tmp_path: Path) -> None:
     """No head reaches a 64th of the budget, and all together have three times the budget."""
     run(tmp_path, fill(12, 25), "timeSeriesJournalSize=1000000")
@@ -52,6 +55,7 @@ def test_a_shared_file_outlives_some_of_its_tables(tmp_path: Path) -> None:
     assert segment_bytes(tmp_path) == []
 
 
+@pytest.mark.optimised
 def test_a_journal_larger_than_the_memory_opens(tmp_path: Path) -> None:
     """The rows take 120 MB, in the journal and in memory."""
     run(tmp_path, fill(3, 25, letters=4000), "timeSeriesJournalSize=1000000000")

@@ -107,6 +107,7 @@ def test_comments_and_strings():
     assert formatted(kept) == kept
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize("end", ["\n", "\r\n", "\r", "\r\r\n"])
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-be", "utf-32", "gbk", "big5", "cp1252"])
 def test_encoding_and_line_ends_stay(tmp_path, encoding, end):
@@ -152,6 +153,7 @@ def test_links_and_permissions_stay(tmp_path):
     assert len(os.listdir(tmp_path)) == 4
 
 
+@pytest.mark.optimised(except_every=4)
 @pytest.mark.parametrize(
     "words, text, status, reason",
     [
@@ -171,6 +173,7 @@ def test_refusals(words, text, status, reason):
     assert run.stdout == (text if status < 2 else b"")
 
 
+@pytest.mark.optimised
 def test_the_scripts_of_the_project_are_formatted_once(tmp_path):
     """WEIR_TEST_SCALE=100 takes all golden scripts."""
     step = max(1, 20 // int(os.environ.get("WEIR_TEST_SCALE", "1")))

@@ -103,6 +103,7 @@ def test_an_item_has_the_values_of_the_interpreter(tmp_path):
     assert differing(queries, answers(tmp_path, queries), expected) == []
 
 
+@pytest.mark.optimised
 def test_batches_of_groups_are_joined(tmp_path):
     cases = [(FORMS[0], item) for item in ["concat(m, '')", "sum(deltas(k))", "iif(first(id) < 30000, 1, 2.5) / 2"]]
     cases += [("select {} as c from t context by side", "prev(m)")]
@@ -159,6 +160,7 @@ LIMITED = [
 ]
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("table, settings", [("t", ""), ("parts", ""), ("parts", "spillThreshold=1e-5")])
 def test_the_top_rows_of_each_group_are_those_of_a_whole_sort(tmp_path, table, settings):
     plain = RANKED + [query.replace("round(x)", "same(round(x))") for query in LIMITED]

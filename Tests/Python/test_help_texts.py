@@ -196,6 +196,7 @@ def test_every_parameter_is_described(path: Path) -> None:
     report(path, problems)
 
 
+@pytest.mark.optimised(except_every=4)
 @pytest.mark.parametrize("path", [path for path in FILES if path.name != SERIES_FILE], ids=lambda path: path.name)
 def test_headings_are_the_signatures_of_functions(path: Path, tmp_path: Path) -> None:
     entries = [entry for entry in parse(path) if not entry.is_shared]
@@ -208,6 +209,7 @@ def test_headings_are_the_signatures_of_functions(path: Path, tmp_path: Path) ->
     report(path, [(entry.line, f"`help` says: {found}") for entry, found in pairs if entry.heading != found])
 
 
+@pytest.mark.optimised(except_every=16)
 @each_topic
 def test_examples_give_their_results(path: Path, tmp_path: Path) -> None:
     """Each example is a file for `weir test`, which gives every file its own variables, engines and databases."""

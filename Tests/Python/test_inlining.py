@@ -91,6 +91,7 @@ def random_scripts(takes_vectors, count):
     return scripts
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("takes_vectors", [False, True], ids=["scalars", "vectors"])
 def test_random_functions(takes_vectors, tmp_path):
     scripts = random_scripts(takes_vectors, 4 * ROUNDS)

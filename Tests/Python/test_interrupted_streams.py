@@ -72,6 +72,7 @@ def compare(folder, stream, flushes, interruption):
     return messages
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize("flushes", [False, True])
 @pytest.mark.parametrize("stream", ["older session", "newer session"])
 def test_a_queued_drop_shortens_no_final_window(tmp_path, stream, flushes):
@@ -79,6 +80,7 @@ def test_a_queued_drop_shortens_no_final_window(tmp_path, stream, flushes):
     assert not any(compare(tmp_path, stream, flushes, drops))
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("flushes", [False, True])
 @pytest.mark.parametrize("stream", STREAMS)
 def test_a_rebuild_keeps_the_bounds_of_windows(tmp_path, stream, flushes):
@@ -87,6 +89,7 @@ def test_a_rebuild_keeps_the_bounds_of_windows(tmp_path, stream, flushes):
     assert "the backlog of its pause has exceeded" in stopped
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("text", [OLDER, OLDER.replace("window_close", "at_once"), NEWER], ids=range(3))
 def test_a_rebuild_replaces_no_final_result(tmp_path, text):
     script = f"""{TABLES} {text.format(name="sums", window="session(ts, 30s)")} create table a using m tags (1);
@@ -98,6 +101,7 @@ def test_a_rebuild_replaces_no_final_result(tmp_path, text):
     assert run(tmp_path, START, script) == [["held"], [7, 8]]
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("flush", ["", "flush database d;"])
 def test_a_rebuild_completes_an_early_result(tmp_path, flush):
     stream = OLDER.format(name="sums", window="session(ts, 50s)").replace("window_close", "at_once")
@@ -142,6 +146,7 @@ def test_a_failed_step_leaves_the_final_window_before_its_rows(tmp_path, text, t
     assert run(tmp_path, START, script) == [15, 15, 15, [True], 15]
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("later, sums", [("", [127]), ("(now + 200s, 128)", [127, 128])], ids=["open", "closed"])
 @pytest.mark.parametrize("flush", ["", "flush database d; flush database archive;"])
 def test_a_rebuild_keeps_the_rows_of_a_session_that_joins_a_final_one(tmp_path, later, sums, flush):

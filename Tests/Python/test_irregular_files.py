@@ -26,6 +26,7 @@ def typed(kind: str, more: str = "") -> str:
     return f'loadText("a.csv", schema=table(["v"] as name, ["{kind}"] as type){more})'
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize(
     ("kind", "good", "bad", "value", "warning"),
     [

@@ -24,6 +24,7 @@ def test_a_backlog_waits_for_the_other_input(tmp_path, sides):
     assert (run.stdout, run.stderr) == ("20000\n", "")
 
 
+@pytest.mark.optimised
 def test_keys_that_never_repeat_are_forgotten(tmp_path):
     script = """sizes = array(LONG, 0)
     for (i in 0:200) {
@@ -34,6 +35,7 @@ def test_keys_that_never_repeat_are_forgotten(tmp_path):
     assert weir(tmp_path, ENGINE + script).stdout.split() == ["399500", "true"]
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize(("setting", "status"), [("warningsAsErrors", 0), ("allWarningsAsErrors", 1)])
 def test_a_silent_input_is_reported(tmp_path, setting, status):
     (tmp_path / "a.cfg").write_text(f"{setting}=true\n")

@@ -35,6 +35,7 @@ def files(folder):
     return {path: path.stat().st_size for path in (folder / "home/dfs").rglob("c*.*")}
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize(
     ("engine", "options", "write"),
     [
@@ -69,6 +70,7 @@ def test_replaced_rows_do_not_pile_up(tmp_path):
     assert sum(files(tmp_path).values()) < 1.7 * size
 
 
+@pytest.mark.optimised(except_every=4)
 @pytest.mark.parametrize(
     ("create", "write"),
     [

@@ -55,6 +55,7 @@ def fields(time: str) -> tuple[int, ...]:
     return (*map(int, parts[:-1]), int(parts[-1].ljust(9, "0")))
 
 
+@pytest.mark.optimised(except_every=8)
 @pytest.mark.parametrize("way", WAYS)
 def test_a_write_warns_exactly_when_the_value_changes(tmp_path: Path, way: str) -> None:
     write, read = WAYS[way]

@@ -63,6 +63,7 @@ def test_an_assistant_writes_checks_and_runs_a_script(tmp_path: Path) -> None:
     assert not (tmp_path / "usual").exists()
 
 
+@pytest.mark.optimised
 def test_time_and_size_are_bounded_and_the_session_goes_on(tmp_path: Path) -> None:
     endless, flood, findings, wordy, ending, missing, negative, after = answers(
         tmp_path,

@@ -142,6 +142,7 @@ def describe(variant: Variant, problem: str) -> str:
     return "\n".join(lines)
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("place", PLACES)
 def test_each_variant_gives_the_same_rows(place, tmp_path):
     count = max(1, round(VARIANTS_PER_PLACE * PLACES[place].share))

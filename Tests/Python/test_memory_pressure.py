@@ -102,6 +102,7 @@ def read_range(client, direction, first, end):
     return found
 
 
+@pytest.mark.optimised
 def test_rows_are_read_and_written_in_batches(server):
     client = limited(server)
     create(client)
@@ -123,6 +124,7 @@ def test_rows_are_read_and_written_in_batches(server):
     assert result(server, NUMBERS + f"k = {key}") == [number + 1]
 
 
+@pytest.mark.optimised
 @pytest.mark.skipif(IS_SANITIZED, reason="it measures the size of the process")
 def test_a_wide_table_that_is_larger_than_the_memory(server):
     client = limited(server, 128)

@@ -54,6 +54,7 @@ def test_the_example_of_the_vendor(broker, tmp_path):
     assert printed(tmp_path, script) == ["55", "2024.01.02T03:04:05.678", "2.5", "4", "0"]
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize("qos", [0, 1])
 def test_all_messages_arrive_in_order(session, broker, qos):
     session.run(f'mqtt::subscribe({broker.place}, "t", {PARSER}, t)')

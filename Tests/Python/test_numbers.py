@@ -54,6 +54,7 @@ def test_nan_is_null_in_every_function(tmp_path):
     assert len(having("right", found)) > 400 and all(text in found for text in others)
 
 
+@pytest.mark.optimised(except_every=2)
 def test_comparisons_follow_the_order_of_sorts(tmp_path, mode):
     ranks = [0, 0, 1, 2, 3, 4]
     signs = {"<": "lt", "<=": "le", "==": "eq", "!=": "ne", ">": "gt", ">=": "ge"}
@@ -90,6 +91,7 @@ SINGLE = "sum sum2 sum3 sum4 avg prod min max count med var varp std stdp skew k
 AGGREGATES = dict.fromkeys(SINGLE.split(), "x") | dict.fromkeys(["covar", "corr", "beta", "wsum", "wavg"], "x, y")
 
 
+@pytest.mark.optimised(except_every=2)
 def test_windows_give_the_aggregates_of_their_rows(tmp_path, mode):
     known = {name for name, _ in signatures(["moving-windows", "cumulative-windows"])}
     texts = []

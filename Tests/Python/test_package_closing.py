@@ -198,6 +198,7 @@ KINDS = {
 }
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize("kind", KINDS)
 def test_close_frees_the_home(tmp_path: Path, kind: str) -> None:
     with weir.connect(tmp_path) as s:
@@ -236,6 +237,7 @@ def test_handles_that_are_kept_do_not_hold_the_home(tmp_path: Path) -> None:
         s.run("size", kept[0])
 
 
+@pytest.mark.optimised(except_every=4)
 @pytest.mark.skipif("LD_PRELOAD" in os.environ, reason="a sanitizer keeps freed memory")
 @pytest.mark.parametrize("kind", KINDS)
 def test_closed_workspaces_leave_nothing(kind: str) -> None:
@@ -303,6 +305,7 @@ def end_of_cluster(first: str, second: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run([BINARY, "-"], input=script, capture_output=True, text=True, timeout=60, check=False)
 
 
+@pytest.mark.optimised
 def test_a_cluster_ends_although_a_handler_feeds_itself() -> None:
     assert "is dropped" in end_of_cluster("1", "objByName(`s).tableInsert(1)").stderr
 

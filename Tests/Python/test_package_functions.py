@@ -115,6 +115,7 @@ def check_outputs(s, values):
         assert s.sql(f"select s from d.{table} order by w")["s"].to_list() == [2 * v for v in values], table
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize("seed", range(4))
 def test_a_history_of_starts_with_and_without_the_function(tmp_path, seed):
     """A copy of an open home is the state that a kill leaves."""
@@ -181,6 +182,7 @@ def test_code_without_signatures_is_held_without_its_function(tmp_path, last):
         check_outputs(s, [1, 2, 3])
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize("restarts", [False, True])
 def test_a_stream_with_too_much_waiting_input_reads_its_table(tmp_path, restarts):
     """The memory limit belongs to a process. With this one, 8 MB of input may wait."""

@@ -30,6 +30,7 @@ def written(query, values):
     return query.replace("?", "{}").format(*map(literal, values))
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize(
     ("query", "values"),
     [

@@ -99,6 +99,7 @@ def test_numpy_arrays_of_results(s):
     assert s.run("add", np.int16(1), np.float32(0.5)) == 1.5
 
 
+@pytest.mark.optimised
 def test_values_that_do_not_fit(s):
     cycle = []
     cycle.append(cycle)
@@ -365,6 +366,7 @@ def test_a_forked_worker_delivers_its_rows_without_close(tmp_path, on_thread):
     assert run_python(program) == "3\n"
 
 
+@pytest.mark.optimised
 def test_hundreds_of_names_and_sessions_keep_their_values():
     with weir.connect() as first:
         for index in range(300):

@@ -105,6 +105,7 @@ def recording():
     names += [warning.message.name for warning in caught if isinstance(warning.message, weir.Warning)]
 
 
+@pytest.mark.optimised(except_every=8)
 @pytest.mark.parametrize(("name", "text", "values"), EXAMPLES)
 def test_each_way_gives_the_warning(tmp_path, monkeypatch, name, text, values):
     monkeypatch.chdir(tmp_path)

@@ -188,6 +188,7 @@ def test_a_changed_byte_of_the_footer_ends_no_process(s, tmp_path):
     assert refused > 10
 
 
+@pytest.mark.optimised
 def test_files_take_and_give_rows_in_parts(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     answers = []

@@ -98,6 +98,7 @@ class Queries:
         )
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize("is_stored", [False, True])
 def test_random_queries_agree_with_duckdb(tmp_path, is_stored):
     chance = random.Random(SEED)

@@ -121,6 +121,7 @@ def test_a_refused_table_holds_back_flushes_until_it_is_dropped(drop: str) -> No
     succeed("verify", "home")
 
 
+@pytest.mark.optimised(except_every=4)
 @pytest.mark.parametrize("harm", [flip, Path.unlink])
 @pytest.mark.parametrize("pattern", ["dfs/m/1.manifest", "dfs/m/1/1.table/*"])
 @pytest.mark.parametrize(
@@ -164,6 +165,7 @@ def test_an_old_spare_manifest_costs_no_table(harm) -> None:
         assert contents(Path("home/dfs")) == before
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize(
     "harm", [flip, lambda path: flip(path, 2), truncate, Path.unlink], ids="bit mark cut gone".split()
 )
@@ -314,6 +316,7 @@ def test_the_remains_of_a_drop_that_raced_in_an_earlier_release(name: str) -> No
         run(f"drop database if exists 'dfs://m'\n{DFS}", home)
 
 
+@pytest.mark.optimised
 def test_a_wide_table_with_a_bad_snapshot() -> None:
     run("""t = createWideTable(`i, `w, `v, LONG)
         for (i in 1..200) putRow(t, i, {a: repeat("x", 100000)})""")
@@ -347,6 +350,7 @@ def test_a_log_that_is_cut_under_a_server_replaces_no_copy(server: Server, patte
     assert str(file(pattern)) in weir("backup", "copy", "--home", "home").stderr
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize(
     "name", ["1", "2", "3", "6", "8", "bulk", "cluster", "topics", "accounts", "pending", "inventory"]
 )
@@ -358,6 +362,7 @@ def test_an_intact_home_is_copied_whole(name: str) -> None:
     assert all(new[name] == data for name, data in contents(Path("home")).items() if not name.endswith("lock"))
 
 
+@pytest.mark.optimised(except_every=8)
 @pytest.mark.parametrize("harm", [flip, truncate, Path.unlink])
 @pytest.mark.parametrize(
     ("name", "pattern", "owner", "status"),
@@ -430,6 +435,7 @@ def test_the_target_of_an_interrupted_rescue_is_refused(moved: list[str]) -> Non
     assert contents(Path("new")) == before
 
 
+@pytest.mark.optimised
 def test_a_lack_of_file_descriptors_is_no_damage() -> None:
     run(SEARCH + WRITE)
     statuses = set()
@@ -475,6 +481,7 @@ def test_rows_that_a_power_failure_left_unwritten_are_no_damage(harm) -> None:
     assert "data0.log' is missing" in weir("verify", "home").stderr
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize(
     "lives",
     [
@@ -501,6 +508,7 @@ def stream_rows(home: str) -> list[int]:
     return json.loads(succeed("--home", home, "-c", stream(1, 0) + "; print(toStdJson(exec v from objByName(`st)))"))
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize("harm", [Path.unlink, zero_first_sector, zero_second_half, cut_second_half])
 def test_a_restart_hides_no_damage_of_a_stream_table(harm) -> None:
     run(stream(500, 8))

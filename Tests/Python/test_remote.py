@@ -145,6 +145,7 @@ def test_compressed_tables(server, start):
     assert mock.requests[1].endswith(b"a\0\x1a\x01")
 
 
+@pytest.mark.optimised
 def test_refusals(server, start):
     port = server.start().port
     setup = "k = 3; o = table(1:0, [`v], [INT]); e = createReactiveStateEngine('e', <v>, o, o)\n"
@@ -324,6 +325,7 @@ def test_verify_reports_each_result(server, start):
     assert not (start.folder / "home").exists()
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("area", ["sql", "forms", "windows", "higher-order", "metaprogramming", "series"])
 def test_verify_over_golden_scripts(server, start, area):
     # Left out: scripts with errors, a time of their own, files, other sessions, or many rows.

@@ -63,6 +63,7 @@ def results(directory, order, convert, source):
     return dict(zip(QUERIES + MATRICES, found, strict=True))
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("source", SOURCES)
 def test_no_order_changes_a_result_and_decimals_agree_with_doubles(source, tmp_path):
     first = {}

@@ -180,6 +180,7 @@ WAYS = {
 }
 
 
+@pytest.mark.optimised(except_every=16)
 @pytest.mark.parametrize("way", WAYS)
 @pytest.mark.parametrize("zone", ZONES)
 def test_values_within_the_process(zone, way, tmp_path):
@@ -420,6 +421,7 @@ def site(request, tmp_path_factory):
     assert status == 0, site.server.log.read_text()
 
 
+@pytest.mark.optimised(except_every=32)
 @pytest.mark.parametrize(("way", "kinds"), SERVED_WAYS)
 def test_values_through_a_server(site, way, kinds, tmp_path):
     for kind in kinds:

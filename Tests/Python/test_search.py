@@ -106,6 +106,7 @@ def test_a_killed_server_keeps_every_answered_write(cluster, how):
     assert len(answered) >= 500 and set(answered) <= {key for (key,) in found}
 
 
+@pytest.mark.optimised
 def test_a_build_that_is_killed_begins_again(cluster):
     documents = (f"CMD=add\x1f\nid={key}\x1f\ntitle=a b{key}\x1f\n\x1e\n" for key in range(200_000))
     (cluster.directory / "big.data").write_text("".join(documents))

@@ -72,6 +72,7 @@ def chinese_table(cluster):
     return "create table -t t -s schema.json"
 
 
+@pytest.mark.optimised
 def test_chinese_words_are_those_of_the_jieba_package(cluster, monkeypatch):
     package = Path(jieba.__file__).parent
     monkeypatch.setenv("PYTHONPATH", str(package.parent))
@@ -131,6 +132,7 @@ def test_a_stream_gets_the_rows_beside_one_that_cannot_be_stored(tmp_path):
     )
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize("distance", ["SquaredEuclidean", "InnerProduct"])
 def test_the_nearest_vectors_are_those_of_numpy(cluster, distance):
     vectors = np.random.default_rng(1).integers(-999, 999, (9000, 19)) / 8

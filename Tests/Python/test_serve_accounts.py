@@ -99,6 +99,7 @@ def test_the_start_script_makes_its_accounts_at_every_start(server: Server) -> N
     assert rows(server, WAGE, {"user": "ann", "password": "new-word"}) == [[100]]
 
 
+@pytest.mark.optimised(except_every=4)
 @pytest.mark.parametrize("damage", ["flipped", "cut", "emptied"])
 def test_a_damaged_file_admits_only_the_administrator(server: Server, damage: str) -> None:
     (server.directory / "start.dos").write_text("createUser(`ann, 'her-word')")

@@ -186,6 +186,7 @@ def test_ports_addresses_and_tags(cluster: Cluster) -> None:
         assert answer.result() == 7
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("way", ["resub", "backupSites and the threaded writer"])
 def test_clients_follow_the_leader(cluster: Cluster, way: str) -> None:
     steady(cluster)
@@ -318,6 +319,7 @@ def test_a_group_without_a_majority_answers(cluster: Cluster) -> None:
     assert cluster.ids() in ([], [1])
 
 
+@pytest.mark.optimised
 def test_rows_outlive_the_process(cluster: Cluster, tmp_path: Path) -> None:
     def run(*words: str | Path) -> subprocess.CompletedProcess[str]:
         return subprocess.run([BINARY, *words], capture_output=True, text=True, timeout=90)
@@ -378,6 +380,7 @@ def flip_a_bit(path: Path) -> None:
     path.write_bytes(content)
 
 
+@pytest.mark.optimised
 def test_a_damaged_node_stays_down_until_it_is_rebuilt(cluster: Cluster) -> None:
     cluster.configuration.write_text(GROUP + SLOW_DISK)
     cluster.start("--home", cluster.home).on_leader(TABLE)

@@ -90,6 +90,7 @@ def test_a_graph_belongs_to_its_owner(server):
     assert status(admin) == ["running"]
 
 
+@pytest.mark.optimised
 def test_a_later_account_of_the_same_name_owns_nothing(server):
     admin, _ = start(server, "", password="secret0")
     admin.run('createUser("ann", "secret1")')

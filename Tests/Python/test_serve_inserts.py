@@ -2,6 +2,8 @@
 
 import random
 
+import pytest
+
 from conftest import Server
 
 SCHEMA = """create stable m (ts timestamp, i int, x double, s varchar(6), b bool, e decimal(20, 3))
@@ -36,6 +38,7 @@ def target(chance: random.Random) -> str:
     return f"{table}{using}{' (' + ', '.join(names) + ')' if listed else ''} VALUES {rows}"
 
 
+@pytest.mark.optimised
 def test_literals_mean_the_same_with_and_without_the_parser(server: Server) -> None:
     server.start()
     chance, stored = random.Random(1), 0
@@ -54,6 +57,7 @@ def test_literals_mean_the_same_with_and_without_the_parser(server: Server) -> N
     assert 60 < stored < 150
 
 
+@pytest.mark.optimised
 def test_an_insert_is_atomic_and_its_errors_have_their_location(server: Server) -> None:
     server.start()
     server.rows("create database d")

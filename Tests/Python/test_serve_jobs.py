@@ -106,6 +106,7 @@ def test_jobs_and_results_survive_kills(server):
             session.run(f"getJobReturn(`{job})")
 
 
+@pytest.mark.optimised
 def test_jobs_need_their_owners_and_a_writable_home(server):
     admin, _ = start(server, password="secret")
     for user in ("ann", "bob", "eve"):

@@ -170,7 +170,7 @@ def test_the_log_has_each_request_and_no_password(server: Server) -> None:
     assert server.stop() == 0
 
     assert secret not in server.log.read_text()
-    lines = [json.loads(line) for line in server.log.read_text().splitlines()]
+    lines = [json.loads(line) for line in server.log.read_text().splitlines() if "is not optimised" not in line]
     rest = [line for line in lines if line["protocol"] == "rest"]
     assert [line["action"] for line in rest] == ["sql"] * len(scripts) + ["login", "lines", "invalid"]
     assert (rest[0]["text"], rest[0]["user"], rest[0]["status"]) == ("select 1 + 1", "root", 200)

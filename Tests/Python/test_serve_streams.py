@@ -27,6 +27,7 @@ def send_rows(server: Server, time: str) -> None:
     server.sql("insert into " + " ".join(f"c{i} using m tags ({i}) values ('{time}', 1)" for i in range(200)), "/d")
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("stream", [FILLED, TRIGGERED])
 def test_a_stream_beyond_the_time_limit_is_held(server: Server, stream: str) -> None:
     server.start("--time-limit", "1").rows(TABLES)
@@ -42,6 +43,7 @@ def test_a_stream_beyond_the_time_limit_is_held(server: Server, stream: str) -> 
     assert server.rows("select count(*) from d.m") == [[400]]
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("stream", [FILLED, TRIGGERED])
 def test_other_databases_go_on_beside_a_stream(server: Server, stream: str) -> None:
     server.start("--time-limit", "3").rows(TABLES)
@@ -135,6 +137,7 @@ def test_resume_keeps_the_rows_of_other_children(server: Server, tmp_path: Path)
     assert server.rows("select k, v from o order by w", "/d") == [["a", 1], ["a", 99], ["mine", 7]]
 
 
+@pytest.mark.optimised
 def test_a_home_opens_without_the_state_that_does_not_fit(tmp_path: Path) -> None:
     def run(script: str, *options: str) -> list[str]:
         command = [BINARY, "--home", tmp_path / "home", *options, "-c", script]

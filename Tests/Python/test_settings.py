@@ -112,6 +112,7 @@ sorted = db.createPartitionedTable(t, `t, `id, sortColumns=`k`id).append!(t)
 """
 
 
+@pytest.mark.optimised
 def test_skipping_rows_gives_the_answers_of_a_plain_scan(tmp_path: Path) -> None:
     """The values rise with the rows, and nulls come singly and as whole blocks, so that statistics can exclude rows."""
     chance = random.Random(61)

@@ -49,6 +49,7 @@ def rows(columns, width):
     return sorted(zip(*columns[:width], strict=True), key=repr)
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("threads", [1, 3])
 def test_streams_equal_their_queries(threads):
     script = [f"create stream s{k} trigger at_once ignore expired 0 into o{k} as {q};" for k, q in enumerate(QUERIES)]
@@ -113,6 +114,7 @@ def test_symbols_name_a_child_that_was_made_again():
     assert counts == [[3]]
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("threads", [1, 2])
 def test_a_stream_that_fills_the_memory_holds_no_other(threads):
     items = ", ".join(f"first(v + {k}), last(v + {k})" for k in range(4))

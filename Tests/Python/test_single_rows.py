@@ -43,6 +43,7 @@ def expression(chance, depth, columns):
     return form.format(*(expression(chance, depth - 1, columns) for _ in range(2)))
 
 
+@pytest.mark.optimised
 def test_queries_on_one_row(tmp_path):
     chance, scripts = random.Random(SEED), []
     for number in range(ROUNDS):
@@ -116,6 +117,7 @@ def pipeline(number, output, receiver, handlers, as_table, k):
     return f'setStreamingMode("sync")\n{script}'.replace("checked", f"checked{number}")
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("k", ["k", "k * 1.5"])
 def test_handlers_that_append(tmp_path, k):
     cases = [

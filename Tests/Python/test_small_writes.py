@@ -91,6 +91,7 @@ def test_an_update_by_key_writes_only_its_rows(engine: str, key: str) -> None:
     assert data_files() == after
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize(
     ("engine", "key"), [("PKEY", "primaryKey=`part`id"), ("TSDB", "sortColumns=`id, keepDuplicates=FIRST")]
 )
@@ -131,6 +132,7 @@ def test_a_rescue_keeps_the_segments_after_a_lost_one() -> None:
     assert succeed("--home", "rescued", "-c", OPEN + "exec v from t where id <= 40001") == "[0,40001]\n"
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize(("engine", "key"), [("PKEY", "primaryKey=`part`id"), ("TSDB", "sortColumns=`id")])
 def test_a_delete_writes_only_slots_up_to_a_sixteenth_of_the_rows(engine: str, key: str) -> None:
     create_keyed(engine, key)
@@ -146,6 +148,7 @@ def test_a_delete_writes_only_slots_up_to_a_sixteenth_of_the_rows(engine: str, k
     succeed("verify", "home")
 
 
+@pytest.mark.optimised(except_every=8)
 @pytest.mark.parametrize(
     "statement",
     [
@@ -195,6 +198,7 @@ def test_the_sample_with_deleted_rows_opens() -> None:
     succeed("verify", "home")
 
 
+@pytest.mark.optimised
 def test_updates_keep_the_order_of_rows_with_equal_sort_keys() -> None:
     create_keyed("TSDB", "sortColumns=`s")
     changes = [

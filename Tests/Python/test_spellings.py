@@ -55,6 +55,7 @@ def values(answer):
     return [data for _, data in answer] if isinstance(answer, list) else None
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("place", PLACES, ids=lambda place: place.name)
 def test_an_item_has_one_value(place, tmp_path):
     chance = random.Random(f"{SEED} {place.name}")
@@ -89,6 +90,7 @@ def test_an_item_has_one_value(place, tmp_path):
     assert not failures, f"seed {SEED}, {len(failures)} failures\n\n" + "\n\n".join(sorted(failures, key=len)[:3])
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("ways", [series.WITH_SERIES_RULES, series.WITH_SCRIPT_RULES], ids=["with", "parameter"])
 def test_the_way_to_a_time_series_table_changes_no_answer(ways, tmp_path):
     """A subquery and `with` answer as the table does. A parameter and `seriesTable` answer as a copy of it does."""

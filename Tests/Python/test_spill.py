@@ -51,6 +51,7 @@ def small(tmp_path):
     return tmp_path
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize(
     "query",
     [
@@ -74,6 +75,7 @@ def test_a_memory_limit_does_not_change_the_answer(large, query):
     assert list(large.glob("spill/*")) == []
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize(
     ("query", "message"),
     [
@@ -104,6 +106,7 @@ def test_a_spill_file_is_private_and_goes_with_the_process(large, how):
     assert list((large / "spill").iterdir()) == []
 
 
+@pytest.mark.optimised
 def test_small_partitions_of_long_strings_are_read_one_by_one(tmp_path):
     load = """t = table(0..8191 as id, take(0, 8192) as k, string(0..8191) + repeat("x", 1500) as s)
     pt = database("dfs://long", VALUE, 0..1).createPartitionedTable(t, `t, `k)
@@ -133,6 +136,7 @@ COPY = 'c = database("dfs://copy", VALUE, 0..1).createPartitionedTable(select to
 SAME = "print(all(each(eqObj, (select * from A order by id).values(), (select * from t).values())))"
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize("write", ["c.append!(QUERY)", "tableInsert(c, QUERY)", "insert into c QUERY"])
 def test_a_table_takes_a_result_in_parts(small, write):
     script = OPEN + COPY + write.replace("QUERY", SORTED) + "\n" + SAME.replace("A", "c")
@@ -158,6 +162,7 @@ for (i in 0:2) t = loadTextEx(db, `t, `day, "in.csv"OPTIONS)
 print(toStdJson(select * from t), schema(t).colDefs, sort(schema(t).partitionSchema))"""
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("options", ["", ", transform=marked"])
 def test_load_text_ex_gives_the_same_table_in_batches(tmp_path, options):
     write_records(tmp_path)
@@ -172,6 +177,7 @@ def test_a_bad_last_record_loads_nothing(tmp_path):
     assert output(tmp_path, state) == "false\n2\n"
 
 
+@pytest.mark.optimised
 def test_a_file_that_does_not_fit_is_loaded_unless_a_transform_needs_it_whole(tmp_path):
     padding = "x" * 400
     with (tmp_path / "in.csv").open("w") as file:
@@ -185,6 +191,7 @@ def test_a_file_that_does_not_fit_is_loaded_unless_a_transform_needs_it_whole(tm
     assert "`transform` gets all records at once" in run(tmp_path, whole, SHORT).stderr
 
 
+@pytest.mark.optimised
 def test_a_file_that_fits_is_loaded_without_room_to_spill(tmp_path):
     write_records(tmp_path)
     script = LOAD.replace("OPTIONS", "")
@@ -192,6 +199,7 @@ def test_a_file_that_fits_is_loaded_without_room_to_spill(tmp_path):
     assert narrow == output(tmp_path, script.replace("NAME", "b"))
 
 
+@pytest.mark.optimised
 def test_batches_keep_symbols_and_drop_duplicates(tmp_path):
     write_records(tmp_path)
     script = """db = database("dfs://NAME", VALUE, 2024.01.01..2024.01.02, engine="TSDB")
@@ -204,6 +212,7 @@ def test_batches_keep_symbols_and_drop_duplicates(tmp_path):
     assert output(tmp_path, script.replace("NAME", "a"), TINY) == output(tmp_path, script.replace("NAME", "b"))
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("rows", [20_000, 100_000])
 def test_columns_that_do_not_shrink_leave_the_memory_after_their_part(tmp_path, rows):
     """Such files are copied when they are short, and else mapped."""

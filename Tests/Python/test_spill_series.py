@@ -77,6 +77,7 @@ def meters(tmp_path_factory):
     return folder
 
 
+@pytest.mark.optimised(except_every=16)
 @pytest.mark.parametrize("query", QUERIES)
 def test_parts_do_not_change_the_answer(meters, query):
     # `is null` tells an empty string from a missing one.
@@ -113,6 +114,7 @@ def large(tmp_path_factory):
     return folder
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize(
     "query",
     [

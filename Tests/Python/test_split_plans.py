@@ -113,6 +113,7 @@ def expected(tmp_path_factory) -> dict[str, object]:
     return plain | valid([f"{query} group by part" for query in aggregates])
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("settings", ["", "spillThreshold=1e-6"])
 def test_a_call_has_one_result_however_its_rows_are_split(tmp_path, expected, settings):
     found = answers(tmp_path, PARTITIONED, list(expected), settings)
@@ -169,6 +170,7 @@ CORRELATED = [
 ]
 
 
+@pytest.mark.optimised
 def test_the_values_of_variables_decide_how_a_query_is_split(tmp_path):
     queries = [form.format(choice) for choice in CHOICES for form in FORMS] + SPLIT + CORRELATED
     expected = answers(tmp_path, WHOLE, queries)

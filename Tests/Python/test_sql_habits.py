@@ -48,6 +48,7 @@ STATEMENTS = [
 ]
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize(("statement", "text"), STATEMENTS)
 def test_a_habit_gives_one_notice_with_its_location(tmp_path: Path, statement: str, text: str) -> None:
     run = weir(tmp_path, f"{TABLE}for (turn in 0:3) {{\n{statement.replace('@', '')}\n}}")

@@ -42,6 +42,7 @@ def test_a_released_partition_loads_no_history_after_a_restart(tmp_path):
     assert run(tmp_path, f"use d; {rows} exec v from a.o order by v", seconds=100).strip() == "[1,1000]"
 
 
+@pytest.mark.optimised
 def test_many_dropped_partitions_of_a_trigger_share_one_tick(tmp_path):
     trigger = "create stream s interval(10s) sliding(10s) from m partition by tbname into a.o as"
     script = f"{TABLES} {trigger} select _twstart ts, count(*) n from %%trows;"

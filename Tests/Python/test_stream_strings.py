@@ -30,6 +30,7 @@ def round_of(number: int) -> str:
         insert into c values ({max(0, first - 8000)}, 'late{number}') ({first + 2499}, 'last{number}');"""
 
 
+@pytest.mark.optimised(except_every=8)
 @pytest.mark.parametrize("stream", STREAMS)
 def test_old_strings_leave_the_state(tmp_path, stream):
     start = f"""create database d; use d; create stable m (ts timestamp, line varchar(20)) tags (host varchar(8));

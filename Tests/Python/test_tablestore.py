@@ -346,6 +346,7 @@ def test_stream_calls(server, client):
     )
 
 
+@pytest.mark.optimised
 def test_mutated_requests_get_answers(server, client):
     create(client, [("k", "INTEGER"), ("s", "STRING")])
     wire = Wire(server.tablestore_port)

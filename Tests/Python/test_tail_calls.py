@@ -33,6 +33,7 @@ def check(binary: Path) -> subprocess.CompletedProcess[str]:
     return subprocess.run([CHECK, binary], capture_output=True, text=True, timeout=120)
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize(
     ("code", "is_bad"),
     [

@@ -63,6 +63,7 @@ def alone():
     return answers_with(1)
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize("threads", [2, 5])
 def test_queries_answer_as_on_one_thread(alone, threads):
     assert all(lines >= 2 for lines, _ in alone.values())

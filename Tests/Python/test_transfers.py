@@ -221,6 +221,7 @@ KEY_FILTERS = {
 }
 
 
+@pytest.mark.optimised(except_every=4)
 @pytest.mark.parametrize("keys", KEY_FILTERS, ids=lambda keys: keys[0])
 def test_a_filter_on_any_key_opens_only_the_matching_objects(s3, tmp_path, keys):
     """The object with the index `n` has `2 ** n` rows, so a count identifies the objects that match."""
@@ -321,6 +322,7 @@ def adapter(server):
 COMPLETE = "\ncomplete: 108 rows in the source, 108 in the target"
 
 
+@pytest.mark.optimised
 def test_a_copy_reads_on_after_short_replies(adapter, tmp_path):
     adapter.row_limit = 4
     assert COMPLETE in copy(tmp_path, adapter.url, "d", "--home", "short") and adapter.relay.connections == 1
@@ -343,6 +345,7 @@ def test_a_copy_ends_although_a_table_grows(adapter, server, tmp_path):
     assert "complete: 109 rows" in copy(tmp_path, adapter.url, "d", "--home", "busy")
 
 
+@pytest.mark.optimised
 def test_a_copy_is_complete_after_a_cut_or_a_busy_server(adapter, tmp_path):
     assert COMPLETE in copy(tmp_path, adapter.url, "d", "--home", "whole")
     for offset in adapter.relay.cuts(3):
@@ -353,6 +356,7 @@ def test_a_copy_is_complete_after_a_cut_or_a_busy_server(adapter, tmp_path):
     adapter.relay.interrupt(3000, partial(started, tmp_path, "copy", adapter.url, "d", "--home", "stalled"))
 
 
+@pytest.mark.optimised
 def test_a_copy_repeats_a_write_that_was_refused(adapter, tmp_path):
     copy(tmp_path, adapter.url, "d", "--home", "local")
     passing, refusals = adapter.answer, [(503, b""), (429, b"")]

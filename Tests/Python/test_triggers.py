@@ -214,6 +214,7 @@ def run(folder, lines, *options):
     return [sorted(map(list, zip(*(column["data"] for column in t["columns"]), strict=True))) for t in tables]
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("way", LIMITS)
 @pytest.mark.parametrize("text", TRIGGERS)
 def test_a_trigger_with_each_option_and_feed(text, way, tmp_path):

@@ -48,6 +48,7 @@ def agreed(folder, script):
     return typed
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize("delimiter", [",", "|", " ", "-"])
 def test_arrays(tmp_path, delimiter):
     draw, script = random.Random(delimiter), ""
@@ -70,6 +71,7 @@ def test_markers_in_quotes(tmp_path):
     assert agreed(tmp_path, script) == ("[[2024.01.01,2024.01.02],[2024.01.03]]\n[[1,2],[3,4]]\n", "")
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize("precision", ["ms", "us"])
 def test_insert_from_files(tmp_path, precision):
     script = f"create database d precision '{precision}' keep 365000; use d;\n"

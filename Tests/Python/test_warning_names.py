@@ -65,6 +65,7 @@ def command(folder: Path, *words: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run([str(BINARY), "--home", "h", *words], cwd=folder, capture_output=True, text=True, timeout=60)
 
 
+@pytest.mark.optimised(except_every=4)
 @pytest.mark.parametrize(("name", "statement"), CASES)
 def test_a_mistake_warns_fails_or_is_silenced(tmp_path: Path, name: str, statement: str) -> None:
     for folder in "abc":

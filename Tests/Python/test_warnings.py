@@ -77,6 +77,7 @@ MISTAKES = [
 ]  # fmt: skip
 
 
+@pytest.mark.optimised(except_every=4)
 @pytest.mark.parametrize(("statement", "text"), MISTAKES)
 def test_a_mistake_gives_one_warning_with_its_location(tmp_path: Path, statement: str, text: str) -> None:
     run = weir(tmp_path, SETUP + statement.replace("@", ""))

@@ -175,6 +175,7 @@ def test_clients_that_vanish_or_never_read(server):
     wait_for(other, "size(getConsoleJobs()) + size(getStreamingStat().pubTables)", 1)
 
 
+@pytest.mark.optimised
 def test_a_thousand_connections_leave_nothing(server):
     server.start()
     sizes = []
@@ -189,6 +190,7 @@ def test_a_thousand_connections_leave_nothing(server):
     assert len(list(Path(f"/proc/{server.process.pid}/fd").iterdir())) < 50
 
 
+@pytest.mark.optimised
 def test_two_hundred_sessions_lose_no_row(server):
     """`.ci/slow` sets WEIR_SESSION_SECONDS to 60."""
     seconds = float(os.environ.get("WEIR_SESSION_SECONDS", "3"))

@@ -54,6 +54,7 @@ def mixed_frame(count):
     return frame
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize("compress", [False, True])
 def test_a_frame_comes_back_as_it_was(server, compress):
     session, frame = connect(server.start(), compress=compress), mixed_frame(70_000)

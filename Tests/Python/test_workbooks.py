@@ -118,6 +118,7 @@ REFUSED = {
 }
 
 
+@pytest.mark.optimised(except_every=2)
 @pytest.mark.parametrize("message", REFUSED)
 def test_a_bad_sheet_is_refused(tmp_path: Path, message: str) -> None:
     write_xml(tmp_path, REFUSED[message])
