@@ -337,7 +337,8 @@ if var pending = selection {
     for case .byNameItem(let dependency, _) in target.dependencies { pending.append(dependency) }
   }
   targets.removeAll { !needed.contains($0.name) }
-  products.removeAll { $0.name != "weir" || !needed.contains("WeirMain") }
+  let roots: [String: String] = ["weir": "WeirMain", "weir-shared": "WeirC"]
+  products.removeAll { !needed.contains(roots[$0.name] ?? "") }
 }
 
 let package = Package(

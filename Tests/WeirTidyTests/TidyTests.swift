@@ -99,6 +99,16 @@ import Testing
     }
   }
 
+  @Test func everyModuleIsInTheTableOfTests() throws {
+    let files = RepositoryFile.all()
+    let page = try #require(files.first { $0.path == "Tests/README.md" })
+    let rows = page.text.split(separator: "\n").filter { $0.hasPrefix("| `Weir") }
+    let listed = Set(rows.flatMap { $0.split(separator: "|")[0].split(separator: "`").map(String.init) })
+    let modules = Set(files.filter(\.isSwift).compactMap(\.module).filter { $0.hasPrefix("Weir") })
+    #expect(modules.count > 20)
+    #expect(modules.subtracting(listed) == [])
+  }
+
   @Test func findsMissingPaths() {
     let files = ["Sources/Core/WeirTables/Table/Table.swift", "Tests/Scripts/joins/left.dos"]
       .map { RepositoryFile(path: $0, text: "") }
