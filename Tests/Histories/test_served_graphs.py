@@ -109,25 +109,27 @@ def cluster(tmp_path: Path) -> Iterator[ServedCluster]:
 class GraphHistory:
     """The model: both graphs give the running total of the rows, and the other user gets and changes nothing."""
 
-    def __init__(self, cluster: ServedCluster, chance: random.Random):
-        self.cluster, self.chance = cluster, chance
+    def __init__(self, cluster: ServedCluster, chance: random.Random, has_other_user: bool):
+        self.cluster, self.chance, self.has_other_user = cluster, chance, has_other_user
         self.totals: list[int] = []
+        self.owner = "ann" if has_other_user else "admin"
         cluster.run("wire", "admin", f'createUser("ann", "{PASSWORD}"); createUser("bob", "{PASSWORD}")')
-        self.home = cluster.on_leader("ann", GRAPHS)
+        self.home = cluster.on_leader(self.owner, GRAPHS)
 
     def feed(self) -> None:
         value = self.chance.randint(1, 9)
         row = f"table([{len(self.totals)}l] as id, [{value}l] as v)"
         self.totals.append(value + (self.totals[-1] if self.totals else 0))
-        self.cluster.on_leader("ann", f'appendOrcaStreamTable("ticks", {row})')
-        self.cluster.run(self.home, "ann", f'appendOrcaStreamTable("rows", {row})')
+        self.cluster.on_leader(self.owner, f'appendOrcaStreamTable("ticks", {row})')
+        self.cluster.run(self.home, self.owner, f'appendOrcaStreamTable("rows", {row})')
 
     def check(self) -> None:
         expected = (" ".join(map(str, self.totals)), None)
         for node, table in [(self.chance.choice(NODES), "totals"), (self.home, "sums")]:
             query = f"concat(string(exec v from orca_table.{table}), ' ') + ''"
-            self.cluster.eventually(lambda n=node, q=query: self.cluster.ask(n, "ann", q), expected.__eq__)
-            assert "NoPrivilege" in str(self.cluster.ask(node, "bob", query)[1]), self.cluster.story()
+            self.cluster.eventually(lambda n=node, q=query: self.cluster.ask(n, self.owner, q), expected.__eq__)
+            if self.has_other_user:
+                assert "NoPrivilege" in str(self.cluster.ask(node, "bob", query)[1]), self.cluster.story()
 
     def transfer(self) -> None:
         # An election that is under way may refuse it.
@@ -147,15 +149,15 @@ class GraphHistory:
 
     def pause_graphs(self) -> None:
         """While the graphs are stopped, the other user tries to take their names and to reset their offsets."""
-        engines, topics = (self.cluster.ask(self.home, "ann", text)[0].split() for text in [PARTS, TOPICS])
-        self.cluster.run(self.home, "ann", 'stopStreamGraph("shared"); stopStreamGraph("own")')
+        engines, topics = (self.cluster.ask(self.home, self.owner, text)[0].split() for text in [PARTS, TOPICS])
+        self.cluster.run(self.home, self.owner, 'stopStreamGraph("shared"); stopStreamGraph("own")')
         self.feed()
         shape = "table(1:0, [`v], [INT])"
         attempts = [f'createReactiveStateEngine("{name}", <v>, {shape}, {shape})' for name in engines]
         for text in attempts + [f'removeTopicOffset("{topic}")' for topic in topics]:
             self.cluster.script.append(f"{text} // as bob")
             self.cluster.ask(self.home, "bob", f"{text}; ''")
-        self.cluster.run(self.home, "ann", 'startStreamGraph("shared"); startStreamGraph("own")')
+        self.cluster.run(self.home, self.owner, 'startStreamGraph("shared"); startStreamGraph("own")')
 
     def compact(self) -> None:
         self.cluster.run("wire", "admin", "checkpointStreamingRaft(2)")
@@ -166,7 +168,7 @@ class GraphHistory:
 def test_graphs_survive_in_a_served_cluster(cluster: ServedCluster, seed: int) -> None:
     chance = random.Random(f"served graphs {seed}")
     weights = swarm(chance, OPERATIONS, OPERATIONS if seed % 2 else ["restart_node"])
-    history = GraphHistory(cluster, chance)
+    history = GraphHistory(cluster, chance, has_other_user=seed % 2 == 1 or "pause_graphs" in weights)
     history.feed()
     for operation in chance.choices(list(weights), list(weights.values()), k=STEP_COUNT):
         getattr(history, operation)()
