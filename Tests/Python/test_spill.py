@@ -75,7 +75,7 @@ def test_a_memory_limit_does_not_change_the_answer(large, query):
     assert list(large.glob("spill/*")) == []
 
 
-@pytest.mark.optimised(except_every=2)
+@pytest.mark.optimised
 @pytest.mark.parametrize(
     ("query", "message"),
     [
@@ -87,6 +87,7 @@ def test_what_has_to_fit_is_named(large, query, message):
     assert message in run(large, OPEN + query, SHORT).stderr
 
 
+@pytest.mark.optimised
 @pytest.mark.parametrize("how", [signal.SIGINT, signal.SIGKILL])
 @pytest.mark.skipif(not Path("/proc/self/fd").exists(), reason="finds the open files in /proc")
 def test_a_spill_file_is_private_and_goes_with_the_process(large, how):

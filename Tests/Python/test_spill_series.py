@@ -129,10 +129,12 @@ def test_a_memory_limit_does_not_change_the_answer(large, query):
     assert output(large, "use e;\n" + query, SHORT) == output(large, "use e;\n" + query)
 
 
+@pytest.mark.optimised
 def test_a_result_that_does_not_fit_is_named(large):
     assert "the result of the query has more than" in run(large, "use e;\nr = select * from m", SHORT).stderr
 
 
+@pytest.mark.optimised
 def test_a_query_that_needs_all_rows_says_so(large):
     assert (
         "needs all its rows at once" in run(large, "use e;\nselect mode(usr), apercentile(px, 50) from m", SHORT).stderr
