@@ -4,6 +4,7 @@ import Testing
 import Weir
 import WeirHost
 import WeirRuntime
+import WeirTables
 
 @Suite(.serialized)
 struct ScriptTests {
@@ -96,8 +97,14 @@ struct ScriptFile: Sendable, CustomTestStringConvertible {
     "text/strings_in_long_columns.dos", "windows/large_panels.dos", "windows/long_columns_equal_their_batches.dos",
   ]
 
+  /// The scripts that take minutes on the unoptimised build when the plain mode takes their shortcuts away.
+  private static let largeWhenPlain: Set<String> = ["planner/subqueries_as_joins.dos"]
+
   /// A small run has a large script only when `WEIR_SCRIPTS` chooses it.
-  var isLeftOut: Bool { Sample.isSmall && Self.large.contains(name) && getenv("WEIR_SCRIPTS") == nil }
+  var isLeftOut: Bool {
+    guard Sample.isSmall, getenv("WEIR_SCRIPTS") == nil else { return false }
+    return Self.large.contains(name) || ExecutionMode.current == .plain && Self.largeWhenPlain.contains(name)
+  }
 
   func text() throws -> String { String(decoding: try Host.system.disk.contents(of: path), as: UTF8.self) }
 
