@@ -150,7 +150,8 @@ class ChangingGraph:
     def add_map(self, pairs: list[tuple[Step, Step]]) -> Verdict | None:
         (before, step), added = self.chance.choice(pairs), self._step("map")
         before.after[before.after.index(step)], added.after = added, [step]
-        return "accepted"
+        # Behind the source, the map takes the added columns away from the next step.
+        return "either" if before is self.source and self.declared_columns else "accepted"
 
     def add_buffer(self, pairs: list[tuple[Step, Step]]) -> Verdict | None:
         (before, step), added = self.chance.choice(pairs), self._step("buffer")

@@ -35,6 +35,7 @@ class GroupEngineHistory:
         self.factor, self.total = 1, 0
         self.expected: list[int] = []
         self.intruders: set[str] = set()
+        self.copies: set[str] = set()
         self.process = Process()
         self.run(f"cluster = createSimCluster(3, {SETTINGS}, seed={seed}); advanceSimTime(5s)")
         for node in NODES:
@@ -77,9 +78,14 @@ class GroupEngineHistory:
         return engine + router * self.has_router
 
     def create(self) -> None:
-        """Another user's engine of that name may make the creation fail, until that engine is dropped."""
+        """Another user's engine, or a copy made by hand, may make the creation fail until that engine is dropped."""
         leader = self.leader()
-        if error := self.attempt(leader, "ann", self.engines(self.factor)).error:
+        error = self.attempt(leader, "ann", self.engines(self.factor)).error
+        if error and "already exists" in error and leader in self.copies - self.intruders:
+            self.copies.remove(leader)
+            self.require(leader, "admin", "dropStreamEngine(`sums)")
+            error = self.attempt(leader, "ann", self.engines(self.factor)).error
+        if error:
             if not self.intruders:
                 raise Mismatch("refusal", error)
             for node in sorted(self.intruders):
@@ -120,6 +126,7 @@ class GroupEngineHistory:
         self.run(f"{chance.choice(['crashDataNode', 'stopDataNode'])}(`{node}); advanceSimTime(5s)")
         self.run(f"startDataNode(`{node}); advanceSimTime(1s)")
         self.intruders.discard(node)
+        self.copies.discard(node)
         self.require(node, "admin", ACCOUNTS)
         if self.has_router:
             self.require(node, "ann", self.engines(chance.choice([self.factor, self.factor - 1])))
@@ -137,8 +144,11 @@ class GroupEngineHistory:
         if self.has_router:
             return False
         script = self.engines(chance.choice([self.factor, self.factor - 1]))
-        error = self.attempt(chance.choice(self.followers()), chance.choice(["ann", "admin"]), script).error
-        if error and "already exists" not in error:
+        node = chance.choice(self.followers())
+        error = self.attempt(node, chance.choice(["ann", "admin"]), script).error
+        if not error:
+            self.copies.add(node)
+        elif "already exists" not in error:
             raise Mismatch("copy", error)
         return True
 
