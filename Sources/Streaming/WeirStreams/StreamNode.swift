@@ -29,7 +29,7 @@ package struct StreamNode: Sendable {
   package var graph = ""
   /// The name of its step in that graph; empty for a node that only connects steps.
   package var step = ""
-  /// Of a graph, as in `getStreamGraphMeta`.
+  /// The delivery guarantee of a graph, as in `getStreamGraphMeta`.
   package var semantics = ""
   package var health = ""
 

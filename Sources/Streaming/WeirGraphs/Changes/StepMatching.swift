@@ -19,7 +19,7 @@ final class StepMatching {
 
   /// The tables and functions to which the steps of one of the two graphs write.
   private struct Outputs {
-    /// Those of sinks and buffers. A function that both graphs have is told from the others, which may be edited.
+    /// The destinations of sinks and buffers. A function of both graphs is told from the others, which may be edited.
     var own: [String?]
     /// For each step, the destinations at and after it.
     var reached: [Set<String>] = []
