@@ -37,6 +37,14 @@ package final class MappedFile: @unchecked Sendable {
     owner = .allocation
   }
 
+  /// Holds a copy of a part of a file instead of a mapping; nil if the file ends before that part does.
+  package init?(reading range: Range<Int>, of file: any OpenFile) throws(HostError) {
+    let copy = UnsafeMutableRawBufferPointer.allocate(byteCount: range.count, alignment: 16)
+    bytes = UnsafeRawBufferPointer(copy)
+    owner = .allocation
+    guard try file.read(into: copy, at: range.lowerBound) == range.count else { return nil }
+  }
+
   deinit {
     region?.endWatching()
     switch owner {

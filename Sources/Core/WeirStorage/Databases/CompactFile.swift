@@ -22,6 +22,7 @@ final class CompactFile: Sendable {
   private static let rowCountMax: Int = 8 * PackedColumn.blockRows
   private static let mark: FormatMark = "weircmp1"
 
+  let byteCount: Int
   private let path: String
   /// By the number of the column.
   private let entries: [Int: Entry]
@@ -72,6 +73,7 @@ final class CompactFile: Sendable {
       end = range.upperBound
     }
     guard end == start.offset else { throw start.damaged("its columns are not where they belong") }
+    byteCount = bytes.count
     self.path = path
     self.entries = entries
   }
@@ -79,6 +81,13 @@ final class CompactFile: Sendable {
   var columnCount: Int { entries.count }
 
   func isPacked(_ column: Int) -> Bool { entries[column]?.isPacked ?? false }
+
+  /// Reads a column alone, which costs less than a mapping of the file.
+  /// - Returns: nil when the column is missing, or its checksum differs.
+  func read(_ column: Int, from file: any OpenFile) throws(HostError) -> MappedFile? {
+    guard let entry = entries[column], let image = try MappedFile(reading: entry.range, of: file) else { return nil }
+    return withExtendedLifetime(image) { Checksum.of(image.bytes) == entry.checksum ? image : nil }
+  }
 
   /// Returns the part of the file's bytes that holds a column.
   /// - Throws: `.io` when the column is missing, or its checksum differs.

@@ -19,6 +19,12 @@ final class DatabaseFile: Sendable {
   /// The number of sections that were decoded for single queries since the whole dictionary was.
   private let decodedSectionCount = Atomic(0)
   private let shared = Mutex(SharedTexts())
+  private let image: Mutex<SharedImage> = Mutex(SharedImage())
+
+  /// The bytes of the column, for as long as some reader has them.
+  private struct SharedImage {
+    weak var file: MappedFile?
+  }
 
   /// The dictionary of packed strings, for as long as some result has it.
   private struct SharedTexts {
@@ -75,6 +81,9 @@ final class DatabaseFile: Sendable {
   /// - Parameter ranges: of whole blocks, at least one.
   /// - Throws: as `column()`.
   func column(in ranges: [Range<Int>], of rowCount: Int) throws -> Vector {
+    // The footer and the first blocks come from one read of the file.
+    let first: MappedFile? = stored.isCompact && footer.withLock({ $0 == nil }) ? try reading { $0 } : nil
+    defer { withExtendedLifetime(first) {} }
     if loaded.present == nil, let packed = try packed(), packed.count == rowCount {
       let count = ranges.reduce(0) { $0 + $1.count }
       if packed.type.storage == .string, count * 16 <= rowCount {
@@ -164,7 +173,11 @@ final class DatabaseFile: Sendable {
   }
 
   private func reading<Value>(_ body: (MappedFile) throws -> Value) throws -> Value {
-    do { return try body(try stored.image(of: columnNumber)) } catch let error as KernelError {
+    do {
+      let file: MappedFile = try image.withLock { $0.file } ?? stored.image(of: columnNumber)
+      if stored.isCompact { image.withLock { $0.file = file } }
+      return try body(file)
+    } catch let error as KernelError {
       guard try !stored.exists() else { throw error }
       throw error.hinting(KernelError.recoveryHint).caused(by: .changedInput)
     }

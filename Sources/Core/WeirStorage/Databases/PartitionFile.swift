@@ -106,6 +106,11 @@ final class PartitionFile: Sendable {
       let bytes: UnsafeRawBufferPointer = UnsafeRawBufferPointer(start: cached.raw, count: cached.count)
       if let image = withExtendedLifetime(cached, { try? copy(of: column, in: bytes) }) { return image }
     }
+    if let known = directory.withLock({ $0 }), known.byteCount > Self.cachedBytesMax,
+      let image = try onDisk({ try known.read(column, from: try folder.disk.open(path, .read)) })
+    {
+      return image
+    }
     let file: MappedFile = try onDisk { try folder.disk.map(path) }
     guard isCompact else { return file }
     defer { withExtendedLifetime(file) {} }
