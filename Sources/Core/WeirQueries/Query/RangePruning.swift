@@ -1,3 +1,4 @@
+import WeirHost
 import WeirRuntime
 import WeirTables
 
@@ -22,6 +23,18 @@ struct RangePruning {
     return left
   }
 
+  /// Those of some partitions whose `extremes` admit all tests.
+  func narrow(_ partitions: [Int], by tests: [PartitionPruning.Test]) throws -> [Int] {
+    var left: [Int] = partitions
+    for test in tests where left.count > 1 && Shortcut.pruning.isOn {
+      guard let ranges = try view.extremes(of: test.target.column, in: left) else { continue }
+      // The query reports a comparison that fails.
+      guard let mask = try? mask(test, ranges.low, ranges.high) else { continue }
+      left = left.indices.filter { mask[$0] }.map { left[$0] }
+    }
+    return left
+  }
+
   /// Nil for a test that says nothing about ranges.
   private func mask(_ test: PartitionPruning.Test, _ least: Vector, _ greatest: Vector) throws -> [Bool]? {
     var (low, high) = (least, greatest)
@@ -38,7 +51,7 @@ struct RangePruning {
     case .equal(let given), .isIn(let given):
       let values = try comparable(given)
       guard values.count <= Self.listMax else { return nil }
-      var mask = [Bool](repeating: false, count: view.count)
+      var mask = [Bool](repeating: false, count: low.count)
       for index in 0..<values.count {
         let value = values.slice(index, 1)
         mask = zip(mask, try overlaps(low, high, from: value, to: value, isOpen: false)).map { $0 || $1 }
@@ -59,9 +72,12 @@ struct RangePruning {
     return zip(reachesFirst, try holds(low, isAbove: false, last, isOpen: isOpen)).map { $0 && $1 }
   }
 
-  /// True also where an end is unknown, and for a limit of another kind, whose order may differ.
+  /// True also where an end is unknown, for a limit of another kind, whose order may differ, and for a null, whose
+  /// order a setting decides.
   private func holds(_ ends: Vector, isAbove: Bool, _ limit: Vector?, isOpen: Bool) throws -> [Bool] {
-    guard let limit, Self.haveOneOrder(ends.type, limit.type) else { return Array(repeating: true, count: ends.count) }
+    guard let limit, !limit.hasNull, Self.haveOneOrder(ends.type, limit.type) else {
+      return Array(repeating: true, count: ends.count)
+    }
     let answers =
       isAbove
       ? try OperatorKernel.apply(isOpen ? .greater : .greaterOrEqual, .vector(ends), limit.cell(at: 0))

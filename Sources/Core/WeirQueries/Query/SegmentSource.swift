@@ -22,7 +22,8 @@ package struct SegmentSource {
     let left = try PartitionPruning.partitions(view, tests, query)
     // The choice of partitions is a part of the result for `map`, for `partition(…)`, and for external partitions.
     let mayReadAll = !query.statement.isMap && query.plan.partitionChoices.isEmpty && view.isExact
-    chosen = Shortcut.pruning.isOn || !mayReadAll ? left : view.all
+    let ranges: RangePruning = RangePruning(view: view, session: query.session)
+    chosen = !mayReadAll ? left : Shortcut.pruning.isOn ? try ranges.narrow(left, by: tests) : view.all
     let narrowed = try view.narrowed(by: tests) {
       try conjuncts.compactMap { try ColumnBound.ofPrefix($0.condition.expression, query.binder, view.shape) }
     }
@@ -40,7 +41,8 @@ package struct SegmentSource {
   package init(
     _ view: any PartitionView, name: String?, _ tests: [PartitionPruning.Test], _ session: SessionContext
   ) throws {
-    chosen = try PartitionPruning.partitions(view, tests, session)
+    let left: [Int] = try PartitionPruning.partitions(view, tests, session)
+    chosen = try RangePruning(view: view, session: session).narrow(left, by: tests)
     self.view = try view.narrowed(by: tests).expecting(chosen) { [] }
     self.name = name
     session.access?.partitionsScanned += chosen.count
@@ -114,6 +116,8 @@ package struct SegmentRows: Sendable {
   let pieces: [Piece]
   let rowCount: Int
 
+  private static let mergedRowsMax: Int = 1 << 22
+
   package init(_ shape: TableSnapshot, _ pieces: [Piece]) {
     self.shape = shape
     self.pieces = pieces.count == 1 ? pieces : pieces.filter { $0.rowCount > 0 }
@@ -123,14 +127,21 @@ package struct SegmentRows: Sendable {
   package func column(_ index: Int, _ threads: any Threads = SerialThreads()) throws -> Vector {
     if pieces.count == 1 { return try pieces[0].column(index) }
     let threads: any Threads = readsInParallel ? threads : SerialThreads()
+    // A source that decodes its columns makes a dictionary for each piece. Large columns are not held twice for that.
+    let mergesDictionaries: Bool =
+      shape.columns[index].rowType == .string && pieces.contains { $0.rows.sparseRowsMax > 0 }
+      && rowCount <= Self.mergedRowsMax && Shortcut.blocks.isOn
+    let parts: [Vector]? =
+      mergesDictionaries ? try threads.mapParallel(pieces.count) { try pieces[$0].column(index) } : nil
+    if let parts, let merged = try Vector.concatenatedInDictionary(parts, threads) { return merged }
     return try Vector.concatenated(like: shape.columns[index], counts: pieces.map { $0.rowCount }, threads) {
-      try pieces[$0].column(index)
+      try parts?[$0] ?? pieces[$0].column(index)
     }
   }
 
   /// Whether several threads read the pieces of a column.
   var readsInParallel: Bool {
-    pieces.count > 1 && pieces[0].rows.keepsColumns
+    pieces.count > 1 && pieces[0].rows.readsInParallel
       && pieces.reduce(0) { $0 + $1.rows.rowCount } >= RowPieces.parallelRowsMin
   }
 
@@ -140,8 +151,10 @@ package struct SegmentRows: Sendable {
   /// The elements at some positions, taken from each piece before they are concatenated; nil when reading the whole
   /// column costs no more.
   package func column(_ index: Int, at positions: [Int], _ threads: any Threads = SerialThreads()) throws -> Vector? {
-    let areFew = positions.count * 64 <= rowCount && hasBlocks
-    guard areFew || positions.count < rowCount && readsInParallel else { return nil }
+    let sparseRowsMax: Int = pieces.reduce(0) { $0 + $1.rows.sparseRowsMax }
+    let areFew = positions.count * 64 <= rowCount && (sparseRowsMax > 0 || hasBlocks)
+    let pays: Bool = sparseRowsMax > 0 ? positions.count <= sparseRowsMax : readsInParallel
+    guard areFew || positions.count < rowCount && pays else { return nil }
     let ascend = positions.indices.dropFirst().allSatisfy { positions[$0 - 1] <= positions[$0] }
     guard ascend || areFew else { return nil }
     let sorted = ascend ? positions : positions.sorted()

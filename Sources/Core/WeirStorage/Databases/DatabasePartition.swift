@@ -17,6 +17,8 @@ struct DatabaseSegment: Sendable {
   var replacingCount = 0
   /// The number of rows in earlier segments that this one deletes.
   var deletedCount: Int = 0
+  /// Of the time columns with files, unless an earlier release has written them.
+  var extremes: [TimeExtremes] = []
   /// The indexes of `SlotLookup`.
   let indexes = DerivedColumns()
 
@@ -64,6 +66,8 @@ final class DatabasePartition: Sendable {
   /// How often it was written to.
   let version: Int
   let path: String
+  /// Of the time columns for which all segments have them. Superseded rows count too.
+  let extremes: [TimeExtremes]
   /// Its entry in the manifest of the table.
   let encoded: [UInt8]
   /// The columns that `DatabaseRows` computes from several segments.
@@ -82,6 +86,7 @@ final class DatabasePartition: Sendable {
     self.version = version
     path = labels.joined(separator: "/")
     rowCount = segments.reduce(0) { $0 + $1.addedCount - $1.deletedCount }
+    extremes = TimeExtremes.ofAll(segments)
     state = Mutex(.decoded(segments))
     var encoder: ByteEncoder = ByteEncoder()
     encoder.add(labels)
@@ -101,6 +106,7 @@ final class DatabasePartition: Sendable {
     version = entry.version
     path = entry.labels.joined(separator: "/")
     rowCount = entry.segments.reduce(0) { $0 + $1.addedCount - $1.deletedCount }
+    extremes = TimeExtremes.ofAll(entry.segments)
     state = Mutex(.encoded(table: table, database: database, disk: disk))
   }
 

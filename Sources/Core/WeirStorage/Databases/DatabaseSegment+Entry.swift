@@ -1,7 +1,7 @@
 import WeirLog
 
 // The entry of a segment in the manifest has its number of rows, and a list of columns with their files. Consecutive
-// columns in one compact file share an item of that list.
+// columns in one compact file share an item of that list. The extremes of its time columns come before the list.
 extension DatabaseSegment {
   /// The mark after the list of a delta. The number of its replacing rows follows.
   private static let deltaMark: FormatMark = "weirdlt1"
@@ -9,6 +9,8 @@ extension DatabaseSegment {
   private static let deletingMark: FormatMark = "weirdlt2"
   /// Set in the number of a compact file. The number of the item's columns follows its identity.
   private static let compactBit: UInt64 = 1 << 63
+  /// Set in the number of items if the segment has extremes. Their number follows, and then they do.
+  private static let extremesBit: UInt32 = 1 << 31
 
   func encode(into encoder: inout ByteEncoder) {
     var items: [(first: Int, count: Int, file: PartitionFile)] = []
@@ -21,7 +23,9 @@ extension DatabaseSegment {
       }
     }
     encoder.add(UInt64(rowCount))
-    encoder.add(UInt32(items.count))
+    encoder.add(UInt32(items.count) | (extremes.isEmpty ? 0 : Self.extremesBit))
+    if !extremes.isEmpty { encoder.add(UInt8(extremes.count)) }
+    for column in extremes { column.encode(into: &encoder) }
     for (first, count, file) in items {
       encoder.add(UInt32(first))
       encoder.add(UInt64(file.number) | (file.isCompact ? Self.compactBit : 0))
@@ -40,7 +44,11 @@ extension DatabaseSegment {
     var segment: DatabaseSegment = DatabaseSegment(rowCount: try decoder.count(), files: [:])
     var known: [UInt64: PartitionFile] = [:]
     var isDelta: Bool = false
-    for _ in 0..<(try decoder.number(UInt32.self)) {
+    let itemCount: UInt32 = try decoder.number()
+    if itemCount & extremesBit != 0 {
+      for _ in 0..<(try decoder.number(UInt8.self)) { segment.extremes.append(try TimeExtremes(&decoder)) }
+    }
+    for _ in 0..<(itemCount & ~extremesBit) {
       let first: Int = Int(try decoder.number(UInt32.self))
       let word: UInt64 = try decoder.number()
       let identity: ColumnFile.Identity = try decoder.number()

@@ -11,8 +11,9 @@ struct DatabaseTableVersion: Sendable {
   var partitions = PartitionMap()
   var nextFile = 0
 
-  /// A manifest with `weirtbl2` names no compact files, and one with `weirtbl1` also lacks the identities of columns.
-  private static let kind: FormatMark = "weirtbl3"
+  /// A manifest with `weirtbl3` has no extremes, one with `weirtbl2` also names no compact files, and one with
+  /// `weirtbl1` also lacks the identities of columns.
+  private static let kind: FormatMark = "weirtbl4"
 
   var files: [DatabaseFile] { partitions.all.flatMap { $0.files } }
 
@@ -45,7 +46,8 @@ struct DatabaseTableVersion: Sendable {
   init(of table: Int, _ state: DatabaseState, in directory: String, on disk: any Disk) throws {
     let path = Database.manifestPath(of: table, in: directory)
     guard try onDisk({ try disk.exists(path) }) else { throw FilePlace(path).missing }
-    self = try ManifestFile.read(path, kind: Self.kind, orEarlier: "weirtbl1", "weirtbl2", on: disk) { decoder, _ in
+    self = try ManifestFile.read(path, kind: Self.kind, orEarlier: "weirtbl1", "weirtbl2", "weirtbl3", on: disk) {
+      decoder, _ in
       try DatabaseTableVersion(&decoder, of: table, in: directory, on: disk)
     }
     let pending = try state.pending[table]?.withUnsafeBytes { bytes in

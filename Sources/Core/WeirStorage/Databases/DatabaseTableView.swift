@@ -84,6 +84,14 @@ struct DatabaseTableView: PartitionView {
   func rowCount(of partition: Int) -> Int { openedCounts[partition] ?? partitions[partition].rowCount }
   var takesBounds: Bool { partitions.contains { $0.rowCount >= 2 * PackedColumn.blockRows } }
 
+  func extremes(of index: Int, in chosen: [Int]) throws -> (low: Vector, high: Vector)? {
+    let column: DatabaseColumn = definition.columns[index]
+    guard TimeExtremes.areKept(for: column), definition.levelTelling(index, databaseLevels) == nil else { return nil }
+    let found: [TimeExtremes?] = chosen.map { partitions[$0].extremes.first { $0.column == column.number } }
+    let low: Vector = try FixedVector.ofIntegers(column.type, count: found.count) { found[$0]?.least ?? .null }
+    return (low, try FixedVector.ofIntegers(column.type, count: found.count) { found[$0]?.greatest ?? .null })
+  }
+
   func narrowed(to bounds: [ColumnBound]) throws -> any PartitionView {
     var view = self
     view.filter = try BlockFilter(bounds, definition.columns)

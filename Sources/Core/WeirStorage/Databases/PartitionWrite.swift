@@ -180,9 +180,10 @@ struct PartitionWrite {
     }
     var files: [Int: DatabaseFile] = segment.files.filter { !old.contains($0.key) }
     for (column, file) in try write(columns, labels, moved: moved) { files[column] = file }
+    let kept: [TimeExtremes] = segment.extremes.filter { !old.contains($0.column) }
     return DatabaseSegment(
       rowCount: segment.rowCount, files: files, replacingCount: segment.replacingCount,
-      deletedCount: segment.deletedCount)
+      deletedCount: segment.deletedCount, extremes: try TimeExtremes.of(columns, after: kept))
   }
 
   /// Gives the table a definition without some of its columns.
@@ -194,6 +195,7 @@ struct PartitionWrite {
       for index in segments.indices {
         if erases { segments[index] = try exchanging(dropped, for: [], in: segments[index], partition.labels) }
         for column in dropped { segments[index].files[column] = nil }
+        segments[index].extremes.removeAll { dropped.contains($0.column) }
       }
       changed[partition.path] = DatabasePartition(
         labels: partition.labels, segments: segments, version: partition.version)
@@ -287,9 +289,10 @@ struct PartitionWrite {
   ) throws -> DatabaseSegment {
     let own: [DatabaseColumn] = definition.columns
     let stored: [Int] = own.indices.filter { $0 < width && definition.levelTelling($0, levels) == nil }
-    let files: [Int: DatabaseFile] = try write(stored.map { (own[$0], columns[$0]) }, labels, slots: slots + deleted)
+    let written: [(column: DatabaseColumn, values: Vector)] = stored.map { (own[$0], columns[$0]) }
     return DatabaseSegment(
-      rowCount: columns.first?.count ?? 0, files: files, replacingCount: slots.count, deletedCount: deleted.count)
+      rowCount: columns.first?.count ?? 0, files: try write(written, labels, slots: slots + deleted),
+      replacingCount: slots.count, deletedCount: deleted.count, extremes: try TimeExtremes.of(written))
   }
 
   /// Writes columns of one segment. The small ones share a `CompactFile`.

@@ -73,6 +73,9 @@ package protocol PartitionView: RowSource {
   /// For each partition a value at or below all of a column's, and one at or above them; null for an unknown one. Nil
   /// for a source without such statistics.
   func valueRanges(of column: Int) throws -> (low: Vector, high: Vector)?
+  /// The same for some partitions, where the ranges are a shortcut: they decide neither the partitions of `map` and
+  /// `sqlDS`, nor those that a change locks.
+  func extremes(of column: Int, in partitions: [Int]) throws -> (low: Vector, high: Vector)?
 }
 
 /// A condition on one column that holds for all rows that a query selects.
@@ -104,6 +107,11 @@ package protocol PartitionRows: Sendable {
   /// Some elements of a column. A source with blocks reads only those that have them.
   /// - Parameter positions: ascending.
   func column(_ index: Int, at positions: [Int]) throws -> Vector
+  /// The most rows for which `column(_:at:)` costs less than the whole column, for a source that decodes a column at
+  /// each call and can skip values; 0 for other sources.
+  var sparseRowsMax: Int { get }
+  /// Whether several threads should read a column of this and other partitions at once.
+  var readsInParallel: Bool { get }
 
   /// The number of blocks, which can be read one by one; 0 when columns are read whole. A block is any subset of the
   /// rows, the same for all columns.
@@ -130,6 +138,8 @@ extension PartitionRows {
   package var keepsColumns: Bool { false }
   package var runs: [RowRun]? { nil }
   package func column(_ index: Int, at positions: [Int]) throws -> Vector { try column(index).gather(positions) }
+  package var sparseRowsMax: Int { 0 }
+  package var readsInParallel: Bool { keepsColumns }
   package var blockCount: Int { 0 }
   package func blockRanges(of column: Int) throws -> [ClosedRange<Int64>?] { [] }
   package func keeping(blocks: [Int]) -> any PartitionRows { self }
@@ -142,6 +152,7 @@ extension PartitionView {
   package func counted() throws -> any PartitionView { self }
   package func frozen() throws -> any PartitionView { self }
   package func valueRanges(of column: Int) throws -> (low: Vector, high: Vector)? { nil }
+  package func extremes(of column: Int, in partitions: [Int]) throws -> (low: Vector, high: Vector)? { nil }
   package func narrowed(to bounds: [ColumnBound]) throws -> any PartitionView { self }
   package func expecting(_ partitions: [Int], columns: () -> [Int]) throws -> any PartitionView { self }
 }
