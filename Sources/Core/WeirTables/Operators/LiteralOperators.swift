@@ -104,6 +104,11 @@ enum LiteralOperators {
         for row in 0..<count { target[row] = StringReference(bits: references.0[row]).length == 0 ? equal : unequal }
         return withExtendedLifetime(first) { result }
       }
+      if isEquality, steps == (1, 0), count >= 8, let dictionary = arenas.0.dictionary,
+        dictionary.match(first, second.bytes(at: 0), equal: answers[1], into: target)
+      {
+        return withExtendedLifetime(second) { result }
+      }
       try Interruption.inChunks(count) { start, end in
         @inline(__always) func texts(_ row: Int) -> (TextBytes, TextBytes) {
           (

@@ -117,6 +117,25 @@ package final class TextDictionary: @unchecked Sendable {
     return withExtendedLifetime(column) { counts }
   }
 
+  /// Compares each row of a column over `arena()` with one string, by its reference alone.
+  /// - Parameter equal: the answer, 0 or 1, for the rows that have the string.
+  /// - Returns: false, with nothing done, when the column has other strings too, or too few rows to pay for the search.
+  func match(_ column: StringVector, _ text: TextBytes, equal: Int8, into target: UnsafeMutablePointer<Int8>) -> Bool {
+    let rowCount: Int = column.count
+    guard Shortcut.blocks.isOn, count * 4 <= rowCount, holds(column) else { return false }
+    let (known, source) = (references.pointer(UInt64.self), column.pointer(UInt64.self))
+    let start: UnsafeMutablePointer<UInt8> = bytes.pointer(UInt8.self)
+    var wanted: UInt64 = .max
+    for code in 0..<count {
+      let own = StringReference(bits: known[code])
+      guard ByteOrder.equalInLoop(TextBytes(start: start + own.offset, count: own.length), text) else { continue }
+      wanted = own.bits
+      break
+    }
+    for row in 0..<rowCount { target[row] = equal ^ (source[row] == wanted ? 0 : 1) }
+    return withExtendedLifetime((self, column)) { true }
+  }
+
   /// The code of each row of a column over `arena()`; nil when it has other strings too.
   func codes(of column: StringVector, _ threads: any Threads) throws -> FixedVector? {
     guard holds(column) else { return nil }

@@ -1,3 +1,4 @@
+import CKernels
 import WeirHost
 
 extension Vector {
@@ -15,6 +16,28 @@ extension Vector {
     }
     for part in parts { try all.append(contentsOf: part) }
     return all
+  }
+
+  /// Concatenates columns of STRING that each have a `textDictionary`, and merges these dictionaries.
+  /// - Returns: nil unless all have one, with far fewer strings than there are rows.
+  package static func concatenatedInDictionary(_ parts: [Vector], _ threads: any Threads) throws -> Vector? {
+    let dictionaries: [TextDictionary] = parts.compactMap { $0.textDictionary }
+    let count: Int = parts.reduce(0) { $0 + $1.count }
+    guard dictionaries.count == parts.count, dictionaries.reduce(0, { $0 + $1.count }) * 4 <= count,
+      let merged = try concatenated(dictionaries.map { $0.texts }).inTextDictionary(threads) as? StringVector
+    else { return nil }
+    let references = try FixedVector(.long, count: count)
+    var source: UnsafeMutablePointer<UInt64> = merged.pointer(UInt64.self)
+    var target: UnsafeMutablePointer<UInt64> = references.pointer(UInt64.self)
+    for (part, dictionary) in zip(parts, dictionaries) {
+      guard let strings = part as? StringVector, let codes = try dictionary.codes(of: strings, threads) else {
+        return nil
+      }
+      withExtendedLifetime(codes) { weir_pick_8(source, codes.pointer(Int32.self), codes.count, target) }
+      source += dictionary.count
+      target += codes.count
+    }
+    return withExtendedLifetime(merged) { StringVector(.string, references: references, arena: merged.arena) }
   }
 
   /// Reads the parts of a column and concatenates them, on several threads.
