@@ -35,6 +35,12 @@ package enum Shortcut: Int, CaseIterable, Sendable {
   case largeKernels
   /// Queries and engines compute a single row as scalars, and small messages reuse their buffers.
   case singleRows
+  /// The literals of an `insert` into a time-series table go straight into its columns.
+  case typedInserts
+  /// A stream that writes passed windows takes several small statements as one input.
+  case joinedStatements
+  /// Aggregates of time-series tables use the stored summaries of rows in their place.
+  case summaries
 
   package var name: String { "\(self)" }
 

@@ -71,12 +71,16 @@ final class CellLane {
     if let (number, end) = NumberScan.integer(start), end == start + bytes.count { return number }
     switch form {
     case .boolean: return bytes.elementsEqual("true".utf8) ? 1 : bytes.elementsEqual("false".utf8) ? 0 : nil
-    case .time:
-      guard bytes.count >= 10, bytes[4] == UInt8(ascii: "-"), !clock.precision.dropsDigits(of: bytes) else {
-        return nil
-      }
-      return clock.ticks(ofText: bytes)
+    case .time: return clock.exactTicks(ofDate: bytes)
     default: return nil
     }
+  }
+}
+
+extension SeriesClock {
+  /// The ticks of a timestamp that begins with a date, and has no digits that are finer than a tick; otherwise nil.
+  func exactTicks(ofDate bytes: TextBytes) -> Int64? {
+    guard bytes.count >= 10, bytes[4] == UInt8(ascii: "-"), !precision.dropsDigits(of: bytes) else { return nil }
+    return ticks(ofText: bytes)
   }
 }

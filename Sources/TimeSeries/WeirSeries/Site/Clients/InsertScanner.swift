@@ -12,32 +12,52 @@ struct InsertScanner {
   private let bytes: UnsafeBufferPointer<UInt8>
   private var position = 0
   private var found = InsertValues()
-  /// The bytes of each value.
-  private var ranges: [Range<Int>] = []
+  /// `NumberScan.powersOfTen`.
+  private let powers: UnsafePointer<Double>
 
+  private static let reservedValuesMax: Int = 1 << 20
   private static let keywords = Set(Keyword.allCases.map(\.rawValue))
   private static let reservedWords = Set(Keyword.reserved.map(\.rawValue))
 
   static func values(of text: String) -> InsertValues? {
     guard let first = text.utf8.first(where: { !isBlank($0) }), first | 0x20 == UInt8(ascii: "i") else { return nil }
-    let bytes = text.withBytes { Array($0) } + [0]
-    return bytes.withUnsafeBufferPointer { buffer in
-      var scanner = InsertScanner(bytes: buffer)
-      guard scanner.scanStatement() else { return nil }
-      var found = scanner.found
-      found.expression = { [values = found.values, ranges = scanner.ranges] in
-        expression(of: values[$0], written: bytes[ranges[$0]])
+    guard Shortcut.typedInserts.isOn, text.utf8.count < UInt32.max else { return nil }
+    var bytes: [UInt8] = []
+    bytes.reserveCapacity(text.utf8.count + 1)
+    text.withBytes { bytes.append(contentsOf: $0) }
+    bytes.append(0)
+    guard var found = scanning(bytes, { $0.scanStatement() ? $0.found : nil }) else { return nil }
+    found.bytes = bytes
+    found.expression = { [literals = found.literals, bytes] index in
+      scanning(bytes) { scanner in
+        scanner.position = Int(literals[index].offset) - (literals[index].kind == .text ? 1 : 0)
+        return scanner.scanExpression()
       }
-      return found
+    }
+    return found
+  }
+
+  private static func scanning<Result>(_ bytes: [UInt8], _ body: (inout InsertScanner) -> Result?) -> Result? {
+    bytes.withUnsafeBufferPointer { bytes in
+      NumberScan.powersOfTen.withUnsafeBufferPointer { powers in
+        guard let powers = powers.baseAddress else { return nil }
+        var scanner = InsertScanner(bytes: bytes, powers: powers)
+        return body(&scanner)
+      }
     }
   }
 
-  private init(bytes: UnsafeBufferPointer<UInt8>) { self.bytes = bytes }
+  private init(bytes: UnsafeBufferPointer<UInt8>, powers: UnsafePointer<Double>) {
+    self.bytes = bytes
+    self.powers = powers
+  }
 
   // MARK: Clauses
 
   private mutating func scanStatement() -> Bool {
     guard take(word: "insert"), take(word: "into") else { return false }
+    // Values rarely take fewer bytes, and growing a list would copy it.
+    found.literals.reserveCapacity(min(bytes.count / 6, Self.reservedValuesMax))
     repeat {
       guard !StopFlag.isRaised, scanTarget() else { return false }
       skipBlanks()
@@ -58,12 +78,11 @@ struct InsertScanner {
     let first = found.rowCount
     repeat {
       repeat {
-        guard let (value, range) = scanValue() else { return false }
-        found.values.append(value)
-        ranges.append(range)
+        guard let literal = scanValue() else { return false }
+        found.literals.append(literal)
       } while take(",")
       guard take(")") else { return false }
-      found.rowStarts.append(found.values.count)
+      found.rowStarts.append(found.literals.count)
     } while takeRowStart()
     found.targets.append(
       InsertValues.Target(name: name, span: .none, subtable: subtable, columns: columns, rows: first..<found.rowCount))
@@ -83,8 +102,7 @@ struct InsertScanner {
     guard let family = scanTableName(), let names = scanNames(), take(word: "tags"), take("(") else { return nil }
     var tags: [Expression] = []
     repeat {
-      guard let (value, range) = scanValue(), let tag = Self.expression(of: value, written: Array(bytes[range])[...])
-      else { return nil }
+      guard let tag = scanExpression() else { return nil }
       tags.append(tag)
     } while take(",")
     return take(")") ? SubtableClause(superTable: family, tagNames: names, tagValues: tags) : nil
@@ -140,71 +158,77 @@ struct InsertScanner {
   // MARK: Values
 
   /// The caller checks that a comma or a parenthesis follows.
-  private mutating func scanValue() -> (InsertValues.Value, Range<Int>)? {
+  private mutating func scanValue() -> InsertValues.Literal? {
     skipBlanks()
-    let (start, first) = (position, bytes[position])
-    let value: InsertValues.Value?
-    if Self.isDigit(first) || first == UInt8(ascii: "-") {
-      value = scanNumber().map { .literal($0) }
-    } else if first == UInt8(ascii: "'") || first == UInt8(ascii: "\"") {
-      value = scanString(quote: first).map { .literal(.text($0)) }
-    } else if take(word: "null") {
-      value = .literal(.null)
-    } else if take(word: "now") {
-      if bytes[position] == UInt8(ascii: "("), bytes[position + 1] == UInt8(ascii: ")") { position += 2 }
-      value = .now
-    } else {
-      value = take(word: "true") ? .literal(.integer(1)) : take(word: "false") ? .literal(.integer(0)) : nil
-    }
-    return value.map { ($0, start..<position) }
+    let first: UInt8 = bytes[position]
+    if Self.isDigit(first) || first == UInt8(ascii: "-") { return scanNumber() }
+    if first == UInt8(ascii: "'") || first == UInt8(ascii: "\"") { return scanString(quote: first) }
+    let offset: UInt32 = UInt32(truncatingIfNeeded: position)
+    if take(word: "null") { return InsertValues.Literal(offset: offset, kind: .null) }
+    if take(word: "true") { return InsertValues.Literal(bits: 1, offset: offset, kind: .integer) }
+    if take(word: "false") { return InsertValues.Literal(bits: 0, offset: offset, kind: .integer) }
+    guard take(word: "now") else { return nil }
+    if bytes[position] == UInt8(ascii: "("), bytes[position + 1] == UInt8(ascii: ")") { position += 2 }
+    return InsertValues.Literal(offset: offset, kind: .now)
   }
 
-  private mutating func scanString(quote: UInt8) -> String? {
+  /// Reads a value as the expression that the parser makes of it; nil for `now()`.
+  private mutating func scanExpression() -> Expression? {
+    skipBlanks()
+    let start: Int = position
+    guard let literal = scanValue() else { return nil }
+    return Self.expression(of: literal.value(in: bytes), written: bytes[start..<position])
+  }
+
+  private mutating func scanString(quote: UInt8) -> InsertValues.Literal? {
     let start = position + 1
-    repeat {
-      position += 1
-      if bytes[position] == 0 || bytes[position] == UInt8(ascii: "\\") { return nil }
-    } while bytes[position] != quote
-    position += 1
-    return Self.text(bytes[start..<position - 1])
+    var end: Int = start
+    while bytes[end] != quote {
+      if bytes[end] == 0 || bytes[end] == UInt8(ascii: "\\") { return nil }
+      end &+= 1
+    }
+    position = end + 1
+    return InsertValues.Literal(bits: Int64(end - start), offset: UInt32(truncatingIfNeeded: start), kind: .text)
   }
 
-  private mutating func scanNumber() -> Scalar? {
+  private mutating func scanNumber() -> InsertValues.Literal? {
     let start = position
+    let offset: UInt32 = UInt32(truncatingIfNeeded: start)
     let isNegative = bytes[position] == UInt8(ascii: "-")
     if isNegative { position += 1 }
     let first = position
     var whole: UInt64 = 0
-    while Self.isDigit(bytes[position]) {
-      whole = whole &* 10 &+ UInt64(bytes[position] &- 48)
-      position += 1
+    var end: Int = first
+    while Self.isDigit(bytes[end]) {
+      whole = whole &* 10 &+ UInt64(bytes[end] &- 48)
+      end &+= 1
     }
-    guard position > first else { return nil }
-    let end = position
+    guard end > first else { return nil }
+    position = end
     if bytes[position] == UInt8(ascii: "."), !skipDigits(after: 1) { return nil }
     let hasExponent = bytes[position] | 0x20 == UInt8(ascii: "e")
     if hasExponent, !skipDigits(after: "+-".utf8.contains(bytes[position + 1]) ? 2 : 1) { return nil }
     guard position > end else {
       // Up to 19 digits cannot have wrapped around.
       guard end - first <= 19, let number = Int64(exactly: whole) else { return nil }
-      return .integer(isNegative ? -number : number)
+      return InsertValues.Literal(bits: isNegative ? -number : number, offset: offset, kind: .integer)
     }
     let number = UnsafeBufferPointer(rebasing: bytes[start..<position])
-    let quick = hasExponent ? nil : number.baseAddress.flatMap { NumberScan.double($0, NumberScan.powersOfTen) }
-    return (quick?.value ?? NumberScan.slowDouble(number)).map { .real($0) }
+    let quick = hasExponent ? nil : number.baseAddress.flatMap { NumberScan.double($0, powers) }
+    return (quick?.value ?? NumberScan.slowDouble(number)).map { .real($0, at: offset) }
   }
 
   /// Skips some bytes and the digits after them.
   /// - Returns: false where there is no digit.
   private mutating func skipDigits(after count: Int) -> Bool {
-    position += count
-    let first = position
-    while Self.isDigit(bytes[position]) { position += 1 }
-    return position > first
+    let first: Int = position + count
+    var end: Int = first
+    while Self.isDigit(bytes[end]) { end &+= 1 }
+    position = end
+    return end > first
   }
 
-  /// The expression that the parser makes of a value; nil for `now()`.
-  private static func expression(of value: InsertValues.Value, written: ArraySlice<UInt8>) -> Expression? {
+  private static func expression(of value: InsertValues.Value, written: Slice<TextBytes>) -> Expression? {
     guard case .literal(let scalar) = value else {
       return written.count == 3 ? Expression(.name(Name(String(decoding: written, as: UTF8.self)))) : nil
     }

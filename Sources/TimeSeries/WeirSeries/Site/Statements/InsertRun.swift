@@ -31,6 +31,8 @@ final class InsertRun {
     var newOrdinals: [String: Int32] = [:]
     /// For the rows of a file, the typed parser of each slot.
     var lanes: [CellLane?] = []
+    /// The number of values that a row has.
+    var width: Int { names.isEmpty ? columns.count : names.count }
 
     init(
       _ target: InsertPart.Target, _ names: [Identifier], namesChildren: Bool, _ reader: ValueReader, number: Int
@@ -213,7 +215,7 @@ final class InsertRun {
   }
 
   private func add(_ rows: Range<Int>, ofTable ordinal: Int32, to draft: Draft, at span: SourceSpan) {
-    for _ in rows { draft.tables.append(ordinal) }
+    draft.tables.append(contentsOf: repeatElement(ordinal, count: rows.count))
     let last = runs.count - 1
     guard last >= 0, runs[last].draft === draft, runs[last].rows.upperBound == rows.lowerBound, runs[last].span == span
     else { return runs.append(Run(draft: draft, rows: rows, span: span)) }
@@ -370,43 +372,92 @@ final class InsertRun {
 
   private func convertRuns() throws {
     for run in exchange(&runs, with: []) {
-      do { try convert(run) } catch { throw ScriptError(error, at: run.span) }
+      do { try isOfFile ? convertCells(run) : convertLiterals(run) } catch { throw ScriptError(error, at: run.span) }
     }
   }
 
-  private func convert(_ run: Run) throws {
-    let draft = run.draft
-    let (columns, precision) = (draft.columns, draft.target.database.precision)
-    let width = draft.names.isEmpty ? columns.count : draft.names.count
-    func lane(_ column: Int) -> CellLane? {
-      CellLane(draft.vectors[column], of: columns[column], isKey: column == 0, draft.reader.clock)
+  /// A `LiteralLane` takes the plain literals of a column in so many rows at a time.
+  private static let blockRows: Int = 1024
+
+  /// Fills each column as far as its literals are plain. The other values are converted in the order of the statement,
+  /// and so are their warnings and errors.
+  private func convertLiterals(_ run: Run) throws {
+    let draft: Draft = run.draft
+    let width: Int = draft.width
+    let clock: SeriesClock = draft.reader.clock
+    let usesLanes: Bool = Shortcut.typedInserts.isOn
+    let starts: [Int] = written.rowStarts
+    // The vectors of the slots have the value of a row at its index plus this.
+    let shift: Int = draft.vectors[0].count - run.rows.lowerBound
+    var row: Int = run.rows.lowerBound
+    var end: Int = row
+    while row < run.rows.upperBound {
+      if row == end {
+        try Interruption.check()
+        _ = try firstValue(of: row, in: draft)
+        let limit: Int = min(row + Self.blockRows, run.rows.upperBound)
+        while end < limit, starts[end + 1] - starts[end] == width { end += 1 }
+      }
+      var next: Int = end
+      for (position, column) in draft.slots {
+        var filled: Int = draft.vectors[column].count - shift
+        if filled == row {
+          let index: Int = starts[row] + position
+          if usesLanes {
+            filled += try LiteralLane(draft.columns[column].type, isKey: column == 0, clock.precision)
+              .append(from: index, width: width, count: end - row, of: written, to: draft.vectors[column], clock)
+          }
+          if filled == row {
+            try convertValue(at: index, for: column, of: run)
+            filled += 1
+          }
+        }
+        next = min(next, filled)
+      }
+      row = next
     }
-    let (file, slots) = (written.file, draft.slots)
-    if file != nil, draft.lanes.isEmpty { draft.lanes = slots.map { lane($0.column) } }
+  }
+
+  private func convertCells(_ run: Run) throws {
+    guard let file = written.file else { return }
+    let draft = run.draft
+    func lane(_ column: Int) -> CellLane? {
+      CellLane(draft.vectors[column], of: draft.columns[column], isKey: column == 0, draft.reader.clock)
+    }
+    let slots = draft.slots
+    if draft.lanes.isEmpty { draft.lanes = slots.map { lane($0.column) } }
     for row in run.rows {
       try Interruption.check(atRow: row)
-      let first = try firstValue(
-        of: row, width: width, names: draft.names.isEmpty ? columns.map(\.name) : draft.names.map(\.text))
+      let first = try firstValue(of: row, in: draft)
       for (slot, (position, column)) in slots.enumerated() {
-        if let file, try draft.lanes[slot]?.append(file.bytes(at: first + position)) == true { continue }
-        let read = try value(at: first + position, for: columns[column], draft.reader, isCell: isOfFile)
-        if column == 0 {
-          guard case .integer(let tick) = read else {
-            throw KernelError(
-              .value, "the timestamp in the first column of a row must not be missing or null", rule: .timestampValue)
-          }
-          // Only the key begins with 1970.
-          guard tick >= 0 else {
-            throw ScriptError(KernelError.timeOutOfRange, at: written.expression(first + position)?.span ?? run.span)
-          }
-        }
-        try columns[column].type.append(read, to: &draft.vectors[column], precision)
+        if try draft.lanes[slot]?.append(file.bytes(at: first + position)) == true { continue }
+        try convertValue(at: first + position, for: column, of: run)
         // An integer may have needed a wider vector.
-        if file != nil, let own = draft.lanes[slot], own.vector !== draft.vectors[column] {
-          draft.lanes[slot] = lane(column)
-        }
+        if let own = draft.lanes[slot], own.vector !== draft.vectors[column] { draft.lanes[slot] = lane(column) }
       }
     }
+  }
+
+  /// Appends any value to the vector of its column.
+  private func convertValue(at index: Int, for column: Int, of run: Run) throws {
+    let draft: Draft = run.draft
+    let read = try value(at: index, for: draft.columns[column], draft.reader, isCell: isOfFile)
+    if column == 0 {
+      guard case .integer(let tick) = read else {
+        throw KernelError(
+          .value, "the timestamp in the first column of a row must not be missing or null", rule: .timestampValue)
+      }
+      // Only the key begins with 1970.
+      guard tick >= 0 else {
+        throw ScriptError(KernelError.timeOutOfRange, at: written.expression(index)?.span ?? run.span)
+      }
+    }
+    try draft.columns[column].type.append(read, to: &draft.vectors[column], draft.target.database.precision)
+  }
+
+  private func firstValue(of row: Int, in draft: Draft) throws -> Int {
+    try firstValue(
+      of: row, width: draft.width, names: draft.names.isEmpty ? draft.columns.map(\.name) : draft.names.map(\.text))
   }
 
   /// The index of a row's first value.
@@ -441,8 +492,8 @@ final class InsertRun {
     switch draft.target {
     case .table(let table): return InsertPart(rows, for: table)
     case .family(let family):
-      let isOfOneTable = draft.tables.count > 1 && draft.tables.allSatisfy { $0 == draft.tables[0] }
-      let tables = isOfOneTable ? [draft.tables[0]] : draft.tables
+      let all: [Int32] = draft.tables
+      let tables: [Int32] = all.count > 1 && all.allSatisfy { $0 == all[0] } ? [all[0]] : all
       return InsertPart(rows, of: family, newChildren: draft.newChildren, tables: tables)
     }
   }
