@@ -251,18 +251,22 @@ final class SeriesStream {
   func fail(_ error: any Error) { failure = ScriptError(error, at: .none).text }
 
   /// Takes in a change as rows, which is the only form that virtual tables have.
-  func take(aligned input: StreamInput, now: Int64) {
-    pause?.note(input, now: now)
+  func take(aligned input: StreamInput, now: Int64) { take([input], now: now) }
+
+  /// Takes in changes as one step each. The table may have all of them already.
+  func take(_ inputs: [StreamInput], now: Int64) {
     isDirty = true
-    receivedRowCount += input.inserted.count
-    if suspension != nil {
+    for input in inputs {
+      pause?.note(input, now: now)
+      receivedRowCount += input.inserted.count
+      guard suspension != nil else { continue }
       for case let rows? in [input.deleted, input.replaced] {
         unwrittenFrom = min(unwrittenFrom, firstIntervalStart(over: rows.earliestTick))
       }
     }
-    perform(StreamStep(.input(input), now: now))
+    perform(inputs.map { StreamStep(.input($0), now: now) })
     if isPaused, !worksWhilePaused { limitBacklog(now: now) }
-    if functionWait != nil { limitWait(after: input, now: now) }
+    if functionWait != nil { for input in inputs { limitWait(after: input, now: now) } }
   }
 
   /// - Throws: any error of the core, after which the stream must not be used.

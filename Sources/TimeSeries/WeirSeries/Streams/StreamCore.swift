@@ -18,6 +18,17 @@ struct StreamChange {
       inserted: RowNumbers(inserted.map { $0 }.filter { !rows.contains($0) }),
       replaced: replaced.filter { !rows.contains($0) }, deleted: deleted, omissions: omissions)
   }
+
+  /// The inserted rows before a row, and the change without them.
+  func divided(at row: Int) -> (earlier: RowNumbers, rest: StreamChange) {
+    var earlier: RowNumbers = RowNumbers()
+    var rest: StreamChange = self
+    rest.inserted = RowNumbers()
+    for index in 0..<inserted.count {
+      if inserted[index] < row { earlier.add(inserted[index]) } else { rest.inserted.add(inserted[index]) }
+    }
+    return (earlier, rest)
+  }
 }
 
 /// What happened to the source of a stream: one statement, or several where that makes no difference.

@@ -7,7 +7,7 @@ import WeirTables
 ///
 /// Rows that come are not handed on at once: a stream gets those of many statements together, when somebody reads, when
 /// there are many, or when another kind of change follows them. Streams whose result depends on single statements get
-/// each one.
+/// each one, or their rows together with the ends of the statements (`WaitingStatements`).
 ///
 /// Work for all streams leaves out those of databases that other tasks have claimed.
 final class StreamNetwork {
@@ -24,6 +24,8 @@ final class StreamNetwork {
   private(set) var hasHadFeeds = false
   /// Whether `mayWithdrawResults` can hold for a row that follows all others of its table.
   private(set) var hasHadSharedSessions = false
+  /// Whether a store may have `WaitingStatements`.
+  private var hasJoinedStatements: Bool = false
   let deliveries = FeedDeliveries()
   let virtualReaders = VirtualReaders()
   let topicLogs = TopicLogs()
@@ -83,12 +85,25 @@ final class StreamNetwork {
     /// The longest `StreamCore.reach` among them.
     var reach: Int64 = 0
     var lagging: LaggingTables?
+    /// Nil unless one of the streams has `joinsStatements`.
+    var statements: WaitingStatements?
+    /// Whether such a stream has `ignore expired 1`.
+    var ignoresLateRows: Bool = false
 
     /// How many rows may wait to be handed on.
     var rowsMax: Int { max(StreamNetwork.rowsMax, ofChild.count * StreamNetwork.childRowsMax) }
 
     var isEmpty: Bool { whole.isEmpty && ofChild.isEmpty && feeds.isEmpty && loads.isEmpty }
     var all: [SeriesStream] { whole + ofChild.values.joined() }
+
+    /// Whether the rows of a statement that has only added rows may wait. `statements` then notes it.
+    func admits(_ change: SeriesChange) -> Bool {
+      let store: RowStore = change.store
+      guard !needsStatements, !store.needsAnnouncing, store.count - store.announcedCount < rowsMax else { return false }
+      guard let statements else { return true }
+      guard ignoresLateRows else { return statements.admit(change, ignoring: nil) }
+      return statements.admit(change) { table in ofChild[table].map { whole + $0 } ?? whole }
+    }
   }
 
   init(_ lock: SeriesLock, _ threads: any Threads) { (self.lock, self.threads) = (lock, threads) }
@@ -127,6 +142,11 @@ final class StreamNetwork {
     (numbered[stream.number], stream.isReplaying) = (stream, isReplaying)
     update(ObjectIdentifier(store)) { readers in
       readers.reach = max(readers.reach, stream.core.reach)
+      if stream.joinsStatements {
+        hasJoinedStatements = true
+        readers.statements = readers.statements ?? WaitingStatements()
+        if stream.options.ignoresExpired { readers.ignoresLateRows = true }
+      }
       if let table = stream.source.table, table.family != nil {
         readers.ofChild[Int32(table.ordinal), default: []].append(stream)
       } else {
@@ -167,6 +187,13 @@ final class StreamNetwork {
       guard let table = stream.source.table else { return }
       readers.ofChild[Int32(table.ordinal)]?.removeAll { $0 === stream }
       if readers.ofChild[Int32(table.ordinal)]?.isEmpty == true { readers.ofChild[Int32(table.ordinal)] = nil }
+    }
+    if stream.joinsStatements {
+      update(ObjectIdentifier(stream.source.store)) { readers in
+        let joining: [SeriesStream] = readers.all.filter(\.joinsStatements)
+        if joining.isEmpty { readers.statements = nil }
+        readers.ignoresLateRows = joining.contains { $0.options.ignoresExpired }
+      }
     }
     virtualReaders.remove(stream)
     if neededStatements { findNeeds() }
@@ -227,7 +254,8 @@ final class StreamNetwork {
   /// changed, so two statements that remove and restore it must not cancel out.
   private func needsStatements(_ stream: SeriesStream) -> Bool {
     let hasMissedRows: Bool = stream.deviations.contains(.earlierRows) || stream.untreated.count > 0
-    return stream.dependsOnStatements || hasMissedRows && isTarget(stream.source.store)
+    if isTarget(stream.source.store) { return stream.dependsOnStatements || hasMissedRows }
+    return stream.isPaused || stream.dependsOnStatements && !stream.joinsStatements
   }
 
   /// Notes that each statement is needed. A stream also needs each one where a stream that reads its target does.
@@ -304,8 +332,7 @@ final class StreamNetwork {
       defer { store.needsAnnouncing = false }
       // A stream may update a result by removing it and writing it again.
       if isTarget(store) { change.pairDeletedRows() }
-      let mayWait = !known.needsStatements && !store.needsAnnouncing
-      if change.isPlain, mayWait, store.count - store.announcedCount < known.rowsMax {
+      if change.isPlain, known.admits(change) {
         noteRows(of: store, now: now)
         continue
       }
@@ -324,7 +351,9 @@ final class StreamNetwork {
 
   /// The same for one row that came behind the others of its table.
   func announceRow(of store: RowStore, now: Int64) throws {
-    let mayWait = store.isNoted && virtualReaders.isEmpty && topicLogs.isEmpty
+    let mayWait =
+      store.isNoted && virtualReaders.isEmpty && topicLogs.isEmpty
+      && (!hasJoinedStatements || readers[ObjectIdentifier(store)]?.statements == nil)
     if mayWait, (store.count - store.announcedCount) % StreamNetwork.rowsMax != 0 { return }
     try announce([SeriesChange(store: store, inserted: store.count - 1..<store.count)], now: now)
   }
@@ -444,7 +473,17 @@ final class StreamNetwork {
   private func announce(_ change: SeriesChange, to known: StoreReaders, now: Int64) throws -> [SeriesStream] {
     var told: [SeriesStream] = []
     let repeated = change.replaced.isEmpty ? [] : lock.released(change.repeatedRows)
+    let ends: [Int] = known.statements?.takeEnds(from: change.inserted.lowerBound) ?? []
+    var last: SeriesChange = change
+    if let end = ends.last { last.inserted = end..<change.inserted.upperBound }
+    let lastRepeated: Set<Int> = ends.isEmpty || last.replaced.isEmpty ? [] : lock.released(last.repeatedRows)
     func tell(_ stream: SeriesStream, _ part: StreamChange) {
+      if let end = ends.last, stream.joinsStatements {
+        let (waited, rest) = part.divided(at: end)
+        let own = stream.options.ignoresUpdates ? rest : rest.without(stream.unexpired(lastRepeated, now: now))
+        lock.released { stream.receive(waited, ends: ends, then: own, now: now) }
+        return told.append(stream)
+      }
       // Where updates are ignored each row counts, also one that is there already.
       let part = stream.options.ignoresUpdates ? part : part.without(stream.unexpired(repeated, now: now))
       if part.isNothing { return }
@@ -452,7 +491,9 @@ final class StreamNetwork {
       told.append(stream)
     }
     if known.whole.count > 1, change.isPlain, !change.inserted.isEmpty {
-      lock.released { SharedRows(change.inserted).give(to: known.whole, threads, now: now) }
+      let sharing: [SeriesStream] = ends.isEmpty ? known.whole : known.whole.filter { !$0.joinsStatements }
+      lock.released { SharedRows(change.inserted).give(to: sharing, threads, now: now) }
+      for stream in known.whole where !ends.isEmpty && stream.joinsStatements { tell(stream, change.whole) }
       told = known.whole
     } else {
       for stream in known.whole { tell(stream, change.whole) }

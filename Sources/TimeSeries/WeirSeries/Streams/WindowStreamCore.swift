@@ -265,13 +265,19 @@ final class WindowStreamCore: StreamCore {
 
   /// The rows that the conditions of the query leave.
   func filtered(_ rows: SeriesSource.Rows, _ now: Int64) throws -> SeriesSource.Rows {
-    guard let filter = query.filter, rows.count > 0 else { return rows }
+    guard let kept = try indices(passing: rows, now) else { return rows }
+    var left = rows
+    try left.keep(kept)
+    return left
+  }
+
+  /// The indices of these rows; nil for all.
+  func indices(passing rows: SeriesSource.Rows, _ now: Int64) throws -> [Int]? {
+    guard let filter = query.filter, rows.count > 0 else { return nil }
     let mask = try filter.values(RowBatch(rows.columns, count: rows.count, now: now))
     let holds = mask.pointer(Int64.self)
-    let kept = (0..<rows.count).filter { holds[$0] == 1 }
-    var left = rows
-    if kept.count < rows.count { try left.keep(kept) }
-    return left
+    let kept = withExtendedLifetime(mask) { (0..<rows.count).filter { holds[$0] == 1 } }
+    return kept.count < rows.count ? kept : nil
   }
 
   private func add(_ rows: SeriesSource.Rows, _ intake: Intake, _ now: Int64) throws {

@@ -1,0 +1,174 @@
+import WeirTables
+
+// A passed window that continues keeps its result until the watermark passes it again. So a statement's end matters
+// only if it is the last one at which a window is passed, and the window is not passed at the end of the batch. A step
+// has to end there, and `mayReopenResults` then computes the result. All other results are replaced anyway.
+//
+// That holds for rows that follow all others of their partition. Any other statement is a step of its own.
+extension WindowStreamCore {
+  /// Whether `stepEnds` applies. It evaluates the expressions of each row once more.
+  var joinsStatements: Bool {
+    if case .maxDelay = options.trigger { return false }
+    // With several keys, a window can continue after the next one has begun.
+    if case .state(let rule) = query.program.rule, rule.keyCount > 1 { return false }
+    return options.writesPassedWindows && query.runsOnAnyThread && !readsClock && !agenda.clockRule.isForced
+      && Shortcut.joinedStatements.isOn
+  }
+
+  /// The end of a partition while a batch is searched.
+  private struct Tail {
+    /// The time and the table of its last row.
+    var time: Int64 = .min
+    var table: Word = .max
+    /// The closing tick of its last window; `Int64.min` without windows.
+    var closingTick: Int64 = .min
+    /// The last statement with one of its rows.
+    var statement: Int = -1
+    /// The index of its last `Continuation`.
+    var continuation: Int = -1
+  }
+
+  /// A statement with a row for a partition whose last window is passed.
+  private struct Continuation {
+    let tail: Int
+    let statement: Int
+    /// The previous statement with a row for the partition, and the closing tick since then.
+    let previous: Int
+    let closingTick: Int64
+  }
+
+  /// A row that the conditions have left.
+  private struct Arrival {
+    let tail: Int
+    let statement: Int
+    /// The closing tick that it gives the last window; `Int64.min` if it does not extend that.
+    let closingTick: Int64
+  }
+
+  /// Divides the rows of several statements into few steps that have the same results.
+  /// - Parameter ends: for each statement the index after its last row.
+  /// - Returns: those of `ends` at which a step has to end.
+  /// - Precondition: `joinsStatements`, and the core has taken all earlier rows.
+  func stepEnds(in rows: SeriesSource.Rows, among ends: [Int], now: Int64) throws -> [Int] {
+    precondition(ends.last == rows.count, "a row belongs to no statement")
+    let limits: [Int64] = limits(of: rows, before: ends)
+    var tails: [Tail] = []
+    var isAlone: [Bool] = Array(repeating: false, count: ends.count)
+    let arrivals: [Arrival] = try arrivals(of: rows, ends, now: now, tails: &tails, isAlone: &isAlone)
+    var found: [Int] = []
+    var continuations: [Continuation] = []
+    // The first statement of the present step.
+    var first: Int = 0
+    func beginStep(at statement: Int) {
+      if statement > first { found.append(ends[statement - 1]) }
+      first = statement
+    }
+    var next: Int = 0
+    for statement in 0...ends.count {
+      if statement == ends.count || isAlone[statement] {
+        for (index, one) in continuations.enumerated() {
+          let tail: Tail = tails[one.tail]
+          guard tail.continuation == index, tail.closingTick >= limits[statement] else { continue }
+          // The present step will do if the window had all its rows before it, and was passed.
+          if first <= one.previous || limits[first] <= one.closingTick { beginStep(at: one.statement) }
+        }
+        continuations.removeAll(keepingCapacity: true)
+        beginStep(at: statement)
+        guard statement < ends.count else { break }
+        beginStep(at: statement + 1)
+      }
+      while next < arrivals.count, arrivals[next].statement == statement {
+        let index: Int = arrivals[next].tail
+        let tail: Tail = tails[index]
+        let isPassed: Bool = tail.closingTick != .min && tail.closingTick < limits[statement]
+        if isPassed, !isAlone[statement], tail.statement != statement {
+          tails[index].continuation = continuations.count
+          continuations.append(
+            Continuation(tail: index, statement: statement, previous: tail.statement, closingTick: tail.closingTick))
+        }
+        tails[index].statement = statement
+        tails[index].closingTick = max(tail.closingTick, arrivals[next].closingTick)
+        next += 1
+      }
+    }
+    return found
+  }
+
+  /// The `threshold` before each statement, and after the last one; `Int64.min` before the first row.
+  private func limits(of rows: SeriesSource.Rows, before ends: [Int]) -> [Int64] {
+    let ticks = rows.ticks
+    var limit: Int64 = threshold ?? .min
+    var limits: [Int64] = [limit]
+    var row: Int = 0
+    for end in ends {
+      while row < end {
+        limit = max(limit, ticks[row].clampedDifference(options.watermark))
+        row += 1
+      }
+      limits.append(limit)
+    }
+    return limits
+  }
+
+  /// - Parameters:
+  ///   - tails: gets the partitions of the rows, with their closing ticks before the batch.
+  ///   - isAlone: is set for the statements with a row that does not follow all others of its partition.
+  private func arrivals(
+    of rows: SeriesSource.Rows, _ ends: [Int], now: Int64, tails: inout [Tail], isAlone: inout [Bool]
+  ) throws -> [Arrival] {
+    let tick: Int64 = clock.precision.ticks(ofNanoseconds: now)
+    let kept: [Int]? = try indices(passing: rows, tick)
+    var rows: SeriesSource.Rows = rows
+    if let kept { try rows.keep(kept) }
+    guard rows.count > 0 else { return [] }
+    let encoded: RowEncoder.Rows = try query.encoder.encode(rows.batch(now: tick), tables: rows.tables)
+    let program: PartitionProgram = query.program
+    // A row without a state extends a window only under `extend(1)`.
+    var allRowsExtend: Bool = true
+    if case .state(let rule) = program.rule { allRowsExtend = rule.side == .previous }
+    let lead: Int64 = program.closesWithLastRow ? 1 : 0
+    var numbers: PartitionNumbers = PartitionNumbers()
+    var arrivals: [Arrival] = []
+    var statement: Int = 0
+    encoded.words.withUnsafeBufferPointer { words in
+      encoded.keys.withUnsafeBufferPointer { keys in
+        guard let start = words.baseAddress else { return }
+        for index in 0..<encoded.count {
+          while ends[statement] <= kept?[index] ?? index { statement += 1 }
+          let key = UnsafeBufferPointer(rebasing: keys[index * encoded.keyCount..<(index + 1) * encoded.keyCount])
+          let number: Int = numbers.number(of: key)
+          if number == tails.count { tails.append(tail(of: key, allRowsExtend: allRowsExtend, lead: lead)) }
+          let row: UnsafePointer<Word> = start + index * encoded.width
+          if (row[0], row[1]) > (tails[number].time, tails[number].table) {
+            tails[number].time = row[0]
+            tails[number].table = row[1]
+          } else {
+            isAlone[statement] = true
+          }
+          if row[0] <= historyEnd ?? .min { isAlone[statement] = true }
+          let extends: Bool = allRowsExtend || program.hasState(row)
+          arrivals.append(Arrival(tail: number, statement: statement, closingTick: extends ? row[0] - lead : .min))
+        }
+      }
+    }
+    return arrivals
+  }
+
+  /// - Parameter lead: the ticks by which the closing tick of a window precedes its end.
+  private func tail(of key: UnsafeBufferPointer<Word>, allRowsExtend: Bool, lead: Int64) -> Tail {
+    guard let book = book as? SequenceBook, let partition = book.numbers.knownNumber(of: key) else { return Tail() }
+    var tail: Tail = Tail()
+    if let last = book.lines[partition].rows.last {
+      tail.time = last.time
+      tail.table = last.table
+      if let end = allRowsExtend ? last.time : book.lines[partition].windows.last?.end { tail.closingTick = end - lead }
+    }
+    // Evicted and folded rows may be later than those in the book.
+    let safeTick: Int64 = states.indices.contains(partition) ? states[partition].horizon?.safeTick ?? .min : .min
+    if case let end = max(safeTick, book.folds(in: partition).end), end > tail.time {
+      tail.time = end
+      tail.table = .max
+    }
+    return tail
+  }
+}
