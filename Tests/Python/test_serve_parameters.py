@@ -102,6 +102,21 @@ def test_stmt_inserts_batches(server: Server) -> None:
     assert server.rows("select hall, n, v, note from d.b") == [["电", 1, 5, None], ["电", 1, None, "b"]]
 
 
+def test_prepared_rows_that_repeat_a_time_count_once(server: Server) -> None:
+    statement = connect(server).stmt2_statement()
+    statement.prepare("insert into ? using s tags (?, ?) values (?, ?, ?)")
+    statement.bind([child("a", [1, 1, 2], [1, 2, 3], ["", "", ""]), child("b", [1], [4], [""])])
+    statement.bind([child("a", [2], [5], [""])])
+    assert statement.execute() == 3
+    # A row that replaces one of an earlier statement counts.
+    link = open_socket(server)
+    number = act(link, "init")["stmt_id"]
+    act(link, "prepare", stmt_id=number, sql="insert into b values (?, ?, ?)")
+    act(link, "bind", stmt_id=number, columns=[[1, 7, 7], [6, 7, 8], ["", "", ""]])
+    assert act(link, "exec", stmt_id=number)["affected"] == 2
+    assert server.rows("select tbname, v from d.s order by tbname, ts") == [["a", 2], ["a", 5], ["b", 6], ["b", 8]]
+
+
 def test_wrong_parameters_cost_one_request(server: Server) -> None:
     connect(server).execute("create table a using s tags ('x', 1)")
     link = open_socket(server)
