@@ -97,7 +97,7 @@ import WeirTables
   @Test func aNewerSegmentIsRefused() throws {
     let column = try Self.column(.long) { Int64($0) }
     var bytes = Array(try SegmentFile.encode([column], rows: [0], index: [], threads: SerialThreads()).joined())
-    bytes[bytes.count - 1] = UInt8(ascii: "3")
+    bytes[bytes.count - 1] = UInt8(ascii: "4")
     let error = #expect(throws: KernelError.self) { try SegmentFile(.memory(bytes), path: "1.segment") }
     #expect("\(try #require(error))".contains("newer Weir"))
   }

@@ -8,6 +8,7 @@ import WeirTables
 /// Layout: the blocks of the first column, those of the second and so on, each followed by its checksum; the footer
 /// with types, lengths and bounds of blocks and the owner's index; the footer's length and checksum; the mark
 /// `weirseg1`. With the mark `weirseg2`, the footer also has a `SegmentDictionary` for each column of strings.
+/// With `weirseg3`, it has these entries too, and `SegmentSummaries` before the index.
 ///
 /// Other bytes may come before the first block, because a reader finds everything from the end.
 ///
@@ -42,12 +43,15 @@ package final class SegmentFile: Sendable {
   package static let blockRows = 1024
   private static let mark: FormatMark = "weirseg1"
   private static let markWithDictionaries: FormatMark = "weirseg2"
+  private static let markWithSummaries: FormatMark = "weirseg3"
   private static let trailerBytes = 16
 
   private let source: Source
   private let path: String
   private let columns: [Column]
   package let rowCount: Int
+  /// Nil for a file that was written without them.
+  package let summaries: SegmentSummaries?
   /// The owner's bytes, and their location for errors.
   package let index: (bytes: [UInt8], place: FilePlace)
   /// The checksum of the footer, which identifies the file.
@@ -64,15 +68,17 @@ package final class SegmentFile: Sendable {
   /// - Parameters:
   ///   - columns: of a fixed width, or strings.
   ///   - rows: the rows of the columns that the file has, in its order.
+  ///   - borders: the ascending rows of the file at which a stretch has to begin; nil for a file without summaries.
   package static func encode(
-    _ columns: [Vector], rows: [Int], index: [UInt8], threads: any Threads
+    _ columns: [Vector], rows: [Int], borders: [Int]? = nil, index: [UInt8], threads: any Threads
   ) throws -> [[UInt8]] {
+    let starts: [Int]? = borders.map { SegmentSummaries.starts(rowCount: rows.count, borders: $0) }
     var encoded = [EncodedBlocks](repeating: EncodedBlocks(), count: columns.count)
     try encoded.withUnsafeMutableBufferPointer { encoded in
       let results = encoded.baseAddress
-      try threads.forEachParallel(columns.count) { results?[$0] = try blocks(of: columns[$0], rows) }
+      try threads.forEachParallel(columns.count) { results?[$0] = try blocks(of: columns[$0], rows, starts) }
     }
-    let hasDictionaries = encoded.contains { $0.dictionary != nil }
+    let hasDictionaries = starts != nil || encoded.contains { $0.dictionary != nil }
     var footer = ByteEncoder()
     footer.add(UInt64(rows.count))
     footer.add(UInt32(columns.count))
@@ -87,11 +93,12 @@ package final class SegmentFile: Sendable {
       }
       if hasDictionaries, column.type.storage == .string { footer.add(blocks.dictionary ?? SegmentDictionary.absent) }
     }
+    if let starts { SegmentSummaries.encode(starts: starts, columns: encoded.map(\.summaries), into: &footer) }
     footer.add(index)
     var trailer = ByteEncoder()
     trailer.add(UInt32(footer.bytes.count))
     trailer.add(Checksum.of(footer.bytes))
-    trailer.add((hasDictionaries ? markWithDictionaries : mark).bytes)
+    trailer.add((starts != nil ? markWithSummaries : hasDictionaries ? markWithDictionaries : mark).bytes)
     return encoded.map(\.encoder.bytes) + [footer.bytes + trailer.bytes]
   }
 
@@ -101,6 +108,8 @@ package final class SegmentFile: Sendable {
     var bounds: [Bounds] = []
     /// The entry of a `SegmentDictionary`.
     var dictionary: [UInt8]?
+    /// The entry in `SegmentSummaries`.
+    var summaries: [UInt8] = []
 
     mutating func add(_ values: Vector) throws {
       try ColumnBlock.encode(values, into: &encoder)
@@ -121,9 +130,12 @@ package final class SegmentFile: Sendable {
     return Bounds(least: range.least, greatest: range.greatest, hasNull: range.missing > 0)
   }
 
-  private static func blocks(of column: Vector, _ rows: [Int]) throws -> EncodedBlocks {
+  /// - Parameter starts: those of the stretches; nil without summaries.
+  private static func blocks(of column: Vector, _ rows: [Int], _ starts: [Int]?) throws -> EncodedBlocks {
+    var builder: SummaryBuilder? = starts.map { SummaryBuilder(column.type, starts: $0) }
     if let strings = column as? StringVector {
-      var coded = EncodedBlocks()
+      builder?.add(strings, rows: rows)
+      var coded = EncodedBlocks(summaries: try builder?.encoded() ?? [])
       let dictionary = try SegmentDictionary.encode(strings, rows: rows) { try coded.add($0) }
       coded.dictionary = dictionary
       if dictionary != nil { return coded }
@@ -134,9 +146,11 @@ package final class SegmentFile: Sendable {
         let own = UnsafeBufferPointer(rebasing: rows[first..<min(first + blockRows, rows.count)])
         let values = try column.gather(own, SerialThreads())
         try blocks.add(values)
-        if hasBounds(column.type) { blocks.bounds.append(try bounds(of: values)) }
+        let known: Bounds? = try builder?.add(block: values)
+        if hasBounds(column.type) { blocks.bounds.append(try known ?? bounds(of: values)) }
       }
     }
+    blocks.summaries = try builder?.encoded() ?? []
     return blocks
   }
 
@@ -152,17 +166,18 @@ package final class SegmentFile: Sendable {
     case .memory(let bytes): size = bytes.count
     }
     let end = size - Self.trailerBytes
-    let (length, checksum, hasDictionaries) = try Self.reading(end..<size, of: source, path) { trailer in
+    let (length, checksum, version) = try Self.reading(end..<size, of: source, path) { trailer in
       let (length, checksum) = (Int(try trailer.number(UInt32.self)), try trailer.number(UInt32.self))
       let (place, mark) = (trailer.next, try trailer.rest())
-      let isPlain = mark.elementsEqual(Self.mark.bytes)
-      guard try isPlain || Self.markWithDictionaries.matches(mark, in: path) else {
+      let version: Int =
+        mark.elementsEqual(Self.mark.bytes) ? 1 : mark.elementsEqual(Self.markWithDictionaries.bytes) ? 2 : 3
+      guard try version < 3 || Self.markWithSummaries.matches(mark, in: path) else {
         throw place.damaged("it does not end as a segment does")
       }
-      return (length, checksum, !isPlain)
+      return (length, checksum, version)
     }
     self.checksum = checksum
-    (rowCount, columns, index) = try Self.reading(end - length..<end, of: source, path) { decoder in
+    (rowCount, columns, summaries, index) = try Self.reading(end - length..<end, of: source, path) { decoder in
       var (whole, offset) = (decoder, 0)
       guard Checksum.of(try whole.rest()) == checksum else { throw decoder.next.damaged("its checksum differs") }
       let rowCount = try decoder.count()
@@ -184,9 +199,12 @@ package final class SegmentFile: Sendable {
             greatest: bytes.loadUnaligned(fromByteOffset: 8, as: Double.self),
             hasNull: bytes[16] == 1)
         }
-        let dictionary = hasDictionaries && type.storage == .string ? try SegmentDictionary(&decoder) : nil
+        let dictionary = version > 1 && type.storage == .string ? try SegmentDictionary(&decoder) : nil
         return Column(type: type, scale: scale, offsets: offsets, bounds: bounds, dictionary: dictionary)
       }
+      let summaries: SegmentSummaries? =
+        version < 3
+        ? nil : try SegmentSummaries(&decoder, rowCount: rowCount, types: columns.map { ($0.type, $0.scale) })
       let (place, start) = (decoder.next, end - length - offset)
       guard start >= 0 else { throw FilePlace(path).damaged("it is too short for its blocks") }
       let placed = columns.map {
@@ -194,7 +212,7 @@ package final class SegmentFile: Sendable {
           type: $0.type, scale: $0.scale, offsets: $0.offsets.map { $0 + start }, bounds: $0.bounds,
           dictionary: $0.dictionary)
       }
-      return (rowCount, placed, (Array(try decoder.rest()), place))
+      return (rowCount, placed, summaries, (Array(try decoder.rest()), place))
     }
   }
 

@@ -132,8 +132,8 @@ final class SegmentIndex: Sendable {
 
   /// About the memory of the index and of the file's footer, which has an offset and bounds for each block.
   func byteCount(columnCount: Int) -> Int {
-    512 + file.index.bytes.count + file.dictionaryBytes + runs.count * MemoryLayout<Run>.stride
-      + columnCount * (128 + blockTimes.count * 32)
+    let footerBytes: Int = file.index.bytes.count + file.dictionaryBytes + (file.summaries?.byteCount ?? 0)
+    return 512 + footerBytes + runs.count * MemoryLayout<Run>.stride + columnCount * (128 + blockTimes.count * 32)
   }
 
   func run(of table: Int) -> Run? {

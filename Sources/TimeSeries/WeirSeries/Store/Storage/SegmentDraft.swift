@@ -1,4 +1,5 @@
 import WeirHost
+import WeirStorage
 import WeirTables
 
 /// Rows that become segments: table by table, in the order of their keys.
@@ -10,6 +11,10 @@ struct SegmentDraft {
 
   /// The files that one call of `write` makes at most. Rows that lie further apart share segments of a longer span.
   private static let spansMax = 64
+  /// Decoding the summaries of a single block would take as long as decoding its rows.
+  static let summarizedSegmentRowsMin: Int = SegmentFile.blockRows + 1
+  /// A table with fewer rows in a segment shares its summaries with its neighbours, because they would take too much room.
+  private static let summarizedRowsMin: Int = 64
 
   /// Writes and syncs one segment file for each span of time.
   func write(span: Int64, into directory: SegmentDirectory) throws -> [Segment] {
@@ -37,9 +42,24 @@ struct SegmentDraft {
       let low = pieces.reduce(.max) { min($0, times[rows[$1.rows.lowerBound]]) }
       let high = pieces.reduce(.min) { max($0, times[rows[$1.rows.upperBound - 1]]) }
       let index = SegmentIndex.encode(pieces.map { ($0.table, $0.rows.count) }) { times[own[$0]] }
-      return try writer.add(columns, rows: own, index: index, times: low...high, spanNumber: low / usualSpan)
+      let borders: [Int]? = own.count >= Self.summarizedSegmentRowsMin ? Self.borders(ofStretches: pieces) : nil
+      return try writer.add(
+        columns, rows: own, borders: borders, index: index, times: low...high, spanNumber: low / usualSpan)
     }
     return withExtendedLifetime(columns) { written }
+  }
+
+  /// The rows of a segment at which a table with summaries of its own begins or ends.
+  private static func borders(ofStretches pieces: [RowRun]) -> [Int] {
+    var (borders, first): ([Int], Int) = ([], 0)
+    for piece in pieces {
+      if piece.rows.count >= summarizedRowsMin {
+        borders.append(first)
+        borders.append(first + piece.rows.count)
+      }
+      first += piece.rows.count
+    }
+    return borders
   }
 
   /// The runs cut at the borders of spans, by the number of the span.

@@ -55,11 +55,12 @@ final class SegmentWriter {
     self.purpose = purpose
   }
 
+  /// - Parameter borders: see `SegmentFile.encode`.
   func add(
-    _ columns: [Vector], rows: [Int], index: [UInt8], times: ClosedRange<Int64>, spanNumber: Int64
+    _ columns: [Vector], rows: [Int], borders: [Int]?, index: [UInt8], times: ClosedRange<Int64>, spanNumber: Int64
   ) throws -> NewSegment {
     let threads: any Threads = rows.count < Self.parallelRowsMin ? SerialThreads() : directory.threads
-    let pieces = try SegmentFile.encode(columns, rows: rows, index: index, threads: threads)
+    let pieces = try SegmentFile.encode(columns, rows: rows, borders: borders, index: index, threads: threads)
     let new = NewSegment(rows: purpose == .load ? [] : rows)
     func summary(_ number: Int, _ file: SegmentFile) -> Segment.Summary {
       Segment.Summary(number: number, rowCount: rows.count, times: times, checksum: file.checksum)
