@@ -117,7 +117,8 @@ import WeirHost
   }
 
   /// The first start reads the sample, and the second the files that its compaction has written.
-  @Test(arguments: ["shared-segments", "segment-dictionaries"]) func segmentFilesOpenWhole(sample: String) throws {
+  @Test(arguments: ["shared-segments", "segment-dictionaries", "summaries"])
+  func segmentFilesOpenWhole(sample: String) throws {
     let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/\(sample)'")
     #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
     for _ in 1...2 {

@@ -155,7 +155,7 @@ final class EdgeSearch {
     }
     let threads = binding.context.site.site.host.threads
     let scan = try TableScan(snapshot, ranges: ranges, areUnique: !binding.source.hasSecondKey, threads: threads)
-    try take(binding.reader(of: scan, used))
+    try take(try binding.reader(of: scan, used))
     return true
   }
 

@@ -25,6 +25,8 @@ struct PartialWindows {
     case first, last
     /// The first of the inputs has the value that decides.
     case firstValue, lastValue, least, greatest
+
+    var isExtreme: Bool { self == .least || self == .greatest }
   }
 
   /// The index of the first input among the columns of `State.row`.
@@ -194,7 +196,7 @@ struct PartialWindows {
       guard first == second else { return first < second }
       return !seconds.isEmpty && ScalarOrder.precedes(Scalar(seconds, at: left), Scalar(seconds, at: right))
     }
-    let isExtreme = choice == .least || choice == .greatest
+    let isExtreme = choice.isExtreme
     let values = columns[isExtreme ? stampColumnCount : 0]
     let extremes = isExtreme ? RangeReduction.extremeRows(values, isLeast: choice == .least, ranges) : []
     let isLast = choice == .last || choice == .lastValue

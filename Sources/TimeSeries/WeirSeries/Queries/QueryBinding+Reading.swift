@@ -60,12 +60,17 @@ extension QueryBinding {
       scan.keepFirstRows(first.count, by: order)
       parts = scan
     }
-    return reader(of: parts, used)
+    return try reader(of: parts, used)
   }
 
   /// Applies the conditions on rows to some parts of the source.
-  func reader(of parts: any RowSource, _ used: Set<Int>) -> SourceReader {
-    SourceReader(parts, of: source, used, filter: rowFilter.map { ($0, rowFilterColumns) }, now: context.now)
+  func reader(of parts: any RowSource, _ used: Set<Int>) throws -> SourceReader {
+    var parts: any RowSource = parts
+    if let stretchTest, var scan = parts as? TableScan {
+      try scan.removeStretches(failing: stretchTest, now: context.now)
+      parts = scan
+    }
+    return SourceReader(parts, of: source, used, filter: rowFilter.map { ($0, rowFilterColumns) }, now: context.now)
   }
 
   /// About so many rows are in memory for each thread, unless one partition has more.

@@ -21,6 +21,8 @@ final class QueryBinding {
   let tableFilter: VectorExpression?
   let rowFilter: VectorExpression?
   let rowFilterColumns: Set<Int>
+  /// The part of `rowFilter` that summaries can decide; nil for none, and for a source without summaries.
+  let stretchTest: StretchTest?
   let keys: [WindowScope.Key]
 
   init(_ written: SelectStatement, _ source: SeriesSource, _ context: QueryContext) throws {
@@ -38,6 +40,7 @@ final class QueryBinding {
     let keyBinder = context.binder(keyRows)
     var (ofTables, ofRows, columns): ([VectorExpression], [VectorExpression], Set<Int>) = ([], [], [])
     var ofTimes: [VectorExpression] = []
+    var rowConditions: [Expression] = []
     for condition in (statement.conditions + statement.countedRows).flatMap(\.conjuncts) {
       let scope = RowScope(source, hasWindow: statement.window != nil, bounds: bounds.range)
       let bound = binder.condition(try context.binder(scope).bind(condition))
@@ -50,6 +53,7 @@ final class QueryBinding {
         ofTimes.append(bound)
       } else {
         ofRows.append(bound)
+        rowConditions.append(condition)
         columns.formUnion(scope.named)
       }
     }
@@ -57,6 +61,14 @@ final class QueryBinding {
       $0.isEmpty ? nil : binder.joined($0, by: .and)
     }
     (filter, tableFilter, rowFilter, rowFilterColumns) = (filters[0], filters[1], filters[2], columns)
+    if !rowConditions.isEmpty, Shortcut.pruning.isOn || Shortcut.summaries.isOn,
+      source.snapshot?.store.mayHaveSummaries == true
+    {
+      let scope = RowScope(source, hasWindow: statement.window != nil, bounds: bounds.range)
+      stretchTest = try StretchTest.of(rowConditions, source, context.binder(scope))
+    } else {
+      stretchTest = nil
+    }
     let members = statement.partition + statement.grouping.flatMap(\.keys)
     names = SeriesNames(source, context)
     keys = try members.map { [names] in try QueryBinding.key(statement.meaning(of: $0, source), keyBinder, names) }

@@ -42,9 +42,35 @@ final class ScanAggregation {
       try read(from: .oldest, search, used, partitions)
       return try windows(partials, partitions, SerialThreads())
     }
-    let reader = try binding.reader(used, tables: tables)
+    var reader = try binding.reader(used, tables: tables)
+    if let summaries = SummaryAggregation(binding, states, partitions, tableCount: tables.count),
+      var scan = reader.parts as? TableScan
+    {
+      scan.remove(try add(summaries, of: scan))
+      reader.parts = scan
+    }
     try add(reader, partitions) { _ in }
-    return try windows(partials, partitions, binding.threads(forRows: reader.parts.rowCount))
+    return try windows(partials, partitions, binding.threads(forRows: max(reader.parts.rowCount, partialCount)))
+  }
+
+  /// A summary takes about as long as so many rows.
+  private static let rowsPerSummary: Int = 256
+
+  /// Adds the partial aggregates that summaries give.
+  /// - Returns: for each origin of the scan the rows that they stand for.
+  private func add(_ summaries: SummaryAggregation, of scan: TableScan) throws -> [[Range<Int>]] {
+    let (store, threads) = (scan.store, binding.threads(forRows: scan.rowCount / Self.rowsPerSummary))
+    var rows: [[Range<Int>]] = []
+    try threads.mapInWaves(store.origins.count) {
+      try summaries.summarize(store, origin: $0)
+    } take: { wave in
+      for result in wave {
+        rows.append(result?.rows ?? [])
+        if let result { add(result.partial) }
+      }
+      try mergeIfMany(threads)
+    }
+    return rows
   }
 
   /// Adds the partial aggregates of all parts of a reader.
@@ -55,14 +81,22 @@ final class ScanAggregation {
     } take: { wave in
       for case let partial? in wave {
         note(partial)
-        partials.append(partial)
-        partialCount += partial.count
+        add(partial)
       }
-      guard partialCount > partialCountMax else { return }
-      partials = [try merged(partials, threads).windows]
-      partialCount = partials[0].count
-      partialCountMax = max(partialCountMax, partialCount * 4)
+      try mergeIfMany(threads)
     }
+  }
+
+  private func add(_ partial: PartialWindows) {
+    partials.append(partial)
+    partialCount += partial.count
+  }
+
+  private func mergeIfMany(_ threads: any Threads) throws {
+    guard partialCount > partialCountMax else { return }
+    partials = [try merged(partials, threads).windows]
+    partialCount = partials[0].count
+    partialCountMax = max(partialCountMax, partialCount * 4)
   }
 
   // MARK: First and last rows

@@ -45,6 +45,26 @@ struct TableScan: RowSource, @unchecked Sendable {
     store.keepFirstRows(count, by: place, isDescending: order.isDescending, nullsFirst: order.nullsFirst)
   }
 
+  /// Fewer rows of a segment are tested about as fast as their summaries.
+  private static let testedRowsMin: Int = 1 << 12
+
+  /// Leaves out the stretches of segments in which the conditions hold for no row.
+  mutating func removeStretches(failing test: StretchTest, now: Int64) throws {
+    var rows = [[Range<Int>]](repeating: [], count: store.origins.count)
+    for origin in rows.indices {
+      try Interruption.check()
+      let rowCount: Int = store.parts(of: origin).reduce(0) { $0 + $1.rowCount }
+      guard Shortcut.pruning.pays(rowCount, from: Self.testedRowsMin),
+        let stretches = Stretches(store, origin: origin, snapshot)
+      else { continue }
+      rows[origin] = stretches.keeping(try test.verdicts(on: stretches, now: now).map { $0 == .noRow }).rows
+    }
+    remove(rows)
+  }
+
+  /// See `StoreScan.remove`.
+  mutating func remove(_ rows: [[Range<Int>]]) { store.remove(rows) }
+
   var count: Int { store.parts.count }
   func rowCount(of part: Int) -> Int { store.parts[part].rowCount }
 

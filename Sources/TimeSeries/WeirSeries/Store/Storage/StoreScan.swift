@@ -18,6 +18,8 @@ struct StoreScan {
     var pieces: [Piece]
     /// Only in a scan of ends: the number of rows that each piece stands for.
     var weights: [Int] = []
+    /// Only in a scan of ends: the stored time of each piece.
+    var times: [Int64] = []
 
     var rowCount: Int { pieces.reduce(0) { $0 + $1.rows.count } }
   }
@@ -63,7 +65,7 @@ struct StoreScan {
     }
   }
 
-  private var origins: [Origin] = []
+  private(set) var origins: [Origin] = []
   private(set) var parts: [Part] = []
   private let types: [StoredType]
 
@@ -139,6 +141,49 @@ struct StoreScan {
         (room, start) = (room - (end - start), end)
       }
     }
+  }
+
+  // MARK: Leaving rows out
+
+  func parts(of origin: Int) -> ArraySlice<Part> {
+    parts[parts.partitionPoint(where: { $0.origin < origin })..<parts.partitionPoint(where: { $0.origin <= origin })]
+  }
+
+  /// Leaves some rows out. Parts are joined but never cut, so no block is decoded more often than before.
+  /// - Parameter rows: ascending and disjoint ranges for each origin.
+  /// - Precondition: it is no scan of ends.
+  mutating func remove(_ rows: [[Range<Int>]]) {
+    guard rows.contains(where: { !$0.isEmpty }) else { return }
+    var (kept, keptRowCount): ([Part], Int) = ([], 0)
+    for origin in origins.indices {
+      var removed: ArraySlice<Range<Int>> = rows[origin][...]
+      for var part in parts(of: origin) {
+        precondition(part.weights.isEmpty, "the rows of a scan of ends stand for others")
+        var pieces: [Piece] = []
+        for piece in part.pieces {
+          var start: Int = piece.rows.lowerBound
+          while let next = removed.first, next.lowerBound < piece.rows.upperBound {
+            if start < next.lowerBound { pieces.append(Piece(table: piece.table, rows: start..<next.lowerBound)) }
+            start = max(start, next.upperBound)
+            guard next.upperBound <= piece.rows.upperBound else { break }
+            removed.removeFirst()
+          }
+          if start < piece.rows.upperBound {
+            pieces.append(Piece(table: piece.table, rows: start..<piece.rows.upperBound))
+          }
+        }
+        part.pieces = pieces
+        let rowCount: Int = part.rowCount
+        if kept.last?.origin == origin, keptRowCount + rowCount <= ColumnSlices.partRows {
+          kept[kept.count - 1].pieces += pieces
+          keptRowCount += rowCount
+        } else if rowCount > 0 {
+          kept.append(part)
+          keptRowCount = rowCount
+        }
+      }
+    }
+    parts = kept
   }
 
   // MARK: First rows
@@ -227,6 +272,7 @@ struct StoreScan {
       for (end, weight) in [(first, count - 1), (last, 1)] where weight > 0 {
         parts[end.origin].pieces.append(Piece(table: table, rows: end.row..<end.row + 1))
         parts[end.origin].weights.append(weight)
+        parts[end.origin].times.append(end.time)
       }
     }
     parts.removeAll { $0.pieces.isEmpty }
@@ -239,6 +285,12 @@ struct StoreScan {
     switch origins[part.origin] {
     case .segment(let file, let fileColumns):
       guard let place = fileColumns[column] else { return try types[column].nulls(count: part.rowCount) }
+      if column == 0, !part.times.isEmpty, file.summaries != nil, Shortcut.summaries.isOn {
+        // The index has given these times, so counting the rows of whole tables decodes no block.
+        let times = try FixedVector(types[0].element, count: part.times.count)
+        times.pointer(Int64.self).update(from: part.times, count: part.times.count)
+        return times
+      }
       return try file.read(column: place, rows: part.pieces.map { $0.rows }, isWidened: true)
     case .head(let columns, let rows):
       guard part.weights.isEmpty, let first = part.pieces.first, let last = part.pieces.last else {

@@ -12,6 +12,11 @@ struct StoreSnapshot {
   /// By table: stored times whose rows in the head are left out.
   var hiddenTimes: [Int: [ClosedRange<Int64>]] = [:]
 
+  /// Whether a segment is large enough for summaries. Its file is not read.
+  var mayHaveSummaries: Bool {
+    segments.contains { $0.segment.summary.rowCount >= SegmentDraft.summarizedSegmentRowsMin }
+  }
+
   /// Leaves out the rows of some tables in ranges of stored times.
   mutating func hide(_ times: [Int: [ClosedRange<Int64>]]) throws {
     guard let last = times.values.joined().map(\.upperBound).max() else { return }
