@@ -26,12 +26,16 @@ extension StandardCatalog {
     Builtin("join(X, Y)") { call in
       let joined = try Joining.joined(call[0], call[1])
       if let vector = joined.vector { try Loss.check(call[1], joinedTo: vector, by: "join") }
+      if let first = call[0].vector, let added = call[1].vector, joined.vector?.type.isLiteral == true {
+        try Loss.check(added, following: first, in: "vector")
+      }
       return joined
     },
     Builtin("join!(mutable X, Y)") { call in
       if let vector = call[0].vector {
         try Loss.check(call[1], for: vector)
-try Joining.append(call[1], to: vector)
+        if let added = call[1].vector { try Loss.check(added, following: vector, in: "vector") }
+        try Joining.append(call[1], to: vector)
       } else if let table = call[0].table {
         try table.update(.addColumnByUpdate) { snapshot in
           let joined = try Joining.joined(table, call[1]).snapshot
@@ -147,7 +151,8 @@ enum Mutation {
   private static func appendNamed(_ call: borrowing Call, to vector: Vector) throws {
     guard !call[1].isMissing else { throw KernelError.arguments("\(call.name): the argument `newData` is missing") }
     try Loss.check(call[1], for: vector)
-try Joining.append(call[1], to: vector)
+    if let added = call[1].vector { try Loss.check(added, following: vector, in: "vector") }
+    try Joining.append(call[1], to: vector)
   }
 
   private static func appendRows(_ call: borrowing Call, to table: Table) throws {

@@ -199,7 +199,8 @@ enum Layout {
             columns[place] = column.sharingHeader()
           } else if !column.isEmpty {
             try Loss.check(.vector(column), joinedTo: columns[place], by: "unionAll")
-            try columns[place].append(contentsOf: column)
+            try Loss.check(column, following: columns[place], in: "column `\(names[place])`")
+            try columns[place].append(contentsOf: try column.asNulls(like: columns[place]) ?? column)
           }
         } else {
           let fresh = try column.gather(Array(repeating: -1, count: rows))

@@ -42,7 +42,8 @@ extension SetOperation {
   /// Two columns, one below the other, in a type that has the values of both.
   private func stacked(_ first: Vector, _ second: Vector, name: String) throws -> Vector {
     do {
-      return try JoinKeys.stacked(first, second.typed(like: first))
+      if let nulls = try second.asNulls(like: first) { return try JoinKeys.stacked(first, nulls) }
+      return try JoinKeys.stacked(first.asNulls(like: second) ?? first, second.typed(like: first))
     } catch let error as KernelError where error.kind == .type {
       let types = "\(first.type.name) and \(second.type.name)"
       throw ScriptError(.type, "`\(kind.rawValue)` cannot compare \(types) in column `\(name)`", at: query.span)

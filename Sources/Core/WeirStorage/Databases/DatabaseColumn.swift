@@ -215,7 +215,7 @@ package struct TableDefinition: Sendable {
   /// - Throws: `.type` for values that a column does not take, `.shape`.
   func converted(_ given: [Vector]) throws -> [Vector] {
     let shape = try shape()
-    let rows: [Vector] = try Table.withLetters(given, for: shape)
+    let rows: [Vector] = try Table.adapted(given, for: shape)
     for (index, values) in rows.enumerated() where rows.count == columns.count && !values.isEmpty {
       guard let refused = values.type(refusedBy: columns[index].type.takes) else { continue }
       throw KernelError(

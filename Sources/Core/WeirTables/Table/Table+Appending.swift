@@ -72,7 +72,7 @@ extension Table {
     guard given.count == snapshot.columns.count else {
       throw wrongColumnCount(kind, given.count, expected: snapshot.names)
     }
-    let columns: [Vector] = try withLetters(given, for: snapshot)
+    let columns: [Vector] = try adapted(given, for: snapshot)
     let count = columns.first?.count ?? 0
     let rows: [Vector] = try columns.indices.map { index in
       guard columns[index].count == count else {

@@ -53,7 +53,24 @@ extension Loss {
   package static func check(_ rows: [Vector], for shape: TableSnapshot) throws {
     for index in 0..<min(rows.count, shape.columns.count) {
       try check(rows[index], for: shape.columns[index], named: shape.names[index])
+      try check(rows[index], following: shape.columns[index], in: "column `\(shape.names[index])`")
     }
+  }
+
+  /// Checks values that are appended to strings. If these are all null, their type is likely a reader's guess.
+  /// - Parameter place: follows the name of the type in the message.
+  package static func check(_ values: Vector, following column: Vector, in place: @autoclosure () -> String) throws {
+    let own: ElementType = values.type
+    guard column.type.isLiteral, own.isNumeric && own != .char || own.isTemporal || own.isDecimal,
+      !values.storage.isNested, let first = (0..<values.count).first(where: { !values.isNull(at: $0) }),
+      column.hasOnlyNulls
+    else { return }
+    let count: Int = (first..<values.count).count { !values.isNull(at: $0) }
+    try Loss(
+      .nullColumn, count: count, target: "the \(column.type.name) \(place()), which has only nulls",
+      example: example(values.cell(at: first)),
+      hint: "a file's empty column is read as strings; give its type in a `schema`, or read all files with one pattern"
+    ).report()
   }
 
   /// Checks the values for all rows of a column. Numbers or times for strings show that a new type was meant.

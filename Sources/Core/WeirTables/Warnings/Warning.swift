@@ -67,4 +67,7 @@ package enum Warning: String, CaseIterable, Sendable {
   case graphCycle = "graph-cycle"
   case changedState = "changed-state"
   case unfinishedWindow = "unfinished-window"
+  case nullColumn = "null-column"
+  case changedColumns = "changed-columns"
+  case skippedFiles = "skipped-files"
 }
