@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "codecs.h"
+#include "pages.h"
 #include "segments.h"
 
 /// The lowest address of the calling thread's stack, or 0 when the system does not say. Asked once for each thread: the
@@ -271,6 +273,20 @@ size_t weir_collect_marks(const int32_t *marks, size_t *places, size_t count, in
 
 /// Where `wanted` first lies in `bytes`, in time linear in both; null where it does not.
 const uint8_t *weir_find_bytes(const uint8_t *bytes, size_t count, const uint8_t *wanted, size_t wanted_count);
+
+/// Counts the occurrences of two bytes, into `counts[0]` and `counts[1]`.
+void weir_count_bytes(const uint8_t *bytes, size_t count, uint8_t first, uint8_t second, size_t *counts);
+
+/// Splits the CSV records at the start of `text`, and stops before the first irregular one. A regular record ends with
+/// a line feed, has `cell_count` cells (any number if that is 0), and has quotes only where RFC 4180 allows them.
+/// 63 bytes after the text must be readable, and `count` must be below 2^31.
+/// - Parameters:
+///   - record_ends: gets the offset of the line feed of each record.
+///   - cell_ends: null, or room for `records_max * cell_count + 72` offsets: those of the byte after each cell.
+/// - Returns: the number of records, at most `records_max`, which must be positive.
+size_t weir_split_records(
+    const uint8_t *text, size_t count, uint8_t delimiter, size_t cell_count, size_t records_max, uint32_t *record_ends,
+    uint32_t *cell_ends);
 
 #include "spans.h"
 

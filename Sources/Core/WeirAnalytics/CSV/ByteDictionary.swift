@@ -1,3 +1,4 @@
+import CKernels
 import WeirTables
 
 /// The distinct texts of one column and a code for each, found by their bytes. One thread fills it.
@@ -75,7 +76,9 @@ struct ByteDictionary {
           Slot(low: hash, high: UInt64(UInt(bitPattern: base)), length: UInt32(bytes.count), code: Int32(count)),
           at: index)
       }
-      if slot.low == hash, slot.length == UInt32(bytes.count), ByteDictionary.longBytes(slot).elementsEqual(bytes) {
+      if slot.low == hash, slot.length == UInt32(bytes.count),
+        memcmp(ByteDictionary.longBytes(slot).baseAddress ?? base, base, bytes.count) == 0
+      {
         return slot.code
       }
       index = (index + 1) & mask
@@ -93,7 +96,13 @@ struct ByteDictionary {
 
   private static func longHash(_ bytes: UnsafeBufferPointer<UInt8>) -> UInt64 {
     var hash: UInt64 = 0xCBF2_9CE4_8422_2325
-    for byte in bytes { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01B3 }
+    // The last word overlaps the one before it.
+    for offset in stride(from: 0, to: bytes.count, by: 8) {
+      let word = UnsafeRawBufferPointer(bytes).loadUnaligned(
+        fromByteOffset: min(offset, bytes.count &- 8), as: UInt64.self)
+      hash = (hash ^ word) &* 0x9E37_79B9_7F4A_7C15
+      hash ^= hash >> 32
+    }
     return hash
   }
 

@@ -79,21 +79,17 @@ enum CellKind: UInt8 {
     }
   }
 
-  private static let nullMarks: Set<String> = ["na", "n/a", "#n/a", "#na", "<na>", "null", "none", "nat", "\\n"]
-
-  /// Whether a cell is a mark for a missing value, as R, pandas, spreadsheets and databases write it, in any case.
-  static func isNullMark(_ bytes: UnsafeBufferPointer<UInt8>) -> Bool {
-    2...4 ~= bytes.count && "nN#<\\".utf8.contains(bytes[0])
-      && nullMarks.contains(String(decoding: bytes, as: UTF8.self).lowercased())
-  }
-
   private static func word(_ bytes: UnsafeBufferPointer<UInt8>) -> CellKind {
-    guard bytes.count <= 9 else { return .text }
-    switch String(decoding: bytes, as: UTF8.self).lowercased() {
-    case "true", "false": return .boolean
-    case "nan": return .missing
-    case "inf", "+inf", "-inf", "infinity", "+infinity", "-infinity": return .floating
-    default: return .text
+    switch bytes[0] | 32 {
+    case UInt8(ascii: "t"): CellWords.spell(bytes, "true") ? .boolean : .text
+    case UInt8(ascii: "f"): CellWords.spell(bytes, "false") ? .boolean : .text
+    case UInt8(ascii: "n"): CellWords.spell(bytes, "nan") ? .missing : .text
+    case UInt8(ascii: "i"): CellWords.spell(bytes, "inf") || CellWords.spell(bytes, "infinity") ? .floating : .text
+    case UInt8(ascii: "+"):
+      CellWords.spell(bytes, "+inf") || CellWords.spell(bytes, "+infinity") ? .floating : .text
+    case UInt8(ascii: "-"):
+      CellWords.spell(bytes, "-inf") || CellWords.spell(bytes, "-infinity") ? .floating : .text
+    default: .text
     }
   }
 
@@ -152,6 +148,10 @@ enum CellKind: UInt8 {
 
   private static func temporal(_ bytes: UnsafeBufferPointer<UInt8>) -> CellKind? {
     let text = bytes
+    // All forms end with a digit, with the `M` of a month or the `m` of a minute, or with `Z` or `UTC`.
+    let last: UInt8 = text[text.count - 1]
+    guard last &- 48 <= 9 || last | 32 == UInt8(ascii: "m") || last == UInt8(ascii: "Z") || last == UInt8(ascii: "C")
+    else { return nil }
     guard let colon = text.firstIndex(of: UInt8(ascii: ":")) else { return calendar(text) }
     let fraction = text.lastIndex(of: UInt8(ascii: ".")).flatMap { point in
       point > colon ? text[(point + 1)...].prefix { $0 &- 48 <= 9 }.count : nil

@@ -46,7 +46,7 @@ package enum CellLoss: Int, CaseIterable {
 
   /// NaN is a null of each type of numbers.
   static func isMissing(_ bytes: UnsafeBufferPointer<UInt8>, as type: ElementType) -> Bool {
-    bytes.isEmpty || CellKind.isNullMark(bytes) || type.isNumber && CellKind(bytes) == .missing
+    bytes.isEmpty || CellWords.isNullMark(bytes) || type.isNumber && CellKind(bytes) == .missing
   }
 
   /// The loss of a number that is written as `bytes`, and is not null as a `type`.

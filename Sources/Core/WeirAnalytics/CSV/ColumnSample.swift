@@ -35,7 +35,7 @@ struct ColumnSample {
 
   mutating func add(_ field: TextField) {
     let bytes = field.trimmed
-    guard !bytes.isEmpty, !CellKind.isNullMark(bytes) else { return }
+    guard !bytes.isEmpty, !CellWords.isNullMark(bytes) else { return }
     var own = CellKind(bytes)
     // A workbook knows its types: a string stays one, and a number is no date.
     let isString: Bool = rules.isSheet && !rules.hasGivenTypes && field.isQuoted
@@ -71,6 +71,53 @@ struct ColumnSample {
     kind = kind.joined(own)
     if kind == .text, evidence.stray == nil { evidence.stray = .init(field) }
     if own == .digitDate, bytes.first == UInt8(ascii: "0") { hasLeadingZero = true }
+  }
+
+  /// Adds one cell of each record. A cell in a usual form that fits the kind so far only needs to be counted.
+  @inline(never)
+  mutating func add(_ cell: Int, of batch: RecordSplitter.Batch, _ format: TextFormat) {
+    var day: DayCache = DayCache()
+    for record in 0..<batch.count {
+      var field: TextField = batch.field(record, cell: cell)
+      if format.cleansCells { field = format.cleaned(field) }
+      if !rules.isSheet, dates.fitsNoPattern, let own = usualKind(field, &day), own == kind || kind.joined(own) == kind
+      {
+        evidence.valueCount &+= 1
+      } else {
+        add(field)
+      }
+    }
+  }
+
+  /// The kind of a cell that proves nothing besides; nil for other cells. Digits that are also a date count as an
+  /// integer, because they stand among numbers.
+  @inline(__always)
+  private mutating func usualKind(_ field: TextField, _ day: inout DayCache) -> CellKind? {
+    let start: UnsafePointer<UInt8> = field.start
+    let stop: UnsafePointer<UInt8> = start + field.count
+    switch kind {
+    case .integer, .long, .preciseLong, .floating:
+      let digits: UnsafePointer<UInt8> = start.pointee == UInt8(ascii: "-") ? start + 1 : start
+      guard !NumberScan.isCode(digits), case (let value, var end)? = NumberScan.integer(digits) else { return nil }
+      if end == stop { return value <= Int32.max ? .integer : value < 1 << 53 ? .long : .preciseLong }
+      guard provesDecimalPoint, end.pointee == UInt8(ascii: ".") else { return nil }
+      repeat { end += 1 } while end.pointee &- 48 <= 9
+      guard end == stop else { return nil }
+      let mayBeAmbiguous: Bool = field.count > 4 && end[-4] == UInt8(ascii: ".") && value > 0 && value < 1000
+      return mayBeAmbiguous && evidence.ambiguous == nil ? nil : .floating
+    case .second, .time, .nanotime:
+      guard TemporalScan.clock(start)?.end == stop else { return nil }
+      return field.count == 8 ? .second : field.count <= 12 ? .time : .nanotime
+    case .date, .datetime, .timestamp, .nanotimestamp:
+      // All these types hold the days from 1970 to 2037.
+      guard let days = TemporalScan.day(start, &day) else { return nil }
+      if field.count == 10 { return .date }
+      guard 0..<24_837 ~= days, start[10] == UInt8(ascii: "T") || start[10] == 32,
+        TemporalScan.clock(start + 11)?.end == stop
+      else { return nil }
+      return field.count == 19 ? .datetime : field.count <= 23 ? .timestamp : .nanotimestamp
+    default: return nil
+    }
   }
 
   /// Merges another sample of the same column.
@@ -153,6 +200,7 @@ struct ColumnSample {
     // Semicolons stand between cells where commas stand before fractions.
     let isClear =
       evidence.ambiguous == nil || provesDecimalPoint || marks.usesDecimalPoints || rules.delimiter != UInt8(ascii: ";")
+    if marks.areMixed, evidence.ambiguous != nil { return ColumnReading(type: .symbol) }
     guard isClear || hasDecimalComma else { return ColumnReading(type: .symbol) }
     if writtenKind == .empty {
       // Numbers beside a code with a leading zero are codes too.
@@ -186,6 +234,8 @@ struct NumberMarks {
   var usesDecimalCommas = false
   /// Some numbers have a decimal point for certain.
   var usesDecimalPoints = false
+  /// Some files have decimal commas and others have not, so that no file tells the marks of another.
+  var areMixed: Bool = false
 }
 
 /// How the cells of a column are to be read, as far as a sample tells.

@@ -122,8 +122,14 @@ extension ColumnSink {
   mutating func storeMoment(
     day: Int64, nanoseconds: Int64, _ row: Int, _ start: UnsafePointer<UInt8>, _ end: UnsafePointer<UInt8>
   ) -> Bool {
-    // Most dates have no time: no division for them.
-    let clock = nanoseconds == 0 || nanosecondsPerUnit == 1 ? nanoseconds : nanoseconds / nanosecondsPerUnit
+    // A division by a constant is a multiplication, and most dates have no time.
+    let clock: Int64 =
+      switch nanosecondsPerUnit {
+      case 1: nanoseconds
+      case 1_000_000: nanoseconds / 1_000_000
+      case 1_000_000_000: nanoseconds / 1_000_000_000
+      default: nanoseconds == 0 ? 0 : nanoseconds / nanosecondsPerUnit
+      }
     if clock &* nanosecondsPerUnit != nanoseconds {
       if isSampled { return false }
       losses.add(.rounded, start: start, length: end - start)
@@ -136,6 +142,19 @@ extension ColumnSink {
   @inline(__always)
   mutating func storeTemporal(_ value: Int64, _ row: Int) -> Bool {
     isWide ? storeLong(value, row) : storeInt(value, row)
+  }
+
+  /// Stores an empty cell. False for the kinds that need `store`.
+  @inline(__always)
+  mutating func storeNull(_ row: Int) -> Bool {
+    switch kind {
+    case .int: _ = storeInt(.null, row)
+    case .long: _ = storeLong(.null, row)
+    case .temporal: _ = storeTemporal(.null, row)
+    case .double, .commaDouble: storeDouble(.null, row)
+    default: return false
+    }
+    return true
   }
 
   /// A text of any bytes.
@@ -158,6 +177,7 @@ extension ColumnSink {
   /// Parses a cell that the fast path cannot. A cell that does not fit the type is null and is noted.
   @discardableResult
   mutating func store(_ field: TextField, _ row: Int, _ format: TextFormat) throws -> CellLoss? {
+    let field = format.cleansCells ? format.cleaned(field) : field
     let bytes = field.trimmed
     let fits: Bool
     switch kind {

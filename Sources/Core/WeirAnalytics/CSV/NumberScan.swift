@@ -66,6 +66,48 @@ package enum NumberScan {
     return (isNegative ? -value : value, position)
   }
 
+  /// A number with a fraction or an exponent and up to 19 significant digits, as programs print a double in full. Nil
+  /// for a code such as `01.5`, and unless it is an integer divided by a power of ten up to 27.
+  @inline(never)
+  static func longFraction(_ start: UnsafePointer<UInt8>) -> (value: Double, end: UnsafePointer<UInt8>)? {
+    let isNegative: Bool = start.pointee == UInt8(ascii: "-")
+    var position: UnsafePointer<UInt8> = isNegative ? start + 1 : start
+    guard position.pointee &- 48 <= 9, !isCode(position) else { return nil }
+    var mantissa: UInt64 = 0
+    var point: UnsafePointer<UInt8>?
+    while true {
+      let digit: UInt8 = position.pointee &- 48
+      if digit <= 9 {
+        guard mantissa < 1_000_000_000_000_000_000 else { return nil }
+        mantissa = mantissa &* 10 &+ UInt64(digit)
+      } else {
+        guard point == nil, position.pointee == UInt8(ascii: ".") else { break }
+        point = position + 1
+      }
+      position += 1
+    }
+    var power: Int = position - (point ?? position)
+    if position.pointee | 32 == UInt8(ascii: "e") {
+      let hasPlus: Bool = position[1] == UInt8(ascii: "+") && position[2] &- 48 <= 9
+      guard let (exponent, end) = integer(position + (hasPlus ? 2 : 1)), exponent.magnitude < 100 else { return nil }
+      power -= Int(exponent)
+      position = end
+    } else if point == nil {
+      return nil
+    }
+    guard power >= 0, power < powersOfFive.count else { return nil }
+    guard mantissa > 0 else { return (isNegative ? -0.0 : 0.0, position) }
+    // The quotient has 63 or 64 bits. With a last bit for the remainder, it rounds as the exact value does.
+    let five: UInt64 = powersOfFive[power]
+    let dividend: UInt64 = mantissa &<< mantissa.leadingZeroBitCount
+    let (quotient, rest) = (five &<< five.leadingZeroBitCount).dividingFullWidth((dividend >> 1, dividend << 63))
+    let exponent: Int = five.leadingZeroBitCount - mantissa.leadingZeroBitCount - 63 - power
+    let value: Double = Double(quotient | min(rest, 1)) * Double(bitPattern: UInt64(1023 + exponent) << 52)
+    return (isNegative ? -value : value, position)
+  }
+
+  private static let powersOfFive: [UInt64] = (1...27).reduce(into: [1]) { $0.append($0[$1 - 1] * 5) }
+
   /// 1, 10, … 1e22: the powers that a double holds exactly.
   package static let powersOfTen: [Double] = (0...22).map { pow(10, Double($0)) }
 

@@ -4,20 +4,25 @@ import WeirTables
 /// read from the beginning.
 struct QuotedRecords {
   private let scanner: FieldScanner
+  private let splitter: RecordSplitter?
   private let end: UnsafePointer<UInt8>
 
   /// - Parameter end: of readable memory.
   init(_ format: TextFormat, end: UnsafePointer<UInt8>) {
     // The scanner compares delimiters eight bytes at a time.
     self.end = end - TextFormat.delimiterBytesMax
-    scanner = FieldScanner(format.delimiter, limit: self.end)
+    scanner = FieldScanner(format.delimiter, limit: self.end, trimsCells: format.trimsCells)
+    splitter = RecordSplitter(format, cellCount: 0)
   }
 
   /// Where the last record that begins at or before `target` does.
   /// - Parameter start: of a record.
+  /// - Precondition: `TextPieces.marginBytes` may be read after `target`.
   func border(from start: UnsafePointer<UInt8>, notBehind target: UnsafePointer<UInt8>) -> UnsafePointer<UInt8> {
     var record = start
-    while let next = recordEnd(from: record), next <= target { record = next }
+    while let next = splitter?.next(from: record, to: target)?.end ?? recordEnd(from: record), next <= target {
+      record = next
+    }
     return record
   }
 

@@ -28,10 +28,10 @@ final class RecordScreen {
   init(_ piece: TextPiece, _ format: TextFormat, _ columns: [TextColumn], cellCount: Int) throws {
     self.format = format
     self.cellCount = cellCount
-    scanner = FieldScanner(format.delimiter, piece)
+    scanner = FieldScanner(format, piece)
     guard format.rejectsRecords else { return }
     trials = Array(repeating: nil, count: cellCount)
-    for column in columns where column.sample == nil && !column.type.isLiteral {
+    for column in columns where column.sample == nil && !column.isAbsent && !column.type.isLiteral {
       trials[column.index] = try ColumnSink(column, target: scratch)
     }
   }

@@ -58,7 +58,8 @@ enum TemporalScan {
 
 /// The day that was read last: the rows of a file mostly stay on it.
 struct DayCache {
-  var low: UInt64 = 0
-  var high: UInt16 = 0
+  /// At first the bytes of `1970-01-01`.
+  var low: UInt64 = 0x2D31_302D_3037_3931
+  var high: UInt16 = 0x3130
   var day: Int64 = 0
 }

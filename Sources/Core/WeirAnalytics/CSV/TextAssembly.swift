@@ -37,7 +37,7 @@ final class TextAssembly {
     var made: [ColumnSink] = []
     let nowhere = UnsafeMutableRawPointer(mutating: UnsafeRawPointer(pieces[0].start))
     var positions = [Int?](repeating: nil, count: cellCount)
-    for (position, column) in columns.enumerated() { positions[column.index] = position }
+    for (position, column) in columns.enumerated() where !column.isAbsent { positions[column.index] = position }
     for piece in pieces.indices {
       for position in positions {
         let target = position.flatMap { buffers[$0] }.map { $0.raw + starts[piece] * $0.storage.width }
@@ -58,7 +58,8 @@ final class TextAssembly {
   /// What the rows of a column are written as: codes of a symbol, references of a string; nil for what is stored cell
   /// by cell.
   private static func storage(of column: TextColumn) -> ElementType? {
-    switch ColumnSink.kind(column) {
+    guard !column.isAbsent else { return nil }
+    return switch ColumnSink.kind(column) {
     case .symbol: .int
     case .string: .long
     case .other, .skipped: nil
@@ -100,7 +101,7 @@ final class TextAssembly {
   /// The first cell that does not fit the type of a column, and the forms of all of them where the column is sampled.
   func misfits(of column: TextColumn) -> (piece: Int, cell: TextField, forms: ColumnSample?)? {
     var first: (piece: Int, cell: TextField, forms: ColumnSample?)?
-    for piece in pieces.indices {
+    for piece in pieces.indices where !column.isAbsent {
       guard let cell = sink(piece, column).pointee.misfit else { continue }
       let forms = sink(piece, column).pointee.misfits
       if first == nil {
@@ -113,7 +114,9 @@ final class TextAssembly {
   }
 
   /// The losses of a column in each piece.
-  func losses(of column: TextColumn) -> [CellLossCounts] { pieces.indices.map { sink($0, column).pointee.losses } }
+  func losses(of column: TextColumn) -> [CellLossCounts] {
+    column.isAbsent ? [] : pieces.indices.map { sink($0, column).pointee.losses }
+  }
 
   var rowCount: Int { rows.reduce(0, +) }
 
@@ -157,6 +160,7 @@ final class TextAssembly {
     let joined =
       column.isArray
       ? try ArrayVector(column.type, scale: column.scale) : try Vector.empty(column.type, scale: column.scale)
+    if column.isAbsent { return try joined.gather([Int](repeating: -1, count: rowCount)) }
     for piece in pieces.indices {
       if let others = sink(piece, column).pointee.otherRows { try joined.append(contentsOf: others) }
     }

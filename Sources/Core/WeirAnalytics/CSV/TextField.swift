@@ -63,13 +63,16 @@ struct FieldScanner {
   let limit: UnsafePointer<UInt8>
   /// The text goes on behind `limit`, where a record begins: a quote without an end before it is a stray one.
   private let isFollowed: Bool
+  /// Whether blanks may stand before an opening quote.
+  private let trimsCells: Bool
 
-  init(_ delimiter: [UInt8], _ piece: TextPiece) {
-    self.init(delimiter, limit: piece.end, isFollowed: piece.isFollowed)
+  init(_ format: TextFormat, _ piece: TextPiece) {
+    self.init(format.delimiter, limit: piece.end, isFollowed: piece.isFollowed, trimsCells: format.trimsCells)
   }
 
-  init(_ delimiter: [UInt8], limit: UnsafePointer<UInt8>, isFollowed: Bool = false) {
+  init(_ delimiter: [UInt8], limit: UnsafePointer<UInt8>, isFollowed: Bool = false, trimsCells: Bool = false) {
     self.isFollowed = isFollowed
+    self.trimsCells = trimsCells
     var word: UInt64 = 0
     for (index, byte) in delimiter.enumerated() { word |= UInt64(byte) << UInt64(index * 8) }
     delimiterWord = word
@@ -97,6 +100,8 @@ struct FieldScanner {
   /// The cell that begins at `start`; nil when its quote is never closed.
   /// - Precondition: the text ends with `\n`.
   func field(at start: UnsafePointer<UInt8>, markers: (open: UInt8, close: UInt8)? = nil) -> TextField? {
+    var start = start
+    while trimsCells, start < limit, start.pointee == 32 || start.pointee == 9, !isDelimiter(start) { start += 1 }
     if start.pointee == FieldScanner.quote { return quotedField(at: start) }
     if let markers, start.pointee == markers.open { return markedField(at: start, close: markers.close) }
     return plainField(from: start, at: start)
@@ -149,11 +154,17 @@ struct FieldScanner {
   /// The cells of the record at `start`, and where the next one begins; nil when a quote is never closed.
   func record(at start: UnsafePointer<UInt8>) -> (fields: [TextField], next: UnsafePointer<UInt8>)? {
     var fields: [TextField] = []
+    return record(at: start, into: &fields).map { (fields, $0) }
+  }
+
+  /// Replaces `fields` with the cells of the record at `start`, and returns the start of the next record.
+  func record(at start: UnsafePointer<UInt8>, into fields: inout [TextField]) -> UnsafePointer<UInt8>? {
+    fields.removeAll(keepingCapacity: true)
     var position = start
     while true {
       guard let field = field(at: position) else { return nil }
       fields.append(field)
-      guard field.end < limit, field.end.pointee != 10 else { return (fields, min(field.end + 1, limit)) }
+      guard field.end < limit, field.end.pointee != 10 else { return min(field.end + 1, limit) }
       position = field.end + delimiterCount
     }
   }

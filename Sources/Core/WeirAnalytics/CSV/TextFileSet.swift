@@ -2,7 +2,7 @@ import Synchronization
 import WeirHost
 import WeirTables
 
-/// Text files with the same columns, which are read part by part. No file stays open or in memory.
+/// Text files that make one table, and are read part by part. No file stays open or in memory.
 ///
 /// ```swift
 /// let files = try TextFileSet(["a.csv", "b.csv"], TextFormat(), on: host)
@@ -11,8 +11,22 @@ import WeirTables
 package struct TextFileSet: Sendable {
   package struct Part: Sendable {
     package let path: String
-    /// Nil for the whole file; an error for a file that cannot be read.
-    fileprivate let records: Result<TextPart?, any Error>
+    /// An error for a file that cannot be read.
+    fileprivate let records: Result<Records, any Error>
+  }
+
+  /// The facts that opening a file has shown about one of its parts.
+  fileprivate struct Records: Sendable {
+    /// Nil for a file that has to be converted, which is then held in memory whole.
+    let range: TextPart?
+    let isWholeFile: Bool
+    let status: FileStatus?
+    /// The name, size and time of the file.
+    let version: ByteKey
+    let names: [String]
+    let layout: ColumnUnion.Layout
+    /// Nil if the rows have not been counted.
+    let rowCount: Int?
   }
 
   /// The columns, with the types that hold the samples of all files.
@@ -22,52 +36,61 @@ package struct TextFileSet: Sendable {
   package private(set) var warnings: [TextWarning] = []
   private let format: TextFormat
   private let host: Host
-  /// The name, size and time of each file.
-  private var versions: [String: String] = [:]
 
   private static let partBytes = 16 << 20
+  /// The rows of a file up to this size are counted while it is open, which costs less than opening it again.
+  private static let countedBytesMax: Int = 1 << 20
   private static let misfitFilesMax = 4096
   /// The forms of the cells that did not fit their sampled type, by the version of their file and by column. A query
   /// that meets such a cell starts again, and then finds a type that holds it.
-  private static let misfits = Mutex<[String: [String: ColumnSample]]>([:])
+  private static let misfits = Mutex<[ByteKey: [String: ColumnSample]]>([:])
 
-  /// A file that cannot be read, or has other columns than the first, fails only when its part is read.
+  /// A file that cannot be read, or shares no column with those before it, fails only when its part is read.
   /// - Throws: the error of the first file, if none can be read.
   /// - Precondition: there is a path.
   package init(_ paths: [String], _ format: TextFormat, on host: Host) throws {
     precondition(!paths.isEmpty, "a set of no files")
     (self.format, self.host) = (format, host)
     var first: TextLoader?
-    var sample: TextSample?
+    var union: ColumnUnion = try ColumnUnion()
+    var versions: [ByteKey] = []
     for path in paths {
       try Interruption.check()
       do {
-        let loader = try loader(of: path, isReadInParts: true)
-        let indices = try first.map(loader.indices(ofColumnsIn:))
-        let own = loader.sample(from: loader.body)
-        if let indices { sample?.add(own, indices: indices) } else { (first, sample) = (loader, own) }
-        let status = try host.disk.status(of: path)
-        versions[path] = "\(status?.size ?? 0) \(status?.modified ?? 0) \(try host.disk.canonical(path))"
-        // A converted file is held in memory whole.
-        let isWhole = loader.input.isCopy || loader.text.byteCount <= Self.partBytes
-        let records: [TextPart?] = isWhole ? [nil] : loader.parts(of: Self.partBytes)
-        parts += records.map { Part(path: path, records: .success($0)) }
+        let loader: TextLoader = try loader(of: path, isReadInParts: true)
+        let status: FileStatus? = try host.disk.status(of: path)
+        let version = ByteKey("\(status?.size ?? 0) \(status?.modified ?? 0) \(try host.disk.canonical(path))")
+        let layout: ColumnUnion.Layout = try union.add(loader)
+        if first != nil, notices.count < TextLoader.noticesMax {
+          notices += loader.input.notices()
+          if let notice = loader.emptyRecordsNotice { notices.append(notice) }
+        }
+        first = first ?? loader
+        versions.append(version)
+        let ranges: [TextPart?] = loader.input.isCopy ? [nil] : loader.parts(of: Self.partBytes)
+        let isCounted: Bool = loader.input.isCopy || loader.text.byteCount <= Self.countedBytesMax
+        for range in ranges {
+          let records = Records(
+            range: range, isWholeFile: ranges.count == 1, status: status, version: version, names: loader.names,
+            layout: layout, rowCount: isCounted ? loader.regularRowCount : nil)
+          parts.append(Part(path: path, records: .success(records)))
+        }
       } catch {
         parts.append(Part(path: path, records: .failure(error)))
       }
     }
-    guard let first, let sample else {
+    guard let first else {
       _ = try parts[0].records.get()
       return
     }
-    columns = first.columns(sample.columns, sample.marks)
-    for known in Self.misfits.withLock({ all in paths.compactMap { versions[$0].flatMap { all[$0] } } }) {
+    columns = union.columns
+    for known in Self.misfits.withLock({ all in versions.compactMap { all[$0] } }) {
       for index in columns.indices {
         if let forms = known[columns[index].name] { _ = columns[index].widen(by: forms) }
       }
     }
-    notices = TextLoader.notices([first], columns)
-    warnings = TextLoader.warnings([first], columns)
+    notices = TextLoader.notices([first], columns) + notices
+    warnings = TextLoader.warnings([first], columns) + [union.warning].compactMap { $0 }
   }
 
   private func loader(of path: String, isReadInParts: Bool = false) throws -> TextLoader {
@@ -77,6 +100,17 @@ package struct TextFileSet: Sendable {
     return try TextLoader(TextInput(host.disk.map(path), path: path), format, threads: host.threads)
   }
 
+  /// A whole file is opened anew if it has changed. Otherwise its encoding, delimiter and header are known.
+  private func loader(of records: Records, path: String) throws -> TextLoader {
+    guard let range = records.range else { return try loader(of: path) }
+    if records.isWholeFile, case let status = try host.disk.status(of: path),
+      status?.size != range.end || status?.modified != records.status?.modified
+    {
+      return try loader(of: path)
+    }
+    return try TextLoader(range, on: host.disk, threads: host.threads)
+  }
+
   /// Some columns of a part. Without any, the rows are only counted.
   /// - Parameter warn: is called if the part has short records, which are padded.
   /// - Throws: an error with the cause `changedInput` for a cell that needs a wider type, which a new set then has.
@@ -84,9 +118,10 @@ package struct TextFileSet: Sendable {
     _ indices: [Int], of part: Part, warn: (TextWarning) throws -> Void
   ) throws -> (rowCount: Int, columns: [Vector]) {
     let records = try part.records.get()
-    let loader = try records.map { try TextLoader($0, on: host.disk, threads: host.threads) } ?? loader(of: part.path)
-    guard Set(loader.names) == Set(columns.map(\.name)) else { throw KernelError(.io, "'\(part.path)' has changed") }
-    let columns = try loader.locating(columns, of: part.path)
+    if indices.isEmpty, let rowCount = records.rowCount { return (rowCount, []) }
+    let loader: TextLoader = try loader(of: records, path: part.path)
+    guard loader.names == records.names else { throw KernelError(.io, "'\(part.path)' has changed") }
+    let columns: [TextColumn] = records.layout.locating(columns)
     let assembly = try loader.parse(indices.map { columns[$0] }, of: columns)
     var failure: KernelError?
     for index in indices {
@@ -94,7 +129,7 @@ package struct TextFileSet: Sendable {
       guard let (piece, cell, forms) = assembly.misfits(of: column), let forms, column.widen(by: forms) else {
         continue
       }
-      remember(forms, column: column.name, of: part.path)
+      remember(forms, column: column.name, of: records.version)
       failure = loader.error(cell, piece, columns[index], "run the statement again, or use `loadText`")
         .caused(by: .changedInput)
     }
@@ -110,8 +145,7 @@ package struct TextFileSet: Sendable {
     return (assembly.rowCount, vectors)
   }
 
-  private func remember(_ forms: ColumnSample, column: String, of path: String) {
-    let version = versions[path] ?? path
+  private func remember(_ forms: ColumnSample, column: String, of version: ByteKey) {
     Self.misfits.withLock { all in
       if all.count >= Self.misfitFilesMax { all = [:] }
       all[version, default: [:]][column, default: forms.blank].add(forms)

@@ -20,6 +20,11 @@ package struct TextFormat: Sendable {
   /// Whether a record that cannot be loaded without loss is skipped and listed.
   package var rejectsRecords: Bool = false
   var padsShortRecords: Bool { nullPadding ?? !rejectsRecords }
+  /// The cells that are null in a column of any type, without the blanks around them.
+  package var nullMarks: [[UInt8]] = []
+  /// Whether strings lose the blanks around them, as other values always do.
+  package var trimsCells: Bool = false
+  var cleansCells: Bool { trimsCells || !nullMarks.isEmpty }
   /// The sheet of a workbook; nil for the first visible one.
   package var sheet: SheetChoice?
   /// Whether the text is a `SheetText`, whose quotes tell strings from values.
@@ -45,6 +50,33 @@ package struct TextFormat: Sendable {
 
   /// A delimiter is compared as one word.
   static let delimiterBytesMax = 8
+
+  /// Applies `nullMarks` and `trimsCells`. A null is an empty cell.
+  @inline(never)
+  func cleaned(_ field: TextField) -> TextField {
+    let bytes: UnsafeBufferPointer<UInt8> = field.trimmed
+    guard let start = bytes.baseAddress else { return field }
+    if nullMarks.contains(where: { matches(bytes, $0) }) { return TextField(start: start, count: 0, end: field.end) }
+    guard trimsCells else { return field }
+    return TextField(start: start, count: bytes.count, hasDoubledQuotes: field.hasDoubledQuotes, end: field.end)
+  }
+
+  /// A mark that is a number also matches with zeros as a fraction: `-200` matches `-200.0`.
+  private func matches(_ bytes: UnsafeBufferPointer<UInt8>, _ mark: [UInt8]) -> Bool {
+    guard bytes.starts(with: mark) else { return false }
+    var rest: Slice<UnsafeBufferPointer<UInt8>> = bytes[mark.count...]
+    guard let sign = rest.first else { return true }
+    guard mark.withUnsafeBufferPointer({ CellKind($0).isNumber }), !mark.contains(where: { $0 > 57 }) else {
+      return false
+    }
+    if !mark.contains(UInt8(ascii: ".")) {
+      // Three zeros may be thousands. Files with semicolons have decimal commas.
+      let decimalMark: UInt8 = delimiter[0] == UInt8(ascii: ";") ? UInt8(ascii: ",") : UInt8(ascii: ".")
+      guard sign == decimalMark || rest.count != 4 && ".,".utf8.contains(sign) else { return false }
+      rest = rest.dropFirst()
+    }
+    return rest.allSatisfy { $0 == UInt8(ascii: "0") }
+  }
 }
 
 /// What one column of a text file becomes.
@@ -67,12 +99,15 @@ package struct TextColumn: Sendable {
   var marks = NumberMarks()
   /// The type is that of the table that the cells go to; see `prefer`.
   private(set) var isPreferred = false
+  /// The column has numbers with decimal commas in some files, and with decimal points in others.
+  private(set) var hasMixedMarks: Bool = false
   /// `pattern` and `hasDecimalComma` are those of the whole text.
   var isFormKnown = false
   /// A date whose two-digit year was guessed to be its first or its last part.
   var shortYear: SampleEvidence.Example?
-  /// The place of its cells in a record.
+  /// The index of its cells in a record; -1 in a file that lacks the column, where all its values are null.
   package var index: Int
+  var isAbsent: Bool { index < 0 }
 
   package init(name: String, type: ElementType, index: Int) {
     self.name = name
@@ -85,6 +120,22 @@ package struct TextColumn: Sendable {
     self.init(name: name, type: .symbol, index: index)
     (self.sample, self.marks, isFormKnown) = (sample, marks, true)
     follow(sample)
+  }
+
+  /// The column in a file that has it at this index, or lacks it.
+  /// - Parameter commas: whether each column of that file has decimal commas.
+  func located(at index: Int?, commas: [Bool]) -> TextColumn {
+    var column: TextColumn = self
+    if hasMixedMarks, let index { column.hasDecimalComma = commas[index] }
+    column.index = index ?? -1
+    if index == nil { column.isFormKnown = true }
+    return column
+  }
+
+  /// Reads numbers with the marks of each file, until a cell does not fit.
+  mutating func mixMarks(as type: ElementType) {
+    self.type = type
+    hasMixedMarks = true
   }
 
   /// Adds cells to the sample.
@@ -101,13 +152,19 @@ package struct TextColumn: Sendable {
   /// Takes a type that the user has not given but would like, when it holds all cells of the sample.
   package mutating func prefer(_ type: ElementType, scale: Int) {
     guard let sample, sample.fits(type) else { return }
-    (self.type, self.scale, pattern, hasDecimalComma) = (type, scale, nil, false)
+    (self.type, self.scale, pattern, hasDecimalComma) = (type, scale, nil, hasDecimalComma && type == .double)
     isPreferred = true
+  }
+
+  /// Whether numbers, times or booleans are read as strings, because the table that they go to has strings.
+  package var turnsValuesIntoStrings: Bool {
+    isPreferred && type.isLiteral && (hasMixedMarks || sample?.reading(marks).type.isLiteral == false)
   }
 
   private mutating func follow(_ sample: ColumnSample) {
     let reading = sample.reading(marks)
     isPreferred = false
+    hasMixedMarks = false
     shortYear = sample.shortYear
     (type, pattern, hasDecimalComma) = (reading.type, reading.pattern, reading.hasDecimalComma)
   }

@@ -1,3 +1,4 @@
+import CKernels
 import WeirHost
 import WeirTables
 
@@ -27,7 +28,8 @@ package struct TextInput: Sendable {
     if sheet == nil, format?.sheet != nil { throw KernelError.value("'\(path)' is not a workbook, so it has no `sheet`") }
     text = try DecodedText(sheet?.file ?? original, path: path, encoding: sheet == nil ? encoding : "UTF-8")
     isCopy = text.file !== original
-    guard let nul = probe.firstIndex(of: 0) else { return }
+    guard let start = text.bytes.baseAddress, memchr(start, 0, probe.count) != nil, let nul = probe.firstIndex(of: 0)
+    else { return }
     if original.hasLostBytes { throw DecodedText.shorterError(path) }
     throw KernelError(
       .io, "'\(path)' is no text file: line \(probe[..<nul].count { $0 == 10 } + 1) has a NUL character (byte 0x00)",

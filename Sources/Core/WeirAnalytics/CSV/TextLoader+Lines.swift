@@ -3,7 +3,7 @@ extension TextLoader {
   package func line(ofRow row: Int) -> Int {
     var remaining = row
     for (index, piece) in pieces.enumerated() {
-      let scanner = FieldScanner(format.delimiter, piece)
+      let scanner = FieldScanner(format, piece)
       var position = piece.start
       while position < piece.end, let (fields, next) = scanner.record(at: position) {
         if fields.count > 1 || !fields[0].trimmed.isEmpty { remaining -= 1 }

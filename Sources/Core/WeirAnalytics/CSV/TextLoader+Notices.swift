@@ -13,7 +13,7 @@ extension TextLoader {
           + "`\(loader.names[0])`")
     }
     // A header among the data makes strings of all columns, and its warning names the remedy.
-    for column in columns where !column.isPreferred && loaders[0].doubtfulName == nil {
+    for column in columns where !column.isPreferred && !column.hasMixedMarks && loaders[0].doubtfulName == nil {
       let hasZone = loaders[0].format.zone != nil
       guard let (cell, text) = column.sample?.notice(name: column.name, column.marks, hasZone: hasZone) else {
         continue
@@ -51,7 +51,7 @@ extension TextLoader {
 
   /// Spreadsheets leave lines of delimiters after the data. They stay rows, because `saveText` writes a row of nulls in
   /// the same way.
-  private var emptyRecordsNotice: String? {
+  var emptyRecordsNotice: String? {
     guard let piece = pieces.last, !format.isSheet else { return nil }
     let bytes = UnsafeBufferPointer(start: piece.start, count: piece.end - piece.start)
     guard let last = bytes.lastIndex(where: { $0 > 32 && !format.delimiter.contains($0) }),
@@ -110,7 +110,7 @@ extension ColumnSample {
     guard !isCode, !hasLeadingZero, evidence.valueCount >= evidence.stringCount || ColumnSample.isAmount(cell.text)
     else {
       return evidence.padded.map {
-        ($0, "`\(name)` keeps the spaces around cells such as '\($0.text)'; `strip` removes them")
+        ($0, "`\(name)` keeps the spaces around cells such as '\($0.text)'; `trim=true` of `loadText` removes them")
       }
     }
     let isValue: Bool = cell.address == evidence.valueAsText?.address

@@ -55,9 +55,9 @@ extension TextLoader {
     var labels: [String] = []
     var values: [String] = []
     for (field, column) in zip(fields, below) {
-      guard !field.trimmed.isEmpty, !CellKind.isNullMark(field.trimmed), let first = column.evidence.first?.text else {
-        continue
-      }
+      guard !format.cleaned(field).trimmed.isEmpty, !CellWords.isNullMark(field.trimmed),
+        let first = column.evidence.first?.text
+      else { continue }
       let kind = CellKind(field.trimmed)
       let hasValues: Bool = column.evidence.valueCount > 4 * column.evidence.stringCount
       // A word above values, or a date above numbers.

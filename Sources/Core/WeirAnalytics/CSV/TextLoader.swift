@@ -79,7 +79,7 @@ package struct TextLoader {
     var record = first.start
     while record < first.end, record.pointee == 10 || record.pointee == 13 { record += 1 }
     guard record < first.end else { throw KernelError(.io, "'\(path)' has no records") }
-    guard case (var fields, let next)? = FieldScanner(format.delimiter, first).record(at: record) else {
+    guard case (var fields, let next)? = FieldScanner(format, first).record(at: record) else {
       throw KernelError.value("'\(path)', line \(format.skippedLines + 1): a quoted cell is never closed")
     }
     var hasHeader: Bool =
@@ -168,7 +168,9 @@ package struct TextLoader {
   }
 
   /// Finds a column by its name, in any case, or by its cell of the header.
-  package func index(ofColumn name: String) -> Int? {
+  package func index(ofColumn name: String) -> Int? { Self.index(of: name, among: names, writtenNames) }
+
+  static func index(of name: String, among names: [String], _ writtenNames: [[UInt8]]) -> Int? {
     names.firstIndex(of: name) ?? writtenNames.firstIndex(of: Array(name.utf8))
       ?? names.firstIndex { $0.lowercased() == name.lowercased() }
   }
@@ -188,53 +190,14 @@ package struct TextLoader {
   /// The columns with the names of the file and the types of a sample.
   package func sniffedColumns() -> [TextColumn] {
     let sample = sample(from: body)
-    return columns(sample.columns, sample.marks)
+    return names.indices.map { TextColumn(names[$0], sample.columns[$0], sample.marks, index: $0) }
   }
 
-  /// The same for files that make one table: each column has the type that holds the cells of all.
-  /// - Throws: `.value` when a file has other columns than the first.
-  package static func sniffedColumns(_ loaders: [TextLoader]) throws -> [TextColumn] {
-    guard let first = loaders.first, loaders.count > 1 else { return loaders.first?.sniffedColumns() ?? [] }
-    var sample = first.sample(from: first.body)
-    for loader in loaders.dropFirst() {
-      sample.add(loader.sample(from: loader.body), indices: try loader.indices(ofColumnsIn: first))
-    }
-    return first.columns(sample.columns, sample.marks)
-  }
-
-  /// The indices in this file of the columns of another one.
-  /// - Throws: `.value` when this file has other columns.
-  func indices(ofColumnsIn other: TextLoader) throws -> [Int] {
-    let indices = try indices(of: other.names, in: other.path)
-    // `a b` and `a-b` get names that depend on their order.
-    let written = Set(writtenNames)
-    for (name, index) in zip(other.writtenNames, indices) where written.contains(name) && writtenNames[index] != name {
-      throw KernelError.value("'\(path)' and '\(other.path)' have columns with similar names in different orders")
-    }
-    return indices
-  }
-
-  private func indices(of others: [String], in otherPath: String) throws -> [Int] {
-    let positions = Dictionary(zip(names, 0...)) { first, _ in first }
-    let indices = others.compactMap { positions[$0] }
-    guard indices.count == others.count, indices.count == names.count else {
-      throw KernelError.value("'\(path)' has other columns than '\(otherPath)'")
-    }
-    return indices
-  }
-
-  /// All columns of another file, with their indices in this one.
-  /// - Throws: `.value` when this file has other columns.
-  package func locating(_ columns: [TextColumn], of otherPath: String) throws -> [TextColumn] {
-    zip(columns, try indices(of: columns.map(\.name), in: otherPath)).map { column, index in
-      var column = column
-      column.index = index
-      return column
-    }
-  }
-
-  func columns(_ samples: [ColumnSample], _ marks: NumberMarks) -> [TextColumn] {
-    names.indices.map { TextColumn(names[$0], samples[$0], marks, index: $0) }
+  /// The number of rows, if all records are regular and none repeats the header.
+  var regularRowCount: Int? {
+    guard let splitter = RecordSplitter(format, cellCount: cellCount, header: header) else { return nil }
+    let counts: [Int] = pieces.compactMap(splitter.count)
+    return counts.count == pieces.count && !text.hasLostBytes ? counts.reduce(0, +) : nil
   }
 
   func sample(
@@ -253,14 +216,14 @@ package struct TextLoader {
     var cells: TextSample = sample(from: body, isBrief: true, hasGivenTypes: true)
     var readings = cells.readings
     // Only forms that need a closer look are worth the time.
-    if columns.contains(where: { readings[$0.index].needsMoreThanType }) {
+    if columns.contains(where: { !$0.isAbsent && readings[$0.index].needsMoreThanType }) {
       cells = sample(from: body, hasGivenTypes: true)
       readings = cells.readings
     }
     return try columns.map { column in
-      let reading = readings[column.index]
       var column = column
       if column.isFormKnown || column.pattern != nil { return column }
+      let reading = readings[column.index]
       column.isFormKnown = true
       column.hasDecimalComma = reading.hasDecimalComma
       guard column.type.isTemporal, !column.isArray else { return column }

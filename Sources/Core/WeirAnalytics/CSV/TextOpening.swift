@@ -18,7 +18,8 @@ struct TextOpening {
     var filled: Int
     /// The number of cells up to the last one that is not empty.
     var used: Int
-    /// Whether each cell may be the name of a column.
+    /// Whether each cell may be the name of a column. This and the next are false after the records that may be names
+    /// and the one below them.
     var mayBeNames: Bool
     /// Some cell is a number, a date or the like.
     var holdsValues: Bool
@@ -60,14 +61,14 @@ struct TextOpening {
   private mutating func choose(_ candidates: [[UInt8]], _ bytes: UnsafeBufferPointer<UInt8>, _ format: TextFormat) {
     let skipsTitles: Bool = format.hasHeader != false
     var best: (delimiter: [UInt8], titles: Int, start: Int)?
-    for candidate in candidates {
-      let records = TextOpening.records(bytes, from: skippedBytes, candidate)
+    for candidate in candidates where best?.titles != 0 {
+      let records = TextOpening.records(bytes, from: skippedBytes, candidate, format)
       guard let titles = TextOpening.titles(in: records), titles == 0 || skipsTitles, titles < best?.titles ?? .max
       else { continue }
       best = (candidate, titles, records[titles].start)
     }
     for candidate in candidates where best == nil {
-      let records = TextOpening.records(bytes, from: skippedBytes, candidate)
+      let records = TextOpening.records(bytes, from: skippedBytes, candidate, format)
       hasRowNames = skipsTitles && TextOpening.haveRowNames(records)
       guard let titles = hasRowNames ? 0 : TextOpening.titles(inUneven: records, format) else { continue }
       best = (candidate, titles, records[titles].start)
@@ -80,24 +81,27 @@ struct TextOpening {
     skippedBytes = best.start
   }
 
-  private static func records(_ bytes: UnsafeBufferPointer<UInt8>, from start: Int, _ delimiter: [UInt8]) -> [Record] {
+  private static func records(
+    _ bytes: UnsafeBufferPointer<UInt8>, from start: Int, _ delimiter: [UInt8], _ format: TextFormat
+  ) -> [Record] {
     guard let base = bytes.baseAddress else { return [] }
-    let scanner = FieldScanner(delimiter, limit: base + bytes.count)
+    let scanner = FieldScanner(delimiter, limit: base + bytes.count, trimsCells: format.trimsCells)
     var records: [Record] = []
+    var fields: [TextField] = []
     var position = base + start
     while position < scanner.limit, records.count < recordsMax {
       if position.pointee == 10 || position.pointee == 13 {
         position += 1
         continue
       }
-      guard let (fields, next) = scanner.record(at: position) else { break }
-      let filled = fields.filter { !$0.trimmed.isEmpty }
+      guard let next = scanner.record(at: position, into: &fields) else { break }
+      let isEarly: Bool = records.count <= titlesMax + 1
       records.append(
         Record(
-          start: position - base, cells: fields.count, filled: filled.count,
+          start: position - base, cells: fields.count, filled: fields.count { !$0.trimmed.isEmpty },
           used: (fields.lastIndex { $0.count > 0 } ?? -1) + 1,
-          mayBeNames: filled.allSatisfy(\.mayBeName),
-          holdsValues: filled.contains { CellKind($0.trimmed) != .text }))
+          mayBeNames: isEarly && fields.allSatisfy { $0.trimmed.isEmpty || $0.mayBeName },
+          holdsValues: isEarly && fields.contains { !$0.trimmed.isEmpty && CellKind($0.trimmed) != .text }))
       position = next
     }
     return records

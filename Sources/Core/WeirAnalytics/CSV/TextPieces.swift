@@ -74,7 +74,7 @@ final class TextPieces {
   static func padded(_ bytes: UnsafeBufferPointer<UInt8>) -> UnsafeMutableBufferPointer<UInt8> {
     let lacksBreak = !bytes.isEmpty && bytes[bytes.count - 1] != 10
     let copy = UnsafeMutableBufferPointer<UInt8>.allocate(capacity: bytes.count + (lacksBreak ? 1 : 0) + marginBytes)
-    copy.initialize(repeating: 10)
+    UnsafeMutableBufferPointer(rebasing: copy[bytes.count...]).initialize(repeating: 10)
     if let source = bytes.baseAddress, let target = copy.baseAddress { target.update(from: source, count: bytes.count) }
     return copy
   }

@@ -15,6 +15,7 @@ struct TextSample {
   private(set) var columns: [ColumnSample]
   private let header: HeaderRecord?
   private let format: TextFormat
+  private let splitter: RecordSplitter?
   private var sawQuotedLineBreak = false
   private(set) var marks = NumberMarks()
 
@@ -33,13 +34,14 @@ struct TextSample {
   ) {
     self.header = header
     self.format = format
+    splitter = RecordSplitter(format, cellCount: columnCount, header: header, findsCells: true)
     let countsTexts = !isBrief && !hasGivenTypes && pieces.reduce(0) { $0 + $1.rowsMax } > TextSample.fewRecordsMax
     let rules = SampleRules(
       delimiter: format.delimiter[0], hasGivenTypes: hasGivenTypes, countsTexts: countsTexts, isSheet: format.isSheet)
     columns = Array(repeating: ColumnSample(rules), count: columnCount)
     if isBrief {
       let end = start + min(pieces[0].end - start, TextSample.spotBytes)
-      _ = add(from: start, until: end, FieldScanner(format.delimiter, pieces[0]))
+      _ = add(from: start, until: end, FieldScanner(format, pieces[0]))
     } else {
       addAll(from: start, pieces, format)
     }
@@ -51,17 +53,23 @@ struct TextSample {
     marks.usesDecimalCommas = !marks.usesDecimalPoints && columns.contains(where: \.provesDecimalComma)
   }
 
-  /// Adds the sample of another text with the same columns.
-  /// - Parameter indices: the index of each column in the other text.
-  mutating func add(_ other: TextSample, indices: [Int]) {
-    for (index, otherIndex) in indices.enumerated() { columns[index].add(other.columns[otherIndex]) }
+  /// Adds the sample of another text.
+  /// - Parameter indices: the index of each column in the other text, and then those of the columns that are new.
+  mutating func add(_ other: TextSample, indices: [Int?]) {
+    for case (let index, let otherIndex?) in indices.enumerated() {
+      if index < columns.count {
+        columns[index].add(other.columns[otherIndex])
+      } else {
+        columns.append(other.columns[otherIndex])
+      }
+    }
     noteMarks()
   }
 
   private mutating func addAll(from start: UnsafePointer<UInt8>, _ pieces: [TextPiece], _ format: TextFormat) {
     var rest = TextSample.headBytes
     for (index, piece) in pieces.enumerated() {
-      let scanner = FieldScanner(format.delimiter, piece)
+      let scanner = FieldScanner(format, piece)
       var position = index == 0 ? start : piece.start
       if rest > 0 {
         let next = add(from: position, until: position + min(piece.end - position, rest), scanner)
@@ -90,14 +98,25 @@ struct TextSample {
     from start: UnsafePointer<UInt8>, until end: UnsafePointer<UInt8>, _ scanner: FieldScanner, isSpot: Bool = false
   ) -> UnsafePointer<UInt8> {
     var position = start
-    while position < end, let (fields, next) = scanner.record(at: position) {
+    var fields: [TextField] = []
+    let format: TextFormat = format
+    while position < end {
+      if let batch = splitter?.next(from: position, to: end) {
+        for index in columns.indices { columns[index].add(index, of: batch, format) }
+        position = batch.end
+        if ByteScan.count(10, 0, from: batch.start, to: position).0 > batch.count { sawQuotedLineBreak = true }
+        continue
+      }
+      guard let next = scanner.record(at: position, into: &fields) else { break }
       let isShort: Bool = fields.count < columns.count
       let isLoaded: Bool =
         isShort
         ? format.padsShortRecords && !isSpot && (fields.count > 1 || !fields[0].trimmed.isEmpty)
         : !format.rejectsRecords || fields[columns.count...].allSatisfy { $0.count == 0 }
       if isLoaded, header?.end(ofCopyAt: position, limit: scanner.limit) == nil {
-        for index in 0..<min(fields.count, columns.count) { columns[index].add(fields[index]) }
+        for index in 0..<min(fields.count, columns.count) {
+          columns[index].add(format.cleansCells ? format.cleaned(fields[index]) : fields[index])
+        }
       }
       if fields.contains(where: { $0.start > position && $0.start[-1] == FieldScanner.quote && $0.bytes.contains(10) })
       {

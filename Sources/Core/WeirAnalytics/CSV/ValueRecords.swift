@@ -108,7 +108,7 @@ package final class ValueRecords {
   /// Whether a cell is a null in a column that holds no strings: it is empty, `NaN`, or a mark such as `NA`.
   package static func isMissing(_ cell: String) -> Bool {
     var cell = cell
-    return cell.withUTF8 { $0.count <= 4 && (CellKind.isNullMark($0) || [.empty, .missing].contains(CellKind($0))) }
+    return cell.withUTF8 { $0.count <= 4 && (CellWords.isNullMark($0) || [.empty, .missing].contains(CellKind($0))) }
   }
 
   /// Whether a string without quotes would be read as null, or would lose blanks or single quotes.

@@ -35,6 +35,8 @@ struct WrittenDate {
 
   mutating func add(_ other: WrittenDate) { fitting &= other.fitting }
 
+  var fitsNoPattern: Bool { fitting == 0 }
+
   /// The only pattern that fits.
   var pattern: TemporalPattern? {
     fitting.nonzeroBitCount == 1 ? WrittenDate.patterns[fitting.trailingZeroBitCount] : nil

@@ -52,7 +52,7 @@ extension StandardCatalog {
     },
     Builtin(
       "textChunkDS(filename, chunkSize, [delimiter], [schema], [skipRows=0], [arrayDelimiter], [containHeader], "
-        + "[arrayMarker], [sheet], [nullPadding])"
+        + "[arrayMarker], [sheet], [nullPadding], [nullValues], [trim=false])"
     ) { call in
       let size = try call.int(1)
       guard (1...2048).contains(size) else { throw call.invalid(1, "must be 1 to 2048 MB, got \(size)") }
@@ -119,7 +119,7 @@ extension StandardCatalog {
 
 /// Data sources as arguments, and what they are made of.
 package enum DataSourceArguments {
-  static func tuple(_ sources: [DataSource]) -> AnyVector {
+  package static func tuple(_ sources: [DataSource]) -> AnyVector {
     let tuple = AnyVector(capacity: sources.count)
     for source in sources { tuple.push(.dataSource(source)) }
     return tuple

@@ -41,14 +41,16 @@ extension StandardCatalog {
     },
     Builtin(
       "loadTextEx(dbHandle, [tableName], [partitionColumns], [filename], [delimiter], [schema], [skipRows=0], [transform], [sortColumns], [atomic=false], [arrayDelimiter], "
-        + "[containHeader], [arrayMarker], [sheet], [nullPadding], [mutable rejects])"
+        + "[containHeader], [arrayMarker], [sheet], [nullPadding], [mutable rejects], [nullValues], [trim=false])"
     ) { call in
       try DatabaseLoading.text(call)
     },
   ]
 }
 
-enum DatabaseLoading {
+/// Loads a file into a table of a database. The first three arguments of a call are `dbHandle`, `tableName` and
+/// `partitionColumns`.
+package enum DatabaseLoading {
   /// The partitioning columns of a new table whose schemes need strings, in lower case; none under `transform`.
   static func textKeys(_ call: borrowing Call) throws -> [String] {
     guard !hasTransform(call), call.isGiven(2), let handle = call[0].databaseHandle else { return [] }
@@ -57,15 +59,45 @@ enum DatabaseLoading {
   }
 
   static func text(_ call: borrowing Call) throws -> Cell {
+    try load(call, sortColumns: 8) { try records(call, for: nil) } withRecords: { database, target, body in
+      try withRecords(call, in: database, for: target, body)
+    }
+  }
+
+  /// Loads a file that has its own parts. A database on disk holds one of them in memory at a time, unless it is SEQ.
+  /// - Parameter count: at least 1.
+  package static func parts(
+    _ call: borrowing Call, count: Int, read: @escaping (_ part: Int) throws -> TableSnapshot
+  ) throws -> Cell {
+    func whole() throws -> Table {
+      let first: TableSnapshot = try read(0)
+      let all = try Table(names: first.names, columns: first.columns.map { $0.sharingHeader() })
+      for index in 1..<count { _ = try all.append(ordered(try read(index), as: first.names)) }
+      return all
+    }
+    return try load(call, sortColumns: nil, whole: whole) { database, _, body in
+      try body(count == 1 || database.sequenceCount != nil ? .whole(try whole()) : .parts(count, read))
+    }
+  }
+
+  /// - Parameters:
+  ///   - sortColumns: the index of that argument.
+  ///   - whole: reads all records, for a database in memory.
+  ///   - withRecords: passes the records to a function. It gets the columns of the table, if that exists.
+  @inline(never)
+  private static func load(
+    _ call: borrowing Call, sortColumns: Int?, whole: () throws -> Table,
+    withRecords: (Database, TableSnapshot?, (Records) throws -> DatabaseTable) throws -> DatabaseTable
+  ) throws -> Cell {
     guard let handle = call[0].databaseHandle else { throw call.expected(0, "a database") }
     let name = try call.string(1, default: "")
     let columns = call.has(2) && !call[2].isVoid ? try call.strings(2).filter { !$0.isEmpty } : []
     if let scheme = handle.scheme {
-      let rows = try records(call, for: nil)
+      let rows = try whole()
       guard columns.count == 1 else {
         throw KernelError.arguments("a table in memory is partitioned by one column, got \(columns.count)")
       }
-      try call.warnOfIgnored(["sortColumns"], "the table is in memory")
+      if sortColumns != nil { try call.warnOfIgnored(["sortColumns"], "the table is in memory") }
       let table = try PartitionedTable(scheme, like: rows, column: columns[0])
       try table.append(rows.snapshot.columns)
       return Cell(object: table, kind: .resource)
@@ -76,27 +108,47 @@ enum DatabaseLoading {
     let made = try databases.reserving(database.tableNames.contains(name) ? [] : [name], in: database) {
       () -> DatabaseTable? in
       guard !database.tableNames.contains(name) else { return nil }
-      return try withRecords(call, in: database, for: nil) { records in
+      return try withRecords(database, nil) { records in
         try databases.commit(in: database) { commit in
           try fill(call, with: records, in: database) { first in
-            try commit.create(name, try Self.definition(call, database, columns, first))
+            try commit.create(name, try Self.definition(call, database, columns, sortColumns, first))
           }
         }
       }
     }
     if let made { return Cell(object: made, kind: .resource) }
     let present = try databases.table(name, in: database)
-    try warnOfOtherColumns(call, present.definition, of: name)
-    let table = try withRecords(call, in: database, for: try present.columnShape()) { records in
+    try warnOfOtherColumns(call, present.definition, of: name, hasSortColumns: sortColumns != nil)
+    let table = try withRecords(database, try present.columnShape()) { records in
       try fill(call, with: records, in: database) { _ in present }
     }
     return Cell(object: table, kind: .resource)
   }
 
+  /// Warns that a column of the existing table gets values as strings, if it has only nulls so far.
+  static func warnIfOnlyNulls(_ column: Int, _ call: borrowing Call) throws {
+    let table: DatabaseTable = try call.session.databases.table(try call.string(1), in: DatabasePaths.database(call, 0))
+    guard try AccessGate.permits(.read, to: table.secured) else { return }
+    let view: any PartitionView = try table.partitions()
+    let filled: [Int] = (0..<view.count).filter { view.rowCount(of: $0) > 0 }
+    guard !filled.isEmpty else { return }
+    // A damaged partition does not keep others from being written, and is reported when a query reads it.
+    let hasOnlyNulls: Bool = filled.reversed().allSatisfy { (try? view.open($0).column(column).hasOnlyNulls) ?? false }
+    guard hasOnlyNulls else { return }
+    let name: String = view.shape.names[column]
+    try call.warn(
+      .nullColumn, "values are converted to strings for the column `\(name)`, which has only nulls",
+      hint: "a file's empty column is read as strings; give its type in a `schema` when the table is created",
+      subject: name)
+  }
+
   /// An existing table keeps its own partitioning and sort columns.
-  private static func warnOfOtherColumns(_ call: borrowing Call, _ table: TableDefinition, of name: String) throws {
+  private static func warnOfOtherColumns(
+    _ call: borrowing Call, _ table: TableDefinition, of name: String, hasSortColumns: Bool
+  ) throws {
     let partitioning = zip(table.partitionColumns, table.partitionFunctions).map { $1?.call ?? $0 }
-    for (parameter, own) in [("partitionColumns", partitioning), ("sortColumns", table.sortColumns)] {
+    let lists: [(String, [String])] = [("partitionColumns", partitioning), ("sortColumns", table.sortColumns)]
+    for (parameter, own) in lists.prefix(hasSortColumns ? 2 : 1) {
       let index = call.index(of: parameter)
       let given = call.isGiven(index) ? try call.strings(index).filter { !$0.isEmpty } : []
       guard !given.isEmpty, given.map({ $0.lowercased() }) != own.map({ $0.lowercased() }) else { continue }
@@ -107,6 +159,7 @@ enum DatabaseLoading {
   private enum Records {
     case whole(Table)
     case batches(TextBatches)
+    case parts(Int, (Int) throws -> TableSnapshot)
   }
 
   /// Reads large files in batches. `body` is called again when a late cell has widened a type.
@@ -137,6 +190,13 @@ enum DatabaseLoading {
     _ call: borrowing Call, with records: Records, in database: Database,
     _ open: (TableSnapshot) throws -> DatabaseTable
   ) throws -> DatabaseTable {
+    var target: (table: DatabaseTable, append: PartedAppend)?
+    func add(_ rows: TableSnapshot) throws {
+      let table = try target?.table ?? open(rows)
+      let append = try target?.append ?? PartedAppend(to: table, call.session)
+      target = (table, append)
+      try append.add(ordered(rows, as: try table.columnShape().names))
+    }
     switch records {
     case .whole(let all):
       let table = try open(all.snapshot)
@@ -148,20 +208,18 @@ enum DatabaseLoading {
       }
       return table
     case .batches(let batches):
-      var target: (table: DatabaseTable, append: PartedAppend)?
-      try batches.forEach { batch in
-        let rows = batch.snapshot
-        let table = try target?.table ?? open(rows)
-        let append = try target?.append ?? PartedAppend(to: table, call.session)
-        target = (table, append)
-        try append.add(ordered(rows, as: try table.columnShape().names))
-      }
-      guard let target else { preconditionFailure("a file gave no batch") }
+      try batches.forEach { try add($0.snapshot) }
       call.session.site.notifyOnce(batches.notices)
       try TextArguments.report(batches.warnings, batches.faults, call)
-      _ = try target.append.commit()
-      return target.table
+    case .parts(let count, let read):
+      for index in 0..<count {
+        try Interruption.check()
+        try add(try read(index))
+      }
     }
+    guard let target else { preconditionFailure("a file gave no batch") }
+    _ = try target.append.commit()
+    return target.table
   }
 
   private static func hasTransform(_ call: borrowing Call) -> Bool { call.has(7) && !call[7].isVoid }
@@ -190,12 +248,13 @@ enum DatabaseLoading {
   }
 
   private static func definition(
-    _ call: borrowing Call, _ database: Database, _ columns: [String], _ shape: TableSnapshot
+    _ call: borrowing Call, _ database: Database, _ columns: [String], _ sortIndex: Int?, _ shape: TableSnapshot
   ) throws -> TableDefinition {
     guard columns.isEmpty == database.levels.isEmpty else {
       throw call.invalid(2, "must name the partition columns of \(database.directory)")
     }
-    let sortColumns = call.has(8) && !call[8].isVoid ? try call.strings(8) : []
+    var sortColumns: [String] = []
+    if let sortIndex, call.has(sortIndex), !call[sortIndex].isVoid { sortColumns = try call.strings(sortIndex) }
     if !database.hasPrimaryKeys { try DatabaseCreation.check(sortColumns, of: shape, call) }
     if database.hasPrimaryKeys, !sortColumns.isEmpty {
       call.warn([Database.keyNotice(sortColumns, of: try call.string(1))])

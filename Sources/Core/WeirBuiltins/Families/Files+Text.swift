@@ -9,14 +9,14 @@ extension StandardCatalog {
   static let textFiles: [Builtin] = [
     Builtin(
       "loadText(filename, [delimiter], [schema], [skipRows=0], [arrayDelimiter], [containHeader], [arrayMarker], [encoding], "
-        + "[sheet], [nullPadding], [mutable rejects])",
+        + "[sheet], [nullPadding], [mutable rejects], [nullValues], [trim=false])",
       aliases: ["ploadText"]
     ) { call in
       try naming(call.name) {
         .table(try TextArguments.table(call, .loadText))
       }
     },
-    Builtin("extractTextSchema(filename, [delimiter], [skipRows=0], [sheet])") { call in
+    Builtin("extractTextSchema(filename, [delimiter], [skipRows=0], [sheet], [nullValues], [trim=false])") { call in
       try naming(call.name) {
         let (names, types) = try TextArguments.schema(call, .extractTextSchema)
         return .table(try Table(names: ["name", "type"], columns: [try StringVector(names), try StringVector(types)]))
@@ -75,18 +75,22 @@ enum TextArguments {
     var sheet: Int
     var nullPadding: Int?
     var rejects: Int?
+    /// `trim` is the next argument.
+    var nullValues: Int
+    var trim: Int { nullValues + 1 }
     /// Whether the rows go to a database, where a column of nulls is not easily replaced.
     var isStored = false
 
     static let loadText = Places(
       schema: 2, skipRows: 3, arrayDelimiter: 4, header: 5, arrayMarker: 6, encoding: 7, sheet: 8, nullPadding: 9,
-      rejects: 10)
-    static let extractTextSchema = Places(skipRows: 2, sheet: 3)
+      rejects: 10, nullValues: 11)
+    static let extractTextSchema = Places(skipRows: 2, sheet: 3, nullValues: 4)
     static let textChunkDS = Places(
-      delimiter: 2, schema: 3, skipRows: 4, arrayDelimiter: 5, header: 6, arrayMarker: 7, sheet: 8, nullPadding: 9)
+      delimiter: 2, schema: 3, skipRows: 4, arrayDelimiter: 5, header: 6, arrayMarker: 7, sheet: 8, nullPadding: 9,
+      nullValues: 10)
     static let loadTextEx = Places(
       path: 3, delimiter: 4, schema: 5, skipRows: 6, arrayDelimiter: 10, header: 11, arrayMarker: 12, sheet: 13,
-      nullPadding: 14, rejects: 15, isStored: true)
+      nullPadding: 14, rejects: 15, nullValues: 16, isStored: true)
   }
 
   /// The records of a file, or of all files that a pattern such as `*.csv` stands for.
@@ -127,6 +131,9 @@ enum TextArguments {
     var described = try TextArguments.columns(call, places, &loaders)
     if let target, target.columns.count == described[0].count {
       for file in described.indices { fit(&described[file], to: target) }
+      for (index, column) in described[0].enumerated() where column.turnsValuesIntoStrings {
+        try DatabaseLoading.warnIfOnlyNulls(targetIndices(described[0], target)[index], call)
+      }
     } else if target == nil, places.isStored {
       let keys: [String] = try DatabaseLoading.textKeys(call)
       for file in described.indices {
@@ -149,7 +156,7 @@ enum TextArguments {
       return (rows.names, types)
     }
     let loaders = try loaders(inputs, call, places)
-    let columns = try TextLoader.sniffedColumns(loaders)
+    let columns: [TextColumn] = try union(of: loaders, call).columns
     call.session.site.notifyOnce(TextLoader.notices(loaders, columns))
     try report(TextLoader.warnings(loaders, columns), nil, call)
     return (columns.map(\.name), columns.map(\.type.name))
@@ -171,7 +178,10 @@ enum TextArguments {
     guard try call.int(places.skipRows, default: 0) == 0 else {
       throw call.invalid(places.skipRows, "must be 0 for JSON")
     }
-    if let place = places.rejects, call.isGiven(place) { throw call.invalid(place, "is not supported for JSON") }
+    for case let place? in [places.rejects, places.nullValues] where call.isGiven(place) {
+      throw call.invalid(place, "is not supported for JSON")
+    }
+    if try call.bool(places.trim, default: false) { throw call.invalid(places.trim, "is not supported for JSON") }
     var schema: Table?
     if let place = places.schema, hasSchema(call, places) { schema = try call.table(place) }
     var hasHeader = false
@@ -184,11 +194,15 @@ enum TextArguments {
     return table
   }
 
+  /// Where the names differ, the columns come in the order of the table.
+  private static func targetIndices(_ columns: [TextColumn], _ target: TableSnapshot) -> [Int] {
+    let indices: [Int] = columns.compactMap { target.columnIndex($0.name) }
+    return indices.count == columns.count ? indices : Array(columns.indices)
+  }
+
   private static func fit(_ columns: inout [TextColumn], to target: TableSnapshot) {
-    let places = columns.map { target.columnIndex($0.name) }
-    for index in columns.indices {
-      // Where the names differ, the columns come in the order of the table.
-      let wanted = target.columns[places.contains(nil) ? index : places[index] ?? index]
+    for (index, place) in targetIndices(columns, target).enumerated() {
+      let wanted = target.columns[place]
       if !wanted.storage.isNested, !unreadable.contains(wanted.type) {
         columns[index].prefer(wanted.type, scale: wanted.scale)
       }
@@ -200,20 +214,31 @@ enum TextArguments {
     _ call: borrowing Call, _ places: Places, _ loaders: inout [TextLoader]
   ) throws -> [[TextColumn]] {
     guard let place = places.schema, hasSchema(call, places) else {
-      let sniffed = try TextLoader.sniffedColumns(loaders)
-      return try loaders.map { try $0.locating(sniffed, of: loaders[0].path) }
+      let union: ColumnUnion = try union(of: loaders, call)
+      return union.locating(union.columns)
     }
-    let schema = try call.table(place)
-    try call.checkDatePatterns(in: schema)
-    let given: [[TextColumn]] = try loaders.indices.map { try columns(schema, &loaders[$0]) }
-    guard schema.snapshot.columnIndex("col") == nil, zip(given, loaders).contains(where: { $0.count < $1.cellCount })
-    else { return given }
+    let table = try call.table(place)
+    try call.checkDatePatterns(in: table)
+    let schema: Schema = try Schema(table.snapshot)
+    let names: [String] = schema.names
+    guard schema.places == nil else { return try loaders.map { try columns(schema, at: nil, of: $0.cellCount) } }
+    for index in loaders.indices { try loaders[index].expect(names) }
+    if loaders.allSatisfy({ $0.cellCount == names.count }) {
+      return try loaders.map { try columns(schema, at: reordered(names, $0), of: names.count) }
+    }
+    let union: ColumnUnion = try union(of: loaders, call)
+    var all: [TextColumn] = union.columns
+    let given: [TextColumn] = try columns(schema, at: try indices(of: names, in: union), of: all.count)
+    if given.count == all.count { return union.locating(given) }
     // The columns that the schema leaves out get the types of the samples.
-    let sniffed: [TextColumn] = try TextLoader.sniffedColumns(loaders)
-    return try zip(loaders, given).map { loader, given in
-      try loader.locating(sniffed, of: loaders[0].path)
-        .map { column in given.first { $0.index == column.index } ?? column }
-    }
+    for column in given { all[column.index] = column }
+    return union.locating(all)
+  }
+
+  private static func union(of loaders: [TextLoader], _ call: borrowing Call) throws -> ColumnUnion {
+    let union: ColumnUnion = try ColumnUnion(loaders)
+    if let warning = union.warning { try report([warning], nil, call) }
+    return union
   }
 
   private static func hasSchema(_ call: borrowing Call, _ places: Places) -> Bool {
@@ -228,15 +253,20 @@ enum TextArguments {
 
   /// The texts of the files; at least one.
   static func inputs(_ call: borrowing Call, _ places: Places) throws -> [TextInput] {
-    let file: DataFile = try call.session.dataFile(try path(call, places))
-    let paths = try file.disk.paths(matching: file.path)
-    guard !paths.isEmpty else { throw KernelError(.io, "no file matches '\(file.path)'") }
+    let names: [String] = try call[places.path].vector == nil ? [path(call, places)] : call.strings(places.path)
+    guard !names.isEmpty else { throw call.invalid(places.path, "must name a file") }
+    let files: [DataFile] = try names.flatMap { name in
+      let file: DataFile = try call.session.dataFile(name)
+      let paths: [String] = try file.disk.paths(matching: file.path)
+      guard !paths.isEmpty else { throw KernelError(.io, "no file matches '\(file.path)'") }
+      return paths.map { DataFile($0, on: file.disk) }
+    }
     var encoding: String?
     if let place = places.encoding, call.has(place), !call[place].isVoid {
       encoding = try CharacterSet(call, place).name
     }
     let format: TextFormat = try format(call, places)
-    return try paths.map { try TextInput(try file.disk.map($0), path: $0, encoding: encoding, format: format) }
+    return try files.map { try TextInput(try $0.map(), path: $0.path, encoding: encoding, format: format) }
   }
 
   static func loaders(
@@ -265,7 +295,26 @@ enum TextArguments {
     format.nullPadding = nil
     if let place = places.nullPadding, call.isGiven(place) { format.nullPadding = try call.bool(place, default: true) }
     if let place = places.rejects { format.rejectsRecords = call.isGiven(place) }
+    format.trimsCells = try call.bool(places.trim, default: false)
+    if call.isGiven(places.nullValues) {
+      let marks: Vector = try call.vectorOrScalar(places.nullValues)
+      format.nullMarks = try (0..<marks.count).map { index in
+        let mark: Cell = marks.cell(at: index)
+        guard mark.isScalar, mark.isNull || mark.elementType.isLiteral || mark.elementType.isNumeric else {
+          throw call.expected(places.nullValues, "strings or numbers")
+        }
+        return ForeignBytes.bytes(of: nullMark(mark))
+      }
+    }
     return format
+  }
+
+  /// The text of a mark without the blanks around it. One letter in single quotes is a CHAR.
+  private static func nullMark(_ mark: borrowing Cell) -> String {
+    guard !mark.isNull else { return "" }
+    if mark.elementType == .char { return ForeignBytes.text([UInt8(truncatingIfNeeded: mark.rawInteger)]) }
+    let text: String = mark.stringValue ?? mark.text
+    return String(text.drop { $0 == " " }.reversed().drop { $0 == " " }.reversed())
   }
 
   private static func readArrayFormat(_ call: borrowing Call, _ places: Places, _ format: inout TextFormat) throws {
@@ -288,32 +337,40 @@ enum TextArguments {
     return Array((0..<2).map { pair.elements.text(at: $0) }.joined().utf8)
   }
 
-  /// The columns that a schema table describes: `name`, `type`, and maybe `format` and `col`. Where names and types are
-  /// called otherwise, they come in this order.
-  private static func columns(_ schema: Table, _ loader: inout TextLoader) throws -> [TextColumn] {
-    let rows = schema.snapshot
-    let (format, place) = (rows.columnIndex("format"), rows.columnIndex("col"))
-    let others = rows.columns.indices.filter { $0 != format && $0 != place }
-    guard let nameIndex = rows.columnIndex("name") ?? others.first(where: { $0 != rows.columnIndex("type") }),
-      let typeIndex = rows.columnIndex("type") ?? others.first(where: { $0 != nameIndex })
-    else { throw KernelError.value("the schema must have the columns `name` and `type`") }
-    let names = rows.columns[nameIndex]
-    let places = place.map { rows.columns[$0] }
-    let texts: [String] = (0..<names.count).map(names.text)
-    if places == nil { try loader.expect(texts) }
-    let patterns = format.map { rows.columns[$0] }
-    let indices = places == nil ? try headerIndices(texts, loader) : nil
+  /// The columns of a schema table: `name`, `type`, and maybe `format` and `col`. Where names and types are called
+  /// otherwise, they come in this order.
+  private struct Schema {
+    let names: [String]
+    let types: Vector
+    let patterns: Vector?
+    let places: Vector?
+
+    init(_ rows: TableSnapshot) throws {
+      let (format, place) = (rows.columnIndex("format"), rows.columnIndex("col"))
+      let others = rows.columns.indices.filter { $0 != format && $0 != place }
+      guard let nameIndex = rows.columnIndex("name") ?? others.first(where: { $0 != rows.columnIndex("type") }),
+        let typeIndex = rows.columnIndex("type") ?? others.first(where: { $0 != nameIndex })
+      else { throw KernelError.value("the schema must have the columns `name` and `type`") }
+      names = (0..<rows.rowCount).map(rows.columns[nameIndex].text)
+      types = rows.columns[typeIndex]
+      patterns = format.map { rows.columns[$0] }
+      places = place.map { rows.columns[$0] }
+    }
+  }
+
+  /// The columns that a schema describes.
+  /// - Parameter indices: of their cells in a record; nil for those of `col`, or else for the order of the schema.
+  private static func columns(_ schema: Schema, at indices: [Int]?, of cellCount: Int) throws -> [TextColumn] {
     var columns: [TextColumn] = []
-    for row in 0..<rows.rowCount {
+    for row in schema.names.indices {
       try Interruption.check(atRow: row)
-      let place = try places.map { Int(try $0.cell(at: row).asInt64()) } ?? indices?[row] ?? row
+      let place = try schema.places.map { Int(try $0.cell(at: row).asInt64()) } ?? indices?[row] ?? row
       let last = columns.last?.index ?? -1
-      guard indices != nil || place > last, place < loader.cellCount else {
-        throw KernelError.value("`col` of the schema must ascend and stay below \(loader.cellCount)")
+      guard indices != nil || place > last, place < cellCount else {
+        throw KernelError.value("`col` of the schema must ascend and stay below \(cellCount)")
       }
-      let typeName = rows.columns[typeIndex].text(at: row)
-      var column = try column(named: names.text(at: row), typeName: typeName, index: place)
-      if let pattern = patterns?.text(at: row), !pattern.isEmpty {
+      var column = try column(named: schema.names[row], typeName: schema.types.text(at: row), index: place)
+      if let pattern = schema.patterns?.text(at: row), !pattern.isEmpty {
         column.pattern = try temporalPattern(pattern, column)
       }
       columns.append(column)
@@ -321,18 +378,20 @@ enum TextArguments {
     return columns
   }
 
-  /// Where a schema names some columns of the header, or all in another order: the index of each.
-  private static func headerIndices(_ names: [String], _ loader: TextLoader) throws -> [Int]? {
-    guard names.count == loader.cellCount else {
-      let indices: [Int] = names.compactMap(loader.index(ofColumn:))
-      if Set(indices).count == names.count { return indices }
-      let fault: String =
-        names.first { loader.index(ofColumn: $0) == nil }.map { "`\($0)` is none of" } ?? "it repeats one of"
-      throw KernelError(
-        .value, "the schema has \(names.count) columns, the file has \(loader.cellCount)",
-        hint: "a schema for some columns finds them by name, but \(fault) "
-          + loader.names.prefix(20).joined(separator: ", ") + (loader.cellCount > 20 ? ", ..." : ""))
-    }
+  /// The index of each column that a schema names.
+  private static func indices(of names: [String], in union: ColumnUnion) throws -> [Int] {
+    let indices: [Int] = names.compactMap(union.index(ofColumn:))
+    if Set(indices).count == names.count { return indices }
+    let fault: String =
+      names.first { union.index(ofColumn: $0) == nil }.map { "`\($0)` is none of" } ?? "it repeats one of"
+    throw KernelError(
+      .value, "the schema has \(names.count) columns, the file has \(union.names.count)",
+      hint: "a schema for some columns finds them by name, but \(fault) "
+        + union.names.prefix(20).joined(separator: ", ") + (union.names.count > 20 ? ", ..." : ""))
+  }
+
+  /// The index of each column, if a schema names those of the header in another order.
+  private static func reordered(_ names: [String], _ loader: TextLoader) -> [Int]? {
     guard loader.hasHeader, names != loader.names, Set(names) == Set(loader.names) else { return nil }
     return names.compactMap { loader.names.firstIndex(of: $0) }
   }

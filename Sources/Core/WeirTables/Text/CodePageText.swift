@@ -93,6 +93,14 @@ package enum CodePageText {
     mutating func count(_ bytes: TextBytes) {
       var position = 0
       while position < bytes.count {
+        if position &+ 8 <= bytes.count {
+          // Eight bytes from 9 to 127 tell nothing.
+          let word = UnsafeRawBufferPointer(bytes).loadUnaligned(fromByteOffset: position, as: UInt64.self)
+          if (word | word &- 0x0909_0909_0909_0909) & 0x8080_8080_8080_8080 == 0 {
+            position &+= 8
+            continue
+          }
+        }
         let length = ForeignBytes.characterLength(bytes, position)
         if length == 1, bytes[position] < 9 { hasControls = true }
         if length > 1 { valid += 1 }
