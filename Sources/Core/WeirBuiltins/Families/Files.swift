@@ -104,7 +104,7 @@ private enum FileListing {
     let sizes = try FixedVector(.long, count: names.count)
     let modified = try FixedVector(.timestamp, count: names.count)
     for (row, name) in names.enumerated() {
-      let status = try disk.status(of: FilePath.join(directory, name))
+      let status = try disk.status(of: FilePath.entry(name, of: directory))
       isDirectory.pointer(Int8.self)[row] = status?.kind == .directory ? 1 : 0
       sizes.pointer(Int64.self)[row] = Int64(status?.size ?? 0)
       modified.pointer(Int64.self)[row] = (status?.modified ?? 0) / 1_000_000

@@ -44,17 +44,29 @@ extension Disk {
     if !isURL, URLPath.matches(pattern), try !exists(pattern) { throw HostError("read", path: pattern, code: ENOENT) }
     guard pattern.utf8.contains(where: { "*?[".utf8.contains($0) }), try !exists(pattern) else { return [pattern] }
     let parts: [String] = pattern.split(separator: "/").map(String.init)
-    var found: [String] = [isURL ? parts.prefix(2).joined(separator: "//") : pattern.hasPrefix("/") ? "/" : ""]
-    for part in parts.dropFirst(isURL ? 2 : 0) {
+    let root: String = isURL ? parts.prefix(2).joined(separator: "//") : pattern.hasPrefix("/") ? "/" : ""
+    return try paths(matching: Array(parts.dropFirst(isURL ? 2 : 0)), in: root)
+  }
+
+  /// Expands a pattern below a directory, whose own name is no pattern.
+  /// - Parameter parts: the pattern's names between its slashes.
+  package func paths(matching parts: [String], in root: String) throws(HostError) -> [String] {
+    var found: [String] = [root]
+    for (index, part) in parts.enumerated() {
       var next: [String] = []
       for directory in found {
-        guard part.utf8.contains(where: { "*?[".utf8.contains($0) }) else {
-          next.append(FilePath.join(directory, part))
-          continue
+        if !part.utf8.contains(where: { "*?[".utf8.contains($0) }) {
+          // Only the listing of a bucket shows an object whose name stands after two slashes.
+          let path: String = FilePath.join(directory, part)
+          guard self is any URLDisk, index == parts.count - 1, try !exists(path) else {
+            next.append(path)
+            continue
+          }
         }
         guard try status(of: directory.isEmpty ? "." : directory)?.kind == .directory else { continue }
-        next += try list(directory.isEmpty ? "." : directory).filter { fnmatch(part, $0, FNM_PERIOD) == 0 }.map {
-          FilePath.join(directory, $0)
+        for name in try list(directory.isEmpty ? "." : directory)
+        where fnmatch(part, String(name.drop { $0 == "/" }), FNM_PERIOD) == 0 {
+          next.append(FilePath.entry(name, of: directory))
         }
       }
       found = next
@@ -183,6 +195,9 @@ package enum FilePath {
     if name.hasPrefix("/") || directory.isEmpty { return name }
     return directory.hasSuffix("/") ? directory + name : directory + "/" + name
   }
+
+  /// The path of a name that `Disk.list` has returned. In a bucket such a name begins with a slash if its key has two.
+  package static func entry(_ name: String, of directory: String) -> String { join(directory, "") + name }
 
   /// The path without `.`, and without `..` where the name before it is known.
   package static func normalized(_ path: String) -> String {

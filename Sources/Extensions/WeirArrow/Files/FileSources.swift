@@ -12,12 +12,12 @@ package enum FileSources {
   /// The files as a table. All of them are reached through the session's disk, so its rules hold.
   /// - Throws: `.io` when there is no such file.
   package static func open(_ name: String, in session: SessionContext) throws -> Cell {
-    if name == "-" { return try loadWhole(name, in: session) }
+    if name == "-" { return try loadWhole(.string(name), in: session) }
     return try session.holdingFile(name) { try open(name, at: $0, in: session) }
   }
 
   private static func open(_ name: String, at source: DataFile, in session: SessionContext) throws -> Cell {
-    let paths = try paths(source.path, on: source.disk)
+    let paths = try paths(source.path, on: source.disk, in: session)
     let hasKeys: Bool = paths.count > 1 && paths.contains { FilePath.parent(of: $0).contains("=") }
     guard source.disk is any URLDisk, hasKeys, has(parquetEndings + textEndings, paths[0]) else {
       return try open(name, paths, among: [], on: source.disk, in: session)
@@ -38,17 +38,19 @@ package enum FileSources {
       guard paths.count == 1 else { throw KernelError.unsupported("'\(name)' matches several Arrow files; name one") }
       files = try ArrowParts(paths[0], on: disk, in: session)
     } else if try isReadWhole(paths[0], on: disk) {
-      return try loadWhole(name, in: session)
+      // The patterns of `loadText` have no `**`.
+      return try loadWhole(name.contains("**") ? .vector(StringVector(paths)) : .string(name), in: session)
     } else {
       files = try TextParts(paths, on: disk, in: session)
     }
     return Cell(object: try FileTable(files, among: listed, threads: session.host.threads), kind: .resource)
   }
 
-  /// At least one path, in the order of their names.
-  private static func paths(_ name: String, on disk: any Disk) throws -> [String] {
+  /// At least one path, in the order of their bytes. Warns of the files that look like data and are left out.
+  private static func paths(_ name: String, on disk: any Disk, in session: SessionContext) throws -> [String] {
     var paths: [String] = []
-    for path in try matches(name, on: disk) {
+    var others: [String] = []
+    for path in try matches(name, in: nil, on: disk) {
       try Interruption.check()
       guard let status = try disk.status(of: path) else { continue }
       guard status.kind == .directory else {
@@ -64,27 +66,47 @@ package enum FileSources {
           .io, "'\(path)' has both Parquet and CSV files", hint: "choose with a pattern: \"\(pattern)\"")
       }
       paths += kinds.joined()
+      others += files.map(\.path).filter { !has(parquetEndings + textEndings, $0) }
     }
-    guard paths.isEmpty else { return Array(Set(paths)).sorted() }
-    let isFolder = try disk.status(of: name)?.kind == .directory
-    throw KernelError(.io, isFolder ? "there is no Parquet or CSV file in '\(name)'" : "no file matches '\(name)'")
+    var seen: Set<ByteKey> = []
+    paths = paths.filter { seen.insert(ByteKey($0)).inserted }.sorted { $0.bytesPrecede($1) }
+    var skipped = SkippedFiles(on: disk, beside: paths.first.map { has(parquetEndings, $0) ? .parquet : .delimited })
+    if paths.isEmpty || !session.silences(.skippedFiles, at: .none) {
+      try skipped.add(others.filter { seen.insert(ByteKey($0)).inserted }.sorted { $0.bytesPrecede($1) })
+    }
+    let isFolder: Bool = try (paths.isEmpty || !others.isEmpty) && disk.status(of: name)?.kind == .directory
+    let warning: (text: String, hint: String)? = skipped.warning(of: name, patternRoot: isFolder ? escaped(name) : name)
+    guard !paths.isEmpty else {
+      let text: String = isFolder ? "there is no Parquet or CSV file in '\(name)'" : "no file matches '\(name)'"
+      throw KernelError(.io, text, hint: warning.map { "\($0.text); \($0.hint)" })
+    }
+    if let (text, hint) = warning { try session.warn(.skippedFiles, at: .none, text, hint: hint, subject: text) }
+    return paths
   }
 
   /// `**` stands for any number of folders.
-  private static func matches(_ pattern: String, on disk: any Disk) throws -> [String] {
+  /// - Parameter folder: the start of a relative pattern; nil for a whole one.
+  private static func matches(_ pattern: String, in folder: String?, on disk: any Disk) throws -> [String] {
     let words = pattern.split(separator: "/", omittingEmptySubsequences: false)
-    guard let stars = words.firstIndex(of: "**") else { return try disk.paths(matching: pattern) }
-    let head = stars == 0 ? "." : words[..<stars].joined(separator: "/") + "/"
+    guard let stars = words.firstIndex(of: "**") else {
+      guard let folder else { return try disk.paths(matching: pattern) }
+      let literal: String = FilePath.entry(pattern, of: folder)
+      // A file may have a name such as `a[1].csv`.
+      if try pattern.contains("[") && disk.exists(literal) { return [literal] }
+      return try disk.paths(matching: words.filter { !$0.isEmpty }.map(String.init), in: folder)
+    }
+    let head = words[..<stars].joined(separator: "/") + "/"
     let tail = words[(stars + 1)...].joined(separator: "/")
-    return try disk.paths(matching: head).filter { try disk.status(of: $0)?.kind == .directory }.flatMap { root in
+    let roots: [String] = stars == 0 ? [folder ?? "."] : try matches(head, in: folder, on: disk)
+    return try roots.filter { try disk.status(of: $0)?.kind == .directory }.flatMap { root in
       guard !tail.isEmpty else { return [root] }
       let folders = try entries(below: root, on: disk).filter { $0.status.kind == .directory }.map(\.path)
-      return try ([root] + folders).flatMap { try matches(FilePath.join(escaped($0), tail), on: disk) }
+      return try ([root] + folders).flatMap { try matches(tail, in: $0, on: disk) }
     }
   }
 
   /// A pattern that matches only this path, also if a folder has a name such as `[old]`.
-  private static func escaped(_ path: String) -> String {
+  static func escaped(_ path: String) -> String {
     path.unicodeScalars.map { $0 == "\\" ? "[\\\\]" : "*?[".unicodeScalars.contains($0) ? "[\($0)]" : String($0) }
       .joined()
   }
@@ -92,14 +114,14 @@ package enum FileSources {
   /// The files and folders at any depth, without hidden ones. A folder that links lead to again is left out.
   private static func entries(below root: String, on disk: any Disk) throws -> [(path: String, status: FileStatus)] {
     var (found, folders) = ([(path: String, status: FileStatus)](), [root])
-    var seen: Set = [try disk.canonical(root)]
+    var seen: Set = [ByteKey(try disk.canonical(root))]
     while let folder = folders.popLast() {
       try Interruption.check()
       for name in try disk.list(folder) where !isHidden(name) {
-        let path = FilePath.join(folder, name)
+        let path = FilePath.entry(name, of: folder)
         guard let status = try disk.status(of: path) else { continue }
         if status.kind == .directory {
-          guard seen.insert(try disk.canonical(path)).inserted else { continue }
+          guard seen.insert(ByteKey(try disk.canonical(path))).inserted else { continue }
           folders.append(path)
         }
         found.append((path, status))
@@ -141,10 +163,10 @@ package enum FileSources {
     return input.isJSON || input.isJSONArrays
   }
 
-  private static func loadWhole(_ name: String, in session: SessionContext) throws -> Cell {
+  private static func loadWhole(_ files: consuming Cell, in session: SessionContext) throws -> Cell {
     guard let loadText = session.catalog.function("loadText") else { throw KernelError.unsupported("no `loadText`") }
     let arguments = ArgumentSlab(count: 1)
-    arguments[0] = .string(name)
+    arguments[0] = files
     return try withExtendedLifetime(arguments) { try session.call(loadText, arguments.cells, count: 1) }
   }
 }
@@ -170,6 +192,7 @@ private final class TextParts: FileParts {
     }
   }
 
+  var storesRows: Bool { true }
   var paths: [String] { files.parts.map(\.path) }
   func rowCount(of part: Int) throws -> Int { try files.read([], of: files.parts[part], warn: warn).rowCount }
   func read(_ columns: [Int], of part: Int) throws -> [Vector] {

@@ -1,6 +1,7 @@
 import Synchronization
 import WeirHost
 import WeirRuntime
+import WeirTables
 
 /// A bucket, or one file of a web server, as a disk for one call or query.
 ///
@@ -23,11 +24,11 @@ final class ObjectDisk: URLDisk, @unchecked Sendable {
 
   private let store: any ObjectStore
   private let site: Site
-  private let entries = Mutex<[String: Entry]>([:])
+  private let entries = Mutex<[ByteKey: Entry]>([:])
   /// The listings of the folders whose whole tree has been listed, by their paths.
-  private let deepListings = Mutex<[String: S3Bucket.Listing]>([:])
+  private let deepListings = Mutex<[ByteKey: S3Bucket.Listing]>([:])
   /// The number of listed subfolders of each folder.
-  private let listedCounts = Mutex<[String: Int]>([:])
+  private let listedCounts = Mutex<[ByteKey: Int]>([:])
   /// The owner of the temporary files, with the oldest first.
   private let copies = Mutex<[(file: any OpenFile, size: Int)]>([])
 
@@ -49,12 +50,20 @@ final class ObjectDisk: URLDisk, @unchecked Sendable {
   }
 
   private func entry(_ path: String) -> Entry {
-    let name: String = path.hasSuffix("/") ? String(path.dropLast()) : path
+    let name = ByteKey(path.hasSuffix("/") ? String(path.dropLast()) : path)
     return entries.withLock { entries in
       let entry: Entry = entries[name] ?? Entry()
       entries[name] = entry
       return entry
     }
+  }
+
+  /// The folder that lists a path, and the name there. All but one of the slashes between them belong to the name.
+  private static func split(_ path: String) -> (folder: String, name: String) {
+    let bytes: [UInt8] = Array(path.utf8)
+    guard var slash = bytes.lastIndex(of: UInt8(ascii: "/")) else { return ("", path) }
+    while slash > 0, bytes[slash - 1] == UInt8(ascii: "/") { slash -= 1 }
+    return (String(decoding: bytes[..<slash], as: UTF8.self), String(decoding: bytes[(slash + 1)...], as: UTF8.self))
   }
 
   private func bucket() throws -> S3Bucket {
@@ -69,8 +78,8 @@ final class ObjectDisk: URLDisk, @unchecked Sendable {
     if store is S3Bucket, path.hasSuffix("/") { return try children(of: path).map { _ in .folder } }
     return try own.lock.withLock {
       // A pattern such as `date=*/0.parquet` asks for an object in each partition, and one listing has them all.
-      let folder: String = FilePath.parent(of: path)
-      if FilePath.name(of: folder).contains("="), subfolderCount(of: FilePath.parent(of: folder)) > 1 {
+      let folder: String = Self.split(path).folder
+      if FilePath.name(of: folder).contains("="), subfolderCount(of: Self.split(folder).folder) > 1 {
         _ = try children(of: folder)
       }
       if let known = knownStatus(of: path) { return known }
@@ -90,11 +99,12 @@ final class ObjectDisk: URLDisk, @unchecked Sendable {
   /// - Precondition: this task holds the lock of the path's entry.
   private func knownStatus(of path: String) -> ObjectStatus?? {
     if let known = entry(path).status { return .some(known) }
-    let parent: Entry = entry(FilePath.parent(of: path))
-    return parent.lock.withLock { parent.children.map { $0?[FilePath.name(of: path)] } }
+    let (folder, name): (String, String) = Self.split(path)
+    let parent: Entry = entry(folder)
+    return parent.lock.withLock { parent.children.map { $0?[ByteKey(name)] } }
   }
 
-  private func children(of path: String) throws -> [String: ObjectStatus]? {
+  private func children(of path: String) throws -> S3Bucket.Listing? {
     let own: Entry = entry(path)
     return try own.lock.withLock {
       if own.children == nil { own.children = .some(try deepListing(of: path) ?? bucket().list(path)) }
@@ -112,18 +122,18 @@ final class ObjectDisk: URLDisk, @unchecked Sendable {
   /// A tree with many more objects than folders is given up.
   private func deepListing(of path: String) throws -> S3Bucket.Listing? {
     let folder: String = path.hasSuffix("/") ? String(path.dropLast()) : path
-    if let known = deepListings.withLock({ $0[folder] }) { return known }
-    let parent: String = FilePath.parent(of: folder)
+    if let known = deepListings.withLock({ $0[ByteKey(folder)] }) { return known }
+    let parent: String = Self.split(folder).folder
     let listedCount: Int = listedCounts.withLock {
-      $0[parent, default: 0] += 1
-      return $0[parent, default: 0]
+      $0[ByteKey(parent), default: 0] += 1
+      return $0[ByteKey(parent), default: 0]
     }
     guard listedCount == 2, case let count = subfolderCount(of: parent), count > 2,
       let tree = try bucket().listings(below: parent, isDeep: true, pagesMax: count / 2)
     else { return nil }
     return deepListings.withLock { all in
-      for (suffix, listing) in tree { all[parent + suffix] = listing }
-      return all[folder]
+      for (suffix, listing) in tree { all[ByteKey(parent + suffix.text)] = listing }
+      return all[ByteKey(folder)]
     }
   }
 
@@ -166,7 +176,7 @@ final class ObjectDisk: URLDisk, @unchecked Sendable {
   func list(_ directory: String) throws(HostError) -> [String] {
     do {
       guard let children = try children(of: directory) else { throw KernelError(.io, "the server has no such folder") }
-      return Array(children.keys).sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
+      return children.keys.map(\.text).sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
     } catch { throw HostError("list", url: directory, error) }
   }
 

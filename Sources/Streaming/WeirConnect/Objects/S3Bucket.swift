@@ -70,38 +70,46 @@ final class S3Bucket: ObjectStore, @unchecked Sendable {
     return ["If-Match: \(version)"]
   }
 
-  /// The objects and folders of one folder, by their names.
-  typealias Listing = [String: ObjectStatus]
+  /// The objects and folders of one folder, by their names. The name of `a//b` in the folder `a` is `/b`.
+  typealias Listing = [ByteKey: ObjectStatus]
 
   /// Nil when there is no such folder.
   func list(_ path: String) throws -> Listing? {
-    try listings(below: path, isDeep: false, pagesMax: .max)?[""] ?? (try key(of: path).isEmpty ? [:] : nil)
+    try listings(below: path, isDeep: false, pagesMax: .max)?[ByteKey("")] ?? (try key(of: path).isEmpty ? [:] : nil)
   }
 
   /// The listing of a folder under an empty key, and those of deeper ones under keys such as `/a/b`.
   /// - Returns: nil if they need more pages.
-  func listings(below path: String, isDeep: Bool, pagesMax: Int) throws -> [String: Listing]? {
+  func listings(below path: String, isDeep: Bool, pagesMax: Int) throws -> [ByteKey: Listing]? {
     let prefix: String = FilePath.join(try key(of: path), "")
     var query: [String: String] = ["list-type": "2", "prefix": prefix]
     if !isDeep { query["delimiter"] = "/" }
-    var folders: [String: Listing] = [:]
+    var folders: [ByteKey: Listing] = [:]
+    // The server takes a second slash for a folder without a name, which needs a request of its own.
+    var asked: String = prefix
+    var hasFurtherSlash: Bool = false
     func add(_ key: String?, _ status: ObjectStatus) {
       let names: [String] = (key ?? "").utf8.dropFirst(prefix.utf8.count)
         .split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false).map {
           String(decoding: $0, as: UTF8.self)
         }
-      var folder: String = ""
-      for (depth, name) in names.enumerated() {
+      var folder: ByteKey = ByteKey("")
+      var slashes: String = ""
+      for (depth, word) in names.enumerated() {
         if folders[folder] == nil { folders[folder] = [:] }
         // Consoles mark a folder with an object whose name is empty.
-        guard !name.isEmpty else { return }
+        guard !word.isEmpty else {
+          slashes += "/"
+          continue
+        }
+        let name: ByteKey = ByteKey(exchange(&slashes, with: "") + word)
         // An object with bytes hides a folder of its name.
         let own: ObjectStatus = depth == names.count - 1 ? status : .folder
         let known: ObjectStatus? = folders[folder]?[name]
         if known == nil || own.file.size > 0 || own.file.kind == .directory && known?.file.size == 0 {
           folders[folder]?[name] = own
         }
-        folder += "/" + name
+        folder = ByteKey(folder.text + "/" + name.text)
       }
     }
     for _ in 0..<pagesMax {
@@ -113,6 +121,7 @@ final class S3Bucket: ObjectStore, @unchecked Sendable {
         fields[tag] = text
         if tag == "/CommonPrefixes" {
           add(fields["Prefix"], .folder)
+          if fields["Prefix"] == asked + "/", asked.utf8.count < Self.keyBytesMax { hasFurtherSlash = true }
         } else if tag == "/Contents" {
           let time: Int64? = Array((fields["LastModified"] ?? "").utf8.dropLast()).withUnsafeBufferPointer {
             TemporalParser.parse($0, as: .nanotimestamp, isExact: true)
@@ -121,13 +130,20 @@ final class S3Bucket: ObjectStore, @unchecked Sendable {
           add(fields["Key"], ObjectStatus(file: file, version: fields["ETag"]))
         }
       }
-      guard page["IsTruncated"] == "true" else { return folders }
+      guard page["IsTruncated"] == "true" else {
+        guard exchange(&hasFurtherSlash, with: false) else { return folders }
+        asked += "/"
+        query["prefix"] = asked
+        query["continuation-token"] = nil
+        continue
+      }
       guard let token = page["NextContinuationToken"], query.updateValue(token, forKey: "continuation-token") != token
       else { throw KernelError(.io, "the server does not continue its listing") }
     }
     return nil
   }
 
+  private static let keyBytesMax: Int = 1024
   private static let passingCodes: [String] = ["InternalError", "RequestTimeout", "ServiceUnavailable", "SlowDown"]
 
   /// Sends a request. All of them are safe to repeat: a second start of an upload leaves only an empty one behind.
