@@ -1,4 +1,4 @@
-"""What live.py and storage.py share: their options, a `weir` process that is timed step by step, and the verdict."""
+"""The parts that several benchmarks share: options, a `weir` process that is timed step by step, and the verdict."""
 
 import argparse
 import math
