@@ -10,6 +10,8 @@ protocol FileParts: Sendable {
   var shape: TableSnapshot { get }
   /// Whether folders named `key=value` add columns.
   var hasFolderKeys: Bool { get }
+  /// Whether a read of any column has to scan the bytes of all.
+  var storesRows: Bool { get }
   /// The file of each part.
   var paths: [String] { get }
   func rowCount(of part: Int) throws -> Int
@@ -22,12 +24,14 @@ protocol FileParts: Sendable {
 
 extension FileParts {
   var hasFolderKeys: Bool { true }
+  var storesRows: Bool { false }
 }
 
 /// Files as a source of the engine: their columns, then the keys of their folders.
 ///
 /// The engine asks for one column of one part at a time, and each read of a file has a fixed cost. So the table reads
 /// ahead the columns that it expects next, up to a limit, and forgets each column when it has handed it out.
+/// `ColumnReading` does this for files that store each column by itself.
 final class FileTable: SegmentedTable, KeyedPartitions, FileNaming {
   private struct Read {
     let part: Int
@@ -47,15 +51,6 @@ final class FileTable: SegmentedTable, KeyedPartitions, FileNaming {
     var aheadCells = 0
   }
 
-  /// The facts that one query has told about its reads.
-  private struct QueryNeeds: @unchecked Sendable {
-    // Unchecked: the vectors of the bounds do not change.
-    var bounds: [ColumnBound] = []
-    /// The columns of the files that it names.
-    var columns: [Int] = []
-    var filtered: FilteredParts?
-  }
-
   let shape: TableSnapshot
   let files: any FileParts
   private let paths: [String]
@@ -63,12 +58,12 @@ final class FileTable: SegmentedTable, KeyedPartitions, FileNaming {
   private let keys: [Vector]
   private let threads: any Threads
   private let state: Mutex<State>
-  private let query: QueryNeeds
+  /// The columns of the files that the query names.
+  private let expected: [Int]
+  private let columnReading: ColumnReading?
 
   /// 64 MB of doubles, or a 16th of `maxMemSize`.
-  private static var aheadCellsMax: Int { min(1 << 23, MemoryLimit.bytes / 128) }
-  /// The columns of a part with so many rows are worth a read for each thread.
-  private static let splitRowsMin = 1 << 16
+  static var aheadCellsMax: Int { min(1 << 23, MemoryLimit.bytes / 128) }
 
   /// - Parameter listed: the paths of all files, if only some are opened. They decide the keys and their types.
   init(_ files: any FileParts, among listed: [String] = [], threads: any Threads, namesFiles: Bool = false) throws {
@@ -76,7 +71,8 @@ final class FileTable: SegmentedTable, KeyedPartitions, FileNaming {
     self.threads = threads
     paths = files.paths
     state = Mutex(State())
-    query = QueryNeeds()
+    expected = []
+    columnReading = ColumnReading(files, threads)
     // A column of the files hides a key of its name.
     let all: [String] = listed + files.paths
     let found = files.hasFolderKeys ? try FolderKeys.columns(of: all) : []
@@ -94,14 +90,15 @@ final class FileTable: SegmentedTable, KeyedPartitions, FileNaming {
     return try FileTable(files, threads: threads, namesFiles: true).copiedForAssignment()
   }
 
-  private init(_ table: FileTable, for query: QueryNeeds) {
+  private init(_ table: FileTable, expecting columns: [Int]) {
     shape = table.shape
     files = table.files
     paths = table.paths
     keys = table.keys
     threads = table.threads
     state = Mutex(State(rowCounts: table.state.withLock { $0.rowCounts }))
-    self.query = query
+    expected = columns
+    columnReading = ColumnReading(files, threads)
   }
 
   var count: Int { paths.count }
@@ -117,33 +114,33 @@ final class FileTable: SegmentedTable, KeyedPartitions, FileNaming {
     try key(column).map { ($0, $0) } ?? files.valueRanges(of: column)
   }
 
-  var takesBounds: Bool { files is any FilteringFileParts }
-
-  func narrowed(to bounds: [ColumnBound]) -> any PartitionView {
-    FileTable(self, for: QueryNeeds(bounds: bounds.filter { key($0.column) == nil }))
-  }
+  /// The keys of a join then exclude parts by `valueRanges`.
+  var takesBounds: Bool { files is any ColumnFileParts }
 
   func expecting(_ parts: [Int], columns: () -> [Int]) throws -> any PartitionView {
-    var needs = query
-    needs.columns = Set(columns() + query.bounds.map(\.column)).filter { key($0) == nil }.sorted()
-    if let files = files as? any FilteringFileParts, !needs.bounds.isEmpty {
-      needs.filtered = try FilteredParts(files, parts, bounds: needs.bounds, columns: needs.columns, threads)
-    }
-    return FileTable(self, for: needs)
+    FileTable(self, expecting: columnReading == nil ? columns().filter { key($0) == nil } : [])
   }
 
   func open(_ part: Int) throws -> any PartitionRows {
-    let filteredCount = query.filtered?.rowCount(of: part)
-    let rowCount = try filteredCount ?? countRows(of: part)
-    if filteredCount == nil, rowCount > 0 {
+    let rowCount: Int = try countRows(of: part)
+    if let columnReading {
+      return columnReading.open(part, rowCount: rowCount) { [self] in try repeatedKey($0, of: part, count: $1) }
+    }
+    if rowCount > 0 {
       state.withLock { if $0.asked[part] == nil, $0.ahead[part] == nil { $0.unread.insert(part) } }
     }
     return ComputedRows(rowCount: rowCount) { [self] column in
-      if let key = key(column) { return try key.gather(Array(repeating: part, count: rowCount)) }
+      if let values = try repeatedKey(column, of: part, count: rowCount) { return values }
       guard rowCount > 0 else { return shape.columns[column].sharingHeader() }
       files.giveNotices(of: column)
-      return try query.filtered?.column(column, of: part) ?? read(column, of: part)
+      return try read(column, of: part)
     }
+  }
+
+  private func repeatedKey(_ column: Int, of part: Int, count: Int) throws -> Vector? {
+    guard let key = key(column) else { return nil }
+    try BufferPool.checkRoom(rowNumbers: count)
+    return try key.gather(Array(repeating: part, count: count))
   }
 
   func key(_ column: Int) -> Vector? {
@@ -161,7 +158,7 @@ final class FileTable: SegmentedTable, KeyedPartitions, FileNaming {
   // MARK: Reading ahead
 
   private func read(_ column: Int, of part: Int) throws -> Vector {
-    let reads = try split(state.withLock { plan(column, of: part, &$0) })
+    let reads = state.withLock { plan(column, of: part, &$0) }
     if reads.count > 1 || reads.first?.columns.count ?? 0 > 1 {
       threads.perform(count: reads.count) { index in
         // A failure counts only if the query asks for that column, which is then read again below.
@@ -193,8 +190,11 @@ final class FileTable: SegmentedTable, KeyedPartitions, FileNaming {
     var read = Read(part: part, columns: [column])
     if earlier.isEmpty {
       // A query reads the same columns of each part, which are often all that it names.
-      let fits = (state.rowCounts[part] ?? 0) * query.columns.count <= FileTable.aheadCellsMax - state.aheadCells
-      read.columns += Set(pattern.isEmpty && fits ? query.columns : pattern).subtracting([column]).sorted()
+      let cells: Int = (state.rowCounts[part] ?? 0) * expected.count
+      let room: Int = FileTable.aheadCellsMax - state.aheadCells
+      // One scan for all columns saves time, as long as those that a filter leaves unused do not fill the room.
+      let takesAll: Bool = pattern.isEmpty ? cells <= room : files.storesRows && cells <= room - Self.aheadCellsMax / 2
+      read.columns += Set(takesAll ? expected + pattern : pattern).subtracting([column]).sorted()
     } else {
       // `select *` reads the columns in order.
       let run = zip(earlier.reversed(), stride(from: column - 1, through: 0, by: -1)).prefix { $0 == $1 }.count
@@ -207,17 +207,6 @@ final class FileTable: SegmentedTable, KeyedPartitions, FileNaming {
       guard room >= 0 else { return nil }
       state.unread.remove(other)
       return Read(part: other, columns: read.columns)
-    }
-  }
-
-  /// Deals the columns of a single long read to the threads, if the files store each column by itself.
-  private func split(_ reads: [Read]) throws -> [Read] {
-    guard reads.count == 1, let read = reads.first, files is any FilteringFileParts,
-      try countRows(of: read.part) >= FileTable.splitRowsMin
-    else { return reads }
-    let count = min(threads.parallelism, read.columns.count)
-    return (0..<count).map { first in
-      Read(part: read.part, columns: stride(from: first, to: read.columns.count, by: count).map { read.columns[$0] })
     }
   }
 

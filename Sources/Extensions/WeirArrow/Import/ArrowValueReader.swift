@@ -108,6 +108,7 @@ struct ArrowValueReader {
   private func times(
     _ transfer: ArrowTransfer, _ unitsPerSecond: Int64, _ zone: ArrowZone?, _ factor: Int64, _ divisor: Int64
   ) throws {
+    if zone == nil, factor == 1, divisor == 1, type.storage == .int64 { return try signed(transfer) }
     @inline(__always) func local(_ time: Int64) -> (value: Int64, fits: Bool) {
       let offset = zone?.offsetSeconds(atUTC: TemporalConversion.floorDivide(time, unitsPerSecond)) ?? 0
       let shifted = time.addingReportingOverflow(offset &* unitsPerSecond)

@@ -13,11 +13,13 @@ struct PandasMetadata {
     let step: Int64
     let count: Int
 
-    func vector() throws -> Vector {
+    /// - Parameter rows: nil for all.
+    func vector(rows: Range<Int>? = nil) throws -> Vector {
+      let (first, count) = (rows?.lowerBound ?? 0, rows?.count ?? count)
       let vector = try FixedVector(.long, count: count)
       let values = vector.pointer(Int64.self)
       // Each result lies between the bounds, so the wrapped arithmetic is exact.
-      for row in 0..<count { values[row] = start &+ step &* Int64(row) }
+      for row in 0..<count { values[row] = start &+ step &* Int64(first + row) }
       return vector
     }
   }
@@ -44,11 +46,16 @@ struct PandasMetadata {
     return RangeIndex(name: name, start: numbers[0], step: numbers[2], count: Int(count))
   }
 
-  /// The frequency of a column of periods, such as `M`; nil for other columns.
-  func periodFrequency(of name: String) -> String? {
-    let column = document?.member("columns")?.elements?.first { $0.member("field_name")?.text == name }
-    guard let type = column?.member("numpy_type")?.text, type.hasPrefix("period[") else { return nil }
-    return String(type.dropFirst("period[".count).dropLast())
+  /// The frequency of each column of periods, such as `M`, by its name.
+  var periodFrequencies: [String: String] {
+    var found: [String: String] = [:]
+    for column in document?.member("columns")?.elements ?? [] {
+      guard let type = column.member("numpy_type")?.text, type.hasPrefix("period["),
+        let name = column.member("field_name")?.text
+      else { continue }
+      found[name] = found[name] ?? String(type.dropFirst("period[".count).dropLast())
+    }
+    return found
   }
 
   /// The frequency in the metadata of the extension `pandas.period`; empty if it names none.

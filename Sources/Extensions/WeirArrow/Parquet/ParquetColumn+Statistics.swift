@@ -10,7 +10,7 @@ extension ParquetColumn {
     guard field.format.hasPrefix("tsu"), leaf?.unitsPerSecond == 1_000_000 else { return false }
     return footer.rowGroups.compactMap(statistics).contains { statistics in
       [statistics.least, statistics.greatest].contains {
-        Self.integer($0)?.multipliedReportingOverflow(by: 1000).overflow == true
+        Self.integer(footer.statistic($0))?.multipliedReportingOverflow(by: 1000).overflow == true
       }
     }
   }
@@ -18,19 +18,19 @@ extension ParquetColumn {
   /// Appends a value at or below all values of a row group, and one at or above them; null where that is unknown.
   /// - Parameters:
   ///   - low: has the type in which the column is read, as `high` has.
-  func appendRange(of group: ParquetFooter.RowGroup, low: Vector, high: Vector) throws {
+  func appendRange(of group: ParquetFooter.RowGroup, in footer: ParquetFooter, low: Vector, high: Vector) throws {
     let statistics = statistics(group)
     // Null is the smallest value. NaN is null too, and the statistics do not count it.
     let hasLeast = statistics?.mayHaveNulls == false && field.format != "g"
-    try low.append(try end(hasLeast ? statistics?.least : nil, isHigh: false, as: low.type))
-    try high.append(try end(statistics?.greatest, isHigh: true, as: high.type))
+    try low.append(try end(footer.statistic(hasLeast ? statistics?.least : nil), isHigh: false, as: low.type))
+    try high.append(try end(footer.statistic(statistics?.greatest), isHigh: true, as: high.type))
   }
 
-  private func statistics(_ group: ParquetFooter.RowGroup) -> ParquetFooter.Statistics? {
+  private func statistics(_ group: ParquetFooter.RowGroup) -> ParquetFooter.Chunk? {
     leaf.flatMap { group.columns.dropFirst($0.leaf).first }
   }
 
-  private func end(_ bytes: [UInt8]?, isHigh: Bool, as type: ElementType) throws -> Cell {
+  private func end(_ bytes: ArraySlice<UInt8>?, isHigh: Bool, as type: ElementType) throws -> Cell {
     guard let bytes, let leaf, field.periodFrequency == nil else { return .null(type) }
     if field.format == "u", type.isLiteral, let text = String(validating: bytes, as: UTF8.self) { return .string(text) }
     guard let number = Self.integer(bytes) else { return .null(type) }
@@ -54,7 +54,7 @@ extension ParquetColumn {
   }
 
   /// An INT32 or INT64.
-  private static func integer(_ bytes: [UInt8]?) -> Int64? {
+  private static func integer(_ bytes: ArraySlice<UInt8>?) -> Int64? {
     bytes?.withUnsafeBytes { bytes in
       bytes.count == 4
         ? Int64(bytes.loadUnaligned(as: Int32.self)) : bytes.count == 8 ? bytes.loadUnaligned(as: Int64.self) : nil

@@ -14,11 +14,19 @@ struct ParquetColumn: Sendable {
   var expression: String
   var field: ArrowField
   /// The leaf that has the values; nil for lists, JSON and a range index.
-  var leaf: ParquetFooter.Node?
+  var leaf: ParquetNode?
+  /// The leaf that Weir decodes, also for lists; nil for a range index and with an `obstacle`.
+  var decodedLeaf: ParquetNode?
+  /// The reason why DuckDB has to read the column, such as "is compressed with brotli".
+  var obstacle: String?
+  /// The error of loading DuckDB's library, if that was asked for the type in vain. `field` is a guess then.
+  var libraryFailure: KernelError?
   /// The type to convert the column to; nil to keep that of `field`.
   var type: ColumnType?
-  /// False for a range index of pandas, which only the file's metadata describes.
-  var isStored = true
+  /// A range index of pandas, which only the file's metadata describes.
+  var rangeIndex: PandasMetadata.RangeIndex?
+
+  var isStored: Bool { rangeIndex == nil }
 
   /// The field of the values, also within lists.
   var element: ArrowField {
@@ -29,8 +37,9 @@ struct ParquetColumn: Sendable {
   private var isList: Bool { field.format != "+s" && field.children.count == 1 }
 
   /// The columns of a file.
-  /// - Parameter fields: the types that DuckDB gives the children of the schema's root, one for each.
-  static func all(of footer: ParquetFooter, _ fields: [ArrowField]) -> [ParquetColumn] {
+  /// - Parameter duckDBFields: returns the types that DuckDB gives the children of the schema's root. It is called only
+  ///   if DuckDB has to read one of them.
+  static func all(of footer: ParquetFooter, duckDBFields: () throws -> [ArrowField]) throws -> [ParquetColumn] {
     // A file can be read without the metadata of Arrow.
     let message = footer.metadata[StoredArrowField.key].flatMap { text in
       try? Array(text.utf8).withUnsafeBufferPointer(Base64.decoded)
@@ -39,23 +48,36 @@ struct ParquetColumn: Sendable {
     // pyarrow keeps the metadata of a file that it changes, so the types that Weir wrote may be stale then.
     let ownTypes = stored != nil ? [] : footer.metadata[ParquetWriter.typesKey]?.split(separator: ",") ?? []
     let pandas = PandasMetadata(footer.metadata[PandasMetadata.key])
-    var columns: [ParquetColumn] = []
+    let periods: [String: String] = pandas.periodFrequencies
+    let count: Int = footer.nodes.count
+    var (columns, hasStructs): ([ParquetColumn], Bool) = ([], false)
+    var foreignFields: [ArrowField]?
+    columns.reserveCapacity(count + 1)
     for (index, node) in footer.nodes.enumerated() {
-      var column = ParquetColumn(name: node.name, topIndex: index, expression: "#\(index + 1)", field: fields[index])
-      column.field.periodFrequency = pandas.periodFrequency(of: column.name)
-      var own = column.flattened(node, stored?.count == fields.count ? stored?[index] : nil)
-      if ownTypes.count == fields.count, own.count == 1 {
-        own[0].type = TypeDesignator.read(named: String(ownTypes[index]))
+      let known: ArrowField? = node.field
+      var column = ParquetColumn(
+        name: node.name, topIndex: index, expression: "#" + String(index + 1),
+        field: known ?? ArrowField(name: node.name, format: "u"))
+      column.obstacle = known == nil ? "has a type that Weir does not decode" : footer.obstacle(in: node)
+      if column.obstacle != nil {
+        column.libraryFailure = columns.lazy.compactMap { $0.libraryFailure }.first ?? ParquetReader.libraryFailure
+        if column.libraryFailure == nil, foreignFields == nil { foreignFields = try duckDBFields() }
+        if let foreignFields { column.field = foreignFields[index] }
       }
-      columns += own
+      if !periods.isEmpty { column.field.periodFrequency = periods[node.name] }
+      hasStructs = hasStructs || column.field.format == "+s"
+      let first: Int = columns.count
+      column.flatten(node, stored?.count == count ? stored?[index] : nil, into: &columns)
+      if ownTypes.count == count, columns.count == first + 1 {
+        columns[first].type = TypeDesignator.read(named: String(ownTypes[index]))
+      }
     }
-    if columns.count != fields.count || fields.contains(where: { $0.format == "+s" }) { rename(&columns, footer) }
-    guard let index = pandas.rangeIndex(besides: columns.map(\.name), rowCount: footer.rowCount) else { return columns }
-    let expression = "(\(index.start) + (row_number() over () - 1)::hugeint * (\(index.step)))::bigint"
+    if hasStructs { rename(&columns, footer) }
+    guard let index = pandas.rangeIndex(besides: columns.map { $0.name }, rowCount: footer.rowCount) else {
+      return columns
+    }
     let field = ArrowField(name: index.name, format: "l")
-    return columns + [
-      ParquetColumn(name: index.name, topIndex: fields.count, expression: expression, field: field, isStored: false)
-    ]
+    return columns + [ParquetColumn(name: index.name, topIndex: count, expression: "", field: field, rangeIndex: index)]
   }
 
   /// Gives a number to each field of a struct whose name another column has.
@@ -65,30 +87,33 @@ struct ParquetColumn: Sendable {
     for (index, name) in zip(fields, names.suffix(fields.count)) { columns[index].name = name }
   }
 
-  private func flattened(_ node: ParquetFooter.Node, _ stored: StoredArrowField?) -> [ParquetColumn] {
-    var column = self
+  private mutating func flatten(_ node: ParquetNode, _ stored: StoredArrowField?, into columns: inout [ParquetColumn]) {
     if field.format == "+s", !field.children.isEmpty, field.children.count == node.children.count {
-      return field.children.indices.flatMap { index -> [ParquetColumn] in
-        column.name = "\(name)_\(node.children[index].name)"
+      let storedFields: [StoredArrowField] = stored?.children ?? []
+      for (index, child) in node.children.enumerated() {
+        var column: ParquetColumn = self
+        column.name = "\(name)_\(child.name)"
         column.field = field.children[index]
         column.expression = "struct_extract(\(expression), \(DuckDBConnection.literal(column.field.name)))"
-        let child = stored?.children.count == node.children.count ? stored?.children[index] : nil
-        return column.flattened(node.children[index], child)
+        column.flatten(child, storedFields.count == node.children.count ? storedFields[index] : nil, into: &columns)
       }
+      return
     }
-    if element.format.hasPrefix("+") || field.format == "+m" {
-      column.expression = "to_json(\(expression))::varchar"
-      column.field = ArrowField(name: name, format: "u")
+    if element.format.utf8.first == UInt8(ascii: "+") || field.format == "+m" {
+      expression = "to_json(\(expression))::varchar"
+      field = ArrowField(name: name, format: "u")
+      obstacle = obstacle ?? "is a map or a nested list"
     } else {
-      column.restore(node.firstLeaf, isList ? stored?.children.first : stored)
+      restore(node.firstLeaf, isList ? stored?.children.first : stored)
+      if obstacle == nil { decodedLeaf = node.firstLeaf }
     }
-    column.field.name = name
-    return [column]
+    field.name = name
+    columns.append(self)
   }
 
-  /// Undoes what DuckDB changes: it widens milliseconds, gives UUIDs as strings, zones as that of the process, and long
-  /// decimals as doubles.
-  private mutating func restore(_ node: ParquetFooter.Node, _ stored: StoredArrowField?) {
+  /// Adds the facts that only Arrow's metadata has, and undoes what DuckDB changes: it widens milliseconds, gives UUIDs
+  /// as strings, zones as that of the process, and long decimals as doubles.
+  private mutating func restore(_ node: ParquetNode, _ stored: StoredArrowField?) {
     if !isList { leaf = node }
     let format = element.format
     if format.hasPrefix("ts") {
@@ -98,17 +123,17 @@ struct ParquetColumn: Sendable {
       convert(to: "ttm") { "epoch_ms(\($0)::time)::integer" }
     } else if format == "l", let unit = stored?.durationUnit {
       element.format = "tD" + unit
-    } else if format == "u", node.isUUID {
+    } else if format == "u", node.annotation == .uuid {
       convert(to: "z") { "from_hex(replace(\($0)::varchar, '-', ''))" }
       element.extensionName = ArrowColumn.uuidExtension
-    } else if format == "u", !isList, stored?.isDictionary == true || node.isEnum {
+    } else if format == "u", !isList, stored?.isDictionary == true || node.annotation == .enumeration {
       type = (.symbol, 0, false)
-    } else if node.precision > DecimalScale.max(.decimal128) {
+    } else if node.annotation == .decimal, node.precision > DecimalScale.max(.decimal128) {
       element.format = "d:\(node.precision),\(node.scale)"
     }
   }
 
-  /// Lets DuckDB convert each value.
+  /// Reads the values in another format. DuckDB converts them by `value`, and `ParquetVectorBuilder` by the format.
   private mutating func convert(to format: String, _ value: (String) -> String) {
     expression = isList ? "list_transform(\(expression), lambda x: \(value("x")))" : value(expression)
     element.format = format

@@ -1,60 +1,48 @@
 import WeirHost
 import WeirTables
 
-/// The metadata at the end of a Parquet file. DuckDB takes a millisecond for each question about it, which is too long
-/// for a folder.
+/// The metadata at the end of a Parquet file.
 ///
 /// - Source: `parquet.thrift` of the Parquet format, which numbers the fields.
-struct ParquetFooter: Sendable {
-  /// An element of the schema: a group, or a leaf that has values.
-  struct Node: Sendable {
-    var name = ""
-    var children: [Node] = []
-    /// The index of the first leaf in a row group's columns.
-    var leaf = 0
-    var precision = 0
-    var scale = 0
-    /// The units per second of a time or timestamp; 0 for other types.
-    var unitsPerSecond = 0
-    /// Whether a timestamp is an instant, and not a wall clock.
-    var isUTC = false
-    var isUUID = false
-    var isEnum = false
-    /// Whether the type is that of a column of only nulls.
-    var isNull = false
+final class ParquetFooter: @unchecked Sendable {
+  // Unchecked: nothing changes after `init`.
 
-    var firstLeaf: Node { children.first?.firstLeaf ?? self }
-  }
-
-  /// The statistics of one column in one row group. Values are in the plain encoding.
-  struct Statistics: Sendable {
-    var least: [UInt8]?
-    var greatest: [UInt8]?
-    var mayHaveNulls = true
+  /// The pages of one leaf in one row group. None of these numbers has been checked.
+  struct Chunk: Sendable {
+    var start: Int = -1
+    /// The number of values and nulls.
+    var valueCount: Int = 0
+    var codec: ParquetCodec = .none
+    /// The positions of the extremes among the bytes of the footer; see `statistic`.
+    var least: Range<Int>?
+    var greatest: Range<Int>?
+    var mayHaveNulls: Bool = true
   }
 
   struct RowGroup: Sendable {
-    var rowCount = 0
-    var columns: [Statistics] = []
+    var rowCount: Int = 0
+    var columns: [Chunk] = []
   }
 
   /// The children of the schema's root.
-  private(set) var nodes: [Node] = []
-  /// The encoded schema, which is equal in files with the same columns.
-  private(set) var schemaBytes: [UInt8] = []
+  private(set) var nodes: [ParquetNode] = []
   private(set) var rowGroups: [RowGroup] = []
+  private(set) var rowCount: Int = 0
   private(set) var metadata: [String: String] = [:]
+  /// The reasons why only DuckDB can read the pages of some leaves, by their indices.
+  private(set) var obstacles: [Int: String] = [:]
   let fileSize: Int
+  private let bytes: [UInt8]
+  /// The position of the encoded schema, which is equal in files with the same columns.
+  private var schema: Range<Int> = 0..<0
 
-  static let magic = Array("PAR1".utf8)
-  private static let bytesMax = 1 << 30
-  private static let levelsMax = 96
-
-  var rowCount: Int { rowGroups.reduce(0) { $0 + $1.rowCount } }
+  static let magic: [UInt8] = Array("PAR1".utf8)
+  private static let bytesMax: Int = 1 << 30
 
   /// - Throws: `.io` for a file that is damaged or no Parquet file; `.unsupported` for an encrypted one.
   init(_ file: any OpenFile, path: String) throws {
-    fileSize = try file.size()
+    let fileSize: Int = try file.size()
+    self.fileSize = fileSize
     let end = fileSize >= 12 ? try Self.bytes(of: file, fileSize - 8..<fileSize) : []
     if end.dropFirst(4).elementsEqual("PARE".utf8) { throw KernelError.unsupported("'\(path)' is encrypted") }
     let length = end.prefix(4).reversed().reduce(0) { $0 << 8 | Int($1) }
@@ -62,8 +50,26 @@ struct ParquetFooter: Sendable {
       throw KernelError.damagedParquet(path, "it does not end with a footer")
     }
     try BufferPool.checkRoom(bytes: length)
-    var reader = ThriftReader(try Self.bytes(of: file, fileSize - 8 - length..<fileSize - 8))
-    do { try read(&reader) } catch { throw KernelError.damagedParquet(path, "its footer is invalid") }
+    bytes = try Self.bytes(of: file, fileSize - 8 - length..<fileSize - 8)
+    do { try bytes.withUnsafeBytes(read) } catch is ThriftReader.Invalid {
+      throw KernelError.damagedParquet(path, "its footer is invalid")
+    }
+  }
+
+  /// An extreme of a chunk, in the plain encoding.
+  func statistic(_ range: Range<Int>?) -> ArraySlice<UInt8>? { range.map { bytes[$0] } }
+
+  /// Whether both files have the same columns, which are read in the same way.
+  func hasColumns(of other: ParquetFooter) -> Bool {
+    bytes[schema] == other.bytes[other.schema] && metadata == other.metadata && obstacles == other.obstacles
+      && (metadata[PandasMetadata.key] == nil || rowCount == other.rowCount)
+  }
+
+  /// The reason why Weir cannot decode the pages of a node; nil if it can.
+  func obstacle(in node: ParquetNode) -> String? {
+    guard !obstacles.isEmpty else { return nil }
+    for child in node.children { if let found = obstacle(in: child) { return found } }
+    return obstacles[node.leaf]
   }
 
   private static func bytes(of file: any OpenFile, _ range: Range<Int>) throws -> [UInt8] {
@@ -73,110 +79,123 @@ struct ParquetFooter: Sendable {
     return bytes
   }
 
-  private mutating func read(_ reader: inout ThriftReader) throws {
-    var elements: [(node: Node, childCount: Int)] = []
-    try reader.readStruct { field, reader in
+  private func read(_ bytes: UnsafeRawBufferPointer) throws {
+    var reader = ThriftReader(bytes)
+    var (field, leafCount): (Int, Int) = (0, 0)
+    while try reader.next(&field) {
       switch field {
       case 2:
-        let start = reader.position
-        try reader.readList { elements.append(try Self.element(&$0)) }
-        schemaBytes = reader.bytes(since: start)
-      case 4: try reader.readList { rowGroups.append(try Self.rowGroup(&$0)) }
-      case 5:
-        try reader.readList { reader in
-          var (key, value) = ("", "")
-          try reader.readStruct { field, reader in
-            if field == 1 { key = try reader.string() } else if field == 2 { value = try reader.string() }
-          }
-          metadata[key] = value
-        }
-      default: return
+        let start: Int = reader.position
+        var remaining: Int = try reader.beginList()
+        try BufferPool.checkRoom(rows: remaining, columns: 1, bytesEach: 160)
+        leafCount = 0
+        nodes = try ParquetNode(&reader, parent: nil, depth: 0, remaining: &remaining, leafCount: &leafCount).children
+        for _ in 0..<remaining { try reader.skip() }
+        schema = start..<reader.position
+      case 4:
+        let count: Int = try reader.beginList()
+        try BufferPool.checkRoom(elements: count)
+        for _ in 0..<count { try readRowGroup(&reader) }
+      case 5: for _ in 0..<(try reader.beginList()) { try readMetadata(&reader) }
+      default: try reader.skip()
       }
     }
-    var (rest, leafCount) = (elements[...], 0)
-    nodes = try Self.tree(&rest, &leafCount, level: 0).children
+    let areComplete: Bool = nodes.isEmpty || rowGroups.allSatisfy { $0.rowCount == 0 || $0.columns.count >= leafCount }
+    guard leafCount > 0, areComplete else { throw ThriftReader.Invalid() }
   }
 
-  /// The schema lists its tree in preorder.
-  private static func tree(
-    _ rest: inout ArraySlice<(node: Node, childCount: Int)>, _ leafCount: inout Int, level: Int
-  ) throws -> Node {
-    guard let element = rest.popFirst(), level < levelsMax else { throw ThriftReader.Invalid() }
-    var node = element.node
-    node.leaf = leafCount
-    if element.childCount <= 0 { leafCount += 1 }
-    while node.children.count < element.childCount {
-      node.children.append(try tree(&rest, &leafCount, level: level + 1))
-    }
-    return node
-  }
-
-  private static func element(_ reader: inout ThriftReader) throws -> (node: Node, childCount: Int) {
-    var (node, childCount) = (Node(), 0)
-    try reader.readStruct { field, reader in
+  private func readMetadata(_ reader: inout ThriftReader) throws(ThriftReader.Invalid) {
+    var (key, value): (String, String) = ("", "")
+    var field: Int = try reader.beginStruct()
+    while try reader.next(&field) {
       switch field {
-      case 4: node.name = try reader.string()
-      case 5: childCount = Int(try reader.integer())
-      case 6:
-        // The converted type, which a logical type after it overrides.
-        let converted = try reader.integer()
-        node.isEnum = converted == 4
-        node.unitsPerSecond =
-          converted == 7 || converted == 9 ? 1000 : converted == 8 || converted == 10 ? 1_000_000 : 0
-        node.isUTC = converted == 9 || converted == 10
-      case 7: node.scale = Int(try reader.integer())
-      case 8: node.precision = Int(try reader.integer())
-      case 10: try readLogicalType(&reader, into: &node)
-      default: return
+      case 1: key = try reader.string()
+      case 2: value = try reader.string()
+      default: try reader.skip()
       }
     }
-    return (node, childCount)
+    metadata[key] = value
   }
 
-  private static func readLogicalType(_ reader: inout ThriftReader, into node: inout Node) throws {
-    try reader.readStruct { kind, reader in
-      switch kind {
-      case 4: node.isEnum = true
-      case 7, 8:
-        try reader.readStruct { field, reader in
-          if field == 1 { node.isUTC = reader.isTrue }
-          guard field == 2 else { return }
-          try reader.readStruct { unit, _ in
-            node.unitsPerSecond = unit == 1 ? 1000 : unit == 2 ? 1_000_000 : 1_000_000_000
-          }
-        }
-      case 11: node.isNull = true
-      case 14: node.isUUID = true
-      default: return
-      }
-    }
-  }
-
-  private static func rowGroup(_ reader: inout ThriftReader) throws -> RowGroup {
+  private func readRowGroup(_ reader: inout ThriftReader) throws {
     var group = RowGroup()
-    try reader.readStruct { field, reader in
-      if field == 3 { group.rowCount = Int(try reader.integer()) }
-      if field == 1 { try reader.readList { group.columns.append(try statistics(ofChunk: &$0)) } }
+    var field: Int = try reader.beginStruct()
+    while try reader.next(&field) {
+      switch field {
+      case 1:
+        let count: Int = try reader.beginList()
+        try BufferPool.checkRoom(rows: count, columns: 1, bytesEach: MemoryLayout<Chunk>.stride)
+        group.columns.reserveCapacity(count)
+        for leaf in 0..<count { group.columns.append(try readChunk(&reader, leaf: leaf)) }
+      case 3: group.rowCount = try reader.integer()
+      default: try reader.skip()
+      }
     }
     guard (0...Table.rowsMax).contains(group.rowCount) else { throw ThriftReader.Invalid() }
-    return group
+    rowGroups.append(group)
+    rowCount += group.rowCount
   }
 
-  /// The older fields `min` and `max` have an order of their own, and are not read.
-  private static func statistics(ofChunk reader: inout ThriftReader) throws -> Statistics {
-    var statistics = Statistics()
-    try reader.readStruct { field, reader in
-      guard field == 3 else { return }
-      try reader.readStruct { field, reader in
-        guard field == 12 else { return }
-        try reader.readStruct { field, reader in
-          if field == 3 { statistics.mayHaveNulls = try reader.integer() != 0 }
-          if field == 5 { statistics.greatest = Array(try reader.binary()) }
-          if field == 6 { statistics.least = Array(try reader.binary()) }
-        }
+  private func readChunk(_ reader: inout ThriftReader, leaf: Int) throws(ThriftReader.Invalid) -> Chunk {
+    var chunk = Chunk()
+    var field: Int = try reader.beginStruct()
+    while try reader.next(&field) {
+      switch field {
+      case 1: if !(try reader.binary().isEmpty) { obstacles[leaf] = "is stored in another file" }
+      case 3: chunk = try readPages(&reader, leaf: leaf)
+      default:
+        if field == 8 { obstacles[leaf] = "is encrypted" }
+        try reader.skip()
       }
     }
-    return statistics
+    return chunk
+  }
+
+  private func readPages(_ reader: inout ThriftReader, leaf: Int) throws(ThriftReader.Invalid) -> Chunk {
+    var chunk = Chunk()
+    var dictionaryStart: Int = 0
+    var field: Int = try reader.beginStruct()
+    while try reader.next(&field) {
+      switch field {
+      case 2:
+        for _ in 0..<(try reader.beginList()) {
+          let number: Int = try reader.integer()
+          if ParquetEncoding(rawValue: number) == nil { obstacles[leaf] = "has the encoding \(number)" }
+        }
+      case 4:
+        let number: Int = try reader.integer()
+        let codec = ParquetCodec(rawValue: Int32(clamping: number))
+        chunk.codec = codec ?? .none
+        // The page reports a missing libzstd, which is easier to install than DuckDB.
+        if codec == nil || codec == .lzo || codec == .brotli || codec == .zstd && Self.leavesZstdToDuckDB {
+          obstacles[leaf] = "is compressed with \(codec?.name ?? "the codec \(number)")"
+        }
+      case 5: chunk.valueCount = try reader.integer()
+      case 9: chunk.start = try reader.integer()
+      case 11: dictionaryStart = try reader.integer()
+      case 12: try Self.readStatistics(&reader, into: &chunk)
+      default: try reader.skip()
+      }
+    }
+    // Some writers put 0 for a missing dictionary.
+    if dictionaryStart >= Self.magic.count { chunk.start = min(chunk.start, dictionaryStart) }
+    return chunk
+  }
+
+  private static let leavesZstdToDuckDB: Bool = !ParquetCodec.zstd.isAvailable && (try? DuckDBLibrary.shared()) != nil
+
+  /// The older fields `min` and `max` have an order of their own, and are not read.
+  private static func readStatistics(_ reader: inout ThriftReader, into chunk: inout Chunk) throws(ThriftReader.Invalid)
+  {
+    var field: Int = try reader.beginStruct()
+    while try reader.next(&field) {
+      switch field {
+      case 3: chunk.mayHaveNulls = try reader.integer() != 0
+      case 5: chunk.greatest = try reader.binary()
+      case 6: chunk.least = try reader.binary()
+      default: try reader.skip()
+      }
+    }
   }
 }
 

@@ -3,29 +3,38 @@ import WeirHost
 import WeirRuntime
 import WeirTables
 
-/// Reads the values of a Parquet file through DuckDB.
+/// Reads the columns of a Parquet file. The footer decides for each column whether Weir or DuckDB decodes it.
+///
+/// ```swift
+/// let reader = try ParquetReader(path, on: disk, host, nil)
+/// let vectors = try reader.read(try reader.columns(), rows: 0..<reader.footer.rowCount)
+/// ```
 struct ParquetReader {
   let path: String
-  /// DuckDB reads this open file, so it never sees a URL or a pattern, and the rules of the disk hold.
-  let file: any OpenFile
-  private let source: String
-  private let connection: DuckDBConnection
+  let footer: ParquetFooter
+  /// DuckDB reads this open file too, so it never sees a URL or a pattern, and the rules of the disk hold.
+  private let file: any OpenFile
+  private let host: Host
   private let observer: (any ImportObserver)?
 
   /// The name under which DuckDB numbers the rows of a file.
-  static let rowNumberName = "file_row_number"
-  /// The name under which DuckDB numbers several files.
-  static let fileIndexName = "file_index"
+  static let rowNumberName: String = "file_row_number"
   /// Words in DuckDB's errors about valid files.
   private static let limitWords = ["only supported", "not supported", "Not implemented", "Int96", "MAP_KEY_VALUE"]
 
-  /// - Parameter disk: that of the session, with its rules.
-  init(_ path: String, on disk: any Disk, _ connection: DuckDBConnection, _ observer: (any ImportObserver)?) throws {
+  /// - Parameters:
+  ///   - disk: that of the session, with its rules.
+  ///   - host: that of the site, whose disk has the time zones.
+  ///   - footer: the file's footer, if it has been read before.
+  init(
+    _ path: String, on disk: any Disk, _ host: Host, _ observer: (any ImportObserver)?, footer: ParquetFooter? = nil
+  ) throws {
     self.path = path
+    self.host = host
     self.observer = observer
-    self.connection = connection
     file = try ParquetReader.open(path, on: disk)
-    source = DuckDBConnection.literal(try file.pathForDuckDB())
+    guard try footer == nil || footer?.fileSize == file.size() else { throw KernelError(.io, "'\(path)' has changed") }
+    self.footer = try footer ?? ParquetFooter(file, path: path)
   }
 
   static func open(_ path: String, on disk: any Disk) throws -> any OpenFile {
@@ -37,9 +46,11 @@ struct ParquetReader {
     throw KernelError(.io, "there is no file '\(path)'", hint: hint)
   }
 
+  func columns() throws -> [ParquetColumn] { try ParquetColumn.all(of: footer, duckDBFields: duckDBFields) }
+
   /// The types that DuckDB gives the children of the schema's root.
-  func fields(_ footer: ParquetFooter) throws -> [ArrowField] {
-    let fields = try explaining { try connection.fields(of: "from read_parquet(\(source))") }
+  func duckDBFields() throws -> [ArrowField] {
+    let fields = try explaining { try DuckDBConnection.serial(on: host).fields(of: "from read_parquet(\(source()))") }
     guard fields.count == footer.nodes.count else {
       throw KernelError.damagedParquet(path, "its schema is inconsistent")
     }
@@ -47,67 +58,96 @@ struct ParquetReader {
   }
 
   /// - Parameters:
-  ///   - rows: the rows to read.
-  ///   - isWhole: whether these are all rows of the file.
-  /// - Throws: `.io` for a damaged file; `.type` and `.range` with the name of a column.
-  func read(_ chosen: [ParquetColumn], rows: Range<Int>, isWhole: Bool) throws -> [Vector] {
-    let items = chosen.map(\.expression).joined(separator: ", ")
-    let tail = isWhole ? ")" : ", \(Self.rowNumberName) = true) where \(Self.condition(rows: rows))"
-    let vectors = try query("select \(items) from read_parquet(\(source)\(tail)", chosen, isStreaming: true)
+  ///   - rows: the rows of some row groups.
+  ///   - positions: only these rows, counted from the first of `rows`. They ascend strictly. Nil for all.
+  /// - Throws: `.io` for a damaged file; `.type`, `.range` and `.unsupported` with the name of a column.
+  func read(_ chosen: [ParquetColumn], rows: Range<Int>, at positions: [Int]? = nil) throws -> [Vector] {
+    guard rows.count <= Table.rowsMax else { throw KernelError.range("a table has at most \(Table.rowsMax) rows") }
+    let foreign: [Int] = chosen.indices.filter { chosen[$0].obstacle != nil }
+    let fetched: [Vector] = foreign.isEmpty ? [] : try fetch(foreign.map { chosen[$0] }, rows: rows)
+    let names: [String] = chosen.map { $0.name }
+    // Many short columns are worth threads too.
+    let vectors: [Vector] = try host.threads.forColumns(names, rows: rows.count * chosen.count) { index in
+      guard let place = foreign.firstIndex(of: index) else { return try decode(chosen[index], rows, positions) }
+      return try positions.map { try fetched[place].gather($0) } ?? fetched[place]
+    }
+    return try chosen.indices.map { index in
+      try KernelError.inColumn(names[index]) { try chosen[index].converted(vectors[index]) }
+    }
+  }
+
+  // MARK: Weir's decoder
+
+  private func decode(_ column: ParquetColumn, _ rows: Range<Int>, _ positions: [Int]?) throws -> Vector {
+    guard let leaf = column.decodedLeaf, positions == nil || leaf.listLevel == nil else {
+      let whole: Vector = try column.rangeIndex?.vector(rows: rows) ?? decode(column, rows, nil)
+      return try positions.map { try whole.gather($0) } ?? whole
+    }
+    var (groups, end): ([(group: ParquetFooter.RowGroup, firstRow: Int)], Int) = ([], -rows.lowerBound)
+    for group in footer.rowGroups where end < rows.count && group.rowCount > 0 {
+      precondition(end >= 0 || end + group.rowCount <= 0, "rows that begin within a row group")
+      if end >= 0 { groups.append((group, end)) }
+      end += group.rowCount
+    }
+    // The footer may lie about the values, so only their pages make a vector that is much larger than the file.
+    let most: Int = max(1 << 20, 4 * footer.fileSize)
+    let stated: Int = groups.reduce(0) { min($0 + min(max($1.group.columns[leaf.leaf].valueCount, 0), most), most) }
+    let capacity: Int = positions?.count ?? stated
+    do {
+      let builder = try ParquetVectorBuilder(column, leaf, capacity: capacity, on: host.disk)
+      let decoder = try ParquetDecoder(leaf, into: builder, file, size: footer.fileSize)
+      try (positions ?? []).withUnsafeBufferPointer { all in
+        var next: Int = 0
+        for (group, firstRow) in groups {
+          let first: Int = next
+          while next < all.count, all[next] < firstRow + group.rowCount { next += 1 }
+          let own: UnsafeBufferPointer<Int>? = positions == nil ? nil : UnsafeBufferPointer(rebasing: all[first..<next])
+          try decoder.append(group, rows: own, firstRow: firstRow)
+        }
+      }
+      let vector: Vector = try decoder.finish()
+      if builder.hasEmptyStrings, leaf.listLevel == nil { observer?.note(.emptyStrings) }
+      return vector
+    } catch let damage as PageDamage {
+      throw KernelError.damagedParquet(path, damage.reason)
+    }
+  }
+
+  // MARK: DuckDB
+
+  private func fetch(_ chosen: [ParquetColumn], rows: Range<Int>) throws -> [Vector] {
+    if let failure = chosen.lazy.compactMap({ $0.libraryFailure }).first ?? Self.libraryFailure {
+      let subject: String = "the column `\(chosen[0].name)` of '\(path)' \(chosen[0].obstacle ?? "")"
+      throw KernelError(failure.kind, "\(subject), so it \(failure.text)", hint: "or select only the other columns")
+    }
+    let items: String = chosen.map(\.expression).joined(separator: ", ")
+    let range: String = "\(Self.rowNumberName) between \(rows.lowerBound) and \(rows.upperBound - 1)"
+    let isWhole: Bool = rows.count == footer.rowCount
+    let tail: String = isWhole ? ")" : ", \(Self.rowNumberName) = true) where \(range)"
+    let vectors: [Vector] = try explaining {
+      // A long read gets threads of its own, unless it is one of a query's parts.
+      let isLong: Bool = isWhole && rows.count >= 1 << 19
+      let connection: DuckDBConnection = try isLong ? DuckDBConnection(on: host) : DuckDBConnection.serial(on: host)
+      return try connection.query("select \(items) from read_parquet(\(source())\(tail)", observer: observer) {
+        $1 = chosen[$0].field
+        // The reader would drop a column that has the name of a pandas index.
+        if ArrowReader.isPandasIndex($1.name) { $1.name = "index" }
+      }
+    }
     // Some versions of DuckDB end a stream at an error without reporting it.
     guard vectors[0].count == rows.count else {
       throw KernelError.damagedParquet(path, "\(vectors[0].count) of \(rows.count) rows are there")
     }
-    return try Self.converted(vectors, chosen)
+    return vectors
   }
 
-  /// Reads the rows for which all conditions hold, of this file and then of others with the same schema.
-  /// - Parameter rows: the rows to look at, if this is the only file; nil for all.
-  /// - Returns: the number of rows of each file, and the columns; nil for more than `rowsMax` rows.
-  func read(
-    _ chosen: [ParquetColumn], and others: [ParquetReader], rows: Range<Int>?, where conditions: [String], rowsMax: Int
-  ) throws -> (rowCounts: [Int], columns: [Vector])? {
-    let items = chosen.map(\.expression) + [(others.isEmpty ? "0" : Self.fileIndexName) + "::bigint"]
-    let sources = ([self] + others).map(\.source).joined(separator: ", ")
-    let option = rows == nil ? "" : ", \(Self.rowNumberName) = true"
-    let tests = (conditions + (rows.map { [Self.condition(rows: $0)] } ?? [])).joined(separator: " and ")
-    let sql = "select \(items.joined(separator: ", ")) from read_parquet([\(sources)]\(option)) where \(tests)"
-    var vectors = try withExtendedLifetime(others) {
-      try query(sql + " limit \(rowsMax + 1)", chosen, isStreaming: false)
-    }
-    let files = vectors.removeLast()
-    guard files.count <= rowsMax else { return nil }
-    var rowCounts = [Int](repeating: 0, count: others.count + 1)
-    var last = 0
-    for row in 0..<files.count {
-      let file = files.pointer(Int.self)[row]
-      guard (last..<rowCounts.count).contains(file) else { throw KernelError(.io, "DuckDB mixes the rows of files") }
-      rowCounts[file] += 1
-      last = file
-    }
-    return (rowCounts, try Self.converted(vectors, chosen))
+  /// The error of loading DuckDB's library; nil if it is there.
+  static var libraryFailure: KernelError? {
+    do { _ = try DuckDBLibrary.shared() } catch { return KernelError(converting: error) }
+    return nil
   }
 
-  private static func condition(rows: Range<Int>) -> String {
-    "\(rowNumberName) between \(rows.lowerBound) and \(rows.upperBound - 1)"
-  }
-
-  /// - Parameter chosen: the first columns of the result.
-  private func query(_ sql: String, _ chosen: [ParquetColumn], isStreaming: Bool) throws -> [Vector] {
-    try explaining {
-      try connection.query(sql, isStreaming: isStreaming, observer: observer) { index, field in
-        if index < chosen.count { field = chosen[index].field }
-        // The reader would drop a column that has the name of a pandas index.
-        if ArrowReader.isPandasIndex(field.name) { field.name = "index" }
-      }
-    }
-  }
-
-  private static func converted(_ vectors: [Vector], _ columns: [ParquetColumn]) throws -> [Vector] {
-    try zip(vectors, columns).map { vector, column in
-      try KernelError.inColumn(column.name) { try column.converted(vector) }
-    }
-  }
+  private func source() throws -> String { DuckDBConnection.literal(try file.pathForDuckDB()) }
 
   private func explaining<Value>(_ body: () throws -> Value) throws -> Value {
     do { return try body() } catch let failure as DuckDBFailure {

@@ -1,8 +1,9 @@
 /// Reads Thrift's compact protocol, in which Parquet stores its metadata.
 ///
 /// ```swift
-/// try reader.readStruct { field, reader in
-///   if field == 3 { rowCount = try reader.integer() }
+/// var field = try reader.beginStruct()
+/// while try reader.next(&field) {
+///   if field == 3 { rowCount = try reader.integer() } else { try reader.skip() }
 /// }
 /// ```
 struct ThriftReader {
@@ -12,115 +13,121 @@ struct ThriftReader {
     case stop, yes, no, byte, i16, i32, i64, double, binary, list, set, map, structure, uuid
   }
 
-  private let bytes: [UInt8]
-  private(set) var position = 0
+  /// The caller keeps them alive.
+  private let bytes: UnsafeRawBufferPointer
+  private(set) var position: Int = 0
   /// The kind of the next value.
-  private var kind = Kind.structure
-  private var level = 0
+  private var kind: Kind = .structure
 
-  private static let levelsMax = 32
+  private static let levelsMax: Int = 32
 
-  init(_ bytes: [UInt8]) { self.bytes = bytes }
+  init(_ bytes: UnsafeRawBufferPointer) { self.bytes = bytes }
 
-  /// The value of a field that is a BOOL.
+  /// The value of a field that is a BOOL. It has no bytes, so it need not be skipped.
   var isTrue: Bool { kind == .yes }
 
-  mutating func integer() throws -> Int64 {
+  @inline(never)
+  mutating func integer() throws(Invalid) -> Int {
+    if kind == .byte { return Int(Int8(truncatingIfNeeded: try byte())) }
     guard kind == .i16 || kind == .i32 || kind == .i64 else { throw Invalid() }
     return try signed()
   }
 
-  mutating func binary() throws -> ArraySlice<UInt8> {
+  /// - Returns: the positions of the bytes.
+  @inline(never)
+  mutating func binary() throws(Invalid) -> Range<Int> {
     guard kind == .binary else { throw Invalid() }
-    return try take(try length(try unsigned()))
+    return try take(try unsigned())
   }
 
-  mutating func string() throws -> String { String(decoding: try binary(), as: UTF8.self) }
+  mutating func string() throws(Invalid) -> String {
+    String(decoding: UnsafeRawBufferPointer(rebasing: bytes[try binary()]), as: UTF8.self)
+  }
 
-  /// Calls `body` with the number of each field. A value that it does not read is skipped.
-  mutating func readStruct(_ body: (Int64, inout ThriftReader) throws -> Void) throws {
+  /// - Returns: the first argument for `next`.
+  func beginStruct() throws(Invalid) -> Int {
     guard kind == .structure else { throw Invalid() }
-    try descend()
-    defer { level -= 1 }
-    var field: Int64 = 0
-    while case let head = try byte(), head != 0 {
-      field = head >> 4 == 0 ? try signed() : field &+ Int64(head >> 4)
-      let (own, start) = (try Self.kind(head), position)
-      kind = own
-      try body(field, &self)
-      if position == start, own != .yes, own != .no { try skip(own) }
-    }
+    return 0
   }
 
-  /// Calls `body` for each element, which it has to read.
-  mutating func readList(_ body: (inout ThriftReader) throws -> Void) throws {
+  /// Moves to the next field of a struct, which the caller has to read or skip.
+  /// - Parameter field: the number of the previous field, and then that of this one.
+  /// - Returns: false at the end of the struct. The next value is then a struct again, as in a list of them.
+  @inline(never)
+  mutating func next(_ field: inout Int) throws(Invalid) -> Bool {
+    let head: UInt8 = try byte()
+    kind = head == 0 ? .structure : try Self.kind(head)
+    guard head != 0 else { return false }
+    field = head >> 4 == 0 ? try signed() : field &+ Int(head >> 4)
+    return true
+  }
+
+  /// - Returns: the number of elements, which is at most that of the remaining bytes.
+  @inline(never)
+  mutating func beginList() throws(Invalid) -> Int {
     guard kind == .list || kind == .set else { throw Invalid() }
-    try descend()
-    defer { level -= 1 }
-    let head = try byte()
-    for _ in 0..<(head >> 4 == 15 ? try length(try unsigned()) : Int(head >> 4)) {
-      kind = try Self.kind(head)
-      try body(&self)
-    }
+    let head: UInt8 = try byte()
+    let count: UInt64 = head >> 4 == 15 ? try unsigned() : UInt64(head >> 4)
+    guard count <= bytes.count - position else { throw Invalid() }
+    kind = try Self.kind(head)
+    return Int(count)
   }
 
-  /// The bytes from an earlier position up to the present one.
-  func bytes(since start: Int) -> [UInt8] { Array(bytes[start..<position]) }
-
-  private mutating func skip(_ own: Kind) throws {
-    kind = own
-    switch own {
-    case .yes, .no, .byte: _ = try byte()
+  /// Skips the value of a field.
+  @inline(never)
+  mutating func skip(level: Int = 0) throws(Invalid) {
+    guard level < Self.levelsMax else { throw Invalid() }
+    switch kind {
+    case .yes, .no: return
+    case .byte: _ = try byte()
     case .i16, .i32, .i64: _ = try unsigned()
-    case .double: _ = try take(8)
-    case .uuid: _ = try take(16)
+    case .double, .uuid: _ = try take(kind == .double ? 8 : 16)
     case .binary: _ = try binary()
-    case .list, .set: try readList { try $0.skip($0.kind) }
-    case .structure: try readStruct { _, _ in }
+    case .list, .set:
+      let count: Int = try beginList()
+      let element: Kind = kind == .yes || kind == .no ? .byte : kind
+      for _ in 0..<count {
+        kind = element
+        try skip(level: level + 1)
+      }
+    case .structure:
+      var field: Int = 0
+      while try next(&field) { try skip(level: level + 1) }
     // Parquet's metadata has no maps.
     case .stop, .map: throw Invalid()
     }
   }
 
-  private static func kind(_ head: UInt8) throws -> Kind {
+  private static func kind(_ head: UInt8) throws(Invalid) -> Kind {
     guard let kind = Kind(rawValue: head & 15) else { throw Invalid() }
     return kind
   }
 
-  private mutating func descend() throws {
-    level += 1
-    guard level <= Self.levelsMax else { throw Invalid() }
+  private mutating func take(_ count: UInt64) throws(Invalid) -> Range<Int> {
+    guard count <= bytes.count - position else { throw Invalid() }
+    position += Int(count)
+    return position - Int(count)..<position
   }
 
-  private func length(_ number: UInt64) throws -> Int {
-    guard number <= bytes.count - position else { throw Invalid() }
-    return Int(number)
-  }
-
-  private mutating func take(_ count: Int) throws -> ArraySlice<UInt8> {
-    position += try length(UInt64(count))
-    return bytes[position - count..<position]
-  }
-
-  private mutating func byte() throws -> UInt8 {
+  private mutating func byte() throws(Invalid) -> UInt8 {
     guard position < bytes.count else { throw Invalid() }
-    position += 1
-    return bytes[position - 1]
+    position &+= 1
+    return bytes[position &- 1]
   }
 
-  private mutating func unsigned() throws -> UInt64 {
+  private mutating func unsigned() throws(Invalid) -> UInt64 {
     var (number, shift): (UInt64, UInt64) = (0, 0)
     while shift < 64 {
-      let next = try byte()
-      number |= UInt64(next & 127) << shift
+      let next: UInt8 = try byte()
+      number |= UInt64(next & 127) &<< shift
       if next < 128 { return number }
-      shift += 7
+      shift &+= 7
     }
     throw Invalid()
   }
 
-  private mutating func signed() throws -> Int64 {
-    let zigzag = try unsigned()
-    return Int64(zigzag >> 1) ^ -Int64(zigzag & 1)
+  private mutating func signed() throws(Invalid) -> Int {
+    let zigzag: UInt64 = try unsigned()
+    return Int(zigzag >> 1) ^ -Int(zigzag & 1)
   }
 }
