@@ -71,7 +71,7 @@ NUMBERS = [-2.5, -0.0, 0.0, 0.1, 3.0, 1e300, float("inf"), float("nan"), None]
 
 
 def mixed(chance: random.Random, first: int, count: int) -> pa.Table:
-    """Rows whose values lie all over each file, so that only DuckDB's filter can leave them out."""
+    """Rows whose values lie all over each file, so that statistics cannot leave them out."""
 
     def some(values: Sequence[object]) -> list[object]:
         return chance.choices([*values, None], k=count)

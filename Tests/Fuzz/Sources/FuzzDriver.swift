@@ -16,11 +16,12 @@ struct FuzzDriver {
   /// fills a machine.
   private static let addressBytesMax: rlim_t = 6 << 30
 
-  /// The parsers of network input, by the names that `.ci/fuzz` takes from `WEIR_FUZZ_TARGET`.
+  /// The parsers of network input and files, by the names that `.ci/fuzz` takes from `WEIR_FUZZ_TARGET`.
   private static let parsers: [String: @Sendable ([UInt8]) -> Void] = [
     "wire-object": WireTargets.object, "wire-request": WireTargets.request, "line-protocol": RestTargets.lineProtocol,
     "websocket-frames": RestTargets.webSocketFrames, "rest-messages": RestTargets.restMessages,
     "parameters": RestTargets.parameters, "opentsdb": RestTargets.openTSDB, "prometheus": RestTargets.prometheus,
+    "parquet": ParquetTarget.read,
   ]
   private static let target = getenv("WEIR_FUZZ_TARGET").map { String(cString: $0) } ?? "script"
   /// Nil when scripts are fuzzed.

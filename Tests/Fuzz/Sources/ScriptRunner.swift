@@ -45,7 +45,7 @@ final class ScriptRunner: @unchecked Sendable {
 }
 
 /// Shows nothing, but makes the texts that would be shown.
-private final class Renderer: OutputSink {
+final class Renderer: OutputSink {
   func show(_ value: borrowing Cell, in session: SessionContext) {
     _ = ConsoleDisplay.text(value)
     _ = JSONDisplay.value(value)
