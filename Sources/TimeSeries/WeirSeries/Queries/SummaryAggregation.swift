@@ -4,8 +4,8 @@ import WeirTables
 /// Takes the partial aggregates of stretches from their stored summaries, so that a scan need not read their rows.
 ///
 /// A summary stands for the rows of its stretch if the scan reads them all, the conditions hold for them all, and they
-/// lie in one partition and one slice of windows. It does not have the row that `first`, `last`, or `max` beside a plain
-/// column chooses. The few stretches that may have such a row are therefore left to the scan.
+/// lie in one partition and one slice of windows. It does not have the row that `first`, `last`, or `max` beside a
+/// plain column chooses. The few stretches that may have such a row are therefore left to the scan.
 final class SummaryAggregation {
   /// The partial aggregates of some stretches of a segment, and their rows.
   typealias Result = (partial: PartialWindows, rows: [Range<Int>])

@@ -13,7 +13,7 @@ struct SegmentDraft {
   private static let spansMax = 64
   /// Decoding the summaries of a single block would take as long as decoding its rows.
   static let summarizedSegmentRowsMin: Int = SegmentFile.blockRows + 1
-  /// A table with fewer rows in a segment shares its summaries with its neighbours, because they would take too much room.
+  /// A table with fewer rows in a segment shares its summaries with its neighbours, which saves room.
   private static let summarizedRowsMin: Int = 64
 
   /// Writes and syncs one segment file for each span of time.
