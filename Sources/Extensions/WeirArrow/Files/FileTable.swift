@@ -31,7 +31,7 @@ extension FileParts {
 ///
 /// The engine asks for one column of one part at a time, and each read of a file has a fixed cost. So the table reads
 /// ahead the columns that it expects next, up to a limit, and forgets each column when it has handed it out.
-/// `ColumnReading` does this for files that store each column by itself.
+/// `ColumnFileScan` does this for files that store each column by itself.
 final class FileTable: SegmentedTable, KeyedPartitions, FileNaming {
   private struct Read {
     let part: Int
@@ -60,7 +60,7 @@ final class FileTable: SegmentedTable, KeyedPartitions, FileNaming {
   private let state: Mutex<State>
   /// The columns of the files that the query names.
   private let expected: [Int]
-  private let columnReading: ColumnReading?
+  private let columnScan: ColumnFileScan?
 
   /// 64 MB of doubles, or a 16th of `maxMemSize`.
   static var aheadCellsMax: Int { min(1 << 23, MemoryLimit.bytes / 128) }
@@ -72,7 +72,7 @@ final class FileTable: SegmentedTable, KeyedPartitions, FileNaming {
     paths = files.paths
     state = Mutex(State())
     expected = []
-    columnReading = ColumnReading(files, threads)
+    columnScan = ColumnFileScan(files, threads)
     // A column of the files hides a key of its name.
     let all: [String] = listed + files.paths
     let found = files.hasFolderKeys ? try FolderKeys.columns(of: all) : []
@@ -98,7 +98,7 @@ final class FileTable: SegmentedTable, KeyedPartitions, FileNaming {
     threads = table.threads
     state = Mutex(State(rowCounts: table.state.withLock { $0.rowCounts }))
     expected = columns
-    columnReading = ColumnReading(files, threads)
+    columnScan = ColumnFileScan(files, threads)
   }
 
   var count: Int { paths.count }
@@ -118,13 +118,13 @@ final class FileTable: SegmentedTable, KeyedPartitions, FileNaming {
   var takesBounds: Bool { files is any ColumnFileParts }
 
   func expecting(_ parts: [Int], columns: () -> [Int]) throws -> any PartitionView {
-    FileTable(self, expecting: columnReading == nil ? columns().filter { key($0) == nil } : [])
+    FileTable(self, expecting: columnScan == nil ? columns().filter { key($0) == nil } : [])
   }
 
   func open(_ part: Int) throws -> any PartitionRows {
     let rowCount: Int = try countRows(of: part)
-    if let columnReading {
-      return columnReading.open(part, rowCount: rowCount) { [self] in try repeatedKey($0, of: part, count: $1) }
+    if let columnScan {
+      return columnScan.open(part, rowCount: rowCount) { [self] in try repeatedKey($0, of: part, count: $1) }
     }
     if rowCount > 0 {
       state.withLock { if $0.asked[part] == nil, $0.ahead[part] == nil { $0.unread.insert(part) } }

@@ -15,7 +15,7 @@ protocol ColumnFileParts: FileParts {
 /// A query asks for the columns of its filter first, and then for the remaining rows of the others, so nothing is read
 /// before it is asked for. One exception keeps the threads busy: a query runs on one long part at a time, so a column
 /// that it has asked of two such parts is read of the next ones too.
-final class ColumnReading: Sendable {
+final class ColumnFileScan: Sendable {
   private struct Key: Hashable {
     let part: Int
     let column: Int
@@ -54,26 +54,26 @@ final class ColumnReading: Sendable {
 
   private final class Rows: PartitionRows {
     let rowCount: Int
-    private let reading: ColumnReading
+    private let scan: ColumnFileScan
     private let part: Int
     private let key: @Sendable (Int, Int) throws -> Vector?
 
-    init(_ reading: ColumnReading, part: Int, rowCount: Int, key: @escaping @Sendable (Int, Int) throws -> Vector?) {
-      self.reading = reading
+    init(_ scan: ColumnFileScan, part: Int, rowCount: Int, key: @escaping @Sendable (Int, Int) throws -> Vector?) {
+      self.scan = scan
       self.part = part
       self.rowCount = rowCount
       self.key = key
     }
 
     var keyed: KeyedRows? { nil }
-    var readsInParallel: Bool { rowCount < ColumnReading.longRowsMin }
+    var readsInParallel: Bool { rowCount < ColumnFileScan.longRowsMin }
     var sparseRowsMax: Int { Shortcut.pruning.isOn ? max(rowCount / 4, min(rowCount, 4096)) : 0 }
 
     func column(_ index: Int) throws -> Vector {
       if let values = try key(index, rowCount) { return values }
-      guard rowCount > 0 else { return reading.files.shape.columns[index].sharingHeader() }
-      reading.files.giveNotices(of: index)
-      return try readsInParallel ? reading.files.read(index, of: part, at: nil) : reading.readLong(index, of: part)
+      guard rowCount > 0 else { return scan.files.shape.columns[index].sharingHeader() }
+      scan.files.giveNotices(of: index)
+      return try readsInParallel ? scan.files.read(index, of: part, at: nil) : scan.readLong(index, of: part)
     }
 
     func column(_ index: Int, at positions: [Int]) throws -> Vector {
@@ -81,8 +81,8 @@ final class ColumnReading: Sendable {
         return try column(index).gather(positions)
       }
       if let values = try key(index, positions.count) { return values }
-      reading.files.giveNotices(of: index)
-      return try reading.take(index, of: part)?.gather(positions) ?? reading.files.read(index, of: part, at: positions)
+      scan.files.giveNotices(of: index)
+      return try scan.take(index, of: part)?.gather(positions) ?? scan.files.read(index, of: part, at: positions)
     }
 
     private func areDistinctRows(_ positions: [Int]) -> Bool {
