@@ -41,12 +41,13 @@ def names(columns: str) -> str:
 class GraphPipeline:
     """A seed gives a graph with checkpoints if `is_saved`, and otherwise the same engines by hand."""
 
-    CHECKPOINT = 'stopStreamGraph("g"); startStreamGraph("g")'
+    CHECKPOINTS = ('stopStreamGraph("g"); startStreamGraph("g")', 'takeOrcaCheckpoint("g")')
 
     def __init__(self, seed: int, is_saved: bool):
         self._chance = random.Random(seed)
         self._is_graph = is_saved
         self._graph = [NAMED, COUNTED, 'g = createStreamGraph("g").sharedDict("totals", `A`B`C, long(0 0 0))']
+        self._graph += ['g.setDeadLetterTable("failed")'] * (seed % 2)
         self._by_hand = [NAMED]
         self._count = 0
         self._has_udf = False

@@ -35,9 +35,9 @@ def start(pipeline: Pipeline) -> str:
 
 def writes(pipeline: Pipeline, chance: random.Random) -> str:
     lines = [appending(source, chance.randint(1, 5), chance.choice([1, 1, 1, 2, 3, 6])) for source in pipeline.sources]
-    # The interval of a graph is longer than a history, so a stop takes its checkpoints.
+    # The interval of a graph is longer than a history, so a stop or a request takes its checkpoints.
     if isinstance(pipeline, GraphPipeline) and chance.random() < 0.5:
-        lines.insert(chance.randint(0, len(lines)), pipeline.CHECKPOINT)
+        lines.insert(chance.randint(0, len(lines)), chance.choice(pipeline.CHECKPOINTS))
     return "\n".join(lines)
 
 

@@ -8,6 +8,11 @@ import WeirTables
 ///     try failures.isolating(windows.count) { index in try compute(index.map { [windows[$0]] } ?? windows) }
 ///     try failures.throwFirst()
 package final class MetricFailures {
+  /// The index of an item among those that were computed together, and the text of its error.
+  package typealias Dropped = (item: Int?, reason: String)
+
+  /// Each failure, for a caller that has set it; nil otherwise.
+  package var dropped: [Dropped]?
   private var first: ScriptError?
   private var count: Int = 0
 
@@ -21,8 +26,9 @@ package final class MetricFailures {
 
   /// Counts a dropped result.
   /// - Throws: an error that does not come from the values.
-  package func note(_ error: any Error) throws {
+  package func note(_ error: any Error, item: Int? = nil) throws {
     guard Self.isOfValues(error) else { throw error }
+    dropped?.append((item, ScriptError(error, at: .none).text))
     if first == nil { first = ScriptError(error, at: .none) }
     count += 1
   }
@@ -32,11 +38,11 @@ package final class MetricFailures {
   @inline(never)
   package func isolating(_ itemCount: Int, _ compute: (Int?) throws -> Void) throws {
     do { return try compute(nil) } catch {
-      guard itemCount > 1, Self.isOfValues(error) else { return try note(error) }
+      guard itemCount > 1, Self.isOfValues(error) else { return try note(error, item: 0) }
     }
     for index in 0..<itemCount {
       try Interruption.check()
-      do { try compute(index) } catch { try note(error) }
+      do { try compute(index) } catch { try note(error, item: index) }
     }
   }
 

@@ -38,7 +38,8 @@ extension RowProgram {
     for (row, group) in ids.enumerated() {
       try Interruption.check()
       let slots: ArgumentList = slots(ofRow: row, in: batch)
-      guard try run(steps, slots, BatchGroups(rowCount: 1, group: group), failures, frame) else {
+      if let error = try attempt(steps, slots, BatchGroups(rowCount: 1, group: group), frame) {
+        try failures.note(error, item: row)
         batch.failedRows.insert(row)
         places.append(-1)
         continue
@@ -63,10 +64,10 @@ extension RowProgram {
     return slots
   }
 
-  /// - Returns: false if the row fails.
-  private func run(
-    _ steps: ArraySlice<Step>, _ slots: ArgumentList, _ row: BatchGroups, _ failures: MetricFailures, _ frame: Frame
-  ) throws -> Bool {
+  /// - Returns: the error of a row that fails.
+  private func attempt(
+    _ steps: ArraySlice<Step>, _ slots: ArgumentList, _ row: BatchGroups, _ frame: Frame
+  ) throws -> (any Error)? {
     for step in steps {
       do {
         // A function may have kept the values that it computed to check the whole batch.
@@ -74,11 +75,10 @@ extension RowProgram {
         try run(step, slots, row, frame)
       } catch {
         guard step.isAtomic else { throw error }
-        try failures.note(error)
-        return false
+        return error
       }
     }
-    return true
+    return nil
   }
 }
 

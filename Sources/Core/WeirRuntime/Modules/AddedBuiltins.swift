@@ -26,7 +26,7 @@ enum AddedBuiltins {
       warmupOrcaStreamEngine addAccessControl
       """
     ),
-    (9, "getBackupStatus"),
+    (9, "resendOrcaFailedRows takeOrcaCheckpoint getBackupStatus"),
   ]
 
   static let formats: [String: UInt8] = {

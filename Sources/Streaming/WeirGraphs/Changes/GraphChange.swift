@@ -79,7 +79,20 @@ final class GraphChange {
         ancestors[step].contains($0.step) && formerAncestors[$0.former].contains(former)
           || ancestors[$0.step].contains(step) && formerAncestors[former].contains($0.former)
       }
-      losses[step] = try misfit(step, former) ?? (isReordered ? "has changed its place in the order of the steps" : nil)
+      var reason: String? = try misfit(step, former)
+      if reason != nil,
+        try plan.ignoreNewColumns(at: step, since: old.steps[former], if: { try misfit(step, former) == nil })
+      {
+        reason = nil
+      }
+      losses[step] = reason ?? (isReordered ? "has changed its place in the order of the steps" : nil)
+    }
+    // No trial shows whether the function of a sink takes new metrics, so it gets them only when it is edited.
+    for (step, former) in formerSteps where new.destinations[step] == GraphLayout.function {
+      guard new.steps[step].isCopy(of: old.steps[former]),
+        plan.hasIgnoredColumns(old.steps[former]) || ancestors[step].contains(where: { losses[$0] != nil })
+      else { continue }
+      _ = try plan.ignoreNewColumns(at: step, since: old.steps[former]) { true }
     }
     try readFormerOffsets()
     for index in new.routes.indices.reversed() { try continueRoute(index) }
@@ -291,7 +304,9 @@ final class GraphChange {
           + "dictionary of `submit` lets these steps start empty")
     }
     let emptied: [GraphStep] = lost.filter { formerSteps[$0].map(states.has) == true }.map { new.steps[$0] }
-    try warn("discards the state of", emptied, hint: "their results no longer include earlier rows", origin)
+    try warn(
+      "discards the state of", emptied,
+      hint: "all their metrics start empty, also the unchanged ones", origin)
   }
 
   /// Warns of the states that no step takes, and of the new engines that miss earlier rows.

@@ -62,7 +62,8 @@ final class GraphStates {
     let kept: [(String, Vector)] = zip(variableNames, variables.columns.dropFirst()).compactMap { name, value in
       newNames[name].map { ($0, value) }
     }
-    variables.columns = [try StringVector(kept.map(\.0))] + kept.map(\.1)
+    let marks: [Vector] = Array(variables.columns.dropFirst(1 + variableNames.count))
+    variables.columns = [try StringVector(kept.map(\.0))] + kept.map(\.1) + marks
     try variables.write(as: GraphWiring.anchorName(of: new.definition), in: directory)
   }
 }

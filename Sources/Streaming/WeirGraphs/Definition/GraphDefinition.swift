@@ -18,8 +18,8 @@ struct GraphDefinition {
   var steps: [GraphStep] = []
   var variables: [GraphArgument] = []
 
-  /// The stream tables of its steps, each once.
-  var tables: [String] { Set(steps.compactMap(\.table)).sorted() }
+  /// The stream tables of its steps and its dead-letter table, each once.
+  var tables: [String] { Set(steps.compactMap(\.declaredTable)).sorted() }
   var engineNames: [String] { steps.filter { $0.method.isEngine && !$0.name.isEmpty }.map(\.name) }
   /// Whether a later process can read all of its values.
   var isStored: Bool { !(steps.flatMap(\.arguments) + variables).contains { $0.stored.isEmpty } }

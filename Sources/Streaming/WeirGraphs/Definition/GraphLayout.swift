@@ -59,7 +59,7 @@ final class GraphLayout {
     }
   }
 
-  private static func destination(of step: GraphStep, in session: SessionContext) -> String? {
+  static func destination(of step: GraphStep, in session: SessionContext) -> String? {
     guard [.sink, .buffer].contains(step.method.role) else { return nil }
     guard step.table == nil else { return step.table }
     // The table or the function of a former definition may be gone. `GraphWiring` reports that for a new one.

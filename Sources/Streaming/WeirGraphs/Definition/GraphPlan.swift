@@ -14,6 +14,10 @@ final class GraphPlan {
   /// The fingerprints of the engines, by the indices of their steps.
   private(set) var fingerprints: [Int: StateFingerprint] = [:]
   private let columnCounts: [String: Int]
+  /// The input columns of the steps of the last run, as `readColumnCounts` has named them.
+  private let formerInputs: [String: Int]
+  /// For each side of the steps that ignore their last input columns, the number that they get. By step numbers.
+  private var inputCounts: [Int: [Int]] = [:]
   private var knownLayout: GraphLayout?
   private let session: SessionContext
   private let variables: GraphVariables = GraphVariables()
@@ -23,10 +27,14 @@ final class GraphPlan {
   /// - Parameters:
   ///   - last: the last step to plan; nil for a whole graph, which has to be complete.
   ///   - columnCounts: the numbers of columns to read of tables that may have gained others.
+  ///   - formerInputs: the `readColumnCounts` of the last run. A step that fails on further columns ignores them.
+  ///   - keepsInputs: whether that run had this definition, so that each step gets the columns that it got then.
   ///   - session: has the functions of the graph's author, and gets its variables.
   init(
-    _ definition: GraphDefinition, upTo last: Int? = nil, columnCounts: [String: Int] = [:], in session: SessionContext
+    _ definition: GraphDefinition, upTo last: Int? = nil, columnCounts: [String: Int] = [:],
+    formerInputs: [String: Int] = [:], keepsInputs: Bool = false, in session: SessionContext
   ) throws {
+    self.formerInputs = formerInputs
     self.definition = definition
     self.columnCounts = columnCounts
     self.session = session
@@ -40,11 +48,19 @@ final class GraphPlan {
     for (index, step) in definition.steps.enumerated() where index <= last ?? .max {
       try step.explaining(of: definition.name) {
         widths.append(try width(of: step, values[index]))
-        do { shapes.append(try shape(of: step, at: index)) } catch { throw advised(error, at: index) }
+        if keepsInputs, let counts = narrowerInputs(of: step, like: step) { inputCounts[step.number] = counts }
+        do { shapes.append(try shape(of: step, at: index)) } catch {
+          guard let shape = try narrowedShape(at: index) else { throw advised(error, at: index) }
+          shapes.append(shape)
+        }
       }
     }
     guard last == nil else { return }
-    guard !definition.tables.isEmpty else { throw KernelError.value("\(definition.name) has no source") }
+    let tables: [String] = definition.steps.compactMap(\.table)
+    guard !tables.isEmpty else { throw KernelError.value("\(definition.name) has no source") }
+    for step in definition.steps where step.method.role == .deadLetters && tables.contains(step.name) {
+      try step.explaining(of: definition.name) { throw KernelError.value("a step of the graph uses this table too") }
+    }
     try definition.requireNoCycle()
     for (index, step) in definition.steps.enumerated() where widths[index] != nil {
       guard !definition.steps.contains(where: { $0.inputs.contains(index) }) else { continue }
@@ -79,14 +95,90 @@ final class GraphPlan {
     return layout
   }
 
-  /// The number of columns that the graph reads of each table for which it declares none.
+  /// The number of columns that the graph reads of each table for which it declares none, and that each side of its
+  /// engines and functions gets.
   var readColumnCounts: [String: Int] {
     var counts: [String: Int] = [:]
     for (step, shape) in zip(definition.steps, shapes) where [.sourceByName, .buffer].contains(step.method.role) {
       counts[step.name] = shape?.columns.count
     }
+    for (step, values) in zip(definition.steps, values)
+    where step.method.isEngine || values["name"]?.cell.function != nil {
+      for (side, input) in step.inputs.enumerated() {
+        guard let names = shapes[input]?.names.prefix(inputCounts[step.number]?[side] ?? .max) else { continue }
+        counts[Self.inputKey(step, side)] = names.count
+        counts[Self.inputKey(step, side) + " names"] = Self.checksum(of: names)
+      }
+      if ignoresColumns(step) { counts[Self.inputKey(step, -1)] = 1 }
+    }
     return counts
   }
+
+  // MARK: Ignored columns
+
+  /// No table has such a name. The side -1 marks a step that ignores columns.
+  private static func inputKey(_ step: GraphStep, _ side: Int) -> String {
+    "\(step.method.name) \(step.number) \(side)"
+  }
+
+  private static func checksum(of names: ArraySlice<String>) -> Int {
+    names.joined(separator: "\n").lowercased().utf8.reduce(0) { $0 &* 1_000_003 &+ Int($1) }
+  }
+
+  func ignoresColumns(_ step: GraphStep) -> Bool { step.method.isNode && inputCounts[step.number] != nil }
+  func hasIgnoredColumns(_ former: GraphStep) -> Bool { formerInputs[Self.inputKey(former, -1)] != nil }
+
+  /// The numbers of the input columns of a former step; nil unless a step would get these and further ones now.
+  private func narrowerInputs(of step: GraphStep, like former: GraphStep) -> [Int]? {
+    let counts: [Int] = step.inputs.indices.compactMap { formerInputs[Self.inputKey(former, $0)] }
+    let offered: [Int] = step.inputs.compactMap { shapes[$0]?.columns.count }
+    guard counts.count == step.inputs.count, counts != offered, counts.elementsEqual(offered, by: <=) else {
+      return nil
+    }
+    for (side, input) in step.inputs.enumerated() {
+      let checksum: Int? = shapes[input].map { Self.checksum(of: $0.names.prefix(counts[side])) }
+      guard checksum == formerInputs[Self.inputKey(former, side) + " names"] else { return nil }
+    }
+    return counts
+  }
+
+  /// Tries a step that has failed with the input columns of each former step of its kind.
+  /// - Returns: its shape; nil if it fails with those too. The caller then reports the first error.
+  private func narrowedShape(at index: Int) throws -> TableSnapshot?? {
+    let step: GraphStep = definition.steps[index]
+    guard step.method.isEngine, !ignoresColumns(step) else { return nil }
+    var candidates: [[Int]] = []
+    for key in formerInputs.keys.sorted() where key.hasPrefix(step.method.name + " ") {
+      guard let number = Int(key.split(separator: " ")[1]),
+        let counts = narrowerInputs(of: step, like: GraphStep(method: step.method, number: number)),
+        !candidates.contains(counts)
+      else { continue }
+      candidates.append(counts)
+    }
+    for counts in candidates.sorted(by: { $1.lexicographicallyPrecedes($0) }) {
+      inputCounts[step.number] = counts
+      do { return .some(try shape(of: step, at: index)) } catch { try session.checkCancellation() }
+    }
+    inputCounts[step.number] = nil
+    return nil
+  }
+
+  /// Gives a step only the input columns of a former one, if it has the same results then, and `fits`.
+  /// - Returns: whether it has done so.
+  func ignoreNewColumns(at index: Int, since former: GraphStep, if fits: () throws -> Bool) throws -> Bool {
+    let step: GraphStep = definition.steps[index]
+    guard let counts = narrowerInputs(of: step, like: former) else { return false }
+    let before: ([Int]?, StateFingerprint?) = (inputCounts[step.number], fingerprints[index])
+    inputCounts[step.number] = counts
+    // A step that needs the new columns fails here, and keeps them.
+    do { if try shape(of: step, at: index)?.names == shapes[index]?.names, try fits() { return true } } catch {
+      try session.checkCancellation()
+    }
+    (inputCounts[step.number], fingerprints[index]) = before
+    return false
+  }
+
+  // MARK: Steps
 
   /// Warns of windows whose first, unfinished results would stay in a keyed table.
   func checkUpdates(_ origin: WarningOrigin) throws {
@@ -106,13 +198,13 @@ final class GraphPlan {
 
   /// The columns that a step gets on each of its sides.
   func inputs(of step: GraphStep) throws -> [TableSnapshot] {
-    try step.inputs.map { input in
+    try step.inputs.enumerated().map { side, input in
       guard let shape = shapes[input] else {
         throw KernelError(
           .value, "the function before it returns no table",
           hint: "`submit` calls it with an empty table, and takes the columns from its result")
       }
-      return shape
+      return ignoresColumns(step) ? try shape.prefix(inputCounts[step.number]?[side] ?? .max) : shape
     }
   }
 
@@ -157,14 +249,17 @@ final class GraphPlan {
       throw KernelError.value("`keyColumn` must name a column")
     }
     switch step.method.role {
-    case .variable, .graphSettings, .ruleChange: return nil
+    case .variable, .graphSettings, .ruleChange, .deadLetters: return nil
     case .timer, .sync, .localSettings: return shapes[step.inputs[0]]
     case .source: return try GraphTables.declaredShape(values, in: session)
     case .sourceByName: return try readColumns(of: GraphTables.of(session).table(step.name, in: session), step)
     case .buffer:
       guard let table = try GraphTables.of(session).find(step.name, in: session) else { return try inputs(of: step)[0] }
-      return try readColumns(of: table, step)
-    case .sink: return try inputs(of: step)[0]
+      let (own, input): (TableSnapshot, TableSnapshot) = (try table.shape(), try inputs(of: step)[0])
+      guard input.names.count > own.names.count else { return try readColumns(of: table, step) }
+      // The table has to gain the further columns.
+      return TableSnapshot(differentNames: input.names, columns: own.columns + input.columns.dropFirst(own.names.count))
+    case .sink: return try shapes[step.inputs[0]] ?? inputs(of: step)[0]
     case .parallelize:
       let input: TableSnapshot = try inputs(of: step)[0]
       _ = try Table.require(try values.strings("columnName").joined(separator: ","), in: input)

@@ -95,6 +95,8 @@ struct GraphStep {
 
   /// The full name of the stream table that it reads or writes.
   var table: String? { [.source, .sourceByName, .buffer, .sink].contains(method.role) && !name.isEmpty ? name : nil }
+  /// As `table`, and also a dead-letter table.
+  var declaredTable: String? { method.role == .deadLetters ? name : table }
   var isKeyed: Bool { arguments.contains { $0.name == "keyColumn" } }
   /// Whether the steps after it get their rows from a subscription.
   var isSubscribed: Bool { [.source, .sourceByName, .buffer].contains(method.role) }

@@ -8,6 +8,8 @@ final class StepMethod: Sendable {
     /// A shared variable, with the built-in that creates it.
     case variable(String)
     case graphSettings, localSettings
+    /// The name of the table for failed and late rows.
+    case deadLetters
     /// A call of `updateRule` or `deleteRule`, which each start repeats.
     case ruleChange
   }
@@ -26,7 +28,7 @@ final class StepMethod: Sendable {
   /// Whether it is a method of the graph, and not of a stream.
   var isOfGraph: Bool {
     switch role {
-    case .source, .sourceByName, .variable, .graphSettings, .ruleChange: true
+    case .source, .sourceByName, .variable, .graphSettings, .ruleChange, .deadLetters: true
     default: false
     }
   }
@@ -34,7 +36,7 @@ final class StepMethod: Sendable {
   /// Whether its steps are drawn and numbered.
   var isNode: Bool {
     switch role {
-    case .sync, .variable, .graphSettings, .localSettings, .ruleChange: false
+    case .sync, .variable, .graphSettings, .localSettings, .ruleChange, .deadLetters: false
     default: true
     }
   }
@@ -149,6 +151,7 @@ final class StepMethod: Sendable {
       StepMethod("sharedKeyedTable", "name, keyColumns, X, args...", .variable("keyedTable")),
       StepMethod("setConfigMap", "dict", .graphSettings),
       StepMethod("setLocalConfigOnce", "dict", .localSettings),
+      StepMethod("setDeadLetterTable", "name, [retentionMinutes=10080]", .deadLetters),
       StepMethod("updateRule", "engineName, key, rules", .ruleChange),
       StepMethod("deleteRule", "engineName, key", .ruleChange),
     ]

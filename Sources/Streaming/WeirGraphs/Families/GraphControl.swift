@@ -36,6 +36,27 @@ extension GraphCatalog {
         try board.purge(entry.name, at: session.site)
       }
     },
+    Builtin("takeOrcaCheckpoint(name)") { call in
+      var generation: Int?
+      _ = try change(call) { _, entry, session in
+        generation = try entry.running().takeCheckpoint(try StreamHub.of(session), session.host.clock)
+        guard generation == nil else { return }
+        throw KernelError(
+          .value, "the stream graph \(entry.name) has no checkpoints", hint: "submit it with `{\"enable\": true}`")
+      }
+      return .long(generation ?? 0)
+    },
+    Builtin("resendOrcaFailedRows(name, entries)") { call in
+      try change(call) { [entries = try call.table(1).snapshotForQuery()] _, entry, session in
+        let run: GraphRun = try entry.running()
+        let failure: (any Error)? = try run.resend(entries, of: entry.name, in: session)
+        // No source has these rows, so no replay would bring them back.
+        _ = try run.takeCheckpoint(try StreamHub.of(session), session.host.clock)
+        guard var error = failure.map({ ScriptError($0, at: .none) }) else { return }
+        error.hint = "all entries were sent, and the rows that have failed again have new entries"
+        throw error
+      }
+    },
     Builtin("setOrcaCheckpointConfig(name, configMap)") { call in
       try change(call) { [values = EmbeddedValue(call[1].copy())] board, known, session in
         var entry: GraphEntry = known

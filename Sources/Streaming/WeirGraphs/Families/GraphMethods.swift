@@ -170,6 +170,9 @@ enum GraphMethods {
     if case .variable = method.role, steps.contains(where: { $0.name == step.name && !$0.method.isNode }) {
       throw call.invalid(1, "is the name of another shared variable")
     }
+    if method.role == .deadLetters, steps.contains(where: { $0.method.role == .deadLetters }) {
+      throw KernelError.value("setDeadLetterTable: the graph has such a table already")
+    }
     step.number = steps.count(where: \.method.isNode)
     graph.definition.steps.append(step)
     guard method.isNode || !step.inputs.isEmpty else { return call[0].copy() }

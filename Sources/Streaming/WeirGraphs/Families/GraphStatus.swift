@@ -176,7 +176,7 @@ extension GraphCatalog {
     for entry in entries where session.controls(entry) {
       for step in entry.record.definition.steps {
         // A table belongs to the first graph that declares it, or else to the first that reads it.
-        guard let id = step.table.map(StreamNode.Kind.table.id), parts[id] == nil else { continue }
+        guard let id = step.declaredTable.map(StreamNode.Kind.table.id), parts[id] == nil else { continue }
         let isDeclaredElsewhere: Bool = entries.contains { other in
           session.controls(other)
             && other.record.definition.steps.contains { $0.table == step.name && $0.method.role != .sourceByName }
@@ -237,7 +237,7 @@ extension GraphEntry {
 
   fileprivate var semantics: String {
     let isSaved: Bool = record.settings.hasCheckpoints && record.isSaved
-    let dropsRepeats: Bool = record.definition.hasKeyedOutputs && run?.mayRepeatKeys != true
+    let dropsRepeats: Bool = record.definition.hasKeyedOutputs && run?.replay.mayRepeatKeys != true
     return isSaved && dropsRepeats ? "exactly-once" : "at-least-once"
   }
 
@@ -291,11 +291,5 @@ private enum GraphJSON {
 
   static func list(_ elements: [String]) -> String { "[" + elements.joined(separator: ",") + "]" }
 
-  static func string(_ text: String) -> String {
-    let escaped: [String] = text.unicodeScalars.map { letter in
-      guard letter.value >= 0x20 else { return "\\u" + String(0x10000 + letter.value, radix: 16).dropFirst() }
-      return (letter == "\"" || letter == "\\" ? "\\" : "") + String(letter)
-    }
-    return "\"" + escaped.joined() + "\""
-  }
+  static func string(_ text: String) -> String { RowJSON.string(text) }
 }

@@ -40,7 +40,4 @@ extension GraphRun {
     }
     return findings.isEmpty ? "ok" : findings.joined(separator: "; ")
   }
-
-  /// Whether a keyed output has got more results between two checkpoints than it can recognise in a replay.
-  var mayRepeatKeys: Bool { partHealths.contains(where: \.health.mayRepeatKeys) }
 }

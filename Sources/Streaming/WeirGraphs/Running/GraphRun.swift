@@ -15,6 +15,7 @@ final class GraphRun: @unchecked Sendable {
     let value: EmbeddedValue
     /// Its name in a drawing of the graph; empty for an engine that is not drawn.
     let label: String
+    let isJoin: Bool
   }
 
   struct Checkpoint {
@@ -27,11 +28,17 @@ final class GraphRun: @unchecked Sendable {
   }
 
   let variables: GraphVariables = GraphVariables()
+  let replay: GraphReplay = GraphReplay()
+  /// Nil for a graph without a dead-letter table.
+  var deadLetters: (name: String, log: DeadLetters)?
+  var gates: [OutputGate] { owner?.gates ?? [] }
   /// Stops the functions of the graph.
   let cancellation: Cancellation = Cancellation()
   var engines: [Engine] = []
   var subscriptions: [GraphSubscription] = []
   var writers: [TableWriter] = []
+  /// Those of later steps come first.
+  var mergers: [CopyMerger] = []
   var keyFilters: [NullKeyFilter] = []
   /// The timers by the indices of their steps.
   var timers: [Int: GraphTimer] = [:]
@@ -49,7 +56,7 @@ final class GraphRun: @unchecked Sendable {
   private static let checkpointsMax: Int = 1000
   private static let patienceMilliseconds: Int = 3000
 
-  /// The latest checkpoints of the timer, oldest first.
+  /// The latest checkpoints of the timer and of `takeOrcaCheckpoint`, oldest first.
   var checkpoints: [Checkpoint] { history.withLock { $0 } }
 
   /// Notes that the account of its owner is gone.
@@ -81,22 +88,37 @@ final class GraphRun: @unchecked Sendable {
 
   func startTimers(of graph: String, _ settings: GraphSettings, in session: SessionContext) throws {
     for timer in timers.values { try timer.start(at: session.site) }
-    guard let anchor, let pause = settings.checkpointPause else { return }
+    guard anchor != nil, let pause = settings.checkpointPause else { return }
     let hub: StreamHub = try StreamHub.of(session)
     let clock: any Clock = session.host.clock
     checkpointTimer = GraphTimer(graph, every: pause, cancellation: Cancellation()) { [weak self] in
-      let started: Int = Int(clock.localNanoseconds() / 1_000_000)
-      var generation: Int?
-      var reason: String = ""
-      // The hub reports a failure.
-      do { generation = try hub.takeCheckpoint(of: anchor.value) } catch { reason = ScriptError(error, at: .none).text }
+      // The hub and the history report a failure.
+      _ = try? self?.takeCheckpoint(hub, clock)
+    }
+    try checkpointTimer?.start(at: session.site)
+  }
+
+  /// Takes a checkpoint, waits until it is durable, and adds it to `checkpoints`.
+  /// - Returns: its generation; nil for a run without checkpoints.
+  func takeCheckpoint(_ hub: StreamHub, _ clock: any Clock) throws -> Int? {
+    guard let anchor else { return nil }
+    let started: Int = Int(clock.localNanoseconds() / 1_000_000)
+    func note(_ generation: Int?, _ error: String) {
       let ended: Int = Int(clock.localNanoseconds() / 1_000_000)
-      self?.history.withLock { history in
-        history.append(Checkpoint(generation: generation, started: started, ended: ended, error: reason))
+      history.withLock { history in
+        history.append(Checkpoint(generation: generation, started: started, ended: ended, error: error))
         if history.count > Self.checkpointsMax { history.removeFirst() }
       }
     }
-    try checkpointTimer?.start(at: session.site)
+    do {
+      let generation: Int = try hub.takeCheckpoint(of: anchor.value)
+      note(generation, "")
+      return generation
+    } catch {
+      let failure: ScriptError = ScriptError(error, at: .none)
+      if failure.kind != .interrupted { note(nil, failure.text) }
+      throw error
+    }
   }
 
   func endTimers(waits: Bool = true) {
@@ -127,10 +149,13 @@ final class GraphRun: @unchecked Sendable {
       // Without a checkpoint, no start would deliver the rows that wait behind a buffer.
       let isFlushed: Bool = subscription.isInner && anchor == nil
       watch.resume(every: Self.patienceMilliseconds * (isFlushed ? 20 : 1))
+      for merger in mergers.reversed() where isFlushed { try merger.drain() }
       for writer in writers where isFlushed && writer.name == subscription.table { try writer.drain() }
       try hub.endSubscription(subscription.topic(at: site), isFlushed: isFlushed)
     }
+    for merger in mergers.reversed() { try merger.drain() }
     try hub.drop(engines.map(\.value), from: EngineBoard.of(session))
+    for merger in mergers { merger.close() }
     for writer in writers { try writer.close() }
   }
 }

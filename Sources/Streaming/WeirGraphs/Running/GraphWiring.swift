@@ -5,14 +5,14 @@ import WeirTables
 /// Creates the tables, engines and subscriptions of a plan, with the built-ins that a script would call.
 ///
 ///     let wiring = GraphWiring(plan, run, keptSteps: [], in: session)
-///     try wiring.openTables()
+///     try wiring.openTables(growing: [])
 ///     try wiring.createEngines(savingIn: directory)
 ///     try wiring.planSubscriptions(after: [], resumes: false)
 ///     try wiring.subscribe()
 ///
-/// An engine writes straight to the next one. A fork is a broadcast engine, and `parallelize` a dispatch engine. A
-/// `TableWriter` writes each replicated table and each table of a database, and the stream tables for whose rows no
-/// checkpoint waits.
+/// An engine writes straight to the next one. A fork is a broadcast engine, `parallelize` a dispatch engine, and
+/// `sync` a `CopyMerger` if later steps need the order of time. A `TableWriter` writes each replicated table and each
+/// table of a database, and the stream tables for whose rows no checkpoint waits.
 final class GraphWiring {
   private let plan: GraphPlan
   private let run: GraphRun
@@ -23,12 +23,17 @@ final class GraphWiring {
   private let session: SessionContext
   /// For each step and each of its sides, the receivers of its parallel copies.
   private var inlets: [Int: [[EmbeddedValue]]] = [:]
+  /// For each parallel step, the mergers before the receivers of its rows.
+  private var mergers: [Int: [ObjectIdentifier: CopyMerger]] = [:]
   /// The handlers of the subscriptions of the run.
   private var handlers: [(route: GraphLayout.Route, value: EmbeddedValue)] = []
   /// The tables that did not exist before.
   private(set) var createdTables: [String] = []
   /// The tables that have more columns than the graph writes.
   private(set) var widerTables: Set<String> = []
+
+  /// The outputs that lack the last columns of their rows.
+  private var narrowTables: [(table: EmbeddedValue, step: GraphStep)] = []
 
   private var steps: [GraphStep] { plan.definition.steps }
 
@@ -75,13 +80,17 @@ final class GraphWiring {
 
   // MARK: Tables
 
-  func openTables() throws {
+  /// - Parameter formerOutputs: the names of the tables that may gain columns.
+  func openTables(growing formerOutputs: Set<String>) throws {
     let tables: GraphTables = GraphTables.of(session)
     for (index, step) in steps.enumerated() {
-      guard let name = step.table else { continue }
       try step.explaining(of: plan.definition.name) {
+        if step.method.role == .deadLetters { return try openDeadLetters(step) }
+        let formerCount: Int? = try planGrowth(at: index, among: formerOutputs)
+        guard let name = step.table else { return }
         let isWritten: Bool = !step.inputs.isEmpty
-        guard let shape = isWritten ? try plan.inputs(of: step).first : plan.shapes[index] else { return }
+        guard let whole = isWritten ? try plan.inputs(of: step).first : plan.shapes[index] else { return }
+        let shape: TableSnapshot = try whole.prefix(formerCount ?? .max)
         if step.method.role != .sourceByName, try tables.provide(step, shape, in: session) {
           createdTables.append(name)
         }
@@ -94,6 +103,61 @@ final class GraphWiring {
     }
   }
 
+  /// - Returns: the number of columns of an output that has to gain some; nil for any other step.
+  private func planGrowth(at index: Int, among formerOutputs: Set<String>) throws -> Int? {
+    let step: GraphStep = steps[index]
+    guard !formerOutputs.isEmpty, let name = try plan.layout().destinations[index], formerOutputs.contains(name),
+      let table = try step.table == nil
+        ? plan.values[index]["name"].map({ try GraphTables.destination($0, in: session) })
+        : GraphTables.of(session).find(name, in: session)
+    else { return nil }
+    let (count, rows): (Int, TableSnapshot) = (try table.shape().columns.count, try plan.inputs(of: step)[0])
+    guard count < rows.columns.count else { return nil }
+    try GraphTables.requireGrowth(of: table, to: rows)
+    narrowTables.append((table, step))
+    return count
+  }
+
+  /// Adds the new columns to the outputs. The former graph would write nulls to them.
+  func growTables() throws {
+    for (table, step) in narrowTables {
+      try step.explaining(of: plan.definition.name) {
+        try GraphTables.grow(table, to: try plan.inputs(of: step)[0], in: session)
+      }
+    }
+  }
+
+  private func openDeadLetters(_ step: GraphStep) throws {
+    guard let source = StepMethod.all["source"] else { preconditionFailure("there is no method `source`") }
+    var declaration: GraphStep = GraphStep(method: source, name: step.name, arguments: step.arguments)
+    declaration.arguments.append(try GraphArgument("asyncWrite", .bool(false), in: session))
+    if step.arguments.isEmpty {
+      declaration.arguments.append(try GraphArgument("retentionMinutes", .long(7 * 24 * 60), in: session))
+    }
+    let tables: GraphTables = GraphTables.of(session)
+    if try tables.provide(declaration, try DeadLetters.shape(), in: session) { createdTables.append(step.name) }
+    for access in [TableAccess.read, .insert] { try session.shared.require(access, to: step.name) }
+    let table: EmbeddedValue = try tables.table(step.name, in: session)
+    guard table.cell.table?.key == nil, table.cell.table?.isInRaftGroup == false else {
+      throw KernelError.value("the table must have no key, and must not be replicated")
+    }
+    let letters: DeadLetters = DeadLetters(of: plan.definition.name, to: table, in: session)
+    run.deadLetters = (step.name, letters)
+    run.owner?.deadLetters = letters
+  }
+
+  /// Puts an `OutputGate` before a table that needs one.
+  private func addGate(of table: EmbeddedValue, named name: String) throws {
+    guard run.owner?.gate(of: table) == nil else { return }
+    let hub: StreamHub = try StreamHub.of(session)
+    let request: @Sendable () -> Void = { [weak run] in
+      if let anchor = run?.anchor { hub.requestCheckpoint(of: anchor.value) }
+    }
+    let gate: OutputGate? = try OutputGate(
+      of: table, named: name, run.deadLetters?.log, requestCheckpoint: directory == nil ? nil : request)
+    if let gate { run.owner?.add(gate) }
+  }
+
   /// Whether a table that the graph writes has rows.
   var hasResults: Bool {
     steps.contains { !$0.inputs.isEmpty && $0.table.flatMap { session.shared.value($0)?.table?.endOffset } ?? 0 > 0 }
@@ -104,7 +168,8 @@ final class GraphWiring {
     let step: GraphStep = steps[index]
     let isStored: Bool = receiver.cell.segmentedTable != nil || receiver.cell.table?.isOnDisk == true
     let isDurable: Bool = step.table != nil || isStored || receiver.cell.table?.isInRaftGroup == true
-    guard isDurable, !(receiver.cell.rowTarget is TableWriter) else { return receiver }
+    let isChecked: Bool = run.owner?.gate(of: receiver) != nil
+    guard isDurable || isChecked, !(receiver.cell.rowTarget is TableWriter) else { return receiver }
     let name: String = step.table ?? GraphTables.name(of: receiver, in: session)
     // Tables without a name cannot be told apart.
     if let known = run.writers.first(where: { $0.name == name && name != GraphTables.namelessTable }) {
@@ -125,6 +190,7 @@ final class GraphWiring {
     // Without checkpoints, these offsets are stored after each batch.
     let storesOffsets: Bool = try directory == nil && plan.layout().routes.contains(where: { $0.sourceOffset == -2 })
     for (index, step) in steps.enumerated() where step.table != nil && !step.inputs.isEmpty {
+      if let table = inlets[index]?[0][0] { try addGate(of: table, named: step.name) }
       // A replicated table may be without a leader for a long time.
       guard storesOffsets || step.method.isReplicated else { continue }
       inlets[index] = try inlets[index].map { [[try writer(for: $0[0][0], of: index)]] }
@@ -133,6 +199,10 @@ final class GraphWiring {
     try BuiltColumns().during {
       for (index, step) in steps.enumerated().reversed() where step.table == nil {
         try step.explaining(of: plan.definition.name) { try create(step, at: index) }
+        guard plan.ignoresColumns(step), let sides = inlets[index] else { continue }
+        inlets[index] = zip(sides, step.inputs.compactMap { plan.shapes[$0] }).map { copies, shape in
+          copies.map { StreamHub.receiver(of: shape, for: $0) }
+        }
       }
     }
     for (index, step) in steps.enumerated() where step.method.role == .ruleChange {
@@ -143,7 +213,7 @@ final class GraphWiring {
     guard let directory else { return }
     let name: String = Self.anchorName(of: plan.definition)
     let shape: TableSnapshot = try TableSnapshot(names: ["unused"], columns: [try Vector.empty(.int)])
-    let anchor: EmbeddedValue = try SavedVariables(run.variables, of: session)
+    let anchor: EmbeddedValue = try SavedVariables(run.variables, run.replay, of: session)
       .makeEngine(name, input: shape, results: [], to: nil, savingIn: directory, in: session)
     _ = keep(anchor, name)
     run.anchor = run.engines.last
@@ -166,7 +236,8 @@ final class GraphWiring {
   private func keep(_ engine: EmbeddedValue, _ name: String, of index: Int? = nil, copy: Int? = nil) -> EmbeddedValue {
     let label: String = index.map { Self.ownName(of: steps[$0]) + (copy.map { " (\($0 + 1))" } ?? "") } ?? ""
     let step: Int? = index.flatMap { steps[$0].method.role == .parallelize ? nil : $0 }
-    run.engines.append(GraphRun.Engine(step: step, name: name, value: engine, label: label))
+    let isJoin: Bool = step.map { steps[$0].inputs.count == 2 } == true
+    run.engines.append(GraphRun.Engine(step: step, name: name, value: engine, label: label, isJoin: isJoin))
     return engine
   }
 
@@ -188,6 +259,7 @@ final class GraphWiring {
       inlets[index] = sides
     case .sink where values["name"]?.cell.function == nil:
       let table: EmbeddedValue = try storedTable(of: index, for: try plan.inputs(of: step)[0])
+      try addGate(of: table, named: GraphTables.name(of: table, in: session))
       let mayRefuse: Bool = table.cell.segmentedTable != nil || table.cell.table?.isInRaftGroup == true
       inlets[index] = [[mayRefuse ? try writer(for: table, of: index) : table]]
     case .map, .udf, .sink: inlets[index] = [try copies.map { try createFunction(step, at: index, copy: $0) }]
@@ -202,7 +274,10 @@ final class GraphWiring {
     let output: EmbeddedValue? = step.method.role == .sink ? nil : try output(of: index, copy: copy)
     let function: ScriptStep = try ScriptStep(name, plan.values[index], run.variables, in: session)
     function.isResultUsed = output != nil
-    if directory != nil, !run.variables.isEmpty { function.undo = VariableUndo(run.variables) }
+    function.undoesSingleRows = run.deadLetters != nil
+    if directory != nil || run.deadLetters != nil, !run.variables.isEmpty {
+      function.undo = VariableUndo(run.variables)
+    }
     if plan.values[index]["outputColumns"] == nil { function.resultNames = plan.shapes[index]?.names ?? [] }
     let engine: EmbeddedValue = try function.makeEngine(
       name, input: try plan.inputs(of: step)[0], results: plan.shapes[index]?.columns ?? [], to: output, in: session)
@@ -216,7 +291,8 @@ final class GraphWiring {
     let arguments: [EmbeddedValue] = [.text(name(of: step)), try .table(like: shape), .text(key), outputs]
     let dispatcher: EmbeddedValue = keep(
       try session.apply("createStreamDispatchEngine", arguments), name(of: step), of: index)
-    let keys: NullKeyFilter = NullKeyFilter(name(of: step), column: try Table.require(key, in: shape))
+    let keys: NullKeyFilter = NullKeyFilter(
+      name(of: step), column: try Table.require(key, in: shape), run.deadLetters?.log)
     run.keyFilters.append(keys)
     let filter: EmbeddedValue = try keys.makeEngine(
       name(of: step, "_keys"), input: shape, results: shape.columns, to: dispatcher, in: session)
@@ -265,13 +341,31 @@ final class GraphWiring {
     let all: [EmbeddedValue] = try plan.definition.consumers(of: index).flatMap { consumer in
       // Only an engine or a writer fills the columns that a table gains.
       try receivers(consumer, copy: copy).map {
-        steps[index].method.role == .parallelize ? try writer(for: $0, of: consumer.index) : $0
+        if let copy, let merger = try merger(of: index, before: $0, consumer) { return merger.inlet(of: copy) }
+        return steps[index].method.role == .parallelize ? try writer(for: $0, of: consumer.index) : $0
       }
     }
     guard all.count > 1, let shape = plan.shapes[index] else { return all.first }
     let name: String = name(of: steps[index], copy: copy, "_fork")
     let arguments: [EmbeddedValue] = [.text(name), try .table(like: shape), .tuple(all)]
     return keep(try session.apply("createStreamBroadcastEngine", arguments), name)
+  }
+
+  /// The merger of the copies of a step for one receiver; nil unless a step after `sync` needs the order of time.
+  private func merger(
+    of index: Int, before receiver: EmbeddedValue, _ consumer: GraphDefinition.Consumer
+  ) throws -> CopyMerger? {
+    guard consumer.isSynced, let width = plan.widths[index], width > 1, let shape = plan.shapes[index],
+      let key = receiver.cell.rowTarget.map({ ObjectIdentifier($0) })
+    else { return nil }
+    if let known = mergers[index]?[key] { return known }
+    guard let times = try plan.timeColumns(in: shape, for: consumer) else { return nil }
+    let merger: CopyMerger = try CopyMerger(
+      copyCount: width, columns: shape, times: times, to: try writer(for: receiver, of: consumer.index),
+      named: name(of: steps[index]), in: session)
+    mergers[index, default: [:]][key] = merger
+    run.mergers.append(merger)
+    return merger
   }
 
   private func requiredOutput(of index: Int, copy: Int?) throws -> EmbeddedValue {
@@ -310,7 +404,38 @@ final class GraphWiring {
     return replayed.sorted()
   }
 
+  /// Lets the outputs recognise the rows that the subscriptions will cause again.
+  /// - Parameter rereads: whether a graph without a checkpoint reads earlier rows.
+  func prepareReplay(resumes: Bool, rereads: Bool, isChanged: Bool) throws {
+    guard !run.gates.isEmpty || run.deadLetters != nil else { return }
+    let destinations: [String] = try plan.layout().destinations.compactMap(\.self)
+    var backlogs: [GraphReplay.Backlog] = []
+    for (subscription, (_, handler)) in zip(run.subscriptions, handlers) {
+      let table: Table? = session.shared.value(subscription.table)?.table
+      let end: Int = table?.endOffset ?? 0
+      let stored: Int? = resumes ? try subscription.storedOffset(in: session) : nil
+      let next: Int = stored.map { $0 + 1 } ?? max(subscription.firstOffset, 0)
+      backlogs.append(
+        GraphReplay.Backlog(
+          table: subscription.table, action: subscription.action, rowCount: max(end - next, 0),
+          buffer: destinations.contains(subscription.table) ? table : nil, end: end,
+          straightOutput: (handler.cell.rowTarget as? TableWriter)?.name))
+    }
+    let shared: [String] = destinations.filter { name in
+      destinations.count { $0 == name } > backlogs.count { $0.straightOutput == name }
+    }
+    try run.replay.begin(
+      backlogs, of: run, resumes: resumes, rereads: rereads, sharedOutputs: Set(shared), isChanged: isChanged,
+      in: session)
+  }
+
   func subscribe() throws {
+    try StreamHub.of(session).subscribeTogether(run.engines.map(\.value), merging: run.mergers, in: session) {
+      try subscribeEach()
+    }
+  }
+
+  private func subscribeEach() throws {
     for (subscription, (route, handler)) in zip(run.subscriptions, handlers).reversed() {
       try route.table.explaining(of: plan.definition.name) {
         let isStored: Bool = directory != nil || route.sourceOffset == -2
@@ -324,7 +449,7 @@ final class GraphWiring {
         for name in ["batchSize", "throttle", "timeTrigger"] {
           values[name] = EmbeddedValue(.long(route.settings["subscription." + name]))
         }
-        let columnCount: Int = plan.shapes[route.tableIndex]?.columns.count ?? .max
+        let columnCount: Int = try plan.inputs(of: steps[route.consumer.index])[route.consumer.side].columns.count
         try BuiltColumns(of: subscription.action, count: columnCount).during {
           try session.forward(values, to: "subscribeTable")
         }

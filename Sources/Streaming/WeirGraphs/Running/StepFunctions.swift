@@ -17,6 +17,8 @@ final class ScriptStep: BatchFunction {
   var resultNames: [String] = []
   /// Set where the rows of a batch that fails are passed again.
   var undo: VariableUndo?
+  /// Whether a single row that fails may come again too, from a dead-letter table.
+  var undoesSingleRows: Bool = false
   private var isRetrying: Bool = false
 
   init(_ engine: String, _ values: StepValues, _ variables: GraphVariables, in author: SessionContext) throws {
@@ -70,7 +72,7 @@ final class ScriptStep: BatchFunction {
   func results(for rows: TableSnapshot) throws -> [Vector] {
     var returned: TableSnapshot?
     if let undo {
-      try undo.attempt(savesValues: isRetrying || rows.rowCount > 1) { returned = try call(rows) }
+      try undo.attempt(savesValues: isRetrying || undoesSingleRows || rows.rowCount > 1) { returned = try call(rows) }
     } else {
       returned = try call(rows)
     }
@@ -85,9 +87,11 @@ final class ScriptStep: BatchFunction {
 final class NullKeyFilter: BatchFunction {
   let name: String
   private let column: Int
+  private let deadLetters: DeadLetters?
   private let droppedCount: Atomic<Int> = Atomic(0)
 
-  init(_ name: String, column: Int) {
+  init(_ name: String, column: Int, _ deadLetters: DeadLetters?) {
+    self.deadLetters = deadLetters
     self.name = name
     self.column = column
   }
@@ -99,6 +103,12 @@ final class NullKeyFilter: BatchFunction {
     guard keys.hasNull else { return rows.columns }
     let kept: [Int] = (0..<rows.rowCount).filter { !keys.isNull(at: $0) }
     droppedCount.add(rows.rowCount - kept.count, ordering: .relaxed)
+    if let deadLetters {
+      var lost: TableSnapshot = rows
+      try lost.keep((0..<rows.rowCount).filter { keys.isNull(at: $0) })
+      try deadLetters.write(
+        try deadLetters.entries(for: lost, of: name + "_keys", .failed, reason: "the row has no key"))
+    }
     return try rows.columns.map { try $0.gather(kept) }
   }
 }
@@ -108,20 +118,25 @@ final class UnusedResults: BatchFunction {
   func results(for rows: TableSnapshot) -> [Vector] { [] }
 }
 
-/// The member of a graph's pipeline that saves the shared variables. It gets no rows.
+/// The member of a graph's pipeline that saves the shared variables, and the marks of its outputs. It gets no rows.
 final class SavedVariables: BatchFunction {
   private let variables: GraphVariables
+  private let replay: GraphReplay
   private let session: SessionContext
 
-  init(_ variables: GraphVariables, of author: SessionContext) {
+  init(_ variables: GraphVariables, _ replay: GraphReplay, of author: SessionContext) {
+    self.replay = replay
     self.variables = variables
     session = SessionFactory.helper(of: author, output: author.output)
   }
 
   func results(for rows: TableSnapshot) -> [Vector] { [] }
-  func encode() throws -> [Vector] { try session.enterFromOutside { try variables.encode(in: session) } }
+  func encode() throws -> [Vector] {
+    try session.enterFromOutside { try variables.encode(in: session) } + replay.encode()
+  }
   func decode(_ columns: [Vector]) throws {
     try session.enterFromOutside { try variables.decode(columns, in: session) }
+    try replay.decode(Array(columns.dropFirst(1 + (columns.first?.count ?? 0))))
   }
 }
 

@@ -233,7 +233,7 @@ final class GraphBoard: SiteService, Sendable {
     }
     let entry: GraphEntry = try entry(name, for: session)
     let declared: [GraphStep] = entry.record.definition.steps.filter { $0.method.role != .sourceByName }
-    let tables: [String] = withTables ? Set(declared.compactMap(\.table)).sorted() : []
+    let tables: [String] = withTables ? Set(declared.compactMap(\.declaredTable)).sorted() : []
     for table in tables {
       try requireUnused(table, except: name)
       _ = try GraphTables.of(session).checkDrop(of: table, in: session)

@@ -92,7 +92,10 @@ final class GraphStart {
         try session.principal.acting {
           let isNarrow: Bool = !isFresh && (occasion != .submission || attempt == .formerColumns)
           let counts: [String: Int] = isNarrow ? try formerColumnCounts() : [:]
-          return try GraphPlan(entry.record.definition, columnCounts: counts, in: session)
+          let inputs: [String: Int] = isFresh ? [:] : former?.record.columnCounts ?? [:]
+          return try GraphPlan(
+            entry.record.definition, columnCounts: counts, formerInputs: inputs, keepsInputs: occasion != .submission,
+            in: session)
         }
       }
     } catch {
@@ -112,6 +115,18 @@ final class GraphStart {
       let shape: TableSnapshot? = try? caller.shared.value(name)?.table?.columnShape()
       return (shape?.columns.count ?? 0) > count
     }
+  }
+
+  /// Whether outputs may gain columns, and steps may lose states. If not, the next `Attempt` tries the former columns.
+  private var mayAdaptColumns: Bool { attempt != .allColumns || !hasReadNewColumns() }
+
+  /// The tables that the last run has written, if a changed graph may add columns to them.
+  private func growingOutputs() -> Set<String> {
+    guard occasion == .submission, !isFresh, mayAdaptColumns, let definition = former?.record.definition else {
+      return []
+    }
+    let names: Set<String> = Set(definition.steps.compactMap { GraphLayout.destination(of: $0, in: session) })
+    return names.subtracting([GraphLayout.function, GraphTables.namelessTable])
   }
 
   /// The indices of the steps that the last run had too. It has all indices only if no step was removed.
@@ -163,7 +178,7 @@ final class GraphStart {
     let change: GraphChange = try GraphChange(
       from: record, savedIn: directory, to: entry.record.definition, plan, in: session)
     if record.isSaved == isSaved { try change.resume() } else { try change.discardCheckpoint() }
-    try change.check(allowsLoss: allowsLoss && (attempt != .allColumns || !hasReadNewColumns()), origin)
+    try change.check(allowsLoss: allowsLoss && mayAdaptColumns, origin)
     guard record.isSaved == isSaved else { return nil }
     try change.warnOfOtherSteps(origin)
     return change.keepsAllNames ? nil : change
@@ -195,10 +210,14 @@ final class GraphStart {
   private func build(_ plan: GraphPlan, _ origin: WarningOrigin) throws {
     let wiring: GraphWiring = GraphWiring(plan, run, keptSteps: keptSteps(), in: session)
     self.wiring = wiring
-    try wiring.openTables()
+    try wiring.openTables(growing: growingOutputs())
     let earlier: [GraphSubscription] = try (former?.record.subscriptions ?? []).map { try $0.resolved(in: session) }
     if occasion == .submission { try plan.checkUpdates(origin) }
     let change: GraphChange? = try planChange(plan, origin)
+    guard mayAdaptColumns || !plan.definition.steps.contains(where: plan.ignoresColumns) else {
+      throw KernelError.shape("a step of \(entry.name) cannot take the columns that its tables have gained")
+    }
+    try wiring.growTables()
     try wiring.createEngines(savingIn: try prepareCheckpoint(for: change))
     let keepsOffsets: Bool = !isFresh && isSaved == former?.record.isSaved
     let replayed: [String] = try wiring.planSubscriptions(
@@ -236,6 +255,7 @@ final class GraphStart {
       try GraphBoard.of(session).save(entry, at: session.site)
       hasCommittedChange = true
     }
+    try wiring.prepareReplay(resumes: resumes, rereads: !resumes && !replayed.isEmpty, isChanged: change != nil)
     try wiring.subscribe()
     try run.startTimers(of: entry.name, entry.record.settings, in: session)
     run.hub = try StreamHub.of(session)

@@ -79,6 +79,30 @@ final class GraphTables: SiteService, Sendable {
     "(" + zip(shape.names, shape.columns).map { $0 + " " + Table.typeName($1) }.joined(separator: ", ") + ")"
   }
 
+  /// The type of a column as `addColumn` and `parseJsonTable` take it, such as `DECIMAL64(2)[]`.
+  static func declaredType(of column: Vector) -> String {
+    column.type.name + (column.type.isDecimal ? "(\(column.scale))" : "") + (column.storage == .array ? "[]" : "")
+  }
+
+  /// Checks that a table can gain the last columns of the rows.
+  static func requireGrowth(of table: EmbeddedValue, to rows: TableSnapshot) throws {
+    let own: TableSnapshot = try table.shape()
+    let problem: String = "the table has the columns \(text(of: own)), but would get \(text(of: rows))"
+    guard rows.names.map({ $0.lowercased() }).starts(with: own.names.map { $0.lowercased() }) else {
+      throw KernelError(.shape, problem, hint: "put new metrics last, and name the others like their columns")
+    }
+    guard table.cell.table?.isInRaftGroup == true else { return }
+    throw KernelError(.shape, problem, hint: "a replicated table cannot gain a column, so write to a new one")
+  }
+
+  /// Adds the last columns of the rows to a table that lacks them.
+  static func grow(_ table: EmbeddedValue, to rows: TableSnapshot, in session: SessionContext) throws {
+    let count: Int = try table.shape().columns.count
+    guard count < rows.columns.count else { return }
+    let lists: [[String]] = [Array(rows.names[count...]), rows.columns[count...].map(declaredType)]
+    try session.apply("addColumn", [table] + lists.map { EmbeddedValue(.vector(try StringVector($0))) })
+  }
+
   /// Creates the table of a step, or checks that the existing one fits.
   /// - Returns: whether the table is new.
   func provide(_ step: GraphStep, _ shape: TableSnapshot, in session: SessionContext) throws -> Bool {

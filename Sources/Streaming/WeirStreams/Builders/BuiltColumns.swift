@@ -29,15 +29,23 @@ package final class BuiltColumns: Sendable {
 extension RowTarget {
   /// Appends rows that have failed for lack of the last columns, with nulls in these.
   /// - Throws: `error` if it has another reason.
-  func appendWithNulls(_ columns: [Vector], after error: any Error) throws {
+  @discardableResult
+  func appendWithNulls(_ columns: [Vector], after error: any Error) throws -> Int {
     guard ScriptError(error, at: .none).kind == .shape, let rowCount = columns.first?.count else { throw error }
     let missing: [Vector] = try columnShape().columns.dropFirst(columns.count).map { try $0.nulls(rowCount) }
     guard !missing.isEmpty else { throw error }
-    try append(columns + missing)
+    return try append(columns + missing)
   }
 }
 
 extension StreamHub {
+  /// Returns a receiver of rows with this shape, which passes the first columns to an engine or a side of a join.
+  package static func receiver(of shape: TableSnapshot, for narrower: EmbeddedValue) -> EmbeddedValue {
+    guard let engine = narrower.cell.fedEngine else { preconditionFailure("only an engine ignores columns") }
+    let side: Int = (narrower.cell.object as? EngineInput)?.index ?? 0
+    return EmbeddedValue(EngineInput(engine, side, taking: shape).copiedForAssignment())
+  }
+
   /// The columns in the files of a persisted stream table, without rows; nil if it has no files.
   package static func storedColumns(of table: String, in session: SessionContext) throws -> TableSnapshot? {
     try PersistenceBoard.of(session).storedSchema(of: table)?.shape()

@@ -10,8 +10,6 @@ package struct PartHealth {
   package var isBlocked: Bool = false
   /// Whether results are missing that a restart computes again. No checkpoint is taken until then.
   package var needsRestart: Bool = false
-  /// Whether a keyed output has forgotten keys that a replay would write again.
-  package var mayRepeatKeys: Bool = false
 
   /// - Precondition: called under the monitor.
   fileprivate init(of node: PipelineNode) {
@@ -27,7 +25,6 @@ extension StreamHub {
     guard let engine = value.cell.engine else { return nil }
     var health: PartHealth = monitor.withLock { PartHealth(of: engine.pipelineNode) }
     health.lateRowCount = engine.lateRowCount.load(ordering: .relaxed)
-    health.mayRepeatKeys = engine.pipelineNode.outputs.checkKeys()
     return health
   }
 
@@ -42,9 +39,7 @@ extension StreamHub {
   }
 
   package func health(of writer: TableWriter) -> PartHealth {
-    var health: PartHealth = monitor.withLock { PartHealth(of: writer.lane.pipelineNode) }
-    health.mayRepeatKeys = writer.lane.pipelineNode.outputs.checkKeys()
-    return health
+    monitor.withLock { PartHealth(of: writer.lane.pipelineNode) }
   }
 
   package func lastError(of writer: TableWriter) -> String { writer.lastError.withLock { $0 } }

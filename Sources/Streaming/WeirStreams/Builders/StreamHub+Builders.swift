@@ -34,14 +34,33 @@ extension StreamHub {
   /// - Throws: the reason of its failure.
   package func takeCheckpoint(of engine: EmbeddedValue) throws -> Int {
     guard let node = engine.cell.engine?.pipelineNode else { throw KernelError.type("an engine was expected") }
+    try awaitMergedReplays(around: node)
     let count: Int = monitor.withLock { node.status.count }
     node.isDue.store(true, ordering: .relaxed)
     try awaitCheckpoints(of: node)
     return try monitor.withLock {
-      guard node.status.count > count, let record = node.record else {
+      guard node.status.count > count, node.status.error.isEmpty, let record = node.record else {
         throw KernelError(.runtime, node.status.error.isEmpty ? "the pipeline did not come to rest" : node.status.error)
       }
       return record.generation
+    }
+  }
+
+  /// Begins a checkpoint of the pipeline of an engine, on a thread of its own.
+  package func requestCheckpoint(of engine: EmbeddedValue) {
+    guard let node = engine.cell.engine?.pipelineNode else { return }
+    node.isDue.store(true, ordering: .relaxed)
+    if let run = monitor.withLock({ beginCheckpoint(of: node, for: nil) }) { performInBackground(run) }
+  }
+
+  /// The offset of the next row that a subscription handles; nil if there is no such subscription, or if a join of its
+  /// builder still holds replayed rows back.
+  package func nextOffset(ofTable table: String, action: String) -> Int? {
+    monitor.withLock {
+      guard let subscription = actions[table]?[action]?.first,
+        !replays.contains(where: { $0.engine.pipelineNode.owner === subscription.pipelineNode.owner })
+      else { return nil }
+      return subscription.progress.handled + 1
     }
   }
 

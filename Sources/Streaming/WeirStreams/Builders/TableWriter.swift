@@ -28,6 +28,7 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
   private let shape: TableSnapshot
   private let hub: StreamHub
   private let persistence: TablePersistence?
+  private let gate: OutputGate?
   private let author: Principal
   /// The subscriptions whose offsets wait for rows that are not durable.
   private var paused: [SubscriptionProgress] = []
@@ -65,6 +66,7 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
     isInDatabase = table.cell.rowTarget?.segmented != nil
     nodeID = (table.cell.rowTarget?.segmented != nil ? StreamNode.Kind.sink : .table).id(name)
     persistence = try (table.cell.table ?? PersistenceBoard.of(session).table(name))?.sink as? TablePersistence
+    gate = PipelineOwner.builder?.gate(of: table)
     author = session.principal.copy()
     hub.monitor.withLock {
       hub.lanes.append(lane)
@@ -93,7 +95,7 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
       if let feeder = PipelineOutputs.member { hub.pipelines.link(feeder, to: lane.pipelineNode) }
       return (hub.isSynchronous, exchange(&crowded, with: []))
     }
-    hub.deliver(try PipelineOutputs.copies(of: columns), since: 0, to: lane)
+    hub.deliver(try PipelineOutputs.copies(of: try gate?.admit(columns) ?? columns), since: 0, to: lane)
     if isSynchronous { PostponedWaits.postpone(awaitRows) }
     for subscription in full { subscription.catchUp() }
     return rowCount
@@ -192,6 +194,9 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
     }
     attempt(writeWaitingRows)
     if !paused.isEmpty { attempt { try persistence?.makeDurable(isLarge: false) } }
+    if !paused.isEmpty, node.outputs.hasLostRows.load(ordering: .relaxed) {
+      attempt { try gate?.deadLetters?.makeDurable() }
+    }
     // The offsets are paused, so a release stores none, and cannot fail.
     for block in blocks { try? block.receipt?.release() }
     while obstacle == nil, !hasOverflowed, let progress = paused.popLast() { attempt(progress.resume) }
@@ -237,14 +242,17 @@ package final class TableWriter: HeapObject, RowTarget, StreamEndpoint, @uncheck
     }
     lastError.withLock { $0 = failure?.text ?? "" }
     if let failure, isNew { hub.notify("weir: " + failure.text) }
+    var replays: [JoinReplay] = []
     let checkpoint: CheckpointRun? = hub.monitor.withLock {
       for _ in blocks { lane.endBlock() }
+      replays = hub.endedReplays()
       lane.turn = nil
       lane.isBlocked = obstacle != nil
       hub.noteFailure(failure, as: -node.number)
       hub.monitor.wakeAll()
       return obstacle == nil ? hub.beginCheckpoint(of: node, for: blocks.last?.origin) : nil
     }
+    hub.release(replays)
     if let checkpoint { hub.perform(checkpoint, isShared: true) }
   }
 }

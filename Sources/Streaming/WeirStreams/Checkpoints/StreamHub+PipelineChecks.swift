@@ -48,7 +48,8 @@ extension StreamHub {
   func checkOutputs(of pipeline: Pipeline) {
     guard let engine = monitor.withLock({ pipeline.nodes.compactMap { $0.engine }.first { $0.snapshots != nil } })
     else { return }
-    if pipeline.nodes.count(where: { $0.outputs.checkKeys() }) > 0 {
+    // The outputs of a graph have an `OutputGate`.
+    if pipeline.nodes.count(where: { $0.owner == nil && $0.outputs.checkKeys() }) > 0 {
       engine.warn(
         .repeatedResults, "has a keyed output that holds fewer rows in memory than a restart may repeat",
         hint: "raise the `cacheSize` and `preCache` of the table, or lower `snapshotIntervalInMsgCount`")

@@ -172,4 +172,6 @@ final class EngineResults {
   /// Whether nobody else has the columns, so that rows can be added to them.
   private var isOwn = false
   let failures = MetricFailures()
+  /// Nil unless the engine's graph has a dead-letter table.
+  var rejected: RejectedRows?
 }

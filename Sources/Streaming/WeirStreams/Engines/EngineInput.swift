@@ -6,18 +6,30 @@ final class EngineInput: HeapObject, RowTarget, TextRepresentable, @unchecked Se
   // Unchecked: nothing changes.
   let engine: StreamEngine
   let index: Int
+  /// The columns that it takes, if the engine gets only the first of them.
+  private let widerShape: TableSnapshot?
+  private let ignoredCount: Int
 
-  init(_ engine: StreamEngine, _ index: Int) { (self.engine, self.index) = (engine, index) }
+  init(_ engine: StreamEngine, _ index: Int, taking widerShape: TableSnapshot? = nil) {
+    self.engine = engine
+    self.index = index
+    self.widerShape = widerShape
+    ignoredCount = widerShape.map { $0.columns.count - engine.shape(ofInput: index).columns.count } ?? 0
+  }
 
   var displayText: String { "<\(index == 0 ? "left" : "right") stream of \(engine.name)>" }
   var kind: TableKind { .regular }
 
   func copiedForAssignment() -> Cell { Cell(object: self, kind: .resource) }
-  func columnShape() throws -> TableSnapshot { engine.shape(ofInput: index) }
-  func append(_ columns: [Vector]) throws -> Int { try engine.append(columns, input: index) }
+  func columnShape() throws -> TableSnapshot { widerShape ?? engine.shape(ofInput: index) }
+
+  func append(_ columns: [Vector]) throws -> Int {
+    guard ignoredCount > 0 else { return try engine.append(columns, input: index) }
+    return try engine.append(Array(columns.prefix(engine.shape(ofInput: index).columns.count)), input: index)
+  }
 
   func appendRow(_ values: UnsafePointer<Cell>, count: Int) throws -> Int? {
-    try engine.appendRow(values, count: count, input: index)
+    try engine.appendRow(values, count: count - ignoredCount, input: index)
   }
 }
 

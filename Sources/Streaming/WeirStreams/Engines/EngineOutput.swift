@@ -25,6 +25,7 @@ final class EngineOutput {
   private let timing: Timing
   /// Whether a table gets nulls in the columns after the results; see `BuiltColumns`.
   private var fillsColumns = false
+  private var gate: OutputGate?
   var isTimed: Bool { timing != .none }
 
   /// For an engine that computes nothing.
@@ -42,6 +43,7 @@ final class EngineOutput {
     self.timing = timing
     self.table = timing == .none ? table.cell.table : nil
     fillsColumns = BuiltColumns.areKept && table.cell.fedEngine == nil
+    gate = timing == .none ? PipelineOwner.builder?.gate(of: table) : nil
     input = table.cell.fedEngine.flatMap { engine in
       table.cell.object as? EngineInput ?? (engine.engineKind.isJoin ? nil : EngineInput(engine, 0))
     }
@@ -67,6 +69,10 @@ final class EngineOutput {
 
   /// The table or engine that takes the results.
   var target: EmbeddedValue? { if case .table(let value) = receiver { value } else { nil } }
+  var feedsEngine: Bool {
+    guard let receiver = target?.cell.rowTarget else { return false }
+    return receiver is any NamedEngine || receiver is EngineInput || receiver is CopyMerger.Inlet
+  }
   var callsHandler: Bool { if case .function = receiver { true } else { false } }
 
   /// The table in memory that takes results; nil for another engine, a function, and a table that others change.
@@ -166,6 +172,7 @@ final class EngineOutput {
     on threads: (any Threads)? = nil
   ) throws {
     guard results.rowCount > 0 else { return }
+    if let gate { return try write(try gate.admit(results.columns), through: gate, of: core, on: threads) }
     if let table, PipelineOutputs.member == nil {
       do { _ = try table.append(results.columns, on: threads) } catch {
         try fill(table, with: results.columns, of: core, after: error)
@@ -186,6 +193,25 @@ final class EngineOutput {
       let slab = ArgumentSlab(count: 1)
       slab[0] = asTable ? .table(try Table(names: names, columns: columns)) : .vector(AnyVector(vectors: columns))
       _ = try session.callFromOutside(handler, slab.cells, count: 1)
+    }
+  }
+
+  /// - Precondition: the output is not timed.
+  @inline(never)
+  private func write(
+    _ columns: [Vector], through gate: OutputGate, of core: any EngineCore, on threads: (any Threads)?
+  ) throws {
+    assert(!isTimed, "an engine of a graph has a timed output")
+    guard columns.first?.count != 0 else { return }
+    do {
+      try PipelineOutputs.write(columns, to: gate.target) {
+        do { _ = try table?.append(columns, on: threads) ?? gate.target.cell.rowTarget?.append(columns) } catch {
+          try fill(gate.target.cell.rowTarget, with: columns, of: core, after: error)
+        }
+      }
+    } catch {
+      try gate.reject(columns, error)
+      throw error
     }
   }
 
@@ -216,6 +242,7 @@ final class EngineOutput {
   /// - Returns: false, with nothing done, where the receiver does not take the row as scalars.
   func append(_ row: UnsafePointer<Cell>, count: Int) throws -> Bool {
     if let input { return try input.appendRow(row, count: count) != nil }
+    if let gate, !gate.admitsScalars() { return false }
     if let table { return try table.appendRow(row, count: count) != nil }
     // A pipeline keeps the batches that a disk refuses. No table on a disk takes scalars.
     guard case .table(let value) = receiver, PipelineOutputs.member == nil else { return false }

@@ -139,8 +139,11 @@ final class SparseStateCore: EngineCore, SavedStates {
       own.isEmpty
         ? nil : try part.program.prepare(try rows.columns.map { try $0.gather(own) }, BatchGroups(rowCount: own.count))
     }
-    let values = try zip(parts, prepared).map { part, rows in
-      try rows.map { try part.program.run($0, results.failures)[0] }
+    let values: [Vector?] = try parts.indices.map { part in
+      guard let own = prepared[part] else { return nil }
+      let column: Vector = try parts[part].program.run(own, results.failures)[0]
+      try results.rejected?.addFailures(rows.columns, at: rowsOfPart[part])
+      return column
     }
     places.removeAll { prepared[$0.part]?.failedRows.contains($0.index) == true }
     let column = try resultColumns[resultColumns.count - 1].emptyLike(capacity: places.count)

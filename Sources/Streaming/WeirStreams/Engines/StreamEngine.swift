@@ -60,7 +60,17 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   let graph: PipelineGraph
   /// The tables and engines that get its results.
   let destinations: [EmbeddedValue]
+  /// The tables, engines and functions that get its results.
+  var receivers: [EmbeddedValue] {
+    var found: [EmbeddedValue] = []
+    for output in (core as? any RoutingCore)?.outputs ?? [output] {
+      if let destination = output.destination { found.append(EmbeddedValue(destination)) }
+    }
+    return found
+  }
   let lanes: [DispatchLane]
+  /// Nil unless its core is an `OrderedJoin`.
+  let joinOrder: JoinOrder?
   /// The id of its `StreamNode`.
   let nodeID: String
   /// Whether checkpoints have its states.
@@ -99,6 +109,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// Whether the core may get rows as scalars: timings count batches, and only batches are undone.
   private let takesScalars: Bool
   private let results = EngineResults()
+  /// Nil unless its graph has a dead-letter table.
+  private let rejected: RejectedRows?
   private let waits = PostponedWaits()
   let lastError = Mutex("")
   /// See `EngineCore.wakeTime`; `Int64.max` for never.
@@ -137,6 +149,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     destinations = outputs.compactMap(\.target)
     callsHandlers = outputs.contains(where: \.callsHandler)
     lanes = (core as? DispatchCore)?.lanes.flatMap { $0 } ?? []
+    joinOrder = (core as? any OrderedJoin)?.order
+    joinOrder?.feedsEngine.store(definition.output.feedsEngine, ordering: .relaxed)
     nodeID = StreamNode.Kind.engine.id(definition.name)
     // The engines of several monitors may have one name.
     isSaved = definition.snapshots != nil || definition.kind.isSavedWithPipeline && session.scope == nil
@@ -158,6 +172,10 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     takesScalars =
       Shortcut.singleRows.isOn && core.takesRows && !definition.output.isTimed
       && (!definition.origin.isFatal || definition.output.hasTypes(of: core))
+    if let letters = pipelineNode.owner?.deadLetters {
+      results.rejected = RejectedRows(of: name, inputs: inputs, results.failures, to: letters)
+    }
+    rejected = results.rejected
     super.init()
     target = self
     nextWake.store(core.wakeTime ?? .max, ordering: .relaxed)
@@ -184,10 +202,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// The engine in the graph of streams. Unlike `status`, it does not measure the states.
   func node(in session: SessionContext) throws -> StreamNode {
     var node = StreamNode(.engine, name, detail: engineKind.rawValue)
-    var receivers: [EmbeddedValue] = lanes.map(\.target)
-    for output in (core as? any RoutingCore)?.outputs ?? [output] {
-      if let destination = output.destination { receivers.append(EmbeddedValue(destination)) }
-    }
+    let receivers: [EmbeddedValue] = lanes.map(\.target) + receivers
     node.targets = Set(receivers.flatMap { StreamNode.ids(fedBy: $0.cell, in: session) }).sorted()
     (node.rows, node.lateRows) = try hold { (rowCounts.reduce(0, +), core.droppedRowCount) }
     node.checkpoints = pipelineNode.hub.monitor.withLock { pipelineNode.hub.figures(of: pipelineNode) }
@@ -275,12 +290,16 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       return try successor().append(columns, input: input, message: message, writesResults: writesResults)
     }
     try require(.insert)
-    let rows = try rows(columns, of: inputs[input])
+    let rows: TableSnapshot
+    do { rows = try self.rows(columns, of: inputs[input]) } catch {
+      if let rejected, writesResults { try author.acting { try rejected.writeMisfits(columns, input: input, error) } }
+      throw error
+    }
     guard rows.rowCount > 0 else { return 0 }
     if rows.rowCount == 1, writesResults, takesScalars, try takeScalars(of: rows, message: message) { return 1 }
     // Also before there are accounts, because a script may deny a table after its rows have come.
     lineage.absorbCurrent()
-    let mayBeQuiet = snapshots == nil && !output.isTimed
+    let mayBeQuiet = snapshots == nil && !output.isTimed && rejected == nil
     try run(rowCount: rows.rowCount, message: message, writesResults: writesResults) {
       guard mayBeQuiet, try core.takeQuietly(rows, at: clock) else { return false }
       rowCounts[input] += rows.rowCount
@@ -294,15 +313,22 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     return rows.rowCount
   }
 
-  /// Drops only the failing rows of a refused batch that a restart may replay, because a replay has other batches.
+  /// Drops only the failing rows of a refused batch that a restart may replay, because a replay has other batches. So
+  /// does an engine with a dead-letter table.
   /// - Throws: `error` for any other batch.
   @inline(never)
   private func takeOneByOne(_ rows: TableSnapshot, input: Int, _ results: EngineResults, after error: any Error) throws
   {
     // An engine that passes rows on may have delivered a part of the batch.
-    guard rows.rowCount > 1, !(core is any RoutingCore), lanes.isEmpty, MetricFailures.isOfValues(error),
-      pipelineNode.hub.monitor.withLock({ pipelineNode.pipeline?.mayReplay == true })
-    else { throw error }
+    guard !(core is any RoutingCore), lanes.isEmpty else { throw error }
+    rejected?.takeBack()
+    guard rows.rowCount > 1, MetricFailures.isOfValues(error),
+      rejected != nil || pipelineNode.hub.monitor.withLock({ pipelineNode.pipeline?.mayReplay == true })
+    else {
+      try rejected?.add(rows.columns, input: input, failedBy: error)
+      try rejected?.write()
+      throw error
+    }
     let function: (any BatchFunction)? = (core as? FunctionCore)?.function
     function?.setRetrying(true)
     defer { function?.setRetrying(false) }
@@ -312,7 +338,20 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     for index in 0..<rows.rowCount {
       try Interruption.check()
       row.columns = rows.columns.map { $0.slice(index, 1) }
-      do { try core.take(row, input: input, at: clock, results) } catch { try results.failures.note(error) }
+      try rejected?.write()
+      do { try core.take(row, input: input, at: clock, results) } catch {
+        guard let rejected, DeadLetters.records(error) else {
+          try results.failures.note(error)
+          continue
+        }
+        // An error of a device or a service would come again for each later row.
+        let isOfValues: Bool = MetricFailures.isOfValues(error)
+        let count: Int = isOfValues ? 1 : rows.rowCount - index
+        try results.failures.note(isOfValues ? error : KernelError(.runtime, ScriptError(error, at: .none).text))
+        rejected.takeBack()
+        try rejected.add(rows.columns.map { $0.slice(index, count) }, input: input, failedBy: error)
+        if count > 1 { return }
+      }
     }
   }
 
@@ -371,6 +410,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       do { outcome = try core.takeRow(values) } catch {
         // Some states may have taken the row, so no restart must replay it.
         _ = snapshots?.took(0, message: message)
+        if rejected != nil { try reject(values, error) }
         throw error
       }
       if case .refused = outcome {
@@ -385,6 +425,14 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     return isTaken
   }
 
+  @inline(never)
+  private func reject(_ values: UnsafePointer<Cell>, _ error: any Error) throws {
+    var row: SingleRow = try SingleRow(like: inputs[0])
+    try row.write(values)
+    try rejected?.add(row.batch.columns, input: 0, failedBy: error)
+    try rejected?.write()
+  }
+
   /// - Returns: false, with nothing done, for values that are not one element each.
   @inline(never)
   private func take(_ values: UnsafePointer<Cell>, input: Int, message: MessageID?) throws -> Bool {
@@ -393,7 +441,9 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       if singleRows[input] == nil { singleRows[input] = try SingleRow(like: inputs[input]) }
       try singleRows[input]?.write(values)
       guard let row = singleRows[input]?.batch else { return }
-      try core.take(row, input: input, at: clock, results)
+      do { try core.take(row, input: input, at: clock, results) } catch {
+        try takeOneByOne(row, input: input, results, after: error)
+      }
       rowCounts[input] += 1
     }
     return true
@@ -470,7 +520,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     var hasDropped = false
     var failure: (any Error)?
     try running(visits: mayReachPipeline) {
-      let checkpoint: Checkpoint? = origin.isFatal && rowCount > 0 ? try makeCheckpoint() : nil
+      let checkpoint: Checkpoint? = origin.isFatal && rowCount > 0 && rejected == nil ? try makeCheckpoint() : nil
       defer {
         let dropCount: Int = core.droppedRowCount
         if dropCount > restoredDropCount { lateRowCount.store(dropCount - restoredDropCount, ordering: .relaxed) }
@@ -483,10 +533,12 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
         results.removeAll()
         do {
           try compute(step, results)
+          try rejected?.write()
           if let checkpoint, core.droppedRowCount > checkpoint.droppedRowCount { try warnOfDroppedRows() }
           if snapshots?.took(rowCount, message: message) == true { pipelineNode.isDue.store(true, ordering: .relaxed) }
           if writesResults { try output.write(results, of: core, rowCount: rowCount, since: start, clock, on: threads) }
         } catch {
+          rejected?.takeBack()
           if let checkpoint, ErrorCause.of(error) == .warning { try restore(checkpoint) }
           throw error
         }
@@ -621,7 +673,12 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   }
 
   /// Lets the core do what is due by the clock.
-  func wake() throws { if let owner = pipelineNode.owner { try owner.acting(wakeCore) } else { try wakeCore() } }
+  func wake() throws {
+    if joinOrder?.behind.isEmpty == false { pipelineNode.hub.advanceReplays() }
+    try wakeIfDue()
+  }
+
+  func wakeIfDue() throws { if let owner = pipelineNode.owner { try owner.acting(wakeCore) } else { try wakeCore() } }
 
   private func wakeCore() throws {
     try run(rowCount: 0) { results in

@@ -17,6 +17,8 @@ package final class PipelineOwner: Sendable {
   /// The number of its writes to replicated tables that no leader has confirmed at the first attempt.
   package let waitingWriteCount: Atomic<Int> = Atomic(0)
 
+  private let outputs: Mutex<(deadLetters: DeadLetters?, gates: [OutputGate])> = Mutex((nil, []))
+
   package init(of session: SessionContext) {
     user = StreamOwner(of: session)
     cancellation = session.cancellation
@@ -36,6 +38,21 @@ package final class PipelineOwner: Sendable {
 
   /// Whether the results of the calling task wait in memory if a table refuses them.
   package static var keepsRefusedRows: Bool { RetriedWrite.current != nil || PipelineOutputs.member != nil }
+
+  /// Set before the graph creates its engines.
+  package var deadLetters: DeadLetters? {
+    get { outputs.withLock { $0.deadLetters } }
+    set { outputs.withLock { $0.deadLetters = newValue } }
+  }
+
+  package var gates: [OutputGate] { outputs.withLock { $0.gates } }
+
+  /// Called before the graph creates an engine or a writer for that table.
+  package func add(_ gate: OutputGate) { outputs.withLock { $0.gates.append(gate) } }
+
+  package func gate(of target: EmbeddedValue) -> OutputGate? {
+    gates.first { $0.target.cell.rowTarget === target.cell.rowTarget }
+  }
 
   package func acting(_ body: () throws -> Void) throws { try Self.current.withValue(self, body) }
 

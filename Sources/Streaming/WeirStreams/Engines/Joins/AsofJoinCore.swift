@@ -5,7 +5,10 @@ import WeirTables
 /// Joins each left row with the last right row of its group that is not later.
 ///
 /// A left row waits until a later right row has come, because before that a better one may come.
-final class AsofJoinCore: SavedCore {
+///
+/// With `delayedTime`, the results depend on the order between the inputs. While stored rows are replayed, the join
+/// therefore ignores the rows beyond a `Horizon`, as if they had not come yet.
+final class AsofJoinCore: SavedCore, OrderedJoin {
   struct Options {
     /// How much later, in the unit of the time column, the next left rows of a group may be before a row waits no
     /// longer; nil where it waits for ever.
@@ -26,10 +29,20 @@ final class AsofJoinCore: SavedCore {
     var rightStarts = GroupValues<Int>()
   }
 
+  /// The part of the rows that may release others during a replay.
+  private struct Horizon {
+    /// Left rows and right rows count before these times.
+    var left = Int64.max
+    var right = Int64.max
+    /// The timer would have released the left rows before this time, if the rows had come at their own pace.
+    var expired = Int64.min
+  }
+
   let resultColumns: [Vector]
   let metricCount: Int
   let leadingColumnCount: Int
   private(set) var droppedRowCount = 0
+  let order = JoinOrder()
   private let tables: JoinTables
   private let options: Options
   private let metrics: PairMetrics
@@ -40,6 +53,12 @@ final class AsofJoinCore: SavedCore {
   private var newestRight = Int64.min
   /// Whether there are left rows of a former run, which begin to wait anew.
   private var hasOldRows = false
+  /// Whether rows of any queue may be due when no horizon holds them back any more.
+  private var isHoldingBack = false
+  /// The time of the next look at a replay that holds rows back; nil for none.
+  private var pollTime: Int64?
+  /// The rows that have come during a replay since all queues were visited.
+  private var unvisitedRowCount = 0
 
   /// - Parameter tables: both with a time column.
   init(_ metrics: [CodeObject], of tables: JoinTables, _ options: Options, in session: SessionContext) throws {
@@ -74,16 +93,22 @@ final class AsofJoinCore: SavedCore {
     try sides[input].append(batch.rows, to: places, groups: batch.groups, times: batch.times)
     let newest = newestRight
     if input == 1 { newestRight = batch.times.reduce(newest, max) }
+    order.note(batch.times, input: input)
+    let behind: JoinOrder.Inputs = order.behind
+    let isReplay: Bool = !behind.isEmpty || isHoldingBack
     do {
-      let due = due(in: sides[0].distinct(batch.groups.map(queue)))
-      try give(due, results)
+      let touched: [Int] = sides[0].distinct(batch.groups.map(queue))
+      let due = isReplay && timeouts != nil ? dueInReplay(touched, behind, rowCount: batch.count) : due(in: touched)
+      try give(due, inReplay: isReplay, results)
       finish(due)
+      if isReplay, timeouts != nil { holdBack(!behind.isEmpty, clock) }
     } catch {
       sides[input].takeBack(places)
       newestRight = newest
       throw error
     }
     droppedRowCount += rows.rowCount - batch.count
+    try results.rejected?.addLate(rows.columns, at: batch.lateRows, input: input)
     if input == 0 || hasOldRows { plan(hasOldRows ? Array(sides[0].queues.indices) : places, clock) }
     hasOldRows = false
   }
@@ -106,18 +131,19 @@ final class AsofJoinCore: SavedCore {
     (newestRight, droppedRowCount) = (numbers[0], Int(numbers[1]))
     timeouts?.keep(rowsOf: sides[0])
     hasOldRows = true
+    isHoldingBack = timeouts != nil && !due(in: Array(sides[0].queues.indices)).left.isEmpty
   }
 
   /// The queue of the left rows of a group.
   private func queue(_ group: Int) -> Int { options.sortsByTime ? 0 : group }
 
   /// - Parameter forced: for each queue up to which time rows wait no longer.
-  private func due(in places: [Int], forced: [Int: Int64] = [:]) -> Due {
+  private func due(in places: [Int], forced: [Int: Int64] = [:], within horizon: Horizon? = nil) -> Due {
     var due = Due()
     for place in places {
       let queue = sides[0].queues[place]
       var index = queue.first
-      while index < queue.count, isDue(queue, index, forced[place]) {
+      while index < queue.count, isDue(queue, index, forced[place], horizon) {
         let entry = queue.entries[index]
         let candidates = sides[1].queues[entry.group]
         let end = candidates.end(through: entry.time)
@@ -131,16 +157,28 @@ final class AsofJoinCore: SavedCore {
     return due
   }
 
-  private func isDue(_ queue: JoinSide.Queue, _ index: Int, _ forced: Int64?) -> Bool {
+  private func isDue(_ queue: JoinSide.Queue, _ index: Int, _ forced: Int64?, _ horizon: Horizon?) -> Bool {
     let time = queue.entries[index].time
+    if let horizon, let delay = options.delayedTime {
+      if time < horizon.expired || time <= forced ?? .min { return true }
+      if sides[1].queues[queue.entries[index].group].lastTime(before: horizon.right) > time { return true }
+      return queue.lastTime(before: horizon.left) > time.clampedSum(delay)
+    }
     let newest = options.sortsByTime ? newestRight : sides[1].queues[queue.entries[index].group].lastTime ?? .min
     if newest > time || time <= forced ?? .min { return true }
     guard let delay = options.delayedTime, let last = queue.lastTime else { return false }
     return last - time > delay
   }
 
-  private func give(_ due: Due, _ results: EngineResults) throws {
+  private func give(_ due: Due, inReplay isReplay: Bool, _ results: EngineResults) throws {
     guard !due.left.isEmpty else { return }
+    var due = due
+    if due.leftEnds.count > 1, order.sorts(inReplay: isReplay),
+      let positions = try sides[0].timeOrder(of: due.left, column: tables.sides[0].time)
+    {
+      due.left = positions.map { due.left[$0] }
+      due.right = positions.map { due.right[$0] }
+    }
     let left = ChosenRows(columns: sides[0].columns, rows: due.left)
     let right = ChosenRows(columns: sides[1].columns, rows: due.right)
     let leading = (tables.sides[0].time.map { [$0] } ?? []) + tables.sides[0].keys
@@ -153,10 +191,65 @@ final class AsofJoinCore: SavedCore {
     for (group, index) in due.rightStarts.entries { sides[1].drop(before: index, in: group) }
   }
 
+  // MARK: Replays
+
+  /// - Parameters:
+  ///   - touched: the queues of a batch.
+  ///   - rowCount: of that batch; nil for a timer.
+  @inline(never)
+  private func dueInReplay(
+    _ touched: [Int], _ behind: JoinOrder.Inputs, rowCount: Int?, forced: [Int: Int64] = [:]
+  ) -> Due {
+    var horizon = Horizon()
+    let isSorted: Bool = order.sorts(inReplay: true)
+    if behind.contains(.right) { horizon.left = newestRight }
+    // A table needs only the right values. An engine also needs the order in which a live feed releases the rows.
+    if isSorted {
+      if behind.contains(.left) { horizon.left = min(horizon.left, order.newest(0)) }
+      horizon.right = horizon.left
+      let now: Int64 = behind.isEmpty ? max(order.newest(0), newestRight) : horizon.left
+      let unit: Int64 = max(tables.timeColumn().type.nanosecondsPerUnit, 1)
+      if let timeouts { horizon.expired = now.clampedDifference(timeouts.nanoseconds / unit) }
+    }
+    // A moving horizon concerns all queues. Small batches share a visit of them.
+    unvisitedRowCount += rowCount ?? sides[0].queues.count
+    guard behind.isEmpty || unvisitedRowCount * 4 >= sides[0].queues.count else {
+      return due(in: isSorted ? [] : touched, within: horizon)
+    }
+    unvisitedRowCount = 0
+    return due(in: Array(sides[0].queues.indices), forced: forced, within: horizon)
+  }
+
+  private func holdBack(_ isHolding: Bool, _ clock: any Clock) {
+    if isHoldingBack, !isHolding, order.sorts(inReplay: true) { ageTimers(clock) }
+    isHoldingBack = isHolding
+    pollTime = isHolding ? clock.monotonicNanoseconds() + JoinOrder.pollNanoseconds : nil
+  }
+
+  /// Leaves each row only the time that it would still have to wait in a live feed.
+  private func ageTimers(_ clock: any Clock) {
+    var places: [Int] = []
+    var times: [Int64] = []
+    for (place, queue) in sides[0].queues.enumerated() {
+      for index in queue.indices {
+        places.append(place)
+        times.append(queue.entries[index].time)
+      }
+    }
+    timeouts = timeouts.map { JoinTimeouts(nanoseconds: $0.nanoseconds) }
+    let now: Int64 = clock.monotonicNanoseconds()
+    let newest: Int64 = max(order.newest(0), newestRight)
+    let unit: Int64 = tables.timeColumn().type.nanosecondsPerUnit
+    for index in JoinOrder.positions(of: times) ?? Array(times.indices) {
+      let age: Int64 = max(newest.clampedDifference(times[index]), 0).clampedProduct(unit)
+      timeouts?.add(places[index], through: times[index], now: now.clampedDifference(age))
+    }
+  }
+
   // MARK: Time
 
   var usesClock: Bool { timeouts != nil }
-  var wakeTime: Int64? { timeouts?.next }
+  var wakeTime: Int64? { pollTime.map { order.behind.isEmpty ? 0 : $0 } ?? timeouts?.next }
 
   func resumeTimers(at clock: any Clock) {
     plan(Array(sides[0].queues.indices), clock)
@@ -173,10 +266,18 @@ final class AsofJoinCore: SavedCore {
   }
 
   func wake(at clock: any Clock, _ results: EngineResults) throws {
-    guard let expired = timeouts?.takeExpired(now: clock.monotonicNanoseconds()) else { return }
-    let due = due(in: expired.keys.sorted(), forced: expired)
+    let behind: JoinOrder.Inputs = order.behind
+    let isReplay: Bool = !behind.isEmpty || isHoldingBack
+    // The timers wait for the end of a replay.
+    let expired: [Int: Int64] = behind.isEmpty ? timeouts?.takeExpired(now: clock.monotonicNanoseconds()) ?? [:] : [:]
+    let due =
+      isReplay
+      ? dueInReplay([], behind, rowCount: nil, forced: expired) : due(in: expired.keys.sorted(), forced: expired)
     // Rows whose metrics fail are gone, so that they do not fail again and again.
-    defer { finish(due) }
-    try give(due, results)
+    defer {
+      finish(due)
+      holdBack(!behind.isEmpty, clock)
+    }
+    try give(due, inReplay: isReplay, results)
   }
 }

@@ -6,7 +6,7 @@ import WeirTables
 ///
 /// A row that finds its like is given out at once and not kept. Any other is kept for what comes by the other input,
 /// in the place of an older one with the same key and time.
-final class EquiJoinCore: SavedCore {
+final class EquiJoinCore: SavedCore, OrderedJoin {
   struct Options {
     /// Rows may be kept up to this number, whatever their age.
     var garbageSize: Int
@@ -27,6 +27,7 @@ final class EquiJoinCore: SavedCore {
   let resultColumns: [Vector]
   let metricCount: Int
   let leadingColumnCount: Int
+  let order = JoinOrder()
   private let tables: JoinTables
   private let options: Options
   private let metrics: PairMetrics
@@ -60,9 +61,10 @@ final class EquiJoinCore: SavedCore {
   var groupCount: Int { groups.count }
 
   func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws {
-    for side in caches.indices { try removeOldRows(side) }
+    for side in caches.indices { try removeOldRows(side, results) }
     try removeSpareGroups()
     let batch = try JoinBatch(rows, groups: try groups.ids(of: rows, input: input), time: tables.sides[input].time)
+    order.note(batch.times, input: input)
     // The rows of the batch that have a match, and the entries of their matches.
     var joined: (own: [Int], entries: [Int]) = ([], [])
     var waiting = MomentIndex()
@@ -155,12 +157,16 @@ final class EquiJoinCore: SavedCore {
   }
 
   /// Removes rows that have met others, and rows that are too old to meet any, when there are many.
-  private func removeOldRows(_ side: Int) throws {
+  private func removeOldRows(_ side: Int, _ results: EngineResults) throws {
     guard caches[side].rows.count > max(options.garbageSize, 2 * caches[side].leftCount) else { return }
     let oldest = caches.map { $0.newestTime.clampedDifference(options.maxDelayedTime) }
     var kept = caches[side].index.entries.filter { !$0.isJoined && $0.time >= oldest[1 - side] }
-    if case let excess = kept.count - max(options.garbageSize, Self.backlogRowsMax), excess > 0 {
+    let excess: Int = kept.count - max(options.garbageSize, Self.backlogRowsMax)
+    if excess > 0, !order.behind.contains(.at(1 - side)) {
       let recent = kept[..<excess].filter { $0.time >= oldest[side] }
+      try results.rejected?.addLate(
+        caches[side].rows.columns, at: kept[..<excess].filter { $0.time < oldest[side] }.map(\.row), input: side,
+        reason: "the row has waited too long for the other side")
       kept.replaceSubrange(..<excess, with: recent)
       droppedRowCount += excess - recent.count
     }

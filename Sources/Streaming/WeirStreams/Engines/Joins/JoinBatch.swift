@@ -8,6 +8,9 @@ struct JoinBatch {
   /// The time of each row, in the unit of its column; 0 for a join without times.
   private(set) var times: [Int64]
 
+  /// The indices that the rows had which `keepTimely` has removed.
+  private(set) var lateRows: [Int] = []
+
   var count: Int { groups.count }
 
   init(_ rows: TableSnapshot, groups: [Int], time: Int?) throws {
@@ -45,6 +48,7 @@ struct JoinBatch {
       if !isAscending { latest[queue] = times[row] }
       return true
     }
+    if timely.count < count { lateRows = Set(times.indices).subtracting(timely).sorted() }
     try keep(timely)
   }
 }

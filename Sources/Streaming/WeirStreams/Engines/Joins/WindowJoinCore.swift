@@ -6,7 +6,7 @@ import WeirTables
 /// Joins each left row with the right rows of its group in a window around its time.
 ///
 /// A left row waits until a right row has come that lies behind its window.
-final class WindowJoinCore: SavedCore {
+final class WindowJoinCore: SavedCore, OrderedJoin {
   enum Window {
     /// From the time of the left row, in the unit of the time column. Both ends belong to the window.
     case span(from: Int64, to: Int64)
@@ -55,6 +55,7 @@ final class WindowJoinCore: SavedCore {
   let metricCount: Int
   let leadingColumnCount: Int
   private(set) var droppedRowCount = 0
+  let order = JoinOrder()
   private let tables: JoinTables
   private let options: Options
   private let program: WindowJoinProgram
@@ -125,6 +126,7 @@ final class WindowJoinCore: SavedCore {
     if !options.usesSystemTime { try batch.keepTimely(for: sides[input], in: input == 0 ? queue : { $0 }) }
     let places = input == 0 ? batch.groups.map(queue) : batch.groups
     try sides[input].append(batch.rows, to: places, groups: batch.groups, times: batch.times)
+    order.note(batch.times, input: input)
     let newest = newestRight
     if input == 1 { newestRight = batch.times.reduce(newest, max) }
     do {
@@ -138,6 +140,7 @@ final class WindowJoinCore: SavedCore {
       throw error
     }
     droppedRowCount += rows.rowCount - batch.count
+    try results.rejected?.addLate(rows.columns, at: batch.lateRows, input: input)
     if input == 0 || hasOldRows { plan(hasOldRows ? Array(sides[0].queues.indices) : places, clock) }
     if input == 1 { purge(clock) }
     hasOldRows = false
@@ -271,12 +274,21 @@ final class WindowJoinCore: SavedCore {
 
   private func give(_ due: Due, _ results: EngineResults) throws {
     guard !due.left.isEmpty else { return }
+    var due = due
+    if due.leftEnds.count > 1, order.sorts(inReplay: !order.behind.isEmpty),
+      let positions = try sides[0].timeOrder(of: due.left, column: tables.sides[0].time)
+    {
+      due.left = positions.map { due.left[$0] }
+      due.groups = positions.map { due.groups[$0] }
+      due.windows = positions.map { due.windows[$0] }
+    }
     try results.failures.isolating(due.left.count) { index in
       guard let index else { return try compute(due, results) }
       var one = due
       (one.left, one.groups, one.windows) = ([due.left[index]], [due.groups[index]], [due.windows[index]])
       try compute(one, results)
     }
+    try results.rejected?.addFailures(sides[0].columns, at: due.left)
   }
 
   private func compute(_ due: Due, _ results: EngineResults) throws {
@@ -375,6 +387,11 @@ final class WindowJoinCore: SavedCore {
   }
 
   func wake(at clock: any Clock, _ results: EngineResults) throws {
+    // The right rows that a replay has yet to bring are not missing.
+    guard options.usesSystemTime || !order.behind.contains(.right) else {
+      timeouts?.suspendedUntil = clock.monotonicNanoseconds() + JoinOrder.pollNanoseconds
+      return
+    }
     guard let expired = timeouts?.takeExpired(now: clock.monotonicNanoseconds()) else { return }
     let due = due(in: expired.keys.sorted(), forced: expired)
     // Rows whose metrics fail are gone, so that they do not fail again and again.
@@ -386,7 +403,7 @@ final class WindowJoinCore: SavedCore {
   private func purge(_ clock: any Clock) {
     guard let interval = options.purgeInterval, case .span(let from, let to) = options.window else { return }
     let now = clock.monotonicNanoseconds()
-    guard now >= nextPurge else { return }
+    guard now >= nextPurge, !order.behind.contains(.left) else { return }
     nextPurge = now.clampedSum(Int64(interval).clampedProduct(1_000_000_000))
     let oldest = newestRight.clampedSum(-options.maxDelayedTime).clampedSum(from - to)
     let silent = sides[1].queues.indices.filter { group in

@@ -93,6 +93,7 @@ final class AnomalyCore: SavedCore {
     var ids: [Int]
     /// Rows that are not late.
     var kept: [Int] = []
+    var late: [Int] = []
     /// For each row of the batch how many windows were closed up to it.
     var closedCounts: [Int] = []
     var closed = ClosedWindows(spans: [1])
@@ -123,7 +124,9 @@ final class AnomalyCore: SavedCore {
   private func close(_ batch: inout Batch, _ states: WindowStates, _ failures: MetricFailures) throws {
     var slots: [Int32] = []
     for (row, time) in batch.times.enumerated() {
+      let droppedCount: Int = states.windows.droppedCount
       let slot = states.windows.slot(for: time, of: batch.ids[row])
+      if states.windows.droppedCount != droppedCount { batch.late.append(row) }
       if slot != 0 { batch.kept.append(row) }
       slots.append(slot)
       batch.closedCounts.append(states.windows.closed.count)
@@ -155,7 +158,10 @@ final class AnomalyCore: SavedCore {
 
   private func output(_ batch: Batch, _ rows: TableSnapshot, _ results: EngineResults) throws {
     let ofWindows = try windowConditions(batch, results.failures)
+    try results.rejected?.addFailedResults()
     let (ofRows, hasWindow) = try rowConditions(batch, rows, results.failures)
+    try results.rejected?.addFailures(rows.columns, at: batch.kept)
+    try results.rejected?.addLate(rows.columns, at: batch.late)
     var found = Anomalies()
     var window = 0
     var place = 0

@@ -180,6 +180,7 @@ final class CrossSectionalCore: SavedCore {
       || (state.held.first.map { new.time > state.latestTime && new.time < $0.time } ?? false)
     {
       droppedRowCount += new.range.count
+      try results.rejected?.addLate(new.rows.columns, at: Array(new.range))
       return
     }
     if new.time > state.latestTime, state.isPending {

@@ -49,6 +49,8 @@ final class WindowCore: SavedCore {
   private let quietTimeColumn: Int?
   /// The result of `assignSlots` for a batch that `takeQuietly` has left to `take`.
   private var urgentRow: Int?
+  /// The rows of the batch that `assignSlots` has dropped.
+  private var lateRows: [Int] = []
   let usesClock: Bool
   private let ids = PlainMemory<Int32>()
   private let slots = PlainMemory<Int32>()
@@ -107,11 +109,13 @@ final class WindowCore: SavedCore {
     let assigned = urgentRow.take()
     if assigned == nil { try prepare(rows, clock) }
     try states.change(rows) { try add(rows.rowCount, urgent: assigned, results) }
+    try results.rejected?.addLate(rows.columns, at: lateRows)
     if usesClock { resumeTimers(at: clock) }
   }
 
   /// Reads the time and finds the group of each row.
   private func prepare(_ rows: TableSnapshot, _ clock: any Clock) throws {
+    if !lateRows.isEmpty { lateRows = [] }
     if definition.purgeInterval != nil { try purge(at: clock) }
     if windows.hasForgotten { try keep((0..<windows.groups.count).filter { windows.groups[$0].lastTime != .min }) }
     readTimes(rows, clock)
@@ -207,7 +211,9 @@ final class WindowCore: SavedCore {
         row &+= 1
       }
       guard row < count else { break }
+      let droppedCount: Int = windows.droppedCount
       slots[row] = windows.slot(for: times[row], of: Int(ids[row]))
+      if windows.droppedCount != droppedCount { lateRows.append(row) }
       if windows.isUrgent { break }
       row += 1
     }
@@ -219,15 +225,24 @@ final class WindowCore: SavedCore {
     try states.add(rows, to: slots.base + rows.lowerBound)
     guard windows.closed.count > 0 else { return }
     try results.failures.isolating(windows.closed.count) { try results.add(try columns(of: windows.closed.only($0))) }
+    if let rejected = results.rejected, rejected.hasFailures {
+      let names: [String] = ["time"] + keyColumns.map { shape.names[$0] }
+      try rejected.addFailedResults(names: names, try leadingColumns(of: windows.closed))
+    }
     windows.removeClosed()
   }
 
-  private func columns(of closed: ClosedWindows) throws -> [Vector] {
+  private func leadingColumns(of closed: ClosedWindows) throws -> [Vector] {
     var columns: [Vector] = []
     columns.reserveCapacity(1 + keyColumns.count + metricCount)
     let shown = closed.numbers.map { windows.shownTime(of: $0) }
     columns.append(try WindowTimes.column(shown, definition.times?.type ?? .timestamp))
     for key in groups.keys { columns.append(try key.gather(closed.groups)) }
+    return columns
+  }
+
+  private func columns(of closed: ClosedWindows) throws -> [Vector] {
+    var columns: [Vector] = try leadingColumns(of: closed)
     // Fills remember values, so they follow when no metric can fail any more.
     for ((values, places), fills) in zip(try metrics.indices.map { try values(of: $0, closed) }, fills) {
       guard let places else {

@@ -1,0 +1,128 @@
+import Synchronization
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+/// Writes the failed and late rows of a stream graph to a persisted stream table, one entry for each row.
+///
+///     let letters = DeadLetters(of: "orca_graph.bars", to: table, in: session)
+///     try letters.write(try letters.entries(for: rows, of: "bars_map_1", .failed, reason: "no zero"))
+///
+/// A checkpoint syncs the table like any other output. The entries that a replay would add again are `expected`.
+package final class DeadLetters: Sendable {
+  package enum Kind: String {
+    /// An input row that a step has failed on, or that a table has rejected.
+    case failed
+    case late
+    /// A result that could not be computed, such as that of a window. It has no single input row.
+    case result
+  }
+
+  /// An entry of an earlier run that the replay has not reached.
+  private struct Expected {
+    let offset: Int
+    let step: String
+    let reason: String
+  }
+
+  package static let columnNames: [String] = ["time", "graph", "step", "kind", "reason", "row"]
+  private static let columnTypes: [ElementType] = [.timestamp, .symbol, .symbol, .symbol, .string, .string]
+
+  package let table: EmbeddedValue
+  private let graph: String
+  private let clock: any Clock
+  /// By the JSON of their rows, newest first.
+  private let expected: Mutex<[String: [Expected]]> = Mutex([:])
+  private let mayBeRenamed: Atomic<Bool> = Atomic(false)
+
+  package init(of graph: String, to table: EmbeddedValue, in session: SessionContext) {
+    self.graph = graph
+    self.table = table
+    clock = session.host.clock
+  }
+
+  package static func shape() throws -> TableSnapshot {
+    try TableSnapshot(names: columnNames, columns: columnTypes.map { try Vector.empty($0) })
+  }
+
+  /// Whether the rows of an error are lost. After an interruption or a full disk, a restart replays them.
+  static func records(_ error: any Error) -> Bool {
+    ScriptError(error, at: .none).kind != .interrupted
+      && !(PipelineOutputs.mayHaveLostResults(error) && PipelineOutputs.member != nil)
+  }
+
+  // MARK: Writing
+
+  /// Returns the columns of the entries for those rows that no earlier run has recorded.
+  package func entries(for rows: TableSnapshot, of step: String, _ kind: Kind, reason: String) throws -> [Vector] {
+    var texts: [String] = []
+    // A result without columns has one entry.
+    for row in 0..<(rows.columns.first?.count ?? 1) {
+      let text: String = RowJSON.object(row, of: rows)
+      if !takeExpected(text, step: step, reason: reason) { texts.append(text) }
+    }
+    let now: Int64 = clock.localNanoseconds() / 1_000_000
+    var columns: [Vector] = [try Vector.repeating(.integer(now, .timestamp), count: texts.count)]
+    for value in [graph, step, kind.rawValue, reason] {
+      columns.append(try Vector.repeating(.string(value), count: texts.count))
+    }
+    return columns + [try StringVector(texts)]
+  }
+
+  /// In a pipeline, entries that the disk refuses wait like results, and hold the next checkpoint back.
+  package func write(_ entries: [Vector]) throws {
+    guard entries.first?.count ?? 0 > 0, let target = table.cell.rowTarget else { return }
+    try PipelineOutputs.write(entries, to: table) {
+      do { try target.append(entries) } catch { try target.appendWithNulls(entries, after: error) }
+    }
+  }
+
+  /// Syncs the table, for an offset that is stored without a checkpoint.
+  func makeDurable() throws { try (table.cell.table?.sink as? TablePersistence)?.makeDurable(isLarge: false) }
+
+  // MARK: Replay
+
+  /// Reads the entries of this graph that a replay may add again.
+  /// - Parameters:
+  ///   - offset: that of the first entry since the checkpoint.
+  ///   - earlier: the `expectedOffsets` of the checkpoint.
+  ///   - limits: for some steps, the number of rows that they get again.
+  ///   - isChanged: whether the steps may have other names now.
+  package func expect(
+    from offset: Int, and earlier: [Int], limits: [String: Int], isChanged: Bool, in session: SessionContext
+  ) throws {
+    guard let stream = table.cell.table else { return }
+    let listed: Set<Int> = Set(earlier)
+    var found: [(row: String, entry: Expected)] = []
+    _ = try stream.readRetainedRows(from: earlier.min() ?? offset, in: session) { first, columns in
+      for index in 0..<columns[0].count where first + index >= offset || listed.contains(first + index) {
+        guard columns[1].text(at: index) == graph else { continue }
+        let entry: Expected = Expected(
+          offset: first + index, step: columns[2].text(at: index), reason: columns[4].text(at: index))
+        found.append((columns[5].text(at: index), entry))
+      }
+    }
+    var left: [String: Int] = limits
+    var all: [String: [Expected]] = [:]
+    for (row, entry) in found.reversed() where left[entry.step] != 0 {
+      left[entry.step]? -= 1
+      all[row, default: []].append(entry)
+    }
+    mayBeRenamed.store(isChanged, ordering: .relaxed)
+    expected.withLock { $0 = all }
+  }
+
+  package var expectedOffsets: [Int] { expected.withLock { $0.values.flatMap { $0.map(\.offset) } } }
+
+  package func endReplay() { expected.withLock { $0 = [:] } }
+
+  private func takeExpected(_ row: String, step: String, reason: String) -> Bool {
+    expected.withLock { all in
+      var index: Int? = all[row]?.lastIndex { $0.step == step }
+      if index == nil, mayBeRenamed.load(ordering: .relaxed) { index = all[row]?.lastIndex { $0.reason == reason } }
+      guard let index else { return false }
+      all[row]?.remove(at: index)
+      return true
+    }
+  }
+}

@@ -1,0 +1,172 @@
+"""After kills, a graph's small keyed tables and its dead-letter table have each row once, and it can gain metrics."""
+
+import json
+import random
+import time
+from collections import Counter
+
+import pytest
+
+from process import Process
+from running import seeds
+
+FUNCTIONS = """def checked(rows) {
+  if (any(rows.v == 13)) throw "unlucky"
+  return rows
+}
+def feed(first, times, values) {
+  appendOrcaStreamTable(`ticks, table(long(first + til(size(times))) as id, long(times) as time, long(values) as v))
+}"""
+# The least cache that a table takes.
+CACHE = 1000
+
+
+class Model:
+    """A function that fails on 13, a running total behind a small keyed buffer, a count of it, and a window."""
+
+    def __init__(self, chance: random.Random):
+        self.chance, self.rows, self.clock = chance, [], 0
+        # The number of rows at each gain of a metric.
+        self.gains: list[int] = []
+        self.maps = 0
+        self.is_queued = chance.choice(["true", "false"])
+        self.table = chance.choice(["keyed%s(`%s, `id", "latestKeyed%s(`%s, `id, `id2"])
+
+    def script(self, option: str = "") -> str:
+        def table(kind: str, name: str) -> str:
+            return f"{self.table % (kind, name)}, cacheSize={CACHE}, asyncWrite={self.is_queued})"
+
+        metrics = "".join(f", v + {i} as m{i}" for i in range(len(self.gains)))
+        return f"""{FUNCTIONS}
+        g = createStreamGraph("g").setDeadLetterTable("failed")
+        ticks = g.source(`ticks, `id`time`v, [LONG, LONG, LONG], asyncWrite=false)
+        out = ticks.keyedSink(`copies, `id, cacheSize={CACHE})
+        good = ticks{".map(t -> t)" * self.maps}.map(checked)
+        out = good.map(t -> select timestamp(time) as time, v from t).timeSeriesEngine(1, 1, <sum(v)>, `time)
+        out = good.reactiveStateEngine(<[id, timestamp(id) as id2, cumsum(v) as total{metrics}]>)
+          .{table("Buffer", "totals")}
+          .reactiveStateEngine(<[id, id2, cumcount(total) as n]>).{table("Sink", "counts")}
+        g.submit({{"enable": true{option}}})"""
+
+    def batch(self, count: int) -> tuple[str, list[tuple[int, int, int]]]:
+        """Late rows are alike, so that equal entries occur."""
+        times, values = [], []
+        for _ in range(count):
+            self.clock += 1
+            is_late = self.chance.random() < 3 / (count + 8)
+            times.append(-5 if is_late else self.clock)
+            values.append(13 if self.chance.random() < 0.5 / (count + 1) and count < CACHE else 1)
+        first = len(self.rows)
+        return f"feed({first}, {times}, {values})", list(zip(range(first, first + count), times, values, strict=True))
+
+    def check(self, weir: Process) -> None:
+        good = [row for row in self.rows if row[2] != 13]
+        since = [row for row in good if row[0] >= max(self.gains, default=0)]
+        newest, entries = -9, Counter()
+        for row in self.rows:
+            if row[2] == 13:
+                entries["failed", row[0]] += 1
+            elif row[1] < newest:
+                entries["late", 1] += 1
+            else:
+                newest = row[1]
+        sizes = "each(name -> getPersistenceMeta(objByName('orca_table.' + name)).totalSize, `copies`totals`counts)"
+        story = "\n".join(line[:200] for text in weir.script for line in text.splitlines())
+        assert run(weir, f"flushStreaming()\n{sizes}") == [len(self.rows), len(good), len(good)], story
+        assert run(weir, "exec last(n) from orca_table.counts") == len(good), story
+        assert run(weir, "exec last(total) from orca_table.totals") == len(since), story
+        if self.gains:
+            column = f"m{len(self.gains) - 1}"
+            assert (
+                run(weir, f"exec count(*) from orca_table.totals where isNull({column}) != (id < {self.gains[-1]})")
+                == 0
+            )
+        stored = [(kind, json.loads(row)) for kind, row in run(weir, "select kind, row from orca_table.failed")]
+        assert Counter((kind, row.get("id", row["v"])) for kind, row in stored) == entries, story
+        assert run(weir, "getStreamGraphMeta().semantics[0]") == "exactly-once"
+
+
+def run(weir: Process, text: str):
+    (answer,) = weir.run(text)
+    assert not answer.error, "\n".join([answer.error, *(text[:2000] for text in weir.script)])
+    return answer.data if answer.values else None
+
+
+def test_a_checkpoint_on_request_and_a_batch_larger_than_the_cache() -> None:
+    """The rows of a warm-up are in no source, so only the checkpoint has them."""
+    script = f"""g = createStreamGraph("g").setDeadLetterTable("failed")
+    ticks = g.source(`ticks, [`id], [INT], asyncWrite=false)
+    out = ticks.reactiveStateEngine(<[id, cumcount(id) as n]>).setEngineName(`counter)
+      .keyedSink(`counts, `id, cacheSize={CACHE}, asyncWrite=false)
+    out = ticks.parallelize(`id, 1).sync()
+    g.submit({{"enable": true}})"""
+    with Process() as weir:
+        run(weir, f'{script}\nwarmupOrcaStreamEngine(`counter, table(1 2 as id)); takeOrcaCheckpoint("g")')
+        run(weir, "appendOrcaStreamTable(`ticks, table(1..2500 join NULL as id)); flushStreaming()")
+        weir.restart(kill=True)
+        run(weir, f"{script}\nappendOrcaStreamTable(`ticks, table([0] as id)); flushStreaming()")
+        assert run(weir, "getPersistenceMeta(orca_table.counts).totalSize") == 2502
+        assert run(weir, "exec last(n) from orca_table.counts") == 2503
+        assert run(weir, "exec row from orca_table.failed") == ['{"id":null}']
+
+
+@pytest.mark.optimised
+@pytest.mark.parametrize("seed", seeds(12))
+def test_outputs_after_kills(seed: int) -> None:
+    chance = random.Random(f"outputs {seed}")
+    model = Model(chance)
+    with Process() as weir:
+
+        def feed(count: int) -> None:
+            text, rows = model.batch(count)
+            run(weir, text)
+            model.rows += rows
+
+        run(weir, model.script())
+        for _ in range(5):
+            for _ in range(chance.randint(1, 3)):
+                feed(chance.choice([1, 1, 5, 40, 3 * CACHE]))
+                if chance.random() < 0.25:
+                    run(weir, 'takeOrcaCheckpoint("g")')
+            event = chance.choice(["kill", "kill at work", "kill in the replay", "kill and add a map", "gain", "exit"])
+            if event == "kill at work":
+                text, rows = model.batch(2 * CACHE)
+                run(weir, f"def write() {{ {text} }}\nsubmitJob(`write, `write, write)")
+                time.sleep(chance.random() * 0.05)
+            if event == "gain":
+                run(weir, 'flushStreaming(); stopStreamGraph("g")')
+                model.gains.append(len(model.rows))
+                run(weir, model.script(', "allowNonRestoredState": true'))
+            weir.restart(kill=event != "exit")
+            if event == "kill in the replay":
+                run(weir, 'def begin() { startStreamGraph("g"); takeOrcaCheckpoint("g") }\nsubmitJob(`b, `b, begin)')
+                time.sleep(chance.random() * 0.2)
+                weir.restart(kill=True)
+            model.maps += event == "kill and add a map"
+            run(weir, model.script())
+            if event == "kill at work" and run(weir, "exec last(id) from orca_table.ticks") == rows[-1][0]:
+                model.rows += rows
+            model.clock += 1
+            run(weir, f"feed({len(model.rows)}, [{model.clock}], [1])")
+            model.rows.append((len(model.rows), model.clock, 1))
+            model.check(weir)
+
+
+@pytest.mark.optimised
+def test_a_replicated_output_drops_a_replay_longer_than_its_cache() -> None:
+    graph = """g = createStreamGraph("g")
+    g.source(`ticks, [`id], [INT], asyncWrite=false).reactiveStateEngine(<[id, cumcount(id) as n]>)
+      .haKeyedSink(`counts, `id, 2, 100000)
+    g.submit({"enable": true})"""
+    settings = '{streamingHAMode: "raft", streamingRaftGroups: "2:NODE1:NODE2:NODE3"}'
+    with Process() as weir:
+
+        def on_node(text: str):
+            return run(weir, f"answer = runScriptOnNode(`NODE1, {json.dumps(text)})\nadvanceSimTime(3s)\nanswer")
+
+        run(weir, f"cluster = createSimCluster(3, {settings}, seed=3)\nadvanceSimTime(5s)")
+        on_node(f"{graph}\nappendOrcaStreamTable(`ticks, table(1..120000 as id)); 0")
+        run(weir, "crashDataNode(`NODE1); startDataNode(`NODE1); advanceSimTime(8s)")
+        on_node(f"{graph}\nappendOrcaStreamTable(`ticks, table([120001] as id)); 0")
+        assert on_node("getPersistenceMeta(orca_table.counts).totalSize") == 120001
+        assert on_node("exec last(n) from orca_table.counts") == 120001
