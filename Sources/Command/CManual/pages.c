@@ -99,6 +99,9 @@ static const WeirManualPage pages[] = {
   {"graphs", (const unsigned char[]){
 #embed "../../../docs/graphs.md" suffix(, 0)
   }},
+  {"changing-graphs", (const unsigned char[]){
+#embed "../../../docs/changing-graphs.md" suffix(, 0)
+  }},
   {"checkpoints", (const unsigned char[]){
 #embed "../../../docs/checkpoints.md" suffix(, 0)
   }},
