@@ -1,6 +1,8 @@
+import WeirBuiltins
 import WeirHost
 import WeirQueries
 import WeirRuntime
+import WeirSyntax
 import WeirTables
 
 /// The built-in functions of the module `parquet`.
@@ -14,16 +16,14 @@ package enum ParquetCatalog {
   }
 
   package static let declarations: [Builtin] = [
-    Builtin("parquet::loadParquet(fileName, [schema], [columnsToLoad])") { call in
-      try naming(call) {
-        let file = try ParquetArguments(call)
-        var (names, columns) = try file.columns(call)
-        if !call.has(2) || call[2].isVoid { call.session.site.notifyOnce(file.indexNotices(besides: columns)) }
-        for index in columns.indices { call.session.arrowTimes.apply(to: &columns[index].field, column: names[index]) }
-        let vectors = try file.reader.read(columns, rows: 0..<file.footer.rowCount, isWhole: true)
-        return .table(try Table(names: names, columns: vectors))
-      }
+    Builtin("parquet::loadParquet" + loadParameters) { call in try load(call) },
+    Builtin(
+      "parquet::loadParquetEx(dbHandle, tableName, [partitionColumns], fileName, [schema], [columnsToLoad], "
+        + "[startRowGroup], [rowGroupNum], [transform])"
+    ) { call in
+      try naming(call) { try loadIntoDatabase(call) }
     },
+    Builtin("parquet::parquetDS(fileName, [schema])") { call in try naming(call) { try dataSources(call) } },
     Builtin("parquet::extractParquetSchema(fileName)") { call in
       try naming(call) {
         let file = try ParquetArguments(call)
@@ -33,27 +33,80 @@ package enum ParquetCatalog {
       }
     },
     Builtin("parquet::saveParquet(table, fileName, [compressMethod])") { call in
-      let method = try call.string(2, default: "").lowercased()
-      guard
-        let compression = ParquetWriter.compressions.first(where: { $0 == method || ["", "none"].contains(method) })
-      else { throw call.invalid(2, "must be \"snappy\", \"gzip\", \"zstd\" or \"lz4\", got '\(method)'") }
+      let method: String = try call.string(2, default: "").lowercased()
+      guard let codec: ParquetCodec = codecs[method] else {
+        throw call.invalid(2, "must be \"snappy\", \"gzip\", \"zstd\" or \"lz4\", got '\(method)'")
+      }
       let spilled = call[0].spilledResult
       let table = try spilled == nil ? call.table(0).snapshot : nil
       let path = try call.string(1)
       guard table?.columns.isEmpty != true else { throw call.invalid(0, "must have a column") }
       return try naming(call) {
-        try ParquetWriter.write(
-          partCount: spilled?.partCount ?? 1, to: try call.session.dataFile(path), compression: compression,
-          in: call.session
+        let file: DataFile = try call.session.dataFile(path)
+        let writer = try ParquetWriter(
+          partCount: spilled?.partCount ?? 1, codec: codec, threads: call.session.host.threads
         ) {
           try table ?? TableSnapshot(names: spilled?.names ?? [], columns: spilled?.part($0) ?? [])
         }
+        try UserFile(file.path, on: file.disk).replace(writer.write)
         return .missing
       }
     }.takingParts(0),
     plugInFunction("loadPlugin(filePath)"),
     plugInFunction("installPlugin(pluginName, [pluginVersion], [pluginServerAddr])"),
   ]
+
+  private static let loadParameters = "(fileName, [schema], [columnsToLoad], [startRowGroup], [rowGroupNum])"
+  private static let codecs: [String: ParquetCodec] = [
+    "": .none, "none": .none, "uncompressed": .none, "snappy": .snappy, "gzip": .gzip, "zstd": .zstd, "lz4": .lz4Raw,
+  ]
+
+  /// - Parameter held: the file, if the caller has resolved its name.
+  private static func load(_ call: borrowing Call, _ held: DataFile? = nil) throws -> Cell {
+    try naming(call) {
+      let file = try ParquetArguments(call, held)
+      let (names, columns) = try file.columnsToRead(call)
+      return .table(try Table(names: names, columns: try file.read(columns, groups: try file.groups(call))))
+    }
+  }
+
+  /// Reads one row group at a time, and passes each one to `transform`, as the vendor's plug-in does.
+  private static func loadIntoDatabase(_ call: borrowing Call) throws -> Cell {
+    guard call[0].databaseHandle != nil else { throw call.expected(0, "a database") }
+    _ = try call.string(1)
+    let transform: Function? = call.has(8) && !call[8].isVoid ? try call.function(8) : nil
+    let file = try ParquetArguments(call)
+    let (names, columns) = try file.columnsToRead(call)
+    let groups: Range<Int> = try file.groups(call)
+    return try DatabaseLoading.parts(call, count: max(groups.count, 1)) { [session = call.session] index in
+      let rows = try Table(names: names, columns: try file.read(columns, groups: groups.dropFirst(index).prefix(1)))
+      guard let transform else { return rows.snapshot }
+      let made: Cell = try FunctionCall.apply(transform, session, .table(rows))
+      guard let table = made.table else {
+        throw KernelError.value("`transform` must give a table, got \(ValueDescription.short(made))")
+      }
+      return table.snapshot
+    }
+  }
+
+  /// A data source for each row group, which calls `loadParquet`.
+  private static func dataSources(_ call: borrowing Call) throws -> Cell {
+    let source: DataFile = try call.session.dataFile(try call.string(0))
+    let file = try ParquetArguments(call, source)
+    _ = try file.columnsToRead(call)
+    // The sources share the download of a URL. A local file is opened with the rights of the session that loads it.
+    let held: DataFile? = source.disk is any URLDisk ? source : nil
+    let loader = BuiltinFunction(Builtin("parquet::loadParquet" + loadParameters) { call in try load(call, held) })
+    func embedded(_ value: consuming Cell) -> Expression { Expression(.embedded(EmbeddedValue(value))) }
+    let schema: Cell = call.has(1) && !call[1].isVoid ? .table(Table(try call.table(1).snapshot)) : .void
+    let first: [Expression] = [embedded(.string(source.path)), embedded(schema), embedded(.void)]
+    var sources: [DataSource] = []
+    for group in file.footer.rowGroups.indices {
+      let arguments: [Argument] = (first + [embedded(.int(group)), embedded(.int(1))]).map { Argument(value: $0) }
+      sources.append(DataSource(CodeObject(.expression(Expression(.call(embedded(.function(loader)), arguments))))))
+    }
+    return .vector(DataSourceArguments.tuple(sources))
+  }
 
   private static let plugIns =
     "\"parquet\", \"feather\", \"Backtest\", \"odbc\", \"mysql\", \"mqtt\", \"httpClient\" and \"signal\""
@@ -87,8 +140,8 @@ package enum ParquetCatalog {
   }
 }
 
-/// The arguments of `loadParquet`: the file, `schema` and `columnsToLoad`.
-private struct ParquetArguments {
+/// The arguments of `loadParquet`, which follow each other in the other functions too.
+private final class ParquetArguments {
   let reader: ParquetReader
   let footer: ParquetFooter
   /// The columns of the file, without an unnamed index of pandas.
@@ -97,16 +150,55 @@ private struct ParquetArguments {
   /// The disk of a remote session refuses the files of time zones.
   private let zoneDisk: any Disk
 
-  init(_ call: borrowing Call) throws {
+  /// The index of the argument `fileName`.
+  private let first: Int
+
+  /// - Parameter held: the file, if the caller has resolved its name.
+  init(_ call: borrowing Call, _ held: DataFile? = nil) throws {
+    first = call.index(of: "fileName")
     let host = call.session.site.host
-    let file: DataFile = try call.session.dataFile(try call.string(0))
-    reader = try ParquetReader(file.path, on: file.disk, DuckDBConnection(on: host), call.session.importObserver)
-    footer = try ParquetFooter(reader.file, path: reader.path)
-    var all = ParquetColumn.all(of: footer, try reader.fields(footer))
+    let file: DataFile = try held ?? call.session.dataFile(try call.string(first))
+    reader = try ParquetReader(file.path, on: file.disk, host, call.session.importObserver)
+    footer = reader.footer
+    var all: [ParquetColumn] = try reader.columns()
     for index in all.indices where all[index].hasFarTimestamps(in: footer) { all[index].field.milliseconds = .exact }
     shown = all.filter { !ArrowReader.isPandasIndex($0.name) }
     hidden = all.filter { ArrowReader.isPandasIndex($0.name) }
     zoneDisk = host.disk
+  }
+
+  /// The row groups that `startRowGroup` and `rowGroupNum` select.
+  func groups(_ call: borrowing Call) throws -> Range<Int> {
+    let all: Range<Int> = footer.rowGroups.indices
+    let start: Int = try integer(call, first + 3) ?? 0
+    guard start == 0 || all.contains(start) else {
+      throw call.invalid(first + 3, "must be one of the \(all.count) row groups, which count from 0, got \(start)")
+    }
+    let count: Int = try integer(call, first + 4) ?? .max
+    guard count > 0 else { throw call.invalid(first + 4, "must be positive, got \(count)") }
+    return start..<start + min(count, all.count - start)
+  }
+
+  private func integer(_ call: borrowing Call, _ index: Int) throws -> Int? {
+    guard call.has(index), !call[index].isVoid else { return nil }
+    guard call[index].isScalar, call[index].elementType.category == .integral else {
+      throw call.expected(index, "an integer")
+    }
+    return call[index].isNull ? nil : try call.int(index)
+  }
+
+  func read(_ columns: [ParquetColumn], groups: Range<Int>) throws -> [Vector] {
+    let start: Int = footer.rowGroups[..<groups.lowerBound].reduce(0) { $0 + $1.rowCount }
+    let count: Int = footer.rowGroups[groups].reduce(0) { $0 + $1.rowCount }
+    return try reader.read(columns, rows: start..<start + count)
+  }
+
+  /// As `columns`, with the time zone of the session. Gives the notices about them.
+  func columnsToRead(_ call: borrowing Call) throws -> ([String], [ParquetColumn]) {
+    var (names, read) = try columns(call)
+    if !call.has(first + 2) || call[first + 2].isVoid { call.session.site.notifyOnce(indexNotices(besides: read)) }
+    for index in read.indices { call.session.arrowTimes.apply(to: &read[index].field, column: names[index]) }
+    return (names, read)
   }
 
   /// Nil when Weir has no type for a column. That error is reported when the column is read.
@@ -115,7 +207,7 @@ private struct ParquetArguments {
   }
 
   /// A notice for each unnamed index that is not read, unless it has integers, which only number the rows.
-  func indexNotices(besides read: [ParquetColumn]) -> [String] {
+  private func indexNotices(besides read: [ParquetColumn]) -> [String] {
     hidden.filter { column in
       !read.contains { $0.name == column.name } && !["CHAR", "SHORT", "INT", "LONG"].contains(typeName(of: column))
     }
@@ -127,11 +219,11 @@ private struct ParquetArguments {
   /// The columns to read, and their names in the result. A schema whose names are all in the file chooses by name;
   /// another one has a row for each column that is read, or for each column of the file. An unnamed index of pandas
   /// is read only where it is named.
-  func columns(_ call: borrowing Call) throws -> ([String], [ParquetColumn]) {
+  private func columns(_ call: borrowing Call) throws -> ([String], [ParquetColumn]) {
     let columns = shown + hidden
     let listed = try indices(call)
     var chosen = listed ?? Array(shown.indices)
-    var rows = try call.columnTypes(1)
+    var rows = try call.columnTypes(first + 1)
     if let given = rows {
       let named = given.compactMap { row in columns.firstIndex { $0.name == row.name } }
       let tops = topIndices
@@ -146,7 +238,7 @@ private struct ParquetArguments {
         guard hasStructRows || given.count >= shown.count(where: \.isStored), given.count <= shown.count,
           places.allSatisfy(given.indices.contains), !hasStructRows || Set(places).count == places.count
         else {
-          throw call.invalid(1, "has \(given.count) rows, but \(chosen.count) columns are read")
+          throw call.invalid(first + 1, "has \(given.count) rows, but \(chosen.count) columns are read")
         }
         rows = places.map { given[$0] }
       }
@@ -155,7 +247,7 @@ private struct ParquetArguments {
     var read = chosen.map { columns[$0] }
     for (index, row) in (rows ?? []).enumerated() {
       guard let type = TypeDesignator.read(named: row.type), type.type.category != .other else {
-        throw call.invalid(1, "has no type for the column `\(row.name)`: '\(row.type)'")
+        throw call.invalid(first + 1, "has no type for the column `\(row.name)`: '\(row.type)'")
       }
       read[index].request(type)
     }
@@ -176,14 +268,14 @@ private struct ParquetArguments {
 
   /// The indices among all columns. The index or name of a struct stands for all its fields.
   private func indices(_ call: borrowing Call) throws -> [Int]? {
-    guard call.has(2), !call[2].isVoid else { return nil }
-    let (wanted, columns, tops) = (try call.vectorOrScalar(2), shown + hidden, topIndices)
+    guard call.has(first + 2), !call[first + 2].isVoid else { return nil }
+    let (wanted, columns, tops) = (try call.vectorOrScalar(first + 2), shown + hidden, topIndices)
     return try (0..<wanted.count).flatMap { row -> [Int] in
       let text = wanted.text(at: row)
       if wanted.type.isLiteral, let index = columns.firstIndex(where: { $0.name == text }) { return [index] }
       let numbered = Int(text).flatMap { tops.indices.contains($0) ? tops[$0] : nil }
       guard let top = wanted.type.isLiteral ? footer.nodes.firstIndex(where: { $0.name == text }) : numbered else {
-        throw call.invalid(2, "has '\(text)', which is not among the \(tops.count) columns of the file")
+        throw call.invalid(first + 2, "has '\(text)', which is not among the \(tops.count) columns of the file")
       }
       return columns.indices.filter { columns[$0].topIndex == top }
     }
