@@ -49,7 +49,7 @@ def run(venv, tmp_path):
 
 def test_contents(wheel):
     assert re.fullmatch(r"weirdb-[\d.]+-py3-none-manylinux_2_\d+_\w+\.whl", wheel.name)
-    assert wheel.stat().st_size <= 25_400_000
+    assert wheel.stat().st_size <= 25_700_000
     names = zipfile.ZipFile(wheel).namelist()
     assert {"weir/py.typed", "weir/include/weir.h", "weir/examples/notebook.ipynb"} <= set(names)
     assert [name for name in names if ".so" in name] == ["weir/libweir.so"]
@@ -57,7 +57,9 @@ def test_contents(wheel):
 
 def test_the_notices_of_linked_libraries(wheel, run):
     for text in (zipfile.ZipFile(wheel).read("weir/licenses/NOTICES").decode(), run("weir", "--licenses")):
-        assert [mark for mark in ("libedit", "Regents", "libbsd", "SwiftNIO", "llhttp") if mark not in text] == []
+        assert [
+            mark for mark in ("libedit", "Regents", "libbsd", "SwiftNIO", "llhttp", "zstd") if mark not in text
+        ] == []
 
 
 def test_the_tag_is_no_newer_than_that_of_red_hat_9(wheel):
@@ -91,7 +93,8 @@ def test_the_command(run):
     assert run("weir", input="sum(1..10)") == "55\n"
     assert run("weir", "-c", "exit(7)", status=7) == ""
     assert "depth error" in run("weir", "-c", "def f(n) { return f(n + 1) }\nf(1)", status=1)
-    assert "pip install 'weirdb[parquet]'" in run("weir", "-c", 'parquet::loadParquet("a.parquet")', status=1)
+    script = 'parquet::saveParquet(table(1..10 as v), "a.parquet", "zstd"); sum(parquet::loadParquet("a.parquet").v)'
+    assert run("weir", "-c", script) == "55\n"
 
 
 def test_the_module_needs_no_other_package(run):

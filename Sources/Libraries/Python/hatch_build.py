@@ -43,9 +43,10 @@ def compile_library(root: Path) -> Path:
             "Building Weir from source needs Swift 6.3 or newer, and there is no `swift` on the PATH. "
             "Install it from https://www.swift.org/install/, or install a wheel of weirdb, which needs no Swift."
         )
-    if not all(Path("/usr/include", header).exists() for header in ("histedit.h", "zlib.h", "openssl/ssl.h")):
+    if not all(Path("/usr/include", header).exists() for header in ("histedit.h", "zlib.h", "zstd.h", "openssl/ssl.h")):
         raise SystemExit(
-            "Building Weir needs libedit, zlib and OpenSSL: apt-get install libedit-dev zlib1g-dev libssl-dev"
+            "Building Weir needs libedit, zlib, zstd and OpenSSL: "
+            "apt-get install libedit-dev zlib1g-dev libzstd-dev libssl-dev"
         )
     command = ["swift", "build", "-c", "release", "--product", "weir-shared", "-Xswiftc", "-gnone"]
     subprocess.run(command, cwd=root, env=os.environ | {"WEIR_SHARED": "1"}, check=True)
