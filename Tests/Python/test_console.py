@@ -2,7 +2,6 @@
 
 import gzip
 import json
-import os
 import re
 import subprocess
 import urllib.parse
@@ -408,8 +407,6 @@ def test_an_import_gives_the_table_of_its_script(server: Server, connect: Connec
 
 @pytest.mark.parametrize("form", ["csv", "json", "parquet"])
 def test_an_import_corrects_a_column_with_an_odd_name(connect: Connect, tmp_path: Path, form: str) -> None:
-    if form == "parquet" and "libduckdb" not in os.environ.get("WEIR_DUCKDB", ""):
-        pytest.skip("the plain command reads Parquet only with libduckdb.so in WEIR_DUCKDB")
     pq.write_table(pa.table({"1 unit-price": [7]}), tmp_path / "a.parquet")
     (tmp_path / "a.csv").write_text('"1 unit-price",b\n7,8\n')
     (tmp_path / "a.json").write_text('[{"1 unit-price": 7}]')

@@ -231,9 +231,6 @@ def test_examples_give_their_results(path: Path, tmp_path: Path) -> None:
             text = "".join(case["output"] for case in cases).replace(str(files), "/tmp")
             shown = [line.rstrip() for line in text.split("\n")[:-1]]
             errors = [failure["message"] for case in cases for failure in case["failures"]]
-            # The plain command reads Parquet only with libduckdb.so in WEIR_DUCKDB.
-            if "WEIR_DUCKDB" not in os.environ and any("weirdb[parquet]" in error for error in errors):
-                break
             if errors or shown[-len(step.result) :] != step.result:
                 lines = [f"{entry.name}: `{step.script[-1]}` shows"] + [f"  //> {line}" for line in shown]
                 problems.append((example.line, "\n".join(lines + [f"  error: {error}" for error in errors])))

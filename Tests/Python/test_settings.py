@@ -2,7 +2,6 @@
 `between` and `maxIgnoreNull`."""
 
 import operator
-import os
 import random
 from pathlib import Path
 
@@ -123,10 +122,8 @@ def test_skipping_rows_gives_the_answers_of_a_plain_scan(tmp_path: Path) -> None
     ]
     cells = (",".join("" if value is None else str(value) for value in row.values()) for row in rows)
     (tmp_path / "t.csv").write_text("id,k,x\n" + "\n".join(cells) + "\n")
-    script, sources = SOURCES, ["t", "keyed", "indexed", "ranged", "hashed", "sorted", '"t.csv"']
-    if "WEIR_DUCKDB" in os.environ:
-        script += 'parquet::saveParquet(t, "t.parquet")\n'
-        sources.append('"t.parquet"')
+    script = SOURCES + 'parquet::saveParquet(t, "t.parquet")\n'
+    sources = ["t", "keyed", "indexed", "ranged", "hashed", "sorted", '"t.csv"', '"t.parquet"']
 
     def condition():
         name, sign, low = chance.choice("kx"), chance.choice(list(SIGNS)), chance.randrange(-1, 11)

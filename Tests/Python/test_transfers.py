@@ -4,10 +4,8 @@ import http.server
 import json
 import os
 import subprocess
-import sys
 import threading
 from functools import partial
-from pathlib import Path
 from urllib.parse import parse_qsl, unquote, urlsplit
 
 import pyarrow as pa
@@ -95,17 +93,6 @@ def s3(monkeypatch):
         yield server
 
 
-@pytest.fixture
-def parquet_reader(monkeypatch, tmp_path_factory):
-    """The plain command reads Parquet only with libduckdb.so in WEIR_DUCKDB, and the wheel's command always."""
-    if "libduckdb" not in os.environ.get("WEIR_DUCKDB", ""):
-        command = tmp_path_factory.mktemp("package") / "weir"
-        package = Path(__file__).parents[2] / "Sources/Libraries/Python"
-        command.write_text(f'#!/bin/sh\nPYTHONPATH="{package}" exec "{sys.executable}" -m weir "$@"\n')
-        command.chmod(0o755)
-        monkeypatch.setattr("peers.BINARY", command)
-
-
 def started(folder, *words, **variables):
     return subprocess.Popen([BINARY, *words], cwd=folder, env={**os.environ, "LD_PRELOAD": "", **variables})
 
@@ -189,7 +176,7 @@ def test_a_shortened_object_is_an_error(s3, tmp_path):
 @pytest.mark.parametrize(
     ("kind", "name"), [("csv", "t"), ("parquet", "t"), ("csv", "t/*/0.csv"), ("csv", "t/**/*.csv")]
 )
-def test_a_filter_on_partitions_skips_the_other_objects(s3, parquet_reader, tmp_path, kind, name):
+def test_a_filter_on_partitions_skips_the_other_objects(s3, tmp_path, kind, name):
     for day in range(1, 31):
         pq.write_table(pa.table({"a": [day, 100.0]}), sink := pa.BufferOutputStream())
         content = sink.getvalue().to_pybytes() if kind == "parquet" else b"a\n%d\n100\n" % day
@@ -247,7 +234,7 @@ def test_the_keys_of_rows_that_a_query_drops_give_no_warning(tmp_path):
     assert (result.stdout, result.stderr) == ("1\n", "")
 
 
-def test_columns_that_cannot_widen_let_a_filter_skip_objects(s3, parquet_reader, tmp_path):
+def test_columns_that_cannot_widen_let_a_filter_skip_objects(s3, tmp_path):
     for key in (1, 2):
         times = {"ts": pa.array([key], pa.timestamp("ns")), "at": pa.array([key], pa.time32("ms"))}
         pq.write_table(pa.table(times | {"xs": [[key / 4]]}), sink := pa.BufferOutputStream())
@@ -256,7 +243,7 @@ def test_columns_that_cannot_widen_let_a_filter_skip_objects(s3, parquet_reader,
     assert printed(tmp_path, script) == ["[2]", "[2]", "[[0.5]]"] and not any("k=1/0" in line for line in s3.requests)
 
 
-def test_other_partitions_decide_columns_and_types(s3, parquet_reader, tmp_path):
+def test_other_partitions_decide_columns_and_types(s3, tmp_path):
     files = {"c/k=1/0.csv": b"a,b\n7,1\n", "c/k=2/0.csv": b"a,b\n0.5,x\n", "p/k=0/0.parquet": b"broken"}
     for key, columns in {
         1: {"A": [0.5], "PRICE": [2.5], "none": ["x"], "rank": [1], "late": [2]},
@@ -279,7 +266,7 @@ def test_other_partitions_decide_columns_and_types(s3, parquet_reader, tmp_path)
     assert not any("k=2" in line for line in s3.requests)
 
 
-def test_skipping_objects_keeps_the_meaning_of_a_query(s3, parquet_reader, tmp_path):
+def test_skipping_objects_keeps_the_meaning_of_a_query(s3, tmp_path):
     for key, columns in {"1": {"a": [1], "n": [2]}, "2": {"a": [2], "n": [2]}, "x": {"a": [9], "late": [5]}}.items():
         (tmp_path / f"t/k={key}/a=0").mkdir(parents=True)
         pq.write_table(pa.table(columns), tmp_path / f"t/k={key}/a=0/0.parquet")

@@ -50,8 +50,6 @@ struct ScriptTests {
       let player = Player()
       for step in example.steps {
         let shown = player.play(step.script).map { String($0.dropFirst(4)) }
-        // Tests/Python/test_parquet.py has DuckDB's library, which this process may lack.
-        if help.name.hasPrefix("parquet::"), shown.contains(where: { $0.contains("weirdb[parquet]") }) { break }
         let expected = step.result.split(separator: "\n", omittingEmptySubsequences: false).map {
           GoldenScript.trimmed(String($0))
         }
