@@ -70,6 +70,8 @@ extension Cell {
       return .bool(value != 0)
     case .integral: return try castToInteger(type)
     case .floating:
+      // A LONG would be rounded twice on its way through a double.
+      if type == .float, own == .long { return .float(Float(rawInteger)) }
       let value = try asDouble()
       return type == .float ? .float(Float(value)) : .double(value)
     case .literal: return .literal(text, type)
