@@ -10,10 +10,11 @@ struct RandomLoops {
   static let others = ["true", "false", "bool()", "2h", "short()", "'a'", "1.5f", "2020.01.01", "date()", "NULL"]
 
   private static let scalars = ["a", "b", "c", "x", "y", "p"]
-  private static let containers = ["vi", "vl", "vd", "vb", "di", "ds", "grid"]
+  private static let containers = ["vi", "vl", "vd", "vb", "vf", "di", "ds", "grid"]
   private static let setup = """
     a = 1; b = 2; c = 3l; x = 0.5; y = -1.5; p = true; z = 1; key = "k"; late = 0
     vi = 3 1 NULL 4 1; vl = long(5 9 2 NULL 6); vd = 0.5 NULL 2.5 -1.0 8.0; vb = true false NULL true false
+    vf = float(vd * 0.1); vs = symbol(["k", "m", "", "k", "m"]); grown = array(DOUBLE, 0)
     grid = matrix(1.5 2 NULL 4, 5.0 6 7 8)
     di = dict(0 1 2, long(4 5 6)); ds = dict(`k`m, 1.5 2.5); fn = def(u, w) { return u * 2 + w }
 
@@ -49,7 +50,7 @@ struct RandomLoops {
     let loops = "for (round in 0:4) {\n\(loop(depth: 2))\n\(loop(depth: 1))\n}\n"
     guard isInFunction else { return Self.functions + Self.setup + loops }
     // Mutable parameters show their values after an error.
-    let names = Self.scalars + Self.containers + ["z", "key", "late", "fn"]
+    let names = Self.scalars + Self.containers + ["z", "key", "late", "fn", "vs", "grown"]
     let parameters = names.map { "mutable \($0)" }.joined(separator: ", ")
     return Self.functions + "def main(\(parameters)) {\n\(loops)}\n" + Self.setup
       + "result = main(\(names.joined(separator: ", ")))\n"
@@ -86,6 +87,7 @@ struct RandomLoops {
     case 0, 1: return "\(one(of: "a", "b", "c")) = \(integer(2))"
     case 2: return "\(one(of: "x", "y")) = \(number(2))"
     case 3: return "\(one(of: "a", "c", "x")) \(one(of: "+=", "-=", "*=", "/=")) \(integer(1))"
+    case 4 where !isInterrupted && random.below(3) == 0: return "grown.append!(\(number(1)))"
     case 4: return "p = \(condition(2))"
     case 5: return "\(element(isWritten: true)) \(one(of: "=", "=", "+=", "*=")) \(number(1))"
     case 6: return "if (\(condition(1))) { \(one(of: "break", "continue", "continue")) }"
@@ -132,7 +134,8 @@ struct RandomLoops {
     case 3: return "\(one(of: "vi", "vl", "di"))[\(random.element(of: counters))]"
     case 4: return "\(one(of: "int", "long", "-", "abs"))(\(integer(depth - 1)))"
     case 5: return "(\(condition(depth - 1)) ? \(integer(depth - 1)) : \(integer(depth - 1)))"
-    case 7: return "\(one(of: "min(", "max(", "mod(", "iif(p, "))\(integer(depth - 1)), \(integer(depth - 1)))"
+    case 7 where !isInterrupted:
+      return "\(one(of: "min(", "max(", "mod(", "iif(p, "))\(integer(depth - 1)), \(integer(depth - 1)))"
     case 6 where !isInterrupted: return call(integer(depth - 1), integer(depth - 1))
     default:
       let operation = one(of: "+", "+", "-", "-", "*", "*", "/", "%", "%", "&", "|", "^", "<<", ">>")
@@ -146,7 +149,9 @@ struct RandomLoops {
     case 1: return "(\(random.element(of: Self.doubles)))"
     case 2: return integer(depth)
     case 3: return element(isWritten: false)
-    case 4: return "\(one(of: "sqrt", "double", "-", "floor", "abs"))(\(number(depth - 1)))"
+    case 4:
+      let call = one(of: "sqrt(", "double(", "float(", "-(", "floor(", "abs(", "signum(", "cdfNormal(0, 1, ")
+      return random.below(8) == 0 ? "round(\(number(depth - 1)), b)" : "\(call)\(number(depth - 1)))"
     case 5 where !isInterrupted: return call(number(depth - 1), number(depth - 1))
     default: return "(\(number(depth - 1)) \(one(of: "+", "-", "*", "/", "\\", "%")) \(number(depth - 1)))"
     }
@@ -159,6 +164,7 @@ struct RandomLoops {
 
   private mutating func condition(_ depth: Int) -> String {
     switch random.below(depth > 0 ? 9 : 5) {
+    case 0 where random.below(4) == 0: return "(vs[\(random.element(of: counters))] \(one(of: "==", "!=", "<")) key)"
     case 0: return one(of: "p", "vb[\(random.element(of: counters))]", "(a % 2)", "isNull(x)", "(key == `k)")
     case 1, 2: return "(\(integer(depth)) \(one(of: "<", "<=", "==", "!=", ">", ">=")) \(integer(0)))"
     case 3, 4: return "(\(number(depth)) \(one(of: "<", "<=", "==", "!=", ">", ">=")) \(number(0)))"

@@ -4,6 +4,7 @@ import WeirBuiltins
 import WeirHost
 import WeirQueries
 import WeirRuntime
+import WeirSyntax
 import WeirTables
 
 /// Typed loops give what the nodes give: output, errors with their locations, and the variables at the end.
@@ -83,7 +84,7 @@ import WeirTables
 }
 
 /// A script that has run in a session of its own.
-private final class LoopRun: OutputSink {
+final class LoopRun: OutputSink {
   /// The output, the error, and the variables.
   private(set) var lines: [String] = []
   private(set) var ending: ScriptError.Kind?
@@ -101,9 +102,10 @@ private final class LoopRun: OutputSink {
       ) { $0[0].copy() }
     ], queries: Lowerer.withSQL)
 
-  init(_ script: String, threshold: UInt64) {
+  init(_ script: String, threshold: UInt64, legacy: LegacyRules = .current) {
     let session = SessionContext(host: .system, catalog: Self.catalog, output: self)
     session.typedLoopThreshold = threshold
+    session.legacy = legacy
     do { try session.run(script, name: "loops") } catch {
       let error = ScriptError.list(error)[0]
       ending = error.kind

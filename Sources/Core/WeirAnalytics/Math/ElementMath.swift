@@ -38,9 +38,10 @@ package enum ElementMath {
     }
   }
 
-  /// The same for one inline scalar; `.missing` unless it is INT, LONG or DOUBLE.
+  /// The same for one inline scalar; `.missing` unless it is INT, LONG, FLOAT or DOUBLE.
   package static func scalar(_ number: RawCell, _ body: (Double) -> Double) -> RawCell {
-    let double = number.tag == Cell.doubleTag ? number : Cell.plainNumber(number, as: .double)
+    let isFloating: Bool = number.tag == Cell.doubleTag || number.tag == Cell.floatTag
+    let double = isFloating ? number : Cell.plainNumber(number, as: .double)
     guard !double.isMissing else { return double }
     let value = Double(bitPattern: double.bits)
     let image = value.isNull ? value : body(value)

@@ -39,15 +39,19 @@ package enum Rounding {
       let target = result.pointer(Double.self)
       var row = 0
       while row < source.count {
-        let scaled = values[row] * factor
-        // Beyond 2^53 a double has no digits behind the point left.
-        target[row] =
-          values[row].isNull || scaled.magnitude >= 0x1p53
-          ? values[row] : scaled.rounded(.toNearestOrAwayFromZero) / factor
+        target[row] = rounded(values[row], factor: factor)
         row &+= 1
       }
       return result
     }
+  }
+
+  /// Rounds one number to a multiple of `1 / factor`.
+  @inline(__always)
+  package static func rounded(_ value: Double, factor: Double) -> Double {
+    let scaled: Double = value * factor
+    // Beyond 2^53 a double has no digits after the point left.
+    return value.isNull || scaled.magnitude >= 0x1p53 ? value : scaled.rounded(.toNearestOrAwayFromZero) / factor
   }
 
   private static func decimals(_ vector: Vector, _ digits: Int) throws -> Vector {

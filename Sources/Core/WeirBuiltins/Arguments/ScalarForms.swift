@@ -1,11 +1,11 @@
 import WeirTables
 
-/// The `ScalarFunction`s of built-ins that loops often call. Each gives what the body of its built-in gives.
+/// The `ScalarFunction`s and `ScalarForm`s of built-ins. Each returns the result of the body of its built-in.
 enum ScalarForms {
   static func absolute(_ number: RawCell) -> RawCell {
-    if number.tag == Cell.doubleTag {
+    if number.isFloating {
       let value = Double(bitPattern: number.bits)
-      return value.isNull ? number : Cell.double(value.magnitude).raw
+      return value.isNull ? number : RawCell(tag: number.tag, bits: value.magnitude.bitPattern)
     }
     guard number.tag == Cell.intTag || number.tag == Cell.longTag else { return Cell.missing.raw }
     // A null is its own negative when it wraps.
@@ -17,9 +17,9 @@ enum ScalarForms {
   @inline(__always)
   static func rounded(_ number: RawCell, _ rule: FloatingPointRoundingRule) -> RawCell {
     if number.tag == Cell.intTag || number.tag == Cell.longTag { return number }
-    guard number.tag == Cell.doubleTag else { return Cell.missing.raw }
+    guard number.isFloating else { return Cell.missing.raw }
     let rounded = Double(bitPattern: number.bits).rounded(rule)
-    return rounded.magnitude < 9.2e18 ? Cell.long(Int64(rounded)).raw : Cell.missing.raw
+    return Cell.long(rounded.magnitude < 9.2e18 ? Int64(rounded) : .min).raw
   }
 
   /// Whether the scalar's being null equals `answer`.

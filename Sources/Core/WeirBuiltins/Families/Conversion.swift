@@ -10,10 +10,11 @@ extension StandardCatalog {
   /// The function called `name`, which converts to `type`.
   @inline(never)
   private static func caster(_ name: String, _ type: ElementType) -> Builtin {
-    Builtin("\(name)([X])", scalar: { Cell.keptNumber($0, as: type) }, rowwiseFrom: 1) { call in
+    let cast = Builtin("\(name)([X])", scalar: { Cell.keptNumber($0, as: type) }, rowwiseFrom: 1) { call in
       guard call.has(0) else { return .null(type) }
       return try converted(call, to: type)
     }
+    return type.isNumeric ? cast.onScalars { ScalarForms.converted($0, to: type) } : cast
   }
 
   /// A tuple stays a tuple where its elements become strings.
@@ -55,7 +56,7 @@ extension StandardCatalog {
       let (type, scale) = try call.elementType(1)
       guard TypeDesignator.isArray(call[1]) else { return try castInPieces(call, to: type, scale: scale) }
       return .vector(try arrayVector(call, 0, type, scale))
-    },
+    }.onScalars { ScalarForms.cast($0) },
     Builtin("asis(obj)") { call in
       call[0].copy()
     }.takingRowByRow(0),

@@ -23,7 +23,7 @@ extension StandardCatalog {
 
   static let calculus: [Builtin] = [
     Builtin("clip(X, Y, Z)", rowwiseFrom: 3) { call in try Clipping.clip(call[0], call[1], call[2]) }
-      .usingScalars(.limits),
+      .usingScalars(.limits).onScalars { ScalarForms.clipped($0) },
     Builtin("clip!(mutable X, Y, Z)") { call in
       call.arguments[0] = try Clipping.clip(call[0], call[1], call[2])
       return call[0].copy()

@@ -47,13 +47,13 @@ extension StandardCatalog {
         throw error.hinting("write `round(x \\ \(unit)) * \(unit)`")
       }
       return digits == 0 ? try Rounding.toIntegers(valueToRound(call), .round) : try Rounding.toDigits(call[0], digits)
-    }.usingScalars(.parameters).fusing,
+    }.usingScalars(.parameters).fusing.onScalars { ScalarForms.round($0) },
     Builtin("signum(X)", aliases: ["sign"], rowwiseFrom: 1) { call in
       try ElementMath.signum(call[0])
-    }.fusing,
+    }.fusing.onScalars { ScalarForms.signum($0) },
     Builtin("signbit(X)", rowwiseFrom: 1) { call in
       try ElementMath.signbit(call[0])
-    },
+    }.onScalars { ScalarForms.signBit($0) },
   ]
 
   static let powers: [Builtin] = [
@@ -84,7 +84,7 @@ extension StandardCatalog {
       if base == 2 { return try ElementMath.map(call[0], "log") { log2($0) } }
       let divisor = log(base)
       return try ElementMath.map(call[0], "log") { log($0) / divisor }
-    },
+    }.onScalars { ScalarForms.logarithm($0) },
     Builtin("pow(X, Y)", aliases: ["power"], operation: .power, rowwiseFrom: 1) { call in
       try OperatorKernel.apply(.power, call[0], call[1])
     }.fusing,

@@ -10,8 +10,8 @@ extension StandardCatalog {
         result = try Conditional.select(NullTests.test(call[index], inverted: true), call[index], result)
       }
       return result
-    }.usingScalars(.firstValid),
-    Builtin("nullIf(X, Y)", rowwiseFrom: 1, body: nullIf),
+    }.usingScalars(.firstValid).onScalars { ScalarForms.firstValid($0) },
+    Builtin("nullIf(X, Y)", rowwiseFrom: 1, body: nullIf).onScalars { ScalarForms.nullIfEqual($0) },
     Builtin(
       "talibNull(args...)", running: RunningForm(columns: 0..<64) { .nullsBeforeFirstWholeRow(columnCount: $0.count) }
     ) { call in

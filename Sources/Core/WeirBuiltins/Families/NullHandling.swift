@@ -23,11 +23,11 @@ extension StandardCatalog {
     Builtin("isNanInf(X, [includeNull=false])", axis: .elementwise) { call in
       let includesNull = try call.bool(1, default: false)
       return try NullTests.numbers(call) { value in !value.isFinite || includesNull && value.isNull }
-    },
+    }.onScalars { ScalarForms.isNanInf($0) },
     Builtin("ifNull(X, Y)", rowwiseFrom: 1) { call in try NullTests.choose(call, fromSecondWhereNull: false) }
-      .usingScalars(.selection),
+      .usingScalars(.selection).onScalars { ScalarForms.choice($0, takesSecondForNull: false) },
     Builtin("ifValid(X, Y)", rowwiseFrom: 1) { call in try NullTests.choose(call, fromSecondWhereNull: true) }
-      .usingScalars(.selection),
+      .usingScalars(.selection).onScalars { ScalarForms.choice($0, takesSecondForNull: true) },
   ]
 
   static let nullFilling: [Builtin] = [
@@ -59,7 +59,7 @@ extension StandardCatalog {
     Builtin("nullFill(X, Y)", rowwiseFrom: 2) { call in
       try call.checkFill()
       return try NullFilling.replacement(call)
-    }.takingPivot,
+    }.takingPivot.onScalars { ScalarForms.filled($0) },
     Builtin("nullFill!(mutable X, Y)") { call in
       try call.checkFill()
       return try NullFilling.inPlace(call) { try NullFilling.replacement($0) }
@@ -76,7 +76,7 @@ extension StandardCatalog {
         }
         return .vector(column.type == .float ? try result.cast(to: .float) : result)
       }
-    }.usingScalars(.parameters),
+    }.usingScalars(.parameters).onScalars { ScalarForms.nanInfFilled($0) },
     Builtin("fill!(mutable obj, index, value)") { call in
       try NullFilling.assign(call)
       return call[0].copy()

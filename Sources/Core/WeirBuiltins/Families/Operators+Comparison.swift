@@ -5,10 +5,11 @@ import WeirTables
 // Membership, ranges, equality of whole values, and choice.
 extension StandardCatalog {
   static let comparisons: [Builtin] = [
-    Builtin("in(X, Y)", tests: .isMember) { call in try call.session.contains(call[0], in: call[1]) },
+    Builtin("in(X, Y)", tests: .isMember) { call in try call.session.contains(call[0], in: call[1]) }
+      .onScalars { ScalarForms.membership($0, true) },
     Builtin("notIn(X, Y)", tests: .other) { call in
       try OperatorKernel.not(try call.session.contains(call[0], in: call[1]))
-    },
+    }.onScalars { ScalarForms.membership($0, false) },
     Builtin("between(X, Y)", rowwiseFrom: 1, tests: .isInRange) { call in try isBetween(call) },
     Builtin("notBetween(X, Y)", rowwiseFrom: 1, tests: .other) { call in try OperatorKernel.not(try isBetween(call)) },
     Builtin("notLike(X, pattern)", rowwiseFrom: 1, tests: .other) { call in

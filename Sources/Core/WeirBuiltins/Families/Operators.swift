@@ -26,7 +26,7 @@ extension StandardCatalog {
     binary("mod", .modulo),
     Builtin("neg(X)", rowwiseFrom: 1) { call in
       try OperatorKernel.negate(call[0])
-    },
+    }.onScalars { ScalarForms.negated($0) },
     Builtin("seq(start, end)") { call in try OperatorKernel.range(call[0], call[1]) },
     Builtin("pair(a, b)") { call in
       .pair(try Pairing.pair(call[0], call[1]))
@@ -47,7 +47,8 @@ extension StandardCatalog {
     binary("and", .and),
     binary("or", .or),
     binary("xor", .xor),
-    Builtin("not(X)", rowwiseFrom: 1) { call in try OperatorKernel.not(call[0]) },
+    Builtin("not(X)", rowwiseFrom: 1) { call in try OperatorKernel.not(call[0]) }
+      .onScalars { call in call.words(0).truth.map { Cell.bool(!$0).raw } },
   ]
 
   static let bitwiseOperators: [Builtin] = [
@@ -67,6 +68,6 @@ extension StandardCatalog {
     binary("lshift", .shiftLeft, parameters: "X, a"),
     binary("rshift", .shiftRight, parameters: "X, a"),
     Builtin("bitNot(X)", rowwiseFrom: 1)
-    { call in try BitwiseNot.apply(call[0]) },
+    { call in try BitwiseNot.apply(call[0]) }.onScalars { ScalarForms.bitNot($0) },
   ]
 }

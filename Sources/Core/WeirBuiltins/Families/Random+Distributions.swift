@@ -10,48 +10,49 @@ extension StandardCatalog {
   private struct Family: Sendable {
     let name: String
     let parameters: [String]
-    let make: @Sendable ([Double]) -> Distribution?
+    /// The second argument is 0 for a family with one parameter.
+    let make: @Sendable (Double, Double) -> Distribution?
   }
 
   private static let families: [Family] = [
     Family(name: "Normal", parameters: ["mean", "stdev"]) {
-      $0[1] > 0 ? .normal(mean: $0[0], deviation: $0[1]) : nil
+      $1 > 0 ? .normal(mean: $0, deviation: $1) : nil
     },
     Family(name: "Uniform", parameters: ["lower", "upper"]) {
-      $0[0] < $0[1] ? .uniform(lower: $0[0], upper: $0[1]) : nil
+      $0 < $1 ? .uniform(lower: $0, upper: $1) : nil
     },
-    Family(name: "Exp", parameters: ["mean"]) {
-      $0[0] > 0 ? .exponential(mean: $0[0]) : nil
+    Family(name: "Exp", parameters: ["mean"]) { mean, _ in
+      mean > 0 ? .exponential(mean: mean) : nil
     },
     Family(name: "Weibull", parameters: ["alpha", "beta"]) {
-      $0[0] > 0 && $0[1] > 0 ? .weibull(shape: $0[0], scale: $0[1]) : nil
+      $0 > 0 && $1 > 0 ? .weibull(shape: $0, scale: $1) : nil
     },
     Family(name: "Logistic", parameters: ["mean", "s"]) {
-      $0[1] > 0 ? .logistic(mean: $0[0], scale: $0[1]) : nil
+      $1 > 0 ? .logistic(mean: $0, scale: $1) : nil
     },
     Family(name: "Gamma", parameters: ["shape", "scale"]) {
-      $0[0] > 0 && $0[1] > 0 ? .gamma(shape: $0[0], scale: $0[1]) : nil
+      $0 > 0 && $1 > 0 ? .gamma(shape: $0, scale: $1) : nil
     },
-    Family(name: "ChiSquare", parameters: ["df"]) {
-      $0[0] > 0 ? .chiSquare(freedom: $0[0]) : nil
+    Family(name: "ChiSquare", parameters: ["df"]) { freedom, _ in
+      freedom > 0 ? .chiSquare(freedom: freedom) : nil
     },
-    Family(name: "Student", parameters: ["df"]) {
-      $0[0] > 0 ? .student(freedom: $0[0]) : nil
+    Family(name: "Student", parameters: ["df"]) { freedom, _ in
+      freedom > 0 ? .student(freedom: freedom) : nil
     },
     Family(name: "F", parameters: ["numeratorDF", "denominatorDF"]) {
-      $0[0] > 0 && $0[1] > 0 ? .f(numerator: $0[0], denominator: $0[1]) : nil
+      $0 > 0 && $1 > 0 ? .f(numerator: $0, denominator: $1) : nil
     },
     Family(name: "Beta", parameters: ["alpha", "beta"]) {
-      $0[0] > 0 && $0[1] > 0 ? .beta(alpha: $0[0], beta: $0[1]) : nil
+      $0 > 0 && $1 > 0 ? .beta(alpha: $0, beta: $1) : nil
     },
     Family(name: "Binomial", parameters: ["trials", "p"]) {
-      $0[0] > 0 && $0[1] >= 0 && $0[1] <= 1 ? .binomial(trials: $0[0].rounded(.down), probability: $0[1]) : nil
+      $0 > 0 && $1 >= 0 && $1 <= 1 ? .binomial(trials: $0.rounded(.down), probability: $1) : nil
     },
-    Family(name: "Poisson", parameters: ["mean"]) {
-      $0[0] > 0 ? .poisson(mean: $0[0]) : nil
+    Family(name: "Poisson", parameters: ["mean"]) { mean, _ in
+      mean > 0 ? .poisson(mean: mean) : nil
     },
     Family(name: "Zipf", parameters: ["num", "exponent"]) {
-      $0[0] >= 1 && $0[1] >= 0 ? .zipf(count: $0[0].rounded(.down), exponent: $0[1]) : nil
+      $0 >= 1 && $1 >= 0 ? .zipf(count: $0.rounded(.down), exponent: $1) : nil
     },
   ]
 
@@ -63,46 +64,65 @@ extension StandardCatalog {
 
   private static func distribution(_ family: Family, _ call: borrowing Call) throws -> Distribution {
     let parameters = try family.parameters.indices.map { try parameter(call, $0) }
-    guard let distribution = family.make(parameters) else {
+    guard let distribution = family.make(parameters[0], parameters.count > 1 ? parameters[1] : 0) else {
       throw KernelError.value(
         "\(call.name): \(family.parameters.map { "`\($0)`" }.joined(separator: " and ")) make no distribution")
     }
     return distribution
   }
 
+  /// The distribution for a `ScalarForm`; nil where the body has to convert or to reject the parameters.
+  private static func distribution(
+    _ call: borrowing Call, parameterCount: Int, _ make: (Double, Double) -> Distribution?
+  ) -> Distribution? {
+    guard let first = call.words(0).number, let second = parameterCount > 1 ? call.words(1).number : 0,
+      first.isFinite, second.isFinite, !first.isNull, !second.isNull
+    else { return nil }
+    return make(first, second)
+  }
+
+  /// - Parameter scalar: the function for a single number, which needs no table.
   private static func function(
-    _ prefix: String, _ family: Family, _ body: @escaping @Sendable (TabulatedDistribution, Double) -> Double
+    _ prefix: String, _ family: Family, scalar: @escaping @Sendable (Distribution, Double) -> Double,
+    _ body: @escaping @Sendable (TabulatedDistribution, Double) -> Double
   ) -> Builtin {
     let name = prefix + family.name
     // Without a closed form, an element may take a millisecond and more.
     let isSlow = !["Normal", "Uniform", "Exp", "Weibull", "Logistic"].contains(family.name)
+    let (count, make) = (family.parameters.count, family.make)
     return Builtin("\(name)(\(family.parameters.joined(separator: ", ")), X)") { call in
       let rows = call[family.parameters.count].vector?.count ?? 0
       let distribution = TabulatedDistribution(try distribution(family, call), forRows: rows)
       return try mappingNumbersInPieces(call, family.parameters.count) {
         isSlow && StopFlag.isRaised ? .null : body(distribution, $0)
       }
-    }.takingRowByRow(family.parameters.count).takingWholeColumns
+    }.takingRowByRow(family.parameters.count).takingWholeColumns.onScalars(giving: .double) { call in
+      guard let distribution = distribution(call, parameterCount: count, make) else { return nil }
+      return ScalarForms.mapping(call.words(count)) { scalar(distribution, $0) }
+    }
   }
 
   static let cumulativeDistributions: [Builtin] =
-    families.map { function("cdf", $0) { $0.cumulative($1) } } + [
+    families.map { function("cdf", $0, scalar: { $0.cumulative($1) }) { $0.cumulative($1) } } + [
       Builtin("cdfKolmogorov(X)") { call in
         try mappingNumbersInPieces(call, 0) { Distribution.kolmogorovTail($0) }
-      }.takingRowByRow(0)
+      }.takingRowByRow(0).onScalars(giving: .double) { call in
+        ScalarForms.mapping(call.words(0)) { Distribution.kolmogorovTail($0) }
+      }
     ]
 
   static let inverseDistributions: [Builtin] =
     families.filter { $0.name != "Zipf" }.map {
-      function("inv", $0) { $0.inverse($1) }
+      function("inv", $0, scalar: { $0.inverse($1) }) { $0.inverse($1) }
     }
 
   static let densities: [Builtin] = families.filter { ["Normal", "ChiSquare", "F"].contains($0.name) }.map {
-    function("pdf", $0) { $0.distribution.density($1) }
+    function("pdf", $0, scalar: { $0.density($1) }) { $0.distribution.density($1) }
   }
 
   static let samplers: [Builtin] = families.filter { $0.name != "Zipf" }.map { family in
     let name = "rand" + family.name
+    let (parameterCount, make) = (family.parameters.count, family.make)
     return Builtin("\(name)(\(family.parameters.joined(separator: ", ")), count)") { call in
       let count = try sampleCount(call, family.parameters.count)
       // A deviation of 0 has samples, but no density.
@@ -110,6 +130,10 @@ extension StandardCatalog {
         return .vector(try Vector.repeating(.double(try parameter(call, 0)), count: count))
       }
       return .vector(try fill(call.session, Sampler(try distribution(family, call), count: count), count))
+    }.onScalars(draws: true) { call in
+      guard call.count == parameterCount, let distribution = distribution(call, parameterCount: parameterCount, make)
+      else { return nil }
+      return ScalarForms.draw(from: distribution, call)
     }
   }
 }

@@ -9,13 +9,17 @@ extension StandardCatalog {
     draws + samplers + cumulativeDistributions + inverseDistributions + densities + hypothesisTests
 
   static let draws: [Builtin] = [
-    Builtin("rand(X, [count])") { call in try rand(call) },
+    Builtin("rand(X, [count])") { call in try rand(call) }.onScalars(draws: true) { ScalarForms.uniformDraw($0) },
     Builtin("norm(mean, std, count)", aliases: ["normal"]) { call in
       let deviation = try call.double(1)
       guard deviation >= 0 else { throw call.invalid(1, "must not be negative") }
       return try shaped(call, 2) {
         try fill(call.session, Sampler(.normal(mean: try call.double(0), deviation: deviation)), $0)
       }
+    }.onScalars(draws: true) { call in
+      guard call.count == 2, let mean = call.words(0).number, let deviation = call.words(1).number, deviation >= 0
+      else { return nil }
+      return ScalarForms.draw(from: .normal(mean: mean, deviation: deviation), call)
     },
     Builtin("randDiscrete(v, p, count)") { call in try randDiscrete(call) },
     Builtin("randMultivariateNormal(mean, covar, count, [sampleAsRow=true])", aliases: ["multivariateNormal"]) { call in

@@ -20,10 +20,10 @@ extension StandardCatalog {
     .fusing.skippingNulls.ignoringOrder.using(by: .choosing),
     Builtin("maxIgnoreNull(X, Y)") { call in
       try OperatorKernel.apply(.maximum, call[0], call[1])
-    }.takingRowByRow(0...1),
+    }.takingRowByRow(0...1).onScalars { ScalarForms.extreme($0, isMaximum: true) },
     Builtin("minIgnoreNull(X, Y)") { call in
       try OperatorKernel.apply(.minimum, call[0], call[1])
-    }.takingRowByRow(0...1),
+    }.takingRowByRow(0...1).onScalars { ScalarForms.extreme($0, isMaximum: false) },
     place("imax", isLargest: true, isLast: false),
     place("imin", isLargest: false, isLast: false),
     place("imaxLast", isLargest: true, isLast: true),

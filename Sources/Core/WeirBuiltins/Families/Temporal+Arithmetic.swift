@@ -10,7 +10,7 @@ extension StandardCatalog {
         return .vector(try naming(call.name) { try TemporalShift.moved(try call.vectorOrScalar(0), by: durations) })
       }
       return try mapping(call) { try TemporalShift.moved($0, by: durations) }
-    },
+    }.onScalars { $0.count == 2 ? TemporalShift.moved($0.words(0), by: $0.words(1), sign: 1) : nil },
     Builtin("temporalDiff(X, Y, [unit])", aliases: ["datetimeDiff"], axis: .elementwise) { call in
       let other = try call.vectorOrScalar(1)
       let unit = try call.string(2, default: "")
@@ -18,7 +18,7 @@ extension StandardCatalog {
         guard other.count == 1 else { return try TemporalArguments.difference(values, other, unit) }
         return try inPieces(values, call) { try TemporalArguments.difference($0, other, unit) }
       }
-    },
+    }.onScalars { ScalarForms.difference($0) },
     Builtin("temporalDeltas(X, [unit])", aliases: ["datetimeDeltas"], axis: .vector) { call in
       let vector = try call.vector(0)
       guard vector.rowType.isTemporal else { return call[0].copy() }
@@ -31,7 +31,7 @@ extension StandardCatalog {
       let times = try call.vectorOrScalar(1)
       let joined = try naming(call.name) { try TemporalArguments.concatenated(dates, times) }
       return call[0].isScalar && call[1].isScalar ? joined.cell(at: 0) : .vector(joined)
-    },
+    }.onScalars { ScalarForms.concatenated($0) },
     Builtin("bar(X, interval, [closed='left'])", axis: .elementwise) { call in
       let closed = try call.string(2, default: "left")
       guard closed == "left" || closed == "right" else { throw call.invalid(2, "must be 'left' or 'right'") }
@@ -48,7 +48,7 @@ extension StandardCatalog {
       guard closesRight, bars.elementType.isTimeOfDay, !call.session.legacy.overflowsBarsOfDay else { return bars }
       // The addition takes a time after midnight back into the day.
       return try OperatorKernel.apply(.add, bars, .int(0))
-    },
+    }.onScalars { ScalarForms.bar($0) },
     Builtin("dailyAlignedBar(X, timeOffset, n, [timeEnd], [mergeSessionEnd=false])") { call in
       try mapping(call) { values in
         let starts = try TemporalArguments.clocks(call, 1, values.type)

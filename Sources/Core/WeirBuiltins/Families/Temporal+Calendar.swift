@@ -99,6 +99,10 @@ extension StandardCatalog {
     }.anchored { argument in
       // Periods of several steps count from `offset`, or else from the first day.
       argument(offset) == .time || [.omitted, .integer(1)].contains(argument(offset + 1))
+    }.onScalars { call in
+      // The body reports an invalid parameter.
+      guard call.count <= offset, call.words(0).isPlain, let grid = try? make(call) else { return nil }
+      return ScalarForms.day(of: grid, call)
     }
   }
 

@@ -32,7 +32,7 @@ extension StandardCatalog {
       let result = try mapping(call) { try $0.cast(to: type) }
       try call.checkCast(to: type, scale: 0, result: result)
       return result
-    }.joiningScalars
+    }.joiningScalars.onScalars { ScalarForms.time($0, as: type) }
   }
 }
 
@@ -58,6 +58,9 @@ extension StandardCatalog {
     Builtin("weekday(X, [startFromSunday=true])", axis: .elementwise) { call in
       let part: DatePart = try call.bool(1, default: true) ? .weekday : .dayOfWeek
       return try mapping(call) { try $0.datePart(part) }
+    }.onScalars { call in
+      guard let startsFromSunday = call.count < 2 ? true : call.words(1).truth else { return nil }
+      return ScalarForms.part(startsFromSunday ? .weekday : .dayOfWeek, call)
     },
   ]
 
@@ -65,7 +68,7 @@ extension StandardCatalog {
   private static func datePart(_ name: String, _ part: DatePart, aliases: [String] = []) -> Builtin {
     Builtin("\(name)(X)", aliases: aliases, axis: .elementwise, ascendsOver: part == .year ? .calendar : nil) { call in
       try mapping(call) { try $0.datePart(part) }
-    }
+    }.onScalars { ScalarForms.part(part, $0) }
   }
 
   private static let clockParts: [Builtin] = [
@@ -81,7 +84,7 @@ extension StandardCatalog {
   private static func clockPart(_ name: String, _ part: ClockPart, aliases: [String] = []) -> Builtin {
     Builtin("\(name)(X)", aliases: aliases, axis: .elementwise, ascendsOver: part == .hour ? .clock : nil) { call in
       try mapping(call) { try $0.clockPart(part) }
-    }
+    }.onScalars { ScalarForms.part(part, $0) }
   }
 }
 

@@ -26,7 +26,8 @@ package struct Callers: Sendable {
   /// - Precondition: a restricted function has no axis rule or fast path, which would bypass the check.
   static func guardedBody(of builtin: Builtin) -> Builtin.Body {
     guard let callers = builtin.callers, callers.group != .everyone else { return builtin.body }
-    precondition(builtin.axis == .whole && builtin.scalar == nil && builtin.operation == nil)
+    precondition(builtin.axis == .whole && builtin.scalar == nil && builtin.scalarForm == nil)
+    precondition(builtin.operation == nil)
     return { call in
       try callers.check(call, of: builtin.name)
       return try builtin.body(call)

@@ -78,7 +78,8 @@ package enum ScalarUse: Sendable {
 package typealias WindowedKernel = @Sendable (_ arguments: [Vector], _ ranges: RowRanges) throws -> Vector?
 
 /// A fast path for a call with one argument, which has no side effect and gives a scalar that the caller owns. Gives
-/// `.missing` when the body has to compute the result.
+/// `.missing` when the body has to compute the result. Its call has a node of its own, which saves some nanoseconds
+/// over a `ScalarForm`, but skips the checks of `--portable` and of habits.
 package typealias ScalarFunction = @Sendable (RawCell) -> RawCell
 
 /// The declaration of a built-in function. Its description and examples are in `Sources/Libraries/CWeir/Topics`.
@@ -192,6 +193,8 @@ package final class Builtin: @unchecked Sendable {
   package private(set) var operandUse: OperandUse?
   /// The function with the parameters of earlier DolphinDB releases. It takes fewer arguments than this one requires.
   private(set) var former: Builtin?
+  /// Nil for a function that needs its body for scalars too.
+  package private(set) var scalarForm: ScalarForm?
 
   package init(
     _ signature: String, aliases: [String] = [], axis: AxisRule = .whole, isAggregate: Bool? = nil,
@@ -245,6 +248,15 @@ package final class Builtin: @unchecked Sendable {
   /// Sets `hasFixedOrigin`.
   package func anchored(unless isFixed: @escaping @Sendable ((Int) -> KnownArgument) -> Bool) -> Builtin {
     hasFixedOrigin = isFixed
+    return self
+  }
+
+  /// Sets `scalarForm`.
+  @inline(never)
+  package func onScalars(
+    giving type: ElementType? = nil, draws: Bool = false, _ body: @escaping ScalarForm.Body
+  ) -> Builtin {
+    scalarForm = ScalarForm(resultType: type, draws: draws, body)
     return self
   }
 
@@ -450,12 +462,15 @@ package final class BuiltinFunction: Function, @unchecked Sendable {
   private let axis: AxisRule
   private let body: Builtin.Body
   let operation: BinaryOperation?
+  /// The declaration keeps it, so that a call counts no reference.
+  let scalarForm: Unmanaged<ScalarForm>?
 
   package init(_ declaration: Builtin) {
     self.declaration = declaration
     axis = declaration.axis
     body = Callers.guardedBody(of: declaration)
     operation = declaration.operation
+    scalarForm = declaration.scalarForm.map { .passUnretained($0) }
     super.init(
       name: declaration.name, parameters: SignatureParser.parse(declaration.signature),
       isAggregate: declaration.isAggregate)
@@ -474,6 +489,10 @@ package final class BuiltinFunction: Function, @unchecked Sendable {
       let operation = call.state.pointee.propagatesNulls ? operation.propagatingNulls : operation
       let scalar = operation.apply(scalars: call.arguments[0].raw, call.arguments[1].raw)
       if scalar.tag != noFastPath { return Cell(owning: scalar) }
+    }
+    if let scalarForm, Shortcut.typedLoops.isOn, let scalar = scalarForm._withUnsafeGuaranteedRef({ $0.body(call) }) {
+      assert(scalar.isPlain, "a scalar form returns an inline scalar")
+      return Cell(owning: scalar)
     }
     return switch axis {
     case .whole: try body(call)

@@ -3,6 +3,7 @@ extension Cell {
   @inlinable @inline(__always) package static var boolTag: UInt64 { 1 }
   @inlinable @inline(__always) package static var intTag: UInt64 { 4 }
   @inlinable @inline(__always) package static var longTag: UInt64 { 5 }
+  @inlinable @inline(__always) package static var floatTag: UInt64 { 15 }
   @inlinable @inline(__always) package static var doubleTag: UInt64 { 16 }
 }
 

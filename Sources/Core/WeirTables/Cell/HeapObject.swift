@@ -66,6 +66,27 @@ extension Cell {
     return true
   }
 
+  /// Assigns an element of a SYMBOL or STRING vector to `target`. It reuses a string object that has no other holder,
+  /// so that a loop allocates none.
+  /// - Returns: false, with nothing changed, for a vector of another type, and when there is no such element.
+  /// - Precondition: `words` refer to a vector.
+  package static func loadText(from words: RawCell, at position: Int64, into target: UnsafeMutablePointer<Cell>) -> Bool
+  {
+    let element: String? = words.withObject(as: Vector.self) { vector in
+      guard UInt64(bitPattern: position) < UInt64(vector.count) else { return nil }
+      if vector.storage == .symbol { return unsafeDowncast(vector, to: SymbolVector.self).symbol(at: Int(position)) }
+      guard vector.storage == .string, vector.type == .string else { return nil }
+      return String(decoding: unsafeDowncast(vector, to: StringVector.self).bytes(at: Int(position)), as: UTF8.self)
+    }
+    guard let element else { return false }
+    if holdsOwnText(target) {
+      target.pointee.raw.withObject(as: StringObject.self) { $0.value = element }
+    } else {
+      target.pointee = .string(element)
+    }
+    return true
+  }
+
   /// Whether `target` holds a STRING that has no other holder.
   @inline(__always)
   private static func holdsOwnText(_ target: UnsafeMutablePointer<Cell>) -> Bool {

@@ -151,7 +151,7 @@ extension CalendarGrid {
   }
 
   /// The grid day that `day` belongs to, when only every `step`th day counts, beginning with that of `origin`.
-  private func day(of day: Int, origin: Int, step: Int, keepsWeekends: Bool) -> Int {
+  package func day(of day: Int, origin: Int, step: Int, keepsWeekends: Bool) -> Int {
     let index = self.index(of: day, keepsWeekends: keepsWeekends)
     guard step > 1 else { return self.day(index) }
     let start = self.index(of: origin, keepsWeekends: keepsWeekends && !isEnd)

@@ -18,7 +18,7 @@ package enum DatePart: Sendable {
   }
 
   /// - Parameter day: after 1970.01.01.
-  func value(ofDay day: Int64) -> Int32 {
+  package func value(ofDay day: Int64) -> Int32 {
     switch self {
     case .dayOfWeek: return DatePart.dayOfWeek(day)
     case .weekday: return Int32(TemporalConversion.floorModulo(day + 4, 7))
@@ -71,6 +71,18 @@ package enum ClockPart: Sendable {
     case .microsecond: (1000, 1_000_000)
     case .nanosecond: (1, 1_000_000_000)
     }
+  }
+
+  /// The part of one time that is not null. `Vector.clockPart` computes it for a vector.
+  /// - Parameter own: the nanoseconds in a unit of `time`.
+  package func value(of time: Int64, own: Int64) -> Int32 {
+    let (nanoseconds, cycle) = unit
+    guard own <= nanoseconds else {
+      let factor: Int64 = own / nanoseconds
+      return Int32(truncatingIfNeeded: TemporalConversion.floorModulo(time, max(cycle / factor, 1)) &* factor)
+    }
+    let units: Int64 = TemporalConversion.floorDivide(time, nanoseconds / own)
+    return Int32(truncatingIfNeeded: TemporalConversion.floorModulo(units, cycle))
   }
 }
 

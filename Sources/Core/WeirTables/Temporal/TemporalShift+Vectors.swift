@@ -1,4 +1,19 @@
 extension TemporalShift {
+  /// Moves one temporal scalar by a DURATION scalar.
+  /// - Returns: nil for other values, for trading days, and where `move` fails or the type does not hold the result.
+  package static func moved(_ time: RawCell, by length: RawCell, sign: Int64) -> RawCell? {
+    guard let type = ElementType(rawValue: time.kindByte), type.isTemporal,
+      length.kindByte == ElementType.duration.rawValue
+    else { return nil }
+    let (value, packed) = (Int64(bitPattern: time.bits), Int64(bitPattern: length.bits))
+    guard value != Cell.nullBits(type), !packed.isNull else { return Cell.null(type).raw }
+    let duration: Duration = Duration(packed: packed)
+    guard duration.calendar == 0, let moved = try? move(value, type, by: duration, sign: sign),
+      moved.magnitude < Cell.nullBits(type).magnitude
+    else { return nil }
+    return Cell.integer(moved, type).raw
+  }
+
   /// Adds a duration to every element; a single duration is repeated.
   /// - Throws: `.type` when an element does not support its duration.
   package static func moved(_ values: Vector, by durations: [Duration?]) throws -> Vector {

@@ -19,6 +19,8 @@ extension RawCell {
 
   /// Whether this is an INT or LONG.
   @inline(__always) var isInteger: Bool { tag == Cell.intTag || tag == Cell.longTag }
+  /// Whether this is a FLOAT or DOUBLE. A cell holds both as a double, with the same null.
+  @inline(__always) var isFloating: Bool { tag &- Cell.floatTag < 2 }
   /// An INT or LONG as a LONG, null as null.
   @inline(__always) var widened: Int64 { tag == Cell.intTag && integer == Int64(Int32.min) ? .min : integer }
   /// An INT or LONG as a DOUBLE, null as null.
@@ -171,7 +173,8 @@ enum NegateOperation {
   @inline(__always) static func double(_ value: Double) -> RawCell { .double(value.isSentinel ? value : -value) }
 
   static func apply(_ value: RawCell) -> RawCell {
-    value.tag == Cell.doubleTag ? double(value.double) : ScalarDispatch<SubtractOperation>.apply(.int(0), value)
+    guard value.isFloating else { return ScalarDispatch<SubtractOperation>.apply(.int(0), value) }
+    return RawCell(tag: value.tag, bits: double(value.double).bits)
   }
 }
 
@@ -245,6 +248,13 @@ extension BinaryOperation {
   /// operands alone decide the type of a result.
   @inline(never)
   func apply(scalars left: RawCell, _ right: RawCell) -> RawCell {
+    let result: RawCell = apply(usual: left, right)
+    guard _slowPath(result.tag == noFastPath), left.isPlain, right.isPlain else { return result }
+    return apply(rare: left, right)
+  }
+
+  @inline(__always)
+  private func apply(usual left: RawCell, _ right: RawCell) -> RawCell {
     switch self {
     case .add: arithmetic(AddOperation.self, left, right)
     case .subtract: arithmetic(SubtractOperation.self, left, right)
@@ -268,6 +278,7 @@ extension BinaryOperation {
     case .and where left.isTrueOrFalse && right.isTrueOrFalse: .bool(left.bits & right.bits == 1)
     case .or where left.isTrueOrFalse && right.isTrueOrFalse, .orSign where left.isTrueOrFalse && right.isTrueOrFalse:
       .bool(left.bits | right.bits == 1)
+    case .xor where left.isTrueOrFalse && right.isTrueOrFalse: .bool(left.bits != right.bits)
     default: .declined
     }
   }
@@ -348,7 +359,7 @@ extension RawCell {
 
   /// A BOOL, CHAR or SHORT as an INT, null as null; any other value unchanged.
   @inline(__always)
-  fileprivate var narrowAsInt: RawCell {
+  var narrowAsInt: RawCell {
     guard tag &- Cell.boolTag < 3 else { return self }
     let null = tag == 3 ? Int64(Int16.min) : Int64(Int8.min)
     return .int(integer == null ? .min : Int32(truncatingIfNeeded: bits))

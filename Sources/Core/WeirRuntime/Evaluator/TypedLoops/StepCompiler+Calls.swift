@@ -86,7 +86,7 @@ extension StepCompiler {
   }
 
   private mutating func define(_ place: Place, as value: TypedRegister) throws(Unsupported) {
-    guard case .local(let slot) = place.kind, value.sample.isPlain else { throw Unsupported() }
+    guard case .local(let slot) = place.kind, value.sample.isPlain || value.kind == .text else { throw Unsupported() }
     locals?[slot] = value
   }
 }

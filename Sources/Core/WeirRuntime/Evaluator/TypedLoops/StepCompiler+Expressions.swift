@@ -28,11 +28,13 @@ extension StepCompiler {
         try compiler.value(truth ? node.then : node.otherwise)
       }
     case let node as ElementNode:
+      if let number = try singleDraw(node) { return number }
       return try load(try element(of: try value(node.target.node), at: try value(node.index.node)))
     case let node as IndexNode: return try load(try element(of: try value(node.target), at: node.indices))
     case let node as UnaryCallNode:
       let argument = try value(node.parts.arguments[0])
       let sample = Cell(owning: node.scalar(argument.sample))
+      if sample.isMissing { return try call(node.parts.function, onScalars: [argument]) }
       // A temporary owns no object.
       guard !sample.isHeap else { throw Unsupported() }
       return try produce(.function, sample.raw.tag, argument, subject: node)
@@ -58,18 +60,6 @@ extension StepCompiler {
     return result
   }
 
-  /// A built-in that is an operator, or `iif`.
-  private mutating func call(_ node: CallNode) throws(Unsupported) -> TypedRegister {
-    let arguments = node.parts.arguments
-    guard let function = node.function as? BuiltinFunction else { throw Unsupported() }
-    if let operation = function.operation, arguments.count == 2 {
-      return try call(session.configured(operation), try value(arguments[0]), try value(arguments[1]))
-    }
-    guard function === session.catalog.function("iif"), arguments.count == 3 else { throw Unsupported() }
-    let (then, otherwise) = (try value(arguments[1]), try value(arguments[2]))
-    return try choose(if: arguments[0]) { $1 ? then : otherwise }
-  }
-
   // MARK: Elements
 
   /// A scalar in a vector or dictionary.
@@ -85,6 +75,7 @@ extension StepCompiler {
       case .int64, .double: (.load64, .store64)
       case .int32: (.load32, .store32)
       case .int8: (.load8, .store8)
+      case .float: (.loadFloat, .storeElement)
       default: (.element, .storeElement)
       }
     }
@@ -93,7 +84,13 @@ extension StepCompiler {
   mutating func element(of container: TypedRegister, at index: TypedRegister) throws(Unsupported) -> Element {
     let type: ElementType
     switch HeapKind(byte: container.sample.kindByte) {
-    case .vector where index.sample.isInteger: type = container.sample.unsafeObject(as: Vector.self).rowType
+    case .vector where index.sample.isInteger:
+      let vector: Vector = container.sample.unsafeObject(as: Vector.self)
+      type = vector.rowType
+      if type == .symbol || type == .string || type == .decimal32 || type == .decimal64 {
+        guesses.append(vector.scalarTag)
+        return Element(container: container, index: index, tag: vector.scalarTag)
+      }
     case .dictionary where index.sample.isPlain || index.sample.kindByte == HeapKind.string.byte:
       let dictionary = container.sample.unsafeObject(as: DictionaryObject.self)
       guard !dictionary.isShared else { throw Unsupported() }
@@ -120,13 +117,18 @@ extension StepCompiler {
   /// The tag of the elements of a container that has `type` at present.
   private mutating func guess(_ type: ElementType) throws(Unsupported) -> UInt64 {
     let tag = UInt64(type.rawValue)
-    guard RawCell(tag: tag, bits: 0).isCounted || type.isFloating else { throw Unsupported() }
+    guard RawCell(tag: tag, bits: 0).isCounted || type.isFloating || type == .dateHour else { throw Unsupported() }
     guesses.append(tag)
     return tag
   }
 
   mutating func load(_ element: Element) throws(Unsupported) -> TypedRegister {
-    try produce(element.opcodes.load, element.tag, element.container, element.index)
+    guard ElementType(rawValue: UInt8(truncatingIfNeeded: element.tag))?.isLiteral == true else {
+      return try produce(element.opcodes.load, element.tag, element.container, element.index)
+    }
+    let text: TypedRegister = program.makeText()
+    emit(.loadText, result: text, element.container, element.index, failure: Self.retry)
+    return text
   }
 
   /// Nil unless the variable holds a table.
@@ -145,7 +147,14 @@ extension StepCompiler {
     else { throw Unsupported() }
     // The instruction has no field for a third operand that follows a moved variable.
     let name = column.kind == .constant ? column : try produce(.move, column.tag, column)
-    let result = try produce(.tableCell, try guess(sample.elementType), table, row)
+    let result: TypedRegister
+    if sample.elementType == .string {
+      result = program.makeText()
+      guesses.append(result.tag)
+      emit(.tableText, result: result, table, row, tag: result.tag, failure: Self.retry)
+    } else {
+      result = try produce(.tableCell, try guess(sample.elementType), table, row)
+    }
     code.drafts[code.drafts.count - 1].instruction.subject = UnsafeMutableRawPointer(name.words)
     return result
   }
@@ -156,13 +165,24 @@ extension StepCompiler {
   mutating func call(
     _ operation: BinaryOperation, _ left: TypedRegister, _ right: TypedRegister
   ) throws(Unsupported) -> TypedRegister {
-    guard operation.apply(scalars: left.sample, right.sample).tag != noFastPath else { throw Unsupported() }
+    let tag: UInt64 = operation.apply(scalars: left.sample, right.sample).tag
+    guard tag != noFastPath else { throw Unsupported() }
+    // The remainder of the function is exact, and that of the operator `%` is not.
+    if operation == .modulo, tag == Cell.doubleTag {
+      return try produce(.operation, tag, left, right, operation: operation)
+    }
     return try apply(operation, left, right)
   }
 
   private mutating func apply(
     _ operation: BinaryOperation, _ left: TypedRegister, _ right: TypedRegister
   ) throws(Unsupported) -> TypedRegister {
+    if operation == .add || operation == .subtract || operation == .multiply || operation == .divide,
+      let (first, second) = try widenedFloats(left, right)
+    {
+      let result: TypedRegister = try apply(operation, first, second)
+      return max(left.tag, right.tag) == Cell.doubleTag ? result : try produce(.roundToFloat, Cell.floatTag, result)
+    }
     if left.tag == Cell.doubleTag, right.tag == Cell.doubleTag {
       switch operation {
       case .minimum, .minimumOrNull: return try produce(.minimumDoubles, left.tag, left, right)
@@ -204,6 +224,28 @@ extension StepCompiler {
     return (try converted(left, to: tag), try converted(right, to: tag))
   }
 
+  /// A FLOAT and a FLOAT, DOUBLE or INT, as operands of the instructions for doubles, which read no tags. Nil for other
+  /// types.
+  private mutating func widenedFloats(
+    _ left: TypedRegister, _ right: TypedRegister
+  ) throws(Unsupported) -> (TypedRegister, TypedRegister)? {
+    guard left.tag == Cell.floatTag || right.tag == Cell.floatTag,
+      [left, right].allSatisfy({ $0.sample.isFloating || $0.tag == Cell.intTag })
+    else { return nil }
+    return (try widenedFloat(left), try widenedFloat(right))
+  }
+
+  private mutating func widenedFloat(_ operand: TypedRegister) throws(Unsupported) -> TypedRegister {
+    var number: TypedRegister = operand
+    if number.tag == Cell.intTag {
+      number = try converted(number, to: Cell.doubleTag)
+      number =
+        number.kind == .constant
+        ? constant(.float(rounding: number.words.pointee.double)) : try produce(.roundToFloat, Cell.floatTag, number)
+    }
+    return TypedRegister(words: number.words, tag: Cell.doubleTag, kind: number.kind)
+  }
+
   mutating func converted(_ number: TypedRegister, to tag: UInt64) throws(Unsupported) -> TypedRegister {
     guard number.tag != tag else { return number }
     if number.kind == .constant {
@@ -218,6 +260,9 @@ extension StepCompiler {
     guard NegateOperation.apply(number.sample).tag != noFastPath else { throw Unsupported() }
     if number.kind == .constant { return constant(NegateOperation.apply(number.words.pointee)) }
     if number.tag == Cell.doubleTag { return try produce(.negateDouble, number.tag, number) }
+    if number.tag == Cell.floatTag {
+      return try produce(.roundToFloat, number.tag, try produce(.negateDouble, Cell.doubleTag, number))
+    }
     return try apply(.subtract, constant(.int(0)), number)
   }
 
@@ -259,8 +304,13 @@ extension StepCompiler {
   private mutating func branch(
     to label: Int, if operation: BinaryOperation, _ left: TypedRegister, _ right: TypedRegister, is truth: Bool
   ) throws(Unsupported) {
-    let isAlike = left.tag == right.tag && left.sample.isCounted
-    guard let (first, second) = isAlike ? (left, right) : try promoted(left, right) else {
+    if operation == .equal || operation == .notEqual, let (first, second) = texts(left, right) {
+      return emit(.equalTexts, first, second, flag: truth == (operation == .equal), target: label)
+    }
+    var operands: (TypedRegister, TypedRegister)? = left.tag == right.tag && left.sample.isCounted ? (left, right) : nil
+    if operands == nil { operands = try promoted(left, right) }
+    if operands == nil { operands = try widenedFloats(left, right) }
+    guard let (first, second) = operands else {
       return try branch(to: label, if: try apply(operation, left, right), is: truth, isStrict: false)
     }
     let isDouble = first.tag == Cell.doubleTag
@@ -276,8 +326,18 @@ extension StepCompiler {
       target: label)
   }
 
+  /// The operands of a comparison of two strings, or of a string and a CHAR constant such as `'B'`; nil for others.
+  private func texts(_ left: TypedRegister, _ right: TypedRegister) -> (TypedRegister, TypedRegister)? {
+    guard left.sample.kindByte == HeapKind.string.byte else { return nil }
+    guard left.tag != right.tag else { return (left, right) }
+    guard right.kind == .constant, right.tag == UInt64(ElementType.char.rawValue),
+      case let byte = right.words.pointee.integer, (32..<127).contains(byte)
+    else { return nil }
+    return (left, program.makeText(String(Unicode.Scalar(UInt8(byte)))))
+  }
+
   /// The value that `side` gives for the truth of a condition.
-  private mutating func choose(
+  mutating func choose(
     if condition: Node, _ side: (inout StepCompiler, Bool) throws(Unsupported) -> TypedRegister
   ) throws(Unsupported) -> TypedRegister {
     var merge = Merge(end: makeLabel())

@@ -33,6 +33,8 @@ extension StepCompiler {
     var merge = Merge(end: Self.retry, endsFunction: true)
     try inline([body], &merge)
     guard let stack = function?.stack else { return }
+    // A recursive call saves only the temporaries.
+    guard program.texts.isEmpty else { throw Unsupported() }
     for index in code.drafts.indices where code.drafts[index].instruction.opcode == .finish {
       guard code.drafts[index].left?.tag == resultTag else { throw Unsupported() }
       code.drafts[index].instruction = TypedInstruction(.leave, tag: resultTag)

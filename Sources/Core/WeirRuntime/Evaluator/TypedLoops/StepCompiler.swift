@@ -15,12 +15,14 @@ struct StepCompiler {
   static let retry = 0
 
   let program: TypedProgram
-  private let state: UnsafeMutablePointer<ExecutionState>
+  let state: UnsafeMutablePointer<ExecutionState>
   private let request: StepRequest
   private var known: KnownTags
   var code = StepCode(labels: [.draft(0)])
   var guesses: [UInt64] = []
   private(set) var temporaryCount = 0
+  /// The calls so far that draw a random number.
+  var drawCount: Int = 0
   /// The nodes that may still be visited: functions in line may be recursive.
   var fuel = 400
   /// The variables of the function that is compiled in line, by their slots; nil outside of one.
@@ -45,12 +47,15 @@ struct StepCompiler {
     {
       var again = request
       again.failedGuesses.append(guesses)
+      again.followsDraws = drawCount > 0
+      if again.followsDraws { keepRandomNumbers(.saveRandom) }
       code.labels[Self.retry] = .step(again)
       if case .statement = step { state.pointee.typedStatementCount += 1 }
     } else {
       (code, known) = (StepCode(), [:])
       compileGeneral(step)
     }
+    if request.followsDraws { keepRandomNumbers(.restoreRandom) }
     return code
   }
 
@@ -123,6 +128,7 @@ struct StepCompiler {
       let operand = try value(action.value.node)
       try assign(try call(action.operation, try read(action.place), operand), to: action.place)
     case let action as VariableElementAction: try compile(action)
+    case let action as ExpressionAction: try append(action.node)
     case let block as ProbeBlock where block.members.count == 1: try compile(block.members[0].action)
     case let action as ElementAssignAction:
       guard case .element(let container, let indices, nil) = action.target else { throw Unsupported() }
@@ -149,11 +155,44 @@ struct StepCompiler {
   ) throws(Unsupported) {
     var new = value
     if let operation { new = try call(operation, try load(element), value) }
-    if new.sample.isInteger, element.tag == Cell.longTag || element.tag == Cell.doubleTag {
-      new = try converted(new, to: element.tag)
-    }
-    guard new.tag == element.tag else { throw Unsupported() }
+    if new.sample.isInteger, element.tag == Cell.doubleTag { new = try converted(new, to: element.tag) }
+    guard new.sample.isPlain else { throw Unsupported() }
+    new = try stored(new, as: element.tag)
     emit(element.opcodes.store, result: element.container, new, element.index, tag: element.tag, failure: Self.retry)
+  }
+
+  /// The statement `v.append!(x)`, for a vector in a variable and a scalar.
+  private mutating func append(_ node: Node) throws(Unsupported) {
+    guard let (function, arguments) = (node as? CallNode)?.parts, function === session.catalog.function("append!"),
+      arguments.count == 2,
+      (arguments[0] as? LocalNode)?.isConstant == false || (arguments[0] as? GlobalNode)?.isConstant == false
+    else { throw Unsupported() }
+    var new: TypedRegister = try value(arguments[1])
+    let container: TypedRegister = try value(arguments[0])
+    guard container.sample.kindByte == HeapKind.vector.byte else { throw Unsupported() }
+    let vector: Vector = container.sample.unsafeObject(as: Vector.self)
+    if new.sample.kindByte == HeapKind.string.byte {
+      guard vector.storage == .symbol || vector.storage == .string else { throw Unsupported() }
+    } else {
+      guard vector.storage.isFixedWidth, new.sample.isPlain else { throw Unsupported() }
+      new = try stored(new, as: vector.scalarTag)
+    }
+    guesses.append(vector.scalarTag)
+    emit(.append, result: container, new, failure: Self.retry)
+  }
+
+  /// Converts a scalar for a vector whose elements have `tag`.
+  private mutating func stored(_ value: TypedRegister, as tag: UInt64) throws(Unsupported) -> TypedRegister {
+    guard value.tag != tag else { return value }
+    let type: ElementType? = ElementType(rawValue: UInt8(truncatingIfNeeded: tag))
+    switch (value.tag, tag) {
+    case (Cell.intTag, Cell.longTag), (Cell.intTag, Cell.doubleTag): return try converted(value, to: tag)
+    case (Cell.floatTag, Cell.doubleTag): return try produce(.move, tag, value)
+    case (Cell.doubleTag, Cell.floatTag): return try produce(.narrow, tag, value)
+    default:
+      guard value.sample.isInteger, type?.isNumeric == true, type != .bool else { throw Unsupported() }
+      return try produce(.narrow, tag, value)
+    }
   }
 
   // MARK: Variables
@@ -191,10 +230,13 @@ struct StepCompiler {
   }
 
   private mutating func assign(_ value: TypedRegister, to place: Place) throws(Unsupported) {
-    guard value.sample.isPlain, let slot = slot(of: place) else { throw Unsupported() }
+    let isLast: Bool = code.drafts.last?.result?.words == value.words
+    // The instruction that loads a string releases the old value itself.
+    let loadsText: Bool = value.kind == .text && isLast
+    guard value.sample.isPlain || loadsText, let slot = slot(of: place) else { throw Unsupported() }
     let target = variable(slot, tag: value.tag)
     let holdsScalar = known[slot].map { RawCell(tag: $0, bits: 0).isPlain } ?? false
-    if holdsScalar, value.kind == .value, code.drafts.last?.result?.words == value.words {
+    if loadsText || holdsScalar && value.kind == .value && isLast {
       code.drafts[code.drafts.count - 1].result = target
     } else {
       emit(holdsScalar ? .move : .assign, result: target, value, tag: value.tag)

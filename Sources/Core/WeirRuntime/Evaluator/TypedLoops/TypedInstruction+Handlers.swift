@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 extension TypedInstruction.Opcode {
@@ -34,6 +35,16 @@ extension TypedInstruction.Opcode {
     case .intToLong: return handleIntToLong
     case .intToDouble: return handleIntToDouble
     case .longToDouble: return handleLongToDouble
+    case .roundToFloat: return handleRoundToFloat
+    case .narrow: return handleNarrow
+    case .equalTexts: return handleEqualTexts
+    case .scalarForm: return handleScalarForm
+    case .saveRandom: return handleSaveRandom
+    case .restoreRandom: return handleRestoreRandom
+    case .append: return handleAppend
+    case .loadText: return handleLoadText
+    case .tableText: return handleTableText
+    case .loadFloat: return handleLoadFloat
     case .move: return handleMove
     case .assign: return handleAssign
     case .jump: return handleJump
@@ -121,6 +132,16 @@ private typealias Raw = UnsafeMutableRawPointer
 @c private func handleLongToDouble(_ at: Raw) -> Raw {
   run(at) { $0.give(.double(RawCell.long($0.left.integer).floated)) }
 }
+@c private func handleRoundToFloat(_ at: Raw) -> Raw { run(at) { $0.give(.float(rounding: $0.left.double)) } }
+@c private func handleNarrow(_ at: Raw) -> Raw { run(at) { $0.giveChecked($0.left.stored(as: $0.pointee.tag)) } }
+@c private func handleEqualTexts(_ at: Raw) -> Raw { run(at) { $0.equalTexts() } }
+@c private func handleScalarForm(_ at: Raw) -> Raw { run(at) { $0.scalarForm() } }
+@c private func handleSaveRandom(_ at: Raw) -> Raw { run(at) { $0.copyRandom(saves: true) } }
+@c private func handleRestoreRandom(_ at: Raw) -> Raw { run(at) { $0.copyRandom(saves: false) } }
+@c private func handleAppend(_ at: Raw) -> Raw { run(at) { $0.append() } }
+@c private func handleLoadText(_ at: Raw) -> Raw { run(at) { $0.loadText() } }
+@c private func handleTableText(_ at: Raw) -> Raw { run(at) { $0.tableText() } }
+@c private func handleLoadFloat(_ at: Raw) -> Raw { run(at) { $0.loadFloat() } }
 @c private func handleMove(_ at: Raw) -> Raw { run(at) { $0.give(RawCell(tag: $0.pointee.tag, bits: $0.left.bits)) } }
 @c private func handleAssign(_ at: Raw) -> Raw {
   run(at) { $0.assign(RawCell(tag: $0.pointee.tag, bits: $0.left.bits)) }
@@ -218,6 +239,66 @@ extension UnsafeMutablePointer<TypedInstruction> {
     giveChecked(subject(UnaryCallNode.self)._withUnsafeGuaranteedRef { $0.scalar(left) })
   }
 
+  @inline(never)
+  fileprivate func scalarForm() -> Self {
+    let site: ScalarCallSite = pointee.subject.unsafelyUnwrapped.load(as: ScalarCallSite.self)
+    let value: RawCell? = site.result()
+    // After an interruption the result of a slow function is incomplete.
+    return site.state.pointee.needsAttention ? failure : giveChecked(value)
+  }
+
+  @inline(__always)
+  fileprivate func copyRandom(saves: Bool) -> Self {
+    let saved = pointee.subject.unsafelyUnwrapped.assumingMemoryBound(to: SeededRandom.self)
+    state.pointee.session._withUnsafeGuaranteedRef { session in
+      if saves { saved.initialize(to: session.random) } else { session.random = saved.pointee }
+    }
+    return self + 1
+  }
+
+  @inline(never)
+  fileprivate func append() -> Self {
+    let value: RawCell = left
+    return pointee.result.unsafelyUnwrapped.pointee.withObject(as: Vector.self) { vector in
+      let holdsTexts: Bool = vector.storage == .symbol || vector.storage == .string
+      guard value.isHeap ? holdsTexts : vector.storage.isFixedWidth && vector.scalarTag == value.tag else {
+        return failure
+      }
+      let cell = UnsafeMutableRawPointer(pointee.left.unsafelyUnwrapped).assumingMemoryBound(to: Cell.self)
+      // An error leaves the vector unchanged, and the nodes report it.
+      do { try vector.append(cell.pointee) } catch { return failure }
+      return self + 1
+    }
+  }
+
+  /// The result of an instruction that assigns an object.
+  @inline(__always) private var resultCell: UnsafeMutablePointer<Cell> {
+    UnsafeMutableRawPointer(pointee.result.unsafelyUnwrapped).assumingMemoryBound(to: Cell.self)
+  }
+
+  @inline(__always)
+  fileprivate func loadText() -> Self {
+    Cell.loadText(from: left, at: right.integer, into: resultCell) ? self + 1 : failure
+  }
+
+  @inline(never)
+  fileprivate func tableText() -> Self {
+    let column: RawCell = pointee.subject.unsafelyUnwrapped.load(as: RawCell.self)
+    guard let words = left.withObject(as: Table.self, { $0.cell(row: right.integer, column: column)?.intoRaw() }) else {
+      return failure
+    }
+    let text: Cell = Cell(owning: words)
+    guard words.tag == pointee.tag else { return failure }
+    resultCell.pointee = text
+    return self + 1
+  }
+
+  @inline(never)
+  fileprivate func equalTexts() -> Self {
+    let first: String = left.withObject(as: StringObject.self) { $0.value }
+    return branch(right.withObject(as: StringObject.self) { $0.value.hasSameBytes(as: first) })
+  }
+
   @inline(__always)
   fileprivate func ints<Operation: ScalarOperation>(_: Operation.Type) -> Self {
     give(Operation.ints(Int32(truncatingIfNeeded: left.bits), Int32(truncatingIfNeeded: right.bits)))
@@ -293,6 +374,16 @@ extension UnsafeMutablePointer<TypedInstruction> {
       guard fits(vector) else { return failure }
       return give(
         RawCell(tag: pointee.tag, bits: UInt64(truncatingIfNeeded: vector.pointer(Bits.self)[Int(right.integer)])))
+    }
+  }
+
+  @inline(__always)
+  fileprivate func loadFloat() -> Self {
+    left.withObject(as: Vector.self) { vector in
+      guard fits(vector) else { return failure }
+      let value: Float = vector.pointer(Float.self)[Int(right.integer)]
+      let widened: Double = value == -.greatestFiniteMagnitude ? -.greatestFiniteMagnitude : Double(value)
+      return give(RawCell(tag: Cell.floatTag, bits: widened.bitPattern))
     }
   }
 

@@ -17,9 +17,13 @@ struct TypedInstruction {
     /// `result = op(left, right)`. They fail for a null.
     case minimumDoubles, maximumDoubles
     /// `result = op left`. Only `assign` releases the old value.
-    case negateDouble, intToLong, intToDouble, longToDouble, move, assign
+    case negateDouble, intToLong, intToDouble, longToDouble, roundToFloat, move, assign
+    /// `result` is the number `left` as an element of `tag`. Fails when the nodes would report a loss.
+    case narrow
     /// Goes to `target` when the comparison of `left` and `right` equals `flag`.
     case lessIntegers, lessOrEqualIntegers, equalIntegers, lessDoubles, lessOrEqualDoubles, equalDoubles
+    /// The same for the equality of two strings.
+    case equalTexts
     case jump
     /// Fails unless `left` has `tag`.
     case checkTag
@@ -29,10 +33,18 @@ struct TypedInstruction {
     case capture
     /// `result = left operation right`, `left[right]` and `subject(left)`. They fail unless the result has `tag`.
     case operation, element, function
+    /// `result` is the value of the `ScalarCallSite` at `subject`. Fails unless it has `tag`.
+    case scalarForm
+    /// Copies the generator of the `ExecutionState` at `left` to `subject`, or back.
+    case saveRandom, restoreRandom
+    /// `result.append!(left)`. Fails unless the vector takes the value as it is.
+    case append
+    /// `element` and `tableCell` for a string. `result` is a cell that owns its value.
+    case loadText, tableText
     /// `result[right] = left` in a vector. Fails when that needs more than a store.
     case storeElement
     /// `element` and `storeElement` for a vector whose elements have `tag` and so many bits.
-    case load8, load32, load64, store8, store32, store64
+    case load8, load32, load64, loadFloat, store8, store32, store64
     /// `result` is the cell of the table `left` in row `right` and the column at `subject`. Fails unless it has `tag`.
     case tableCell
     /// Calls the own function at `target`; `subject` is a `TypedFunction.CallSite`. Fails when the stack is full, and
@@ -104,6 +116,8 @@ struct TypedRegister {
     case value
     /// A temporary that several branches write.
     case merged
+    /// A cell of the program that owns a string. One instruction writes it.
+    case text
   }
 
   let words: TypedInstruction.Words
@@ -117,6 +131,25 @@ struct TypedRegister {
   }
 }
 
+/// The data of the instruction `scalarForm`. Other instructions move the arguments that are not constant into place.
+struct ScalarCallSite {
+  let function: Unmanaged<BuiltinFunction>
+  let form: Unmanaged<ScalarForm>
+  let arguments: TypedInstruction.Words
+  let count: Int
+  let state: UnsafeMutablePointer<ExecutionState>
+
+  /// The arguments as cells, which own no references.
+  var cells: UnsafeMutablePointer<Cell> { UnsafeMutableRawPointer(arguments).assumingMemoryBound(to: Cell.self) }
+
+  @inline(__always)
+  func result() -> RawCell? {
+    function._withUnsafeGuaranteedRef { function in
+      form._withUnsafeGuaranteedRef { $0.body(Call(cells, count: count, state: state, function: function)) }
+    }
+  }
+}
+
 /// The tags of variables by their slots, as far as they are known at a point of a program.
 typealias KnownTags = [Int: UInt64]
 
@@ -126,6 +159,8 @@ struct StepRequest {
   var known: KnownTags
   /// The guesses of the versions that failed before this point is reached.
   var failedGuesses: [[UInt64]] = []
+  /// Whether the version that failed last may have drawn random numbers.
+  var followsDraws: Bool = false
 }
 
 /// The instructions of one version of a step, before they have addresses.
@@ -151,6 +186,6 @@ struct StepCode {
   var labels: [Label] = []
   /// The step that follows the last draft.
   var next: StepRequest?
-  /// The code and bodies of the functions that were compiled in line, whose addresses the instructions hold.
+  /// The objects whose addresses the instructions hold: constant lists, and the functions that were compiled in line.
   var inlined: [AnyObject] = []
 }

@@ -1,3 +1,4 @@
+import WeirHost
 import WeirSyntax
 import WeirTables
 
@@ -39,6 +40,10 @@ final class TypedProgram {
   /// The fields of instructions that point to variables.
   private var variableReferences: [UnsafeMutablePointer<TypedInstruction.Words?>] = []
   private var inlined: [AnyObject] = []
+  /// The cells of the registers that own a string.
+  private(set) var texts: [UnsafeMutablePointer<Cell>] = []
+  /// The generator of the session as it was before the latest step that draws random numbers.
+  private(set) lazy var savedRandom: UnsafeMutablePointer<SeededRandom> = allocate(1)
   private var allocations: [UnsafeMutableRawPointer] = []
   /// The unused rest of the latest chunk of instructions.
   private var free: Range<Address>?
@@ -56,6 +61,7 @@ final class TypedProgram {
   deinit {
     cursors.deallocate()
     temporaries.deallocate()
+    for text in texts { text.deinitialize(count: 1) }
     for allocation in allocations { allocation.deallocate() }
   }
 
@@ -71,6 +77,16 @@ final class TypedProgram {
     let memory = UnsafeMutablePointer<Element>.allocate(capacity: count)
     allocations.append(UnsafeMutableRawPointer(memory))
     return memory
+  }
+
+  /// A register that owns a STRING for as long as the program lives.
+  /// - Parameter text: the sample value. The default is not null, which a scalar form may decline.
+  func makeText(_ text: String = "a") -> TypedRegister {
+    let words: TypedInstruction.Words = allocate(1)
+    let cell = UnsafeMutableRawPointer(words).assumingMemoryBound(to: Cell.self)
+    cell.initialize(to: .string(text))
+    texts.append(cell)
+    return TypedRegister(words: words, tag: cell.pointee.tag, kind: .text)
   }
 
   /// Finds or compiles the code that a stub stands for, and replaces the stub.
