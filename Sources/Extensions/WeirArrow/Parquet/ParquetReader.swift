@@ -118,7 +118,7 @@ struct ParquetReader {
   private func fetch(_ chosen: [ParquetColumn], rows: Range<Int>) throws -> [Vector] {
     if let failure = chosen.lazy.compactMap({ $0.libraryFailure }).first ?? Self.libraryFailure {
       let subject: String = "the column `\(chosen[0].name)` of '\(path)' \(chosen[0].obstacle ?? "")"
-      throw KernelError(failure.kind, "\(subject), so it \(failure.text)", hint: "or select only the other columns")
+      throw failure.prefixed("\(subject), so it ").hinting("or select only the other columns")
     }
     let items: String = chosen.map(\.expression).joined(separator: ", ")
     let range: String = "\(Self.rowNumberName) between \(rows.lowerBound) and \(rows.upperBound - 1)"
