@@ -190,7 +190,10 @@ var targets: [Target] = [
     ]),
   module(
     "WeirArrow", in: "Extensions", hot,
-    imports: ["WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirLog", "WeirTables", "WeirHost", "CWeir"]),
+    imports: [
+      "WeirBuiltins", "WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirLog", "WeirTables", "WeirHost",
+      "CWeir", "CKernels",
+    ]),
   module(
     "WeirSearch", in: "Extensions", hot,
     imports: [
@@ -216,7 +219,7 @@ var targets: [Target] = [
       "CWeir", "Weir", "WeirCommand", "WeirArrow", "WeirBuiltins", "WeirRuntime", "WeirTables", "WeirHost",
       "WeirServer", "WeirSyntax", "WeirAnalytics", "WeirDistributed", "WeirQueries", "WeirStorage",
     ],
-    links: isShared ? ["CTermcap", "COlderGlibc"] : [], linker: isShared ? [sharedLibrary] : []),
+    links: isShared ? ["CTermcap", "COlderGlibc", "CLinkedZstd"] : [], linker: isShared ? [sharedLibrary] : []),
 
   cModule("CTLS", in: "Server"),
   cModule("CPBKDF2", in: "Server", optimisedC),
@@ -261,7 +264,7 @@ var targets: [Target] = [
     ]),
   program(
     "WeirMain", at: "Sources/Command/WeirMain", imports: ["WeirCommand", "WeirHost"],
-    links: isStatic ? ["CLinkedTLS", "CNotices"] : [],
+    links: isStatic ? ["CLinkedTLS", "CLinkedZstd", "CNotices"] : [],
     linker: [isStatic ? .unsafeFlags(["-static-executable"]) : quickStart]),
 
   // The sources of the package in examples/embedding, built here too so that the library is compiled once for both.
@@ -321,6 +324,7 @@ if isShared {
   targets += [cModule("CTermcap", in: "Packaging"), cModule("COlderGlibc", in: "Packaging")]
   products.append(.library(name: "weir-shared", type: .dynamic, targets: ["WeirC"]))
 }
+if isStatic || isShared { targets.append(cModule("CLinkedZstd", in: "Packaging", linker: libraries(":libzstd.a"))) }
 if showsMutexes { targets.append(.target(name: "CVisibleMutex", path: "Tests/CVisibleMutex")) }
 if isFuzzed {
   targets.append(

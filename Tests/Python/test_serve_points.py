@@ -11,6 +11,7 @@ import urllib.request
 from collections.abc import Callable
 from typing import Any
 
+import pyarrow
 import pytest
 
 from conftest import Server
@@ -76,7 +77,8 @@ def test_prometheus_messages(server: Server) -> None:
 
     def read(kind: int, name: bytes, value: bytes) -> bytes:
         matcher = field(3, bytes([8, kind]), field(2, name), field(3, value))
-        return bytes(post(server, "remote_read", field(1, bytes([8, 5, 16, 100]), matcher)).body[4:])
+        body = post(server, "remote_read", field(1, bytes([8, 5, 16, 100]), matcher)).body
+        return pyarrow.decompress(body, body[0], "snappy", asbytes=True)
 
     assert read(2, b"job", b"a|x") == read(1, b"job", b"ab") == field(1, series(b"a", (3, 5)))
     assert read(0, b"absent", b"") == field(1, series(b"ab", (1.5, 5), (2, 7)), series(b"a", (3, 5)))

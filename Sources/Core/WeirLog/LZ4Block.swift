@@ -24,6 +24,16 @@ package enum LZ4Block {
     return block.isEmpty ? nil : block
   }
 
+  /// A block without matches, which is a little longer than `source`.
+  package static func stored(_ source: UnsafeRawBufferPointer) -> [UInt8] {
+    [UInt8](unsafeUninitializedCapacity: source.count + source.count / 255 + 3) { target, count in
+      var writer = BlockWriter(target: target)
+      let hasRoom: Bool = writer.addLast(source)
+      precondition(hasRoom, "the block has room for the bytes and their length")
+      count = writer.count
+    }
+  }
+
   /// - Returns: how many bytes were written; nil where `target`, which is as long as the source, has no room.
   private static func compress(
     _ source: UnsafeRawPointer, _ count: Int, into target: UnsafeMutableBufferPointer<UInt8>

@@ -59,7 +59,7 @@ enum RestTargets {
   /// Snappy, and the messages of remote write and remote read.
   static func prometheus(_ bytes: [UInt8]) {
     _ = try? Snappy.decompress(bytes) { _ in }
-    precondition((try? Snappy.decompress(Snappy.stored(bytes)) { _ in }) == bytes)
+    precondition((try? Snappy.decompress(Snappy.compress(bytes)) { _ in }) == bytes)
     _ = try? PrometheusWrite.batch(bytes)
     _ = try? PrometheusRead(bytes)
   }

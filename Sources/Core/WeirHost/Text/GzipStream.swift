@@ -63,6 +63,32 @@ package final class GzipStream {
     }
   }
 
+  /// Decompresses gzip members, or a stream in zlib's own format, straight into `target`.
+  /// - Returns: whether the bytes are whole and fill it exactly.
+  package static func decompress(
+    _ bytes: UnsafeRawBufferPointer, into target: UnsafeMutableRawBufferPointer
+  ) throws -> Bool {
+    guard let inCount = uInt(exactly: bytes.count), let outCount = uInt(exactly: target.count) else { return false }
+    let stream = UnsafeMutablePointer<z_stream>.allocate(capacity: 1)
+    defer { stream.deallocate() }
+    stream.initialize(to: z_stream())
+    // Adding 32 accepts both containers.
+    guard inflateInit2_(stream, 15 + 32, ZLIB_VERSION, Int32(MemoryLayout<z_stream>.size)) == Z_OK else {
+      throw KernelError.memory("there is no memory for zlib")
+    }
+    defer { inflateEnd(stream) }
+    stream.pointee.next_in = UnsafeMutablePointer(mutating: bytes.baseAddress?.assumingMemoryBound(to: UInt8.self))
+    stream.pointee.avail_in = inCount
+    // zlib refuses a null pointer, even for no bytes.
+    stream.pointee.next_out = target.baseAddress?.assumingMemoryBound(to: UInt8.self) ?? stream.pointee.next_in
+    stream.pointee.avail_out = outCount
+    while inflate(stream, Z_FINISH) == Z_STREAM_END {
+      if stream.pointee.avail_in == 0 { return stream.pointee.avail_out == 0 }
+      inflateReset(stream)
+    }
+    return false
+  }
+
   /// Runs one call of zlib and removes the consumed bytes from `input`. The output is valid until the next step.
   private func step(
     _ input: inout UnsafeRawBufferPointer, _ call: () -> Int32

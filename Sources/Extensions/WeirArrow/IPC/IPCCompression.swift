@@ -10,21 +10,12 @@ enum IPCCompression: Int {
   static let ratioMax = 1 << 15
   static let damaged = KernelError.invalidArrow("a compressed buffer is damaged")
 
-  private typealias Decompress = @convention(c) (UnsafeMutableRawPointer?, Int, UnsafeRawPointer?, Int) -> Int
-  private typealias Compress = @convention(c) (UnsafeMutableRawPointer?, Int, UnsafeRawPointer?, Int, Int32) -> Int
-
   /// Returns the size of `source`, and then its compressed bytes.
   /// - Parameter level: the level of zstd.
   func compress(_ source: UnsafeRawBufferPointer, level: Int) throws -> [UInt8] {
     let size = [UInt8](littleEndian: source.count, width: 8)
     guard self == .zstd else { return size + Self.frame(of: source) }
-    let compress: Compress = try Self.zstdFunction("ZSTD_compress")
-    // `ZSTD_COMPRESSBOUND`
-    let capacity: Int = source.count + source.count >> 8 + 64
-    var bytes = [UInt8](repeating: 0, count: capacity)
-    let count: Int = compress(&bytes, capacity, source.baseAddress, source.count, Int32(clamping: level))
-    guard count >= 0 else { throw KernelError(.io, "zstd has failed with the code \(-count)") }
-    return size + bytes[..<count]
+    return size + (try Zstd.library.compress(source, level: level))
   }
 
   private static func frame(of source: UnsafeRawBufferPointer) -> [UInt8] {
@@ -45,23 +36,9 @@ enum IPCCompression: Int {
     let count =
       switch self {
       case .lz4Frame: try Self.expandFrame(source, into: target)
-      case .zstd:
-        try (Self.zstdFunction("ZSTD_decompress") as Decompress)(
-          target.baseAddress, target.count, source.baseAddress, source.count)
+      case .zstd: try Zstd.library.decompress(source, into: target)
       }
     guard count == target.count else { throw Self.damaged }
-  }
-
-  private static func zstdFunction<Function>(_ name: String) throws -> Function {
-    do {
-      guard DynamicLibrary.isSupported, let address = try DynamicLibrary("libzstd.so.1").symbol(name)
-      else { throw KernelError.unsupported("this `weir` cannot load it") }
-      return unsafeBitCast(address, to: Function.self)
-    } catch let error as KernelError {
-      throw KernelError(
-        .unsupported, "the file needs the library of zstd: \(error.text)",
-        hint: "install libzstd1, or write the file with LZ4 or without compression")
-    }
   }
 
   /// Reads the blocks of a frame. Checksums, which Arrow's writers leave out, are passed over.

@@ -187,7 +187,7 @@ final class RestResponder: HTTPResponder {
       let body = try session.remote.perform {
         try PrometheusRead(request.body).answer(from: database.lowercased(), in: $0)
       }
-      var answer = HTTPResponse(contentType: "application/x-protobuf", body: Snappy.stored(body))
+      var answer = HTTPResponse(contentType: "application/x-protobuf", body: Snappy.compress(body))
       answer.headers.append(("Content-Encoding", "snappy"))
       return answer
     case .metrics:

@@ -27,7 +27,7 @@ extension WireEncoder {
     var blocks: [[UInt8]] = []
     for start in stride(from: 0, to: body.count, by: Self.blockBytes) {
       let part = body[start...].prefix(Self.blockBytes)
-      blocks.append(part.withUnsafeBytes(LZ4Block.compress) ?? Self.literalBlock(part))
+      blocks.append(part.withUnsafeBytes(LZ4Block.compress) ?? part.withUnsafeBytes(LZ4Block.stored))
     }
     let size = blocks.reduce(20) { $0 + 4 + $1.count }
     guard size < body.count else { return false }
@@ -43,14 +43,5 @@ extension WireEncoder {
       try block.withUnsafeBytes(writer.add)
     }
     return true
-  }
-
-  /// An LZ4 block without matches.
-  private static func literalBlock(_ bytes: ArraySlice<UInt8>) -> [UInt8] {
-    guard bytes.count >= 15 else { return [UInt8(bytes.count << 4)] + bytes }
-    let (steps, rest) = (bytes.count - 15).quotientAndRemainder(dividingBy: 255)
-    var block = [UInt8](repeating: 255, count: steps + 2)
-    (block[0], block[steps + 1]) = (0xF0, UInt8(rest))
-    return block + bytes
   }
 }
