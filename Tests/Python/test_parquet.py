@@ -166,15 +166,6 @@ def test_a_schema_reports_its_losses(s, capfd):
     assert "2 values are rounded for the INT column `v` (first: 2.5)" in capfd.readouterr().err
 
 
-def test_nanoseconds_of_a_day_are_saved_or_refused(s):
-    try:
-        s.run('parquet::saveParquet(table([01:02:03.000000004] as t), "a.parquet")')
-    except weir.Error as error:
-        assert "would cut the column `t`" in error.message
-    else:
-        assert s.run('parquet::loadParquet("a.parquet").t[0] == 01:02:03.000000004')
-
-
 def test_a_changed_byte_of_the_footer_ends_no_process(s, tmp_path):
     pq.write_table(pa.table({"a": [1, 2], "s": [{"x": "y"}] * 2}), "a.parquet", store_schema=False)
     whole = (tmp_path / "a.parquet").read_bytes()

@@ -23,7 +23,7 @@ enum ModuleBorders {
     "WeirWide": ["WeirQueries", "WeirAnalytics"],
     "WeirSearch": ["WeirQueries", "WeirAnalytics"],
     "WeirWire": ["WeirStreams", "WeirAnalytics"],
-    "WeirArrow": ["WeirQueries", "WeirAnalytics", "CWeir"],
+    "WeirArrow": ["WeirBuiltins", "CWeir"],
     "WeirCluster": ["WeirStreams", "WeirRaft"],
     "WeirEvents": ["WeirWire"],
     "WeirBacktest": ["WeirStreams"],

@@ -37,18 +37,13 @@ package final class ArrowColumn: @unchecked Sendable {
       }, private_data: Unmanaged.passRetained(memory).toOpaque())
   }
 
-  package var array: ArrowArray { array(0..<length) }
-
-  /// A slice. Of a struct it slices the children, since not every consumer heeds the offset of a struct.
-  func array(_ rows: Range<Int>) -> ArrowArray {
+  package var array: ArrowArray {
     let memory = ExportedMemory(self)
-    let isStruct = format == "+s"
-    let nulls = rows.count == length || nullCount == 0 ? nullCount : buffers.isEmpty ? rows.count : -1
     let addresses: [UnsafeRawPointer?] = buffers.map { $0.map { UnsafeRawPointer($0.raw) } }
     return ArrowArray(
-      length: Int64(rows.count), null_count: Int64(nulls), offset: isStruct ? 0 : Int64(rows.lowerBound),
+      length: Int64(length), null_count: Int64(nullCount), offset: 0,
       n_buffers: Int64(buffers.count), n_children: Int64(children.count), buffers: memory.copy(addresses),
-      children: memory.pointers(to: children.map { isStruct ? $0.array(rows) : $0.array }),
+      children: memory.pointers(to: children.map(\.array)),
       dictionary: dictionary.map { memory.copy([$0.array]) },
       release: { array in
         guard let array else { return }

@@ -83,15 +83,6 @@ final class DuckDBConnection {
   /// - Throws: `DuckDBFailure`
   func run(_ sql: String) throws { try withResult(sql, isStreaming: false) { _ in } }
 
-  /// Runs `body` while the view `name` reads the batches.
-  func withView(_ name: String, of batches: ArrowBatches, _ body: () throws -> Void) throws {
-    var stream = batches.borrowedStream
-    try withUnsafeMutablePointer(to: &stream) { stream in
-      guard library.scan(connection, name, stream) == 0 else { throw KernelError.type("DuckDB refuses the columns") }
-      try withExtendedLifetime(batches, body)
-    }
-  }
-
   /// The Arrow types of the columns of a query.
   func fields(of sql: String) throws -> [ArrowField] {
     try withResult(sql + " limit 0", isStreaming: false) { result in
@@ -101,15 +92,14 @@ final class DuckDBConnection {
 
   /// The columns of a query.
   /// - Parameters:
-  ///   - isStreaming: false lets DuckDB collect all rows first, which joins the small batches that a filter leaves.
   ///   - observer: is told what the values lose.
   ///   - adjust: may change how the Arrow data of each column is read.
   /// - Throws: `DuckDBFailure`; the errors of `ArrowReader`; `.interrupted`.
   func query(
-    _ sql: String, isStreaming: Bool = true, observer: (any ImportObserver)? = nil,
+    _ sql: String, observer: (any ImportObserver)? = nil,
     adjust: (Int, inout ArrowField) -> Void = { _, _ in }
   ) throws -> [Vector] {
-    try withResult(sql, isStreaming: isStreaming) { result in
+    try withResult(sql, isStreaming: true) { result in
       try withOptions(result) { options in
         var field = try field(result, options)
         for index in field.children.indices { adjust(index, &field.children[index]) }

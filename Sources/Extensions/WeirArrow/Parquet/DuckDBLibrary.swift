@@ -2,7 +2,7 @@ import CWeir
 import Synchronization
 import WeirHost
 
-/// The functions of DuckDB's C API that Parquet files need. The library is loaded at the first use.
+/// The functions of DuckDB's C API that some columns of Parquet files need. The library is loaded at the first use.
 package final class DuckDBLibrary: Sendable {
   typealias Handle = OpaquePointer?
   typealias Out = UnsafeMutablePointer<Handle>
@@ -26,7 +26,6 @@ package final class DuckDBLibrary: Sendable {
   let toSchema: @convention(c) (Handle, Out, UnsafePointer<Text>, Int, UnsafeMutablePointer<ArrowSchema>) -> Handle
   let toArray: @convention(c) (Handle, Handle, UnsafeMutablePointer<ArrowArray>) -> Handle
   let errorMessage: @convention(c) (Handle) -> Text
-  let scan: @convention(c) (Handle, Text, UnsafeMutablePointer<ArrowArrayStream>) -> Int32
   let destroyResult: @convention(c) (Rows) -> Void
   let close, disconnect, destroyStatement, destroyType, destroyOptions, destroyChunk, destroyError: Destructor
 
@@ -53,7 +52,6 @@ package final class DuckDBLibrary: Sendable {
     toSchema = try load("to_arrow_schema")
     toArray = try load("data_chunk_to_arrow")
     errorMessage = try load("error_data_message")
-    scan = try load("arrow_scan")
     destroyResult = try load("destroy_result")
     close = try load("close")
     disconnect = try load("disconnect")
@@ -70,7 +68,7 @@ package final class DuckDBLibrary: Sendable {
   package static let locator = Mutex<(@Sendable () -> String?)?>(nil)
 
   /// The library in `$WEIR_DUCKDB`, else that of the host program, else `libduckdb.so`.
-  /// - Throws: `.unsupported` with advice when none can be loaded.
+  /// - Throws: `.unsupported` when none can be loaded. The text has advice, and follows a subject.
   package static func shared() throws -> DuckDBLibrary {
     if let library = loaded.withLock({ $0 }) { return library }
     let named = SystemProcess.environment("WEIR_DUCKDB").flatMap { $0.isEmpty ? nil : $0 }
@@ -89,7 +87,7 @@ package final class DuckDBLibrary: Sendable {
     let otherWay = DynamicLibrary.isSupported ? ", or set WEIR_DUCKDB to the path of \(systemName)" : ""
     throw KernelError(
       .unsupported,
-      "Parquet needs DuckDB's library" + (reasons.isEmpty ? "" : " (\(reasons.joined(separator: "; ")))")
+      "needs DuckDB's library" + (reasons.isEmpty ? "" : " (\(reasons.joined(separator: "; ")))")
         + ": install the wheel that `.ci/wheel` builds, then run `pip install 'weirdb[parquet]'` and use that `weir`"
         + otherWay)
   }

@@ -1,94 +1,169 @@
-import Synchronization
+import WeirBuiltins
 import WeirHost
 import WeirRuntime
 import WeirTables
 
-/// Writes a Parquet file through DuckDB.
-enum ParquetWriter {
+/// Writes a table as a Parquet file. The table may come in parts, of which one is in memory at a time.
+///
+///     try file.replace(ParquetWriter(partCount: 1, codec: .zstd, threads: threads) { _ in table }.write)
+/// - Source: `parquet.thrift` and `LogicalTypes.md` of apache/parquet-format, which number the fields.
+final class ParquetWriter {
   /// The key of the file's metadata that lists the Weir types of its columns: Parquet has no SYMBOL or MINUTE.
   static let typesKey = "weir.types"
-  static let compressions = ["uncompressed", "snappy", "gzip", "zstd", "lz4"]
+  static let groupRowsMax: Int = 122_880
 
-  /// DuckDB's row group. Ctrl-C takes effect between two batches.
-  private static let batchRows = 122_880
+  /// A row group ends after the row with which a column reaches this size. The chunks that are encoded at the same time
+  /// have about this size together.
+  private static let chunkBytesMax: Int = 64 << 20
   /// Columns of these types are read back as the file has them.
   private static let typesWithoutRestoring: [ElementType] = [.any, .void, .complex, .point, .duration]
-  private static let stagedCount = Atomic(0)
 
-  /// Replaces the file as `UserFile` does: after a failure the old one is unchanged.
-  /// - Parameters:
-  ///   - compression: one of `compressions`.
-  ///   - part: gives the rows of a part, perhaps twice. There is at least one.
-  static func write(
-    partCount: Int, to file: DataFile, compression: String, in session: SessionContext,
-    part: @escaping (Int) throws -> TableSnapshot
-  ) throws {
-    let (path, disk) = (file.path, file.disk)
-    // With threads of its own, DuckDB collects batches in memory and asks for them from there.
-    let connection = try partCount > 1 ? DuckDBConnection.alone(on: session.host) : DuckDBConnection(on: session.host)
-    let table = try part(0)
-    let rows = try ArrowColumn.encoding(table, session.host.threads)
-    let destination = try UserFile(path, on: disk)
-    let staged: any OpenFile = try (disk as? any URLDisk)?.temporaryFile() ?? stagingFile(beside: path, on: disk)
-    let batches = ArrowBatches(rows, batchRows: batchRows) { [stop = session.cancellation] in stop.isRequested }
-    var waiting = 1..<partCount
-    batches.more = { try waiting.popFirst().map { try ArrowColumn.encoding(try part($0), session.host.threads) } }
-    let statement = copyStatement(table, to: try staged.pathForDuckDB(), compression: compression)
-    do { try connection.withView("weir_rows", of: batches) { try connection.run(statement) } } catch {
-      try Interruption.check()
-      if let failure = batches.failure { throw failure }
-      guard let failure = error as? DuckDBFailure else { throw error }
-      throw KernelError(.io, "cannot write '\(path)': \(failure.message(naming: staged, path))")
+  private let partCount: Int
+  private let part: (Int) throws -> TableSnapshot
+  private let codec: ParquetCodec
+  private let threads: any Threads
+  private var fields: [Field] = []
+  /// The type of each column, where tuples count as the vectors that they are written as.
+  private var typeNames: [String] = []
+  private var restoredTypes: [String] = []
+
+  /// - Parameter part: gives the rows of a part, perhaps several times. There is at least one.
+  /// - Throws: `.type`, with the name of a column that has no Parquet type.
+  init(partCount: Int, codec: ParquetCodec, threads: any Threads, part: @escaping (Int) throws -> TableSnapshot) throws
+  {
+    self.partCount = partCount
+    self.part = part
+    self.codec = codec
+    self.threads = threads
+    let first: TableSnapshot = try part(0)
+    let columns: [Vector] = try Self.typedColumns(first)
+    var hasExtraDigit: [Bool] = columns.map(Self.hasExtraDigit)
+    for index in 1..<partCount where columns.contains(where: { $0.type == .decimal32 || $0.type == .decimal64 }) {
+      for (place, column) in try Self.typedColumns(try part(index)).enumerated() where Self.hasExtraDigit(column) {
+        hasExtraDigit[place] = true
+      }
     }
-    let footer = try ParquetFooter(staged, path: path)
-    if table.columns.contains(where: { $0.type == .nanotime }) {
-      for index in 0..<partCount { try requireNanoseconds(of: try part(index), in: footer) }
-    }
-    try destination.replace { try copy(staged, to: $0) }
-  }
-
-  private static func stagingFile(beside path: String, on disk: any Disk) throws -> any OpenFile {
-    let number = stagedCount.add(1, ordering: .relaxed).newValue
-    let stagedPath = FilePath.join(FilePath.parent(of: path), ".weir-\(SystemProcess.id)-\(number).parquet.tmp")
-    let staged: any OpenFile
-    do { staged = try disk.open(stagedPath, .createNew) } catch { throw error.naming(path, for: stagedPath) }
-    // The open file stays without its name, so nothing is left when the process is killed.
-    try disk.remove(stagedPath)
-    return staged
-  }
-
-  /// DuckDB 1.4 writes times of day in microseconds.
-  private static func requireNanoseconds(of table: TableSnapshot, in footer: ParquetFooter) throws {
-    for (index, node) in footer.nodes.enumerated() where node.firstLeaf.unitsPerSecond == 1_000_000 {
-      let values = (table.columns[index] as? ArrayVector)?.values ?? table.columns[index]
-      guard values.type == .nanotime,
-        (0..<values.count).contains(where: { !values.isNull(at: $0) && values.cell(at: $0).rawInteger % 1000 != 0 })
-      else { continue }
-      throw KernelError.unsupported("this DuckDB would cut the column `\(node.name)` to microseconds; use a newer one")
+    for (index, given) in first.columns.enumerated() {
+      fields.append(Field(first.names[index], like: columns[index], hasExtraDigit: hasExtraDigit[index]))
+      typeNames.append(TypeDesignator.name(of: columns[index]))
+      restoredTypes.append(Self.typesWithoutRestoring.contains(given.type) ? "-" : typeNames[index])
     }
   }
 
-  private static func copyStatement(_ table: TableSnapshot, to path: String, compression: String) -> String {
-    let items = table.columns.indices.map { index in
-      // DuckDB would write seconds as microseconds.
-      let hasSeconds = [.datetime, .dateHour].contains(table.columns[index].rowType)
-      let name = table.names[index].unicodeScalars.map { $0 == "\"" ? "\"\"" : String($0) }.joined()
-      return "#\(index + 1)\(hasSeconds ? "::timestamp_ms" : "") as \"\(name)\""
+  @inline(never)
+  private static func typedColumns(_ table: TableSnapshot) throws -> [Vector] {
+    try table.columns.indices.map { index in
+      guard let tuple = table.columns[index] as? AnyVector else { return table.columns[index] }
+      return try KernelError.inColumn(table.names[index]) { try ArrowColumn.typed(tuple) }
     }
-    let types = table.columns.map { typesWithoutRestoring.contains($0.type) ? "-" : TypeDesignator.name(of: $0) }
-    return "copy (select \(items.joined(separator: ", ")) from weir_rows) to \(DuckDBConnection.literal(path)) "
-      + "(format parquet, use_tmp_file false, compression '\(compression)', "
-      + "kv_metadata {'\(typesKey)': '\(types.joined(separator: ","))'})"
   }
 
-  private static func copy(_ file: any OpenFile, to sink: UserFile.Sink) throws {
-    let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 1 << 20, alignment: 8)
-    defer { buffer.deallocate() }
-    var offset = 0
-    while case let count = try file.read(into: buffer, at: offset), count > 0 {
-      try Interruption.check()
-      try sink(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
-      offset += count
+  /// The integer of a DECIMAL32 or DECIMAL64 holds some numbers with one more digit than its type guarantees.
+  @inline(never)
+  private static func hasExtraDigit(_ column: Vector) -> Bool {
+    let values: Vector = (column as? ArrayVector)?.values ?? column
+    guard values.type == .decimal32 || values.type == .decimal64 else { return false }
+    let limit = UInt64(DecimalScale.power(DecimalScale.max(values.type)))
+    let isNarrow: Bool = values.type == .decimal32
+    for index in 0..<values.count {
+      let number: Int64 = isNarrow ? Int64(values.pointer(Int32.self)[index]) : values.pointer(Int64.self)[index]
+      if number.magnitude >= limit, !values.isNull(at: index) { return true }
     }
+    return false
+  }
+
+  func write(to sink: UserFile.Sink) throws {
+    try ParquetFooter.magic.withUnsafeBytes(sink)
+    var offset: Int = ParquetFooter.magic.count
+    var groups: [ThriftWriter] = []
+    var rowCount: Int = 0
+    for index in 0..<partCount {
+      let columns: [Vector] = try Self.typedColumns(try part(index))
+      for place in fields.indices where TypeDesignator.name(of: columns[place]) != typeNames[place] {
+        throw KernelError.type(
+          "the parts of the column `\(fields[place].name)` have different types; convert it to one type")
+      }
+      groups += try write(columns, at: &offset, to: sink)
+      rowCount += columns[0].count
+    }
+    let footer: [UInt8] = footer(groups, rowCount: rowCount)
+    try (footer + [UInt8](littleEndian: footer.count, width: 4) + ParquetFooter.magic).withUnsafeBytes(sink)
+  }
+
+  /// Encodes the chunks in parallel, and writes them in order.
+  /// - Returns: the `RowGroup` of each row group.
+  private func write(_ columns: [Vector], at offset: inout Int, to sink: UserFile.Sink) throws -> [ThriftWriter] {
+    var ranges: [Range<Int>] = []
+    var largest: Int = 1
+    while case let start = ranges.last?.upperBound ?? 0, start < columns[0].count {
+      var end: Int = min(start + Self.groupRowsMax, columns[0].count)
+      for column in columns { largest = max(largest, Self.limit(&end, from: start, by: column)) }
+      ranges.append(start..<end)
+    }
+    let threads: any Threads = columns[0].count * columns.count < RowPieces.parallelRowsMin ? SerialThreads() : threads
+    let waveSize: Int = max(3, min(8 * threads.parallelism, Self.chunkBytesMax / largest))
+    var groups: [ThriftWriter] = []
+    var described: [ThriftWriter] = []
+    var uncompressedBytes: Int = 0
+    try threads.mapInWaves(ranges.count * columns.count, waveSize: waveSize) { [ranges] index -> Chunk in
+      let rows: Range<Int> = ranges[index / columns.count]
+      let place: Int = index % columns.count
+      return try KernelError.inColumn(fields[place].name) {
+        try Chunk(columns[place].slice(rows.lowerBound, rows.count), as: fields[place], codec: codec)
+      }
+    } take: { chunks in
+      for chunk in chunks {
+        for piece in chunk.pieces { try piece.withUnsafeBytes(sink) }
+        described.append(chunk.metadata(at: offset))
+        offset += chunk.storedBytes
+        uncompressedBytes += chunk.uncompressedBytes
+        guard described.count == columns.count else { continue }
+        var group = ThriftWriter()
+        group.add(1, structs: described)
+        group.add(2, int64: uncompressedBytes)
+        group.add(3, int64: ranges[groups.count].count)
+        groups.append(group)
+        described = []
+        uncompressedBytes = 0
+      }
+    }
+    return groups
+  }
+
+  /// Moves the end of a row group back if the column has too many bytes in it.
+  /// - Returns: about the size of the column in that group.
+  private static func limit(_ end: inout Int, from start: Int, by column: Vector) -> Int {
+    let lists: ArrayVector? = column as? ArrayVector
+    let strings: StringVector? = (lists?.values ?? column) as? StringVector
+    guard lists != nil || strings != nil else { return 8 * (end - start) }
+    let offsets: [Int]? = lists?.offsets
+    var (row, size): (Int, Int) = (start, 0)
+    while row < end, size < chunkBytesMax {
+      let elements: Range<Int> = (offsets?[row] ?? row)..<(offsets?[row + 1] ?? row + 1)
+      size += 8 * elements.count
+      if let strings { for index in elements { size += strings.bytes(at: index).count } }
+      row += 1
+    }
+    end = row
+    return size
+  }
+
+  /// The `FileMetaData`.
+  private func footer(_ groups: [ThriftWriter], rowCount: Int) -> [UInt8] {
+    var schema: [ThriftWriter] = [Field.group("schema", repetition: 0, childCount: fields.count)]
+    for field in fields { schema += field.schemaElements }
+    var types = ThriftWriter()
+    types.add(1, string: Self.typesKey)
+    types.add(2, string: restoredTypes.joined(separator: ","))
+    var footer = ThriftWriter()
+    footer.add(1, int32: 1)
+    footer.add(2, structs: schema)
+    footer.add(3, int64: rowCount)
+    footer.add(4, structs: groups)
+    footer.add(5, structs: [types])
+    footer.add(6, string: "Weir version \(WeirVersion.text)")
+    // Readers trust the statistics only if each column declares the order of its type.
+    footer.add(7, structs: [ThriftWriter](repeating: ThriftWriter(1), count: fields.count))
+    return footer.bytes
   }
 }
