@@ -45,6 +45,7 @@ extension CommitCase {
   // MARK: Partitioned databases
 
   private static let rows = "table(1 2 as k, 7 8 as v)"
+  private static let savingParquet = "parquet::saveParquet(\(rows), '/rows.parquet')"
 
   /// The backup has other rows than the tables.
   private static let dfs = Store(
@@ -80,6 +81,8 @@ extension CommitCase {
     dfs("saveTable", "saveTable(db, table(`a`b as other), `saved)"),
     dfs("loadTextEx", "loadTextEx(db, `new, `k, '/rows.csv')"),
     dfs("loadTextEx", "loadTextEx(db, `t, `k, '/rows.csv')"),
+    dfs("loadParquetEx", "parquet::loadParquetEx(db, `new, `k, '/rows.parquet')", after: savingParquet),
+    dfs("loadParquetEx", "parquet::loadParquetEx(db, `t, `k, '/rows.parquet')", after: savingParquet),
     dfs("restore", "restore('/copy', 'dfs://d', `t, '%', snapshot=true)"),
     dfs("restoreTable", "restoreTable('/copy', 'dfs://d', `t)"),
     dfs("restoreTable", "restoreTable('/copy', 'dfs://d', `t, , `new)"),
