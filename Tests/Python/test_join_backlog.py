@@ -42,3 +42,17 @@ def test_a_silent_input_is_reported(tmp_path, setting, status):
     script = "feed(engine, true, 0, 1000100); feed(engine, true, 1000100, 1); statistic(`numDropped)"
     run = weir(tmp_path, ENGINE + script, "--config", "a.cfg")
     assert (run.returncode, run.stdout) == (status, "" if status else "100\n") and "[join-backlog]" in run.stderr
+
+
+@pytest.mark.optimised
+def test_stored_rows_wait_for_those_of_the_other_input(tmp_path):
+    script = """id = long(til(1000100))
+    share streamTable(timestamp(id * 1000) as time, id, take(1, size(id)) as v) as lefts
+    share streamTable(timestamp(id * 1000) as time, id, take(1, size(id)) as w) as rights
+    def start(engine) {
+      subscribeTable(, `lefts, `pairs, 0, getLeftStream(engine), true)
+      subscribeTable(, `rights, `pairs, 0, getRightStream(engine), true)
+    }
+    start(engine); flushStreaming(); size(pairs)"""
+    run = weir(tmp_path, ENGINE + script)
+    assert (run.stdout, run.stderr) == ("1000100\n", "")

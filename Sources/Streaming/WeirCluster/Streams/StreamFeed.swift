@@ -41,6 +41,8 @@ final class StreamFeed: RemoteStream, @unchecked Sendable {
   private let firstServer: NodeID
   private var server: NodeID
   private var nextOffset = 0
+  /// Only `open` changes it.
+  private(set) var storedEnd = 0
   private var isActive = false
   /// Nil before `begin` and after `end`.
   private var didFail: (@Sendable (KernelError) -> Void)?
@@ -127,6 +129,7 @@ final class StreamFeed: RemoteStream, @unchecked Sendable {
       throw KernelError.value("The offset \(first) is beyond the last row: the next one gets the offset \(end).")
     }
     nextOffset = first
+    storedEnd = end
     try self.table.count(from: first)
     return first
   }

@@ -158,6 +158,7 @@ extension StreamHub {
     monitor.withLock {
       pipelines.remove(engine.pipelineNode)
       for lane in engine.lanes { pipelines.remove(lane.pipelineNode) }
+      replays.removeAll { $0.engine === engine }
       while engine.pipelineNode.isSavingFiles { monitor.wait() }
     }
     removeEndedSubscriptions { $0.pipelineNode.pipeline == nil }
@@ -233,7 +234,8 @@ extension StreamHub {
   func closePipelines() {
     _ = monitor.withLock { () -> [AnyObject?] in
       let saving: [PipelineNode] = pipelines.nodes
-      let released: [AnyObject?] = pipelines.removeAll() + pipelines.undecided.map { $0.progress }
+      var released: [AnyObject?] = pipelines.removeAll() + pipelines.undecided.map { $0.progress }
+      for replay in exchange(&replays, with: []) { released.append(replay) }
       pipelines.undecided = []
       while saving.contains(where: { $0.isSavingFiles }) { monitor.wait() }
       return released

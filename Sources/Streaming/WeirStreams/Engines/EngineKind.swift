@@ -76,6 +76,16 @@ enum EngineKind: String, CaseIterable {
     [.windowJoin, .sparseReactiveState, .filter, .dispatch, .broadcast, .function].contains(self)
   }
 
+  /// Whether it may drop a row that comes after a later one.
+  var dropsLateRows: Bool {
+    switch self {
+    case .timeSeries, .dailyTimeSeries, .timeBucket, .threshold, .sessionWindow, .crossSectional, .anomalyDetection,
+      .asofJoin, .windowJoin, .nearestJoin:
+      true
+    default: false
+    }
+  }
+
   /// Whether rows come by two inputs, a left and a right one.
   var isJoin: Bool {
     switch self {

@@ -38,6 +38,7 @@ enum SubscriptionArguments {
     let filterColumn = remote.map { $0.filterColumn } ?? hub.filterColumn(of: table)
     var options = try options(call)
     options.targets = StreamNode.ids(fedBy: call[Place.handler], in: call.session)
+    options.side = StreamFlow.side(fedBy: call[Place.handler])
     options.handlerText = StreamHub.text(ofHandler: call[Place.handler])
     options.creator = ScriptReading.current.value
     let offset = try offset(call)

@@ -96,6 +96,8 @@ package protocol RemoteStream: AnyObject, Sendable {
   var areRowsSynced: Bool { get }
   /// Whether a publisher has rows that have not come to `table`. It may wait for the cluster.
   var isBehind: Bool { get }
+  /// The offset after the last row that the publisher had at `open`.
+  var storedEnd: Int { get }
   /// Whether a subscription may be named by this server.
   func isServed(by server: String) -> Bool
 

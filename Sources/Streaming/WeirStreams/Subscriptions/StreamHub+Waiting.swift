@@ -40,6 +40,7 @@ extension StreamHub {
         $0.hasWork(for: owner) && !isSlow(since: ($0.server ?? $0.worker).busySince)
           && !isSlow(since: $0.pipelineNode.pipeline?.hold?.start)
       }
+      && replays.allSatisfy { $0.endTime == nil || $0.origin?.belongs(to: owner) != true || isSlow(since: $0.endTime) }
       && pipelines.runs.allSatisfy { $0.origin?.belongs(to: owner) != true || isSlow(since: $0.start) }
   }
 
@@ -53,6 +54,7 @@ extension StreamHub {
     guard StreamWorker.current.value == nil, !monitor.withLock({ lanes.contains(where: \.isThisTask) }) else {
       throw KernelError.value("a handler cannot wait for the rows of subscriptions")
     }
+    if topic == nil { advanceReplays(isFlushing: true) }
     if isSynchronous { deliverHere(isFlushing: true, givesUp: givesUp) }
     monitor.withLock {
       schedule.flusherCount += 1
@@ -65,6 +67,7 @@ extension StreamHub {
       func isAtWork(_ subscription: Subscription) -> Bool {
         subscription.isBusy || subscription.hasWork(isFlushing: true)
       }
+      if replays.contains(where: { $0.endTime != nil }) { return false }
       if let topic { return topics[topic].map(isAtWork) != true }
       guard schedule.contains(where: isAtWork) else { return lanes.allSatisfy(\.isIdle) }
       if now >= noticeTime {

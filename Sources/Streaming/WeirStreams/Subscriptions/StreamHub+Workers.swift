@@ -117,12 +117,16 @@ extension StreamHub {
 
   private func end(step outcome: Subscription.Outcome, of subscription: Subscription, _ worker: StreamWorker) {
     var withholdsOffsets = false
+    var ended: [JoinReplay] = []
     let (hasEnded, checkpoint) = monitor.withLock {
       withholdsOffsets = !pipelines.undecided.isEmpty
       let (failedCalls, origin) = (subscription.counts.failedCalls, subscription.stepOrigin)
       // A task that waits for the last of many messages would be woken for each.
       let isQuiet = worker.number >= 0 && !schedule.isShared && !isSimulated && subscription.goesOnQuietly
+      // Stored rows are read first for the input of a join that is earlier in time, so that few of them wait in it.
+      if !replays.isEmpty, replays.contains(where: { $0.lags(subscription) }) { subscription.lastTurn = 0 }
       schedule.endStep(of: subscription, with: outcome)
+      ended = endedReplays()
       if subscription.counts.failedCalls > failedCalls {
         noteFailure(subscription.failureSummary, as: subscription.number)
       }
@@ -130,6 +134,7 @@ extension StreamHub {
       if !isQuiet { monitor.wakeAll() }
       return (subscription.sourceFailure != nil, beginCheckpoint(of: subscription.pipelineNode, for: origin))
     }
+    if !ended.isEmpty { release(ended) }
     if withholdsOffsets { releaseOffsets() }
     if let checkpoint { perform(checkpoint, isShared: worker.number >= 0 || StreamHub.isInsideNode) }
     if hasEnded { announceEnd(of: subscription) }

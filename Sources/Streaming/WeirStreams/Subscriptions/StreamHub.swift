@@ -27,6 +27,8 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   let workers: [StreamWorker]
   /// The receivers of dispatch engines.
   var lanes: [DispatchLane] = []
+  /// The joins that get stored rows.
+  var replays: [JoinReplay] = []
   private var arrivalCount = 0
   /// Whether threads that append rows call the handlers themselves.
   var isSynchronous: Bool { schedule.isSynchronous }
@@ -142,6 +144,10 @@ package final class StreamHub: SiteService, @unchecked Sendable {
       }
       let first = request.offset == MessageBlock.stored ? subscription.progress.next : request.offset
       let start = try request.remote?.open(from: first) ?? first
+      let end: Int = request.remote?.storedEnd ?? request.table.endOffset
+      let hasStoredRows: Bool = start != MessageBlock.latest && max(start, 0) < end
+      let feeds: [JoinReplay.Feed] = willOpen(subscription, hasStoredRows: hasStoredRows, in: session)
+      defer { didOpen(feeds) }
       var firstOffset = 0
       try request.table.observe(with: subscription) {
         firstOffset = try begin(subscription, at: start, $0, replacing: former)
@@ -229,6 +235,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
     let first = try StreamHub.firstOffset(offset, of: subscription.table, table)
     monitor.withLock {
       subscription.progress.begin(at: first)
+      subscription.begunOffset = first - 1
       if subscription.isActive, !subscription.hasReader {
         subscription.pipelineNode.subscription = subscription
         pipelines.add(subscription.pipelineNode)

@@ -117,6 +117,8 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   var isBusy: Bool { server != nil }
   /// When a worker did something for it last, as the hub counts.
   var lastTurn = 0
+  /// The offset of the last row that a step has taken.
+  var begunOffset = -1
   var entry = SubscriptionSchedule.Entry()
   /// The place of its oldest waiting rows among those of all subscriptions; 0 where none wait.
   var firstArrival: Int { ready.firstArrival ?? arrived.firstArrival ?? 0 }
@@ -260,9 +262,15 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     guard let step else { return nil }
     switch step {
     case .load: stepArrivals = 0..<1
-    case .filter(let block): stepArrivals = block.arrival..<max(block.arrival + 1, arrived.firstArrival ?? .max)
-    case .handle(let blocks): stepArrivals = blocks[0].arrival..<max(blocks[0].arrival + 1, firstWaiting)
-    case .message(let rows): stepArrivals = rows.arrival..<max(rows.arrival + 1, firstWaiting)
+    case .filter(let block):
+      stepArrivals = block.arrival..<max(block.arrival + 1, arrived.firstArrival ?? .max)
+      begunOffset = block.lastOffset
+    case .handle(let blocks):
+      stepArrivals = blocks[0].arrival..<max(blocks[0].arrival + 1, firstWaiting)
+      begunOffset = max(begunOffset, blocks[blocks.count - 1].lastOffset)
+    case .message(let rows):
+      stepArrivals = rows.arrival..<max(rows.arrival + 1, firstWaiting)
+      begunOffset = max(begunOffset, rows.lastOffset)
     case .tick: stepArrivals = 0..<0
     }
     stepOrigin = origins.origin(before: stepArrivals.upperBound)

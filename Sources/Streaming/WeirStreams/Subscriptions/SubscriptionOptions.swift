@@ -16,6 +16,8 @@ struct SubscriptionOptions: Sendable {
   var needsOffset = false
   /// The ids of the `StreamNode`s that the handler was given or names.
   var targets: [String] = []
+  /// The input of a join that the handler writes; nil if that is not known.
+  var side: Int?
   /// The source text of the handler; empty unless it is a function of a script.
   var handlerText = ""
   /// The run of a script file that has subscribed.

@@ -28,6 +28,12 @@ struct JoinSide {
     /// The index of the first row that is not earlier than `time`.
     func start(from time: Int64) -> Int { partition { entries[$0].time < time } }
 
+    /// The time of the last row that is still needed and earlier than `time`; `Int64.min` for none.
+    func lastTime(before time: Int64) -> Int64 {
+      let end: Int = start(from: time)
+      return end > first ? entries[end - 1].time : .min
+    }
+
     private func partition(_ isBefore: (Int) -> Bool) -> Int {
       var (low, high) = (first, count)
       while low < high {

@@ -12,6 +12,8 @@ struct JoinTimeouts {
   let nanoseconds: Int64
   private var entries: [Entry] = []
   private var first = 0
+  /// No rows expire before this time.
+  var suspendedUntil = Int64.min
 
   init(nanoseconds: Int64) { self.nanoseconds = nanoseconds }
 
@@ -21,7 +23,7 @@ struct JoinTimeouts {
   }
 
   /// On the monotonic clock; nil for never.
-  var next: Int64? { first < entries.count ? entries[first].deadline : nil }
+  var next: Int64? { first < entries.count ? max(entries[first].deadline, suspendedUntil) : nil }
 
   /// For each queue with rows that have waited too long the time of the last of them.
   mutating func takeExpired(now: Int64) -> [Int: Int64] {

@@ -3,7 +3,8 @@ import WeirRuntime
 import WeirTables
 
 /// Joins each left row with one right row of its key, and keeps it until there is one.
-final class LeftSemiJoinCore: SavedCore {
+final class LeftSemiJoinCore: SavedCore, OrderedJoin {
+  let order = JoinOrder()
   let resultColumns: [Vector]
   let metricCount: Int
   let leadingColumnCount: Int
@@ -36,6 +37,7 @@ final class LeftSemiJoinCore: SavedCore {
     for side in sides.indices { try sides[side].collectGarbage() }
     var batch = try JoinBatch(rows, groups: try groups.ids(of: rows, input: input), time: nil)
     for side in sides.indices { sides[side].makeQueues(groups.count) }
+    order.note([], input: input)
     // Rows that match none would wait for ever.
     try batch.keep(batch.groups.indices.filter { groups.canMatch[batch.groups[$0]] })
     if input == 0 { try takeLeft(batch, results) } else { try takeRight(batch, results) }

@@ -55,6 +55,9 @@ final class DispatchCore: EngineCore, SavedStates {
     let start = clock.monotonicNanoseconds()
     let keys = rows.columns[keyColumn]
     let ids = try groups.ids(of: [keys], rowCount: rows.rowCount)
+    var parts: [(block: DispatchLane.Block, lane: DispatchLane)] = []
+    // Blocks hold receipts, so they are delivered also after an error.
+    defer { hub.deliver(parts) }
     for receivers in lanes {
       var chosen = [[Int]](repeating: [], count: receivers.count)
       if options.keepsBatches {
@@ -68,7 +71,8 @@ final class DispatchCore: EngineCore, SavedStates {
         }
       }
       for (lane, chosen) in zip(receivers, chosen) where !chosen.isEmpty {
-        hub.deliver(try rows.columns.map { try $0.gather(chosen) }, since: start, to: lane)
+        let columns: [Vector] = try rows.columns.map { try $0.gather(chosen) }
+        parts.append((DispatchLane.Block(columns: columns, start: start, origin: RowOrigin.current), lane))
       }
     }
   }

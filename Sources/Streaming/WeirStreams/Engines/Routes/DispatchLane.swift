@@ -27,6 +27,11 @@ final class DispatchLane: @unchecked Sendable {
   private(set) var rowCount = 0
   var isClosed = false
   var isOfWriter = false
+  var isOfMerger = false
+  /// The arrival number of each block that has not ended. The blocks of one dispatched batch have the same one.
+  private var arrivals: ArraySlice<Int> = []
+  /// The arrival number of the last block that `takeBlock` has returned.
+  private(set) var lastBegun = 0
   /// Whether its writer has rows that the table has refused.
   var isBlocked = false
   /// Its writer's position among those that have rows for a table of a database; nil while it has none.
@@ -46,7 +51,9 @@ final class DispatchLane: @unchecked Sendable {
     (self.target, self.engine, self.isTimed, self.rowsMax) = (target, engine, isTimed, rowsMax)
   }
 
-  var isIdle: Bool { blocks.isEmpty && busySince == nil }
+  var isIdle: Bool { arrivals.isEmpty }
+  /// The arrival number of the oldest block that has not ended; `Int.max` for none.
+  var firstUnfinished: Int { arrivals.first ?? .max }
   /// Whether a checkpoint need not wait for it. A writer also has rows of subscriptions outside the pipeline.
   var isAtRest: Bool { isOfWriter ? writtenCount > lastInnerBlock : isIdle }
   var isThisTask: Bool { task == TaskID.current }
@@ -55,7 +62,11 @@ final class DispatchLane: @unchecked Sendable {
 
   func begin() { task = TaskID.current }
 
-  func add(_ block: Block) {
+  /// The origin of all blocks that have not ended.
+  func jointOrigin() -> RowOrigin? { origins.origin(before: addedCount) }
+
+  func add(_ block: Block, arrival: Int) {
+    arrivals.append(arrival)
     origins.add(block.origin, at: addedCount)
     if isOfWriter, PipelineOutputs.member != nil { lastInnerBlock = addedCount }
     addedCount += 1
@@ -67,13 +78,14 @@ final class DispatchLane: @unchecked Sendable {
   func takeBlock(now: Int64) -> Block? {
     guard !blocks.isEmpty else { return nil }
     let block = blocks.removeFirst()
+    lastBegun = firstUnfinished
     rowCount -= block.columns.first?.count ?? 0
     busySince = now
     return block
   }
 
   /// Adds a block without columns, for which a writer tries its refused rows again.
-  func addRetry() { add(Block(columns: [], start: 0, origin: nil)) }
+  func addRetry() { add(Block(columns: [], start: 0, origin: nil), arrival: pipelineNode.hub.nextArrival()) }
 
   /// Takes all blocks. Each needs a call of `endBlock`.
   func takeBlocks(now: Int64) -> [Block] {
@@ -84,16 +96,17 @@ final class DispatchLane: @unchecked Sendable {
 
   func endBlock() {
     busySince = nil
+    arrivals.removeFirst()
     writtenCount += 1
     origins.remove(before: writtenCount)
   }
 
-  /// Called without the monitor.
-  func write(_ block: Block, _ clock: any Clock) throws {
+  /// Writes rows with the lineage and the receipt of a block. Called without the monitor.
+  func write(_ rows: [Vector], as block: Block, _ clock: any Clock) throws {
     let outer: RowLineage? = RowLineage.ofTask.value
     RowLineage.ofTask.value = block.lineage
     defer { RowLineage.ofTask.value = outer }
-    var columns = block.columns
+    var columns = rows
     if isTimed {
       let count = columns.first?.count ?? 0
       let elapsed = (clock.monotonicNanoseconds() - block.start) / 1000
@@ -120,7 +133,9 @@ extension StreamHub {
     do {
       _ = try host.threads.start(name: "weir dispatch", stackBytes: sessionStackBytes) { [self] in
         monitor.withLock { lane.begin() }
-        while let block = nextBlock(of: lane) { write(block, lane) }
+        while let block = nextBlock(of: lane) {
+          write(ending: [block], of: lane, for: block.origin) { try lane.write(block.columns, as: block, host.clock) }
+        }
       }
     } catch {
       close([lane])
@@ -137,19 +152,32 @@ extension StreamHub {
   }
 
   func deliver(_ columns: [Vector], since start: Int64, to lane: DispatchLane) {
-    let isFull = monitor.withLock {
-      lane.add(DispatchLane.Block(columns: columns, start: start, origin: RowOrigin.current))
+    deliver([(DispatchLane.Block(columns: columns, start: start, origin: RowOrigin.current), lane)])
+  }
+
+  /// Queues the parts of one batch in one step.
+  /// - Parameter didAdd: called under the monitor.
+  @inline(never)
+  func deliver(_ parts: [(block: DispatchLane.Block, lane: DispatchLane)], didAdd: () -> Void = {}) {
+    var full: [DispatchLane] = []
+    monitor.withLock {
+      let arrival: Int = nextArrival()
+      for (block, lane) in parts {
+        lane.add(block, arrival: arrival)
+        if lane.rowCount >= lane.rowsMax { full.append(lane) }
+      }
+      didAdd()
       monitor.wakeAll()
-      return lane.rowCount >= lane.rowsMax
     }
-    if isFull { PostponedWaits.postpone { [self] in waitForRoom(of: lane) } }
+    for lane in full { PostponedWaits.postpone { [self] in waitForRoom(of: lane) } }
   }
 
   /// Lets the thread that brings rows wait while the queue is full, unless the rows come from its own receiver.
   private func waitForRoom(of lane: DispatchLane) {
     monitor.withLock {
-      // A writer waits for nobody, so the receivers of dispatch engines may wait for it.
-      guard !lanes.contains(where: { $0.isThisTask && ($0.isOfWriter || !lane.isOfWriter) }) else { return }
+      // A writer waits for nobody and a merger only for later steps, so other lanes may wait for them.
+      let isSafe: Bool = lane.isOfWriter || lane.isOfMerger && !lane.isThisTask
+      guard !lanes.contains(where: { $0.isThisTask && ($0.isOfWriter || !isSafe) }) else { return }
       while lane.rowCount >= lane.rowsMax, !lane.isClosed {
         // The rows are there already: a statement that is to stop hears of it at its next step.
         do { try monitor.waitInterruptibly(for: "a receiver of the engine \(lane.engine)") } catch { return }
@@ -172,14 +200,20 @@ extension StreamHub {
     }
   }
 
-  private func write(_ block: DispatchLane.Block, _ lane: DispatchLane) {
+  /// Runs a write of a lane, and then ends its oldest blocks.
+  @inline(never)
+  func write(
+    ending blocks: [DispatchLane.Block], of lane: DispatchLane, for origin: RowOrigin?, _ body: () throws -> Void
+  ) {
     var failure: ScriptError?
-    do { try block.origin.acting { try lane.write(block, host.clock) } } catch {
-      failure = ScriptError(error, at: .none)
+    do { try origin.acting(body) } catch { failure = ScriptError(error, at: .none) }
+    for block in blocks {
+      do { try block.receipt?.release() } catch { failure = failure ?? ScriptError(error, at: .none) }
     }
-    do { try block.receipt?.release() } catch { failure = failure ?? ScriptError(error, at: .none) }
+    var ended: [JoinReplay] = []
     let (isFirst, checkpoint) = monitor.withLock {
-      lane.endBlock()
+      for _ in blocks { lane.endBlock() }
+      ended = endedReplays()
       monitor.wakeAll()
       if let failure {
         lane.failureCount += 1
@@ -187,8 +221,9 @@ extension StreamHub {
         let text = "a receiver of the engine \(lane.engine) failed \(times), at last with: \(failure.text)"
         noteFailure(ScriptError(failure.kind, text, at: .none, cause: failure.cause), as: -lane.pipelineNode.number)
       }
-      return (lane.failureCount == 1, beginCheckpoint(of: lane.pipelineNode, for: block.origin))
+      return (lane.failureCount == 1, beginCheckpoint(of: lane.pipelineNode, for: origin))
     }
+    release(ended)
     if let checkpoint { perform(checkpoint, isShared: true) }
     if let failure, isFirst { notify("weir: a receiver of the engine \(lane.engine) failed: \(failure.text)") }
   }

@@ -1,0 +1,266 @@
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+/// Merges the results of parallel copies by time, and writes them to one receiver on a thread of its own.
+///
+///     let merger = try CopyMerger(copyCount: 4, columns: shape, times: [0], to: engine, named: name, in: session)
+///     let output = merger.inlet(of: copy)
+///
+/// Results wait until all copies have finished the batches that their own copy had begun, but never for later rows.
+/// Each copy keeps its order. No copy waits for another one, and nothing waits here when the pipeline is at rest.
+package final class CopyMerger: @unchecked Sendable {
+  // Unchecked: the hub's monitor guards the variables, and only its thread uses those of a `Piece`.
+
+  /// The output of one copy.
+  final class Inlet: HeapObject, RowTarget, StreamEndpoint, @unchecked Sendable {
+    // Unchecked: nothing changes.
+    let merger: CopyMerger
+    let copy: Int
+
+    init(_ merger: CopyMerger, _ copy: Int) {
+      self.merger = merger
+      self.copy = copy
+    }
+
+    var nodeID: String { merger.receiverID }
+    var kind: TableKind { .regular }
+    func copiedForAssignment() -> Cell { Cell(object: self, kind: .resource) }
+    func columnShape() -> TableSnapshot { merger.shape }
+    func append(_ columns: [Vector]) throws -> Int { try merger.add(columns, from: copy) }
+  }
+
+  /// The results of one call of a copy.
+  private final class Piece {
+    let block: DispatchLane.Block
+    /// For each row, the latest time up to it.
+    let times: [Int64]
+    /// The last batch that the lanes of its copy had begun; 0 for the results of a timer.
+    var batch: Int = 0
+    /// The last offsets that the subscriptions of its copy had begun.
+    var offsets: [(table: String, offset: Int)] = []
+    var writtenCount: Int = 0
+
+    init(_ block: DispatchLane.Block, _ times: [Int64]) {
+      self.block = block
+      self.times = times
+    }
+
+    var isWritten: Bool { writtenCount == times.count }
+    var latest: Int64 { times[times.count - 1] }
+  }
+
+  private final class Copy {
+    /// The queues whose threads run the copy.
+    var lanes: [DispatchLane] = []
+    var subscriptions: [Subscription] = []
+    var pieces: [Piece] = []
+  }
+
+  private static let queueRowsMax: Int = 1 << 16
+
+  let lane: DispatchLane
+  private let hub: StreamHub
+  private let shape: TableSnapshot
+  private let times: WindowTimes
+  private let receiverID: String
+  private let copies: [Copy]
+  /// In the order of the lane's blocks.
+  private var pieces: [Piece] = []
+  private var isDraining: Bool = false
+
+  /// - Parameter times: one column of times, or one of dates and one of times of day.
+  /// - Throws: `.type` for other columns; `.io` when no thread can be started.
+  package init(
+    copyCount: Int, columns shape: TableSnapshot, times: [Int], to receiver: EmbeddedValue, named name: String,
+    in session: SessionContext
+  ) throws {
+    self.shape = shape
+    self.times = try WindowTimes(times, of: shape)
+    hub = try StreamHub.of(session)
+    receiverID = StreamNode.ids(fedBy: receiver.cell, in: session).first ?? ""
+    copies = (0..<copyCount).map { _ in Copy() }
+    lane = DispatchLane(receiver, of: name, isTimed: false, rowsMax: Self.queueRowsMax, in: hub)
+    lane.isOfMerger = true
+    hub.monitor.withLock {
+      hub.lanes.append(lane)
+      lane.pipelineNode.lane = lane
+      hub.pipelines.add(lane.pipelineNode)
+    }
+    do {
+      _ = try hub.host.threads.start(name: "weir merger", stackBytes: sessionStackBytes) { self.work() }
+    } catch {
+      close()
+      throw KernelError(.io, "a thread for \(name) cannot be started: \(error)")
+    }
+  }
+
+  /// Whether these columns can give the times of rows.
+  package static func areTimes(_ columns: [Int], of shape: TableSnapshot) -> Bool {
+    (try? WindowTimes(columns, of: shape)) != nil
+  }
+
+  package func inlet(of copy: Int) -> EmbeddedValue { EmbeddedValue(Inlet(self, copy).copiedForAssignment()) }
+
+  /// Tells the mergers after some lanes or subscriptions which of their copies these run.
+  static func connect(_ queues: [AnyObject], in flow: StreamFlow) {
+    for queue in queues {
+      for part in flow.reached(from: [flow.part(queue)], passesQueues: false) {
+        guard let inlet = part.object as? Inlet else { continue }
+        let copy: Copy = inlet.merger.copies[inlet.copy]
+        inlet.merger.hub.monitor.withLock {
+          if let lane = queue as? DispatchLane { copy.lanes.append(lane) }
+          guard let source = queue as? Subscription, !inlet.merger.lane.isClosed else { return }
+          if !copy.subscriptions.contains(where: { $0 === source }) { copy.subscriptions.append(source) }
+        }
+      }
+    }
+  }
+
+  /// Waits until the rows that it has got are written.
+  /// - Throws: `.interrupted`
+  package func awaitRows() throws {
+    let mark: Int = hub.monitor.withLock { hub.nextArrival() }
+    try hub.wait(looksAtClock: true) { lane.firstUnfinished > mark }
+  }
+
+  /// Waits until the rows of all copies are written. From then on, rows do not wait for a replay.
+  /// - Throws: `.interrupted`
+  package func drain() throws {
+    hub.monitor.withLock {
+      isDraining = true
+      hub.monitor.wakeAll()
+    }
+    try hub.wait(looksAtClock: true) { lane.isIdle && firstUnfinished == .max }
+  }
+
+  /// Ends the thread when it has written its rows.
+  package func close() {
+    hub.monitor.withLock { hub.pipelines.remove(lane.pipelineNode) }
+    hub.close([lane])
+  }
+
+  private func add(_ columns: [Vector], from index: Int) throws -> Int {
+    guard columns.count == shape.columns.count, let rowCount = columns.first?.count else {
+      throw Table.wrongColumnCount(.regular, columns.count, expected: shape.names)
+    }
+    guard rowCount > 0 else { return 0 }
+    var rows: TableSnapshot = shape
+    rows.columns = try zip(PipelineOutputs.copies(of: columns), shape.columns).map(StreamEngine.converted)
+    rows.rowCount = rowCount
+    try Loss.check(columns, for: shape)
+    var latest: [Int64] = Array(repeating: 0, count: rowCount)
+    times.read(rows, into: &latest)
+    for row in 1..<rowCount { latest[row] = max(latest[row], latest[row - 1]) }
+    let piece: Piece = Piece(DispatchLane.Block(columns: rows.columns, start: 0, origin: RowOrigin.current), latest)
+    let isTimer: Bool = EngineLock.cancellationOfClock.value != nil
+    hub.deliver([(piece.block, lane)]) {
+      if let feeder = PipelineOutputs.member { hub.pipelines.link(feeder, to: lane.pipelineNode) }
+      let copy: Copy = copies[index]
+      if !isTimer {
+        piece.batch = copy.lanes.reduce(0) { max($0, $1.lastBegun) }
+        piece.offsets = copy.subscriptions.map { ($0.tableName, $0.begunOffset) }
+      }
+      copy.pieces.append(piece)
+      pieces.append(piece)
+    }
+    return rowCount
+  }
+
+  // MARK: Its thread
+
+  private func work() {
+    hub.monitor.withLock { lane.begin() }
+    while true {
+      var bound: Int64?
+      var waiting: [[Piece]] = []
+      var origin: RowOrigin?
+      let isOver: Bool = hub.monitor.withLock {
+        while lane.isIdle, !lane.isClosed { hub.monitor.wait() }
+        guard !lane.isIdle else { return true }
+        if lane.rowCount >= lane.rowsMax { hub.monitor.wakeAll() }
+        if lane.rowCount > 0 || lane.busySince == nil { _ = lane.takeBlocks(now: hub.now) }
+        bound = dueTime()
+        guard bound != nil else {
+          hub.monitor.wait(until: Deadline(after: JoinOrder.pollNanoseconds))
+          return false
+        }
+        waiting = copies.map(\.pieces)
+        origin = lane.jointOrigin()
+        return false
+      }
+      if isOver { break }
+      if let bound { write(waiting, through: bound, for: origin) } else { hub.advanceReplays() }
+    }
+    // The queues refer to the merger through their engines. They are released after the monitor.
+    _ = hub.monitor.withLock { () -> [[AnyObject]] in
+      hub.lanes.removeAll { $0 === lane }
+      return copies.map { exchange(&$0.lanes, with: []) as [AnyObject] + exchange(&$0.subscriptions, with: []) }
+    }
+  }
+
+  /// The first batch that a lane of a copy has not finished.
+  private var firstUnfinished: Int { copies.reduce(.max) { $1.lanes.reduce($0) { min($0, $1.firstUnfinished) } } }
+
+  /// The time up to which rows are written now; nil if all have to wait.
+  private func dueTime() -> Int64? {
+    guard !lane.isClosed else { return .max }
+    var bound: Int64?
+    // No copy has further rows before these, unless they would be late without the other copies too.
+    if copies.allSatisfy({ !$0.pieces.isEmpty }) {
+      bound = copies.reduce(Int64.max) { min($0, $1.pieces.reduce(.min) { max($0, $1.latest) }) }
+    }
+    guard isDraining || !hub.replays.contains(where: { $0.lanes.contains { $0 === lane } }) else { return bound }
+    let unfinished: Int = firstUnfinished
+    for copy in copies {
+      for piece in copy.pieces {
+        guard piece.batch < unfinished, piece.offsets.allSatisfy(isHandled) else { break }
+        bound = max(bound ?? .min, piece.latest)
+      }
+    }
+    return bound
+  }
+
+  /// Whether the subscriptions of all copies have passed an offset, or cannot go on.
+  private func isHandled(_ table: String, upTo offset: Int) -> Bool {
+    copies.allSatisfy { copy in
+      copy.subscriptions.allSatisfy {
+        $0.tableName != table || $0.progress.handled >= offset || !$0.isActive || $0.pipelineNode.isHeld
+          || $0.sourceFailure != nil || !$0.isBusy && $0.begunOffset >= offset
+      }
+    }
+  }
+
+  private func write(_ waiting: [[Piece]], through bound: Int64, for origin: RowOrigin?) {
+    var parts: [[Vector]] = []
+    var keys: [Int64] = []
+    for queue in waiting {
+      var latest: Int64 = .min
+      for piece in queue {
+        let start: Int = piece.writtenCount
+        let end: Int = piece.times[start...].firstIndex { $0 > bound } ?? piece.times.count
+        for row in start..<end { keys.append(max(latest, piece.times[row])) }
+        if end > start { parts.append(piece.block.columns.map { $0.slice(start, end - start) }) }
+        piece.writtenCount = end
+        latest = max(latest, piece.latest)
+        if !piece.isWritten { break }
+      }
+    }
+    var oldest: DispatchLane.Block?
+    let ended: [DispatchLane.Block] = hub.monitor.withLock {
+      oldest = pieces.first?.block
+      for copy in copies { copy.pieces.removeFirst(copy.pieces.prefix { $0.isWritten }.count) }
+      let written: [DispatchLane.Block] = pieces.prefix { $0.isWritten }.map(\.block)
+      pieces.removeFirst(written.count)
+      return written
+    }
+    hub.write(ending: ended, of: lane, for: origin) {
+      let merged: EngineResults = EngineResults()
+      for part in parts { try merged.add(part) }
+      let order: [Int]? = JoinOrder.positions(of: keys)
+      let columns: [Vector] =
+        try order.map { order in try merged.columns.map { try $0.gather(order) } } ?? merged.columns
+      if let oldest { try lane.write(columns, as: oldest, hub.host.clock) }
+    }
+  }
+}

@@ -1,0 +1,118 @@
+import WeirHost
+import WeirRuntime
+
+/// The stored rows that are on their way to one join. Used under the monitor of the hub.
+///
+/// No queue waits for another one. The join takes all rows as they come, and `JoinOrder` tells it which inputs are
+/// behind, so that it acts as if the rows had come merged by time.
+final class JoinReplay {
+  /// The stored rows of one subscription.
+  final class Feed {
+    /// Nil for the start of a graph, which has yet to subscribe.
+    let source: Subscription?
+    let inputs: JoinOrder.Inputs
+    /// Set until the source has queued its stored rows.
+    var isOpening: Bool = true
+    /// The subscriptions, lanes and joins that the rows have yet to pass, in their order.
+    fileprivate var stages: ArraySlice<AnyObject>
+    /// The first stage has got all stored rows before this arrival number; nil until that is known.
+    fileprivate var mark: Int?
+    /// The last offset of another node that was seen to arrive.
+    fileprivate var seenOffset: Int = -1
+
+    init(_ source: Subscription?, through stages: [AnyObject], to inputs: JoinOrder.Inputs) {
+      self.source = source
+      self.inputs = inputs
+      self.stages = ArraySlice((source.map { [$0] } ?? []) + stages)
+    }
+  }
+
+  private enum Progress {
+    case running
+    /// The rows depend on another node, or on a new subscription.
+    case stalled
+    /// The graph stops. Its join holds its rows back for the next start.
+    case cancelled
+    case done
+  }
+
+  /// The longest wait for a subscription that does not exist, or for a node that sends nothing.
+  private static let patienceNanoseconds: Int64 = 2_000_000_000
+
+  let engine: StreamEngine
+  let order: JoinOrder
+  var feeds: [Feed] = []
+  /// The inputs without a subscription. A script subscribes them one after the other.
+  var awaited: JoinOrder.Inputs = []
+  /// The lanes that get the results next. Those of a `CopyMerger` wait for the other copies of the join.
+  var lanes: [DispatchLane] = []
+  /// The origin whose next statement waits for the last results.
+  var origin: RowOrigin?
+  /// The time at which a task began to release the rows that the join has held back; nil before the end.
+  private(set) var endTime: Int64?
+  private var deadline: Int64?
+  private var isCancelled: Bool = false
+
+  init(_ engine: StreamEngine, _ order: JoinOrder) {
+    self.engine = engine
+    self.order = order
+    order.beginReplay()
+  }
+
+  /// Whether a subscription feeds the input that is earlier in time.
+  func lags(_ subscription: Subscription) -> Bool {
+    let earlier: JoinOrder.Inputs = order.newest(0) < order.newest(1) ? .left : .right
+    return order.newest(0) != order.newest(1) && feeds.contains { $0.source === subscription && $0.inputs == earlier }
+  }
+
+  /// Removes the feeds that have arrived, and tells the join.
+  /// - Returns: whether that has ended the replay.
+  func advance(in hub: StreamHub) -> Bool {
+    guard endTime == nil else { return false }
+    var isRunning: Bool = false
+    feeds.removeAll { feed in
+      let progress: Progress = advance(feed, in: hub)
+      if progress == .running { isRunning = true }
+      if progress == .cancelled { isCancelled = true }
+      return progress == .done
+    }
+    awaited.subtract(order.fedInputs)
+    deadline = isRunning ? nil : deadline ?? hub.now + Self.patienceNanoseconds
+    if let deadline, hub.now >= deadline {
+      if isCancelled { lanes = [] } else { feeds = [] }
+      awaited = []
+    }
+    order.set(replaying: feeds.reduce([]) { $0.union($1.inputs) }, awaited: awaited)
+    if feeds.isEmpty, awaited.isEmpty { endTime = hub.now }
+    return endTime != nil
+  }
+
+  private func advance(_ feed: Feed, in hub: StreamHub) -> Progress {
+    guard !feed.isOpening else { return .running }
+    if let source = feed.source, let end = source.remote?.storedEnd, source.begunOffset < end - 1 {
+      let hasMoved: Bool = exchange(&feed.seenOffset, with: source.begunOffset) != source.begunOffset
+      return hasMoved || source.isBusy ? .running : .stalled
+    }
+    while let stage = feed.stages.first {
+      let mark: Int = feed.mark ?? hub.nextArrival()
+      feed.mark = mark
+      if let subscription = stage as? Subscription {
+        if subscription.hasRows(before: mark) { return .running }
+        // The other subscriptions of a pipeline that stops end later.
+        if subscription.hasDroppedRows { return isInSameGraph(subscription.pipelineNode) ? .cancelled : .stalled }
+      } else if let lane = stage as? DispatchLane {
+        if lane.firstUnfinished < mark { return .running }
+      } else if let earlier = hub.replays.first(where: { $0.engine === stage }) {
+        guard earlier.isCancelled else { return .running }
+        return isInSameGraph(earlier.engine.pipelineNode) ? .cancelled : .stalled
+      }
+      feed.stages.removeFirst()
+      feed.mark = nil
+    }
+    return .done
+  }
+
+  private func isInSameGraph(_ node: PipelineNode) -> Bool {
+    node.owner != nil && node.owner === engine.pipelineNode.owner
+  }
+}
