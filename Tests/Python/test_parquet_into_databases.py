@@ -113,3 +113,18 @@ def test_a_file_that_is_larger_than_memory(tmp_path):
         t = parquet::loadParquetEx(db, "t", "k", "a.parquet", transform=t -> t)
         print(exec sum(c6) from t)"""
     assert printed(tmp_path, DATABASE + script, "--config", "weir.cfg") == ["true", "8000000", str(8000 * 499500)]
+
+
+@pytest.mark.parametrize("options", [{"use_deprecated_int96_timestamps": True}, {"write_statistics": False}])
+def test_a_far_time_in_a_later_row_group_decides_the_type(tmp_path, options):
+    times = np.array(["2020-01-01", "9999-12-31"], "datetime64[us]")
+    table = pa.table(
+        {"k": [0, 1], "t": times, "near": times[[0, 0]], "list": pa.ListArray.from_arrays([0, 1, 2], times)}
+    )
+    pq.write_table(table, tmp_path / "a.parquet", row_group_size=1, store_schema=False, **options)
+    script = """loaded = select * from parquet::loadParquetEx(db, "t", "k", "a.parquet") order by k
+        for (t in [loaded, mr(parquet::parquetDS("a.parquet"), x -> x, , unionAll)]) {
+            print(concat(schema(t).colDefs.typeString, " ")); print(t.t[1])
+        }"""
+    wanted = ["LONG TIMESTAMP NANOTIMESTAMP TIMESTAMP[]", "9999.12.31T00:00:00.000"]
+    assert printed(tmp_path, DATABASE + script) == wanted * 2

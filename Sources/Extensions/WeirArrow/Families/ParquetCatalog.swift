@@ -61,12 +61,14 @@ package enum ParquetCatalog {
     "": .none, "none": .none, "uncompressed": .none, "snappy": .snappy, "gzip": .gzip, "zstd": .zstd, "lz4": .lz4Raw,
   ]
 
-  /// - Parameter held: the file, if the caller has resolved its name.
-  private static func load(_ call: borrowing Call, _ held: DataFile? = nil) throws -> Cell {
+  /// - Parameters:
+  ///   - held: the file, if the caller has resolved its name.
+  ///   - far: the result of `ParquetArguments.farColumns`.
+  private static func load(_ call: borrowing Call, _ held: DataFile? = nil, far: [String] = []) throws -> Cell {
     try naming(call) {
       let file = try ParquetArguments(call, held)
       let (names, columns) = try file.columnsToRead(call)
-      return .table(try Table(names: names, columns: try file.read(columns, groups: try file.groups(call))))
+      return .table(try Table(names: names, columns: try file.read(columns, groups: try file.groups(call), far: far)))
     }
   }
 
@@ -78,8 +80,10 @@ package enum ParquetCatalog {
     let file = try ParquetArguments(call)
     let (names, columns) = try file.columnsToRead(call)
     let groups: Range<Int> = try file.groups(call)
+    let far: [String] = try file.farColumns(columns, groups: groups)
     return try DatabaseLoading.parts(call, count: max(groups.count, 1)) { [session = call.session] index in
-      let rows = try Table(names: names, columns: try file.read(columns, groups: groups.dropFirst(index).prefix(1)))
+      let group: Range<Int> = groups.dropFirst(index).prefix(1)
+      let rows = try Table(names: names, columns: try file.read(columns, groups: group, far: far))
       guard let transform else { return rows.snapshot }
       let made: Cell = try FunctionCall.apply(transform, session, .table(rows))
       guard let table = made.table else {
@@ -93,10 +97,10 @@ package enum ParquetCatalog {
   private static func dataSources(_ call: borrowing Call) throws -> Cell {
     let source: DataFile = try call.session.dataFile(try call.string(0))
     let file = try ParquetArguments(call, source)
-    _ = try file.columnsToRead(call)
+    let far: [String] = try file.farColumns(try file.columnsToRead(call).1, groups: file.footer.rowGroups.indices)
     // The sources share the download of a URL. A local file is opened with the rights of the session that loads it.
     let held: DataFile? = source.disk is any URLDisk ? source : nil
-    let loader = BuiltinFunction(Builtin("parquet::loadParquet" + loadParameters) { call in try load(call, held) })
+    let loader = BuiltinFunction(Builtin("parquet::loadParquet" + loadParameters) { try load($0, held, far: far) })
     func embedded(_ value: consuming Cell) -> Expression { Expression(.embedded(EmbeddedValue(value))) }
     let schema: Cell = call.has(1) && !call[1].isVoid ? .table(Table(try call.table(1).snapshot)) : .void
     let first: [Expression] = [embedded(.string(source.path)), embedded(schema), embedded(.void)]
@@ -187,7 +191,25 @@ private final class ParquetArguments {
     return call[index].isNull ? nil : try call.int(index)
   }
 
-  func read(_ columns: [ParquetColumn], groups: Range<Int>) throws -> [Vector] {
+  /// The names of the columns that a far time in any of these row groups makes a TIMESTAMP, where the statistics do
+  /// not tell. Row groups that are read one by one must all get that type.
+  func farColumns(_ columns: [ParquetColumn], groups: Range<Int>) throws -> [String] {
+    var names: [String] = []
+    for column in columns where groups.count > 1 && column.mayHaveFarTimestamps(in: footer) {
+      for group in groups where try read([column], groups: group..<group + 1, far: [])[0].type == .timestamp {
+        names.append(column.name)
+        break
+      }
+    }
+    return names
+  }
+
+  /// - Parameter far: the result of `farColumns`.
+  func read(_ columns: [ParquetColumn], groups: Range<Int>, far: [String]) throws -> [Vector] {
+    var columns: [ParquetColumn] = columns
+    for index in columns.indices where far.contains(columns[index].name) {
+      columns[index].element.milliseconds = .exact
+    }
     let start: Int = footer.rowGroups[..<groups.lowerBound].reduce(0) { $0 + $1.rowCount }
     let count: Int = footer.rowGroups[groups].reduce(0) { $0 + $1.rowCount }
     return try reader.read(columns, rows: start..<start + count)

@@ -15,6 +15,12 @@ extension ParquetColumn {
     }
   }
 
+  /// Whether only the values show if these timestamps fit NANOTIMESTAMP. INT96 has no statistics, for example.
+  func mayHaveFarTimestamps(in footer: ParquetFooter) -> Bool {
+    guard type == nil, element.format.hasPrefix("tsu"), element.milliseconds == .ifNeeded else { return false }
+    return footer.rowGroups.contains { Self.integer(footer.statistic(statistics($0)?.greatest)) == nil }
+  }
+
   /// Appends a value at or below all values of a row group, and one at or above them; null where that is unknown.
   /// - Parameters:
   ///   - low: has the type in which the column is read, as `high` has.
