@@ -3,7 +3,7 @@
 import shutil
 from pathlib import Path
 
-from damaged_home import succeed
+from damaged_home import succeed, weir
 
 SAMPLES = Path(__file__).parents[1] / "StoredFormats"
 
@@ -20,3 +20,12 @@ def test_the_sample_opens_and_a_query_needs_only_the_files_of_its_times(tmp_path
     ]
     shutil.rmtree(tmp_path / "dfs/d/1")
     assert run(tmp_path, "exec id from t where date(ts) >= 2024.01.05") == ["[5,6]"]
+
+
+def test_a_time_that_does_not_fit_a_conversion_is_null_and_warns_once(tmp_path):
+    table = """t = table(0 0 1 1 as part, 1..4 as id, 2024.01.01 2024.01.02 2024.06.01 9999.12.31 as due)
+        t = database("dfs://d", VALUE, 0..1).createPartitionedTable(t, `t, `part).append!(t)
+        exec id from t where datetime(due) > 2024.03.01T00:00:00"""
+    done = weir("--home", tmp_path, "-c", table)
+    assert (done.stdout.split(), done.stderr.count("warning")) == (["[3]"], 1)
+    assert run(tmp_path, "exec id from t where datetime(due) < 2024.03.01T00:00:00") == ["[1,2,4]"]

@@ -39,10 +39,17 @@ struct RangePruning {
   private func mask(_ test: PartitionPruning.Test, _ least: Vector, _ greatest: Vector) throws -> [Bool]? {
     var (low, high) = (least, greatest)
     if let function = test.target.function {
+      // Only the rows of the query warn about values that do not fit.
+      func applied(to ends: Vector) throws -> Vector? {
+        try TrialRun.silently { try FunctionCall.apply(function, session, .vector(ends)).vector }
+      }
       guard function.declaration.ascendsOver == least.type.temporalLine,
-        let first = try FunctionCall.apply(function, session, .vector(least)).vector,
-        let last = try FunctionCall.apply(function, session, .vector(greatest)).vector
+        let first = try applied(to: least), let last = try applied(to: greatest)
       else { return nil }
+      // A time too late for the type of the result becomes null, which is less than the result for any other.
+      if last.hasNull, (0..<last.count).contains(where: { last.isNull(at: $0) && !greatest.isNull(at: $0) }) {
+        return nil
+      }
       (low, high) = (first, last)
     }
     let isKey = test.target.function == nil && KeyComparisons.isKey(view.shape.columns[test.target.column])
