@@ -45,6 +45,22 @@ def test_a_column_of_nulls_fits_any_target(cell):
     assert run(script) == (["8", "4"] * len(types), "")
 
 
+@pytest.mark.parametrize("cell", ["", "NA"])
+def test_a_column_of_nulls_fits_an_engine(cell):
+    write({"a.csv": f"k,v\n1,{cell}\n1,\n"})
+    script = """model = table(1:0, `k`v, [INT, DOUBLE]); out = model.copy()
+        e = createReactiveStateEngine("e", <nullFill(v, 7)>, model, out, `k)
+        n = tableInsert(e, loadText("a.csv")); print(out.v)"""
+    assert run(script) == (["[7,7]"], "")
+
+
+@pytest.mark.parametrize("cell", ["", "NA"])
+def test_a_column_of_nulls_fits_a_vector(cell):
+    write({"a.csv": f"k,v\n1,{cell}\n1,\n"})
+    script = 'v = loadText("a.csv").v; x = 1.5 2.5; y = x join v; n = size(x.append!(v)); print(n + size(y) + count(y))'
+    assert run(script) == (["10"], "")
+
+
 def test_a_column_with_one_string_still_does_not_fit():
     write({"a.csv": "k,v\n1,\n2,x\n"})
     script = STORED.format("table(1:0, `k`v, [INT, DOUBLE])") + '.append!(loadText("a.csv"))'
@@ -100,6 +116,15 @@ def test_columns_come_and_go(source):
     assert lines == ["k,old,v,new", "1,x,1,", "2,,2.5,2024.01.02", "1,,,"]
     assert "`old` in 'd/2.csv' and 1 other file; `v` in 'd/3.csv'; `new` in 'd/1.csv' and 1 other file" in messages
     assert "[changed-columns]" in messages
+
+
+def test_a_schema_warns_of_a_column_that_replaces_another():
+    write({"d/1.csv": "k,old\n1,2\n", "d/2.csv": "K,new\n3,4\n"})
+    script = 'loadText("d/*.csv", schema=table({} as name, `INT`INT as type))'
+    lines, messages = run(script.format("`k`old"), "--warnings-as-errors")
+    assert lines == ["k,old", "1,2", "3,4"]
+    assert "'d/2.csv' has other columns than the schema, which reads `new` as `old`;" in messages
+    assert run(script.format("`a`b")) == (["a,b", "1,2", "3,4"], "")
 
 
 @pytest.mark.parametrize("source", ['"d"', 'loadText("d/*.csv")'])

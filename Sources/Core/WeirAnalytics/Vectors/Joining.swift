@@ -55,7 +55,7 @@ package enum Joining {
       for index in 0..<added.count { try append(added.cell(at: index), to: members) }
       return try vector.append(contentsOf: members)
     }
-    if let added = value.vector { return try vector.append(contentsOf: added) }
+    if let added = value.vector { return try vector.append(contentsOf: added.asNulls(like: vector) ?? added) }
     if let pair = value.pair { return try vector.append(contentsOf: pair.elements) }
     guard value.isScalar else {
       throw KernelError.type(

@@ -224,6 +224,7 @@ enum TextArguments {
     guard schema.places == nil else { return try loaders.map { try columns(schema, at: nil, of: $0.cellCount) } }
     for index in loaders.indices { try loaders[index].expect(names) }
     if loaders.allSatisfy({ $0.cellCount == names.count }) {
+      try warnOfOtherNames(names, in: loaders, call)
       return try loaders.map { try columns(schema, at: reordered(names, $0), of: names.count) }
     }
     let union: ColumnUnion = try union(of: loaders, call)
@@ -233,6 +234,23 @@ enum TextArguments {
     // The columns that the schema leaves out get the types of the samples.
     for column in given { all[column.index] = column }
     return union.locating(all)
+  }
+
+  /// A schema for all columns goes by position. If it has the names of one file, other names show changed columns.
+  private static func warnOfOtherNames(_ names: [String], in loaders: [TextLoader], _ call: borrowing Call) throws {
+    guard loaders.count > 1 else { return }
+    let lowered: [String] = names.map { $0.lowercased() }
+    func fits(_ loader: TextLoader) -> Bool {
+      loader.names.map { $0.lowercased() } == lowered || reordered(names, loader) != nil
+    }
+    guard let other = loaders.first(where: { $0.hasHeader && !fits($0) }), loaders.contains(where: fits) else { return }
+    let changes: [String] = zip(other.names, names).filter { $0.lowercased() != $1.lowercased() }
+      .map { "`\($0)` as `\($1)`" }
+    try call.warn(
+      .changedColumns,
+      "'\(other.path)' has other columns than the schema, which reads \(changes.prefix(8).joined(separator: ", "))",
+      hint: "to match columns by name, start from the schema that `extractTextSchema` gives for all files",
+      subject: other.path)
   }
 
   private static func union(of loaders: [TextLoader], _ call: borrowing Call) throws -> ColumnUnion {
