@@ -59,6 +59,23 @@ def test_a_branch_is_added_to_a_graph_of_the_former_release(tmp_path: Path) -> N
     assert run(tmp_path, script)[0] == "[10,30,60,1,3,6]"
 
 
+def test_a_graph_of_the_former_release_gains_a_metric_at_its_first_start(tmp_path: Path) -> None:
+    unpack(tmp_path, "metrics8.tar.gz")
+    script = """graph(<[time, cumsum(v) as v, v as price]>).submit({"enable": true, "allowNonRestoredState": true})
+    feed(3, 1, 1); feed(4, 1, 1); feed(11, 1, 1)
+    [exec v from orca_table.running, exec v from orca_table.sections, exec v from orca_table.joined,
+      exec v from seen]"""
+    results, _ = run(tmp_path, (SAMPLES / "metrics.dos").read_text() + script)
+    assert results == "([5,12,13,15,18],[5,12,8,9,10],[10,2,4],[1,2,3])"
+
+
+def test_a_new_metric_gives_only_its_own_warning(tmp_path: Path) -> None:
+    script = """sums(<[id, cumcount(id) as n]>).submit({"enable": true}); feed([1]); stopStreamGraph("sums")
+    sums(wider).submit({"enable": true, "allowNonRestoredState": true})"""
+    _, messages = run(tmp_path, (SAMPLES.parent / "failed-rows/graph.dos").read_text() + script)
+    assert messages.count("warning") == 1 and "[partial-checkpoint]" in messages
+
+
 def test_a_refusal_changes_no_file_of_a_stored_graph(tmp_path: Path) -> None:
     def files() -> dict[Path, bytes]:
         return {path: path.read_bytes() for path in (tmp_path / "home/streamGraphs").rglob("*") if path.is_file()}

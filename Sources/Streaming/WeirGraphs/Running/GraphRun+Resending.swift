@@ -26,6 +26,7 @@ extension GraphRun {
       let receiver: EmbeddedValue = try receiver(named: step, of: graph, in: session)
       batches.append((receiver, try Self.parse(exchange(&texts, with: []), like: try receiver.shape(), in: session)))
     }
+    try requireEndedReplay(of: graph, in: session)
     var failure: (any Error)?
     for batch in batches {
       do { _ = try batch.receiver.cell.rowTarget?.append(batch.rows) } catch {
@@ -36,6 +37,17 @@ extension GraphRun {
     for merger in mergers.reversed() { try merger.awaitRows() }
     for writer in writers { try writer.drain() }
     return failure
+  }
+
+  /// A function would take a row that is sent during the replay for one of the replay, and skip it.
+  private func requireEndedReplay(of graph: String, in session: SessionContext) throws {
+    func holdsRows() -> Bool { engines.contains { deadLetters?.log.holdsRows(of: $0.name) == true } }
+    guard holdsRows() else { return }
+    _ = try takeCheckpoint(try StreamHub.of(session), session.host.clock)
+    guard holdsRows() else { return }
+    throw KernelError(
+      .value, "\(graph) still replays the rows since its last checkpoint",
+      hint: "call `flushStreaming`, and send the entries then")
   }
 
   private func receiver(named step: String, of graph: String, in session: SessionContext) throws -> EmbeddedValue {

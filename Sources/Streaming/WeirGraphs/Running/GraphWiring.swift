@@ -405,8 +405,10 @@ final class GraphWiring {
   }
 
   /// Lets the outputs recognise the rows that the subscriptions will cause again.
-  /// - Parameter rereads: whether a graph without a checkpoint reads earlier rows.
-  func prepareReplay(resumes: Bool, rereads: Bool, isChanged: Bool) throws {
+  /// - Parameters:
+  ///   - rereads: whether a graph without a checkpoint reads earlier rows.
+  ///   - firstHeld: the `firstHeldEntry` of the graph's record.
+  func prepareReplay(resumes: Bool, rereads: Bool, firstHeld: Int, isChanged: Bool) throws {
     guard !run.gates.isEmpty || run.deadLetters != nil else { return }
     let destinations: [String] = try plan.layout().destinations.compactMap(\.self)
     var backlogs: [GraphReplay.Backlog] = []
@@ -425,8 +427,8 @@ final class GraphWiring {
       destinations.count { $0 == name } > backlogs.count { $0.straightOutput == name }
     }
     try run.replay.begin(
-      backlogs, of: run, resumes: resumes, rereads: rereads, sharedOutputs: Set(shared), isChanged: isChanged,
-      in: session)
+      backlogs, of: run, resumes: resumes, rereads: rereads, sharedOutputs: Set(shared), firstHeld: firstHeld,
+      isChanged: isChanged, in: session)
   }
 
   func subscribe() throws {

@@ -80,6 +80,8 @@ struct GraphRecord {
   var revision: Int = 0
   /// See `GraphPlan.readColumnCounts`.
   var columnCounts: [String: Int] = [:]
+  /// The offset of the first entry in its dead-letter table since it has started empty, or its steps were renamed.
+  var firstHeldEntry: Int = 0
 
   var name: String { definition.name }
 
@@ -87,7 +89,7 @@ struct GraphRecord {
     var encoder: ByteEncoder = ByteEncoder()
     owner.encode(into: &encoder)
     encoder.add(name)
-    encoder.add(numbers: [created, Int(wish.rawValue), isSaved ? 1 : 0, revision])
+    encoder.add(numbers: [created, Int(wish.rawValue), isSaved ? 1 : 0, revision, firstHeldEntry])
     let keys: [String] = settings.given.keys.sorted()
     encoder.add(keys)
     encoder.add(numbers: keys.map { settings[$0] })
@@ -107,12 +109,12 @@ struct GraphRecord {
       let owner: GraphOwner = try GraphOwner(from: &decoder)
       let name: String = try decoder.text()
       let numbers: [Int] = try decoder.numbers() + (isFirst ? [0] : [])
-      guard numbers.count == 4, let wish = UInt8(exactly: numbers[1]).flatMap(Wish.init(rawValue:)) else {
+      guard (4...5).contains(numbers.count), let wish = UInt8(exactly: numbers[1]).flatMap(Wish.init(rawValue:)) else {
         throw decoder.next.newer("an unknown state of a stream graph")
       }
       var record: GraphRecord = GraphRecord(
         owner: owner, definition: GraphDefinition(name: name), settings: GraphSettings(), created: numbers[0],
-        wish: wish, isSaved: numbers[2] != 0, revision: numbers[3])
+        wish: wish, isSaved: numbers[2] != 0, revision: numbers[3], firstHeldEntry: numbers.count > 4 ? numbers[4] : 0)
       for (key, value) in zip(try decoder.names(), try decoder.numbers()) { record.settings.given[key] = value }
       for (names, offset) in zip(zip(try decoder.names(), try decoder.names()), try decoder.numbers()) {
         record.subscriptions.append(GraphSubscription(table: names.0, action: names.1, firstOffset: offset))

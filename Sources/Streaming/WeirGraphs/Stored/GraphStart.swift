@@ -87,12 +87,12 @@ final class GraphStart {
     }
     if occasion == .serverStart { try watch.start(at: session.site) }
     defer { watch.end() }
+    let inputs: [String: Int] = try formerInputs()
     do {
       return try session.enterFromOutside {
         try session.principal.acting {
           let isNarrow: Bool = !isFresh && (occasion != .submission || attempt == .formerColumns)
           let counts: [String: Int] = isNarrow ? try formerColumnCounts() : [:]
-          let inputs: [String: Int] = isFresh ? [:] : former?.record.columnCounts ?? [:]
           return try GraphPlan(
             entry.record.definition, columnCounts: counts, formerInputs: inputs, keepsInputs: occasion != .submission,
             in: session)
@@ -106,6 +106,28 @@ final class GraphStart {
     }
   }
 
+  /// The input columns of the steps of the last run. A record of release 0.7.0 lacks them, so its graph is planned.
+  private func formerInputs() throws -> [String: Int] {
+    guard !isFresh, let record = former?.record else { return [:] }
+    guard record.columnCounts.isEmpty, occasion == .submission, record.definition.isStored else {
+      return record.columnCounts
+    }
+    // The plan sets the variables of its graph.
+    let own: SessionContext = SessionFactory(inheriting: session)
+      .makeSession(at: session.site, output: session.output, cancellation: run.cancellation)
+    do {
+      return try own.enterFromOutside {
+        try own.principal.acting {
+          try GraphPlan(record.definition, columnCounts: try formerColumnCounts(), in: own).readColumnCounts
+        }
+      }
+    } catch {
+      // The functions of a former graph need not work any more. Each step then gets all columns.
+      try caller.checkCancellation()
+      return [:]
+    }
+  }
+
   /// Whether a submission that has failed may succeed in another `Attempt`.
   func hasReadNewColumns() -> Bool {
     guard occasion == .submission, !isFresh, !hasWrittenRecord else { return false }
@@ -113,7 +135,8 @@ final class GraphStart {
     let counts: [String: Int] = (try? formerColumnCounts()) ?? [:]
     return counts.contains { name, count in
       let shape: TableSnapshot? = try? caller.shared.value(name)?.table?.columnShape()
-      return (shape?.columns.count ?? 0) > count
+      // The other names stand for the inputs of steps.
+      return shape.map { $0.columns.count > count } == true
     }
   }
 
@@ -248,6 +271,7 @@ final class GraphStart {
     entry.record.isSaved = isSaved
     entry.record.subscriptions = run.subscriptions
     entry.record.columnCounts = plan.readColumnCounts
+    entry.record.firstHeldEntry = firstHeldEntry(isChanged: change != nil)
     hasWrittenRecord = true
     if change == nil {
       try folder.write(entry.record.bytes, entry.name, .graph)
@@ -255,7 +279,9 @@ final class GraphStart {
       try GraphBoard.of(session).save(entry, at: session.site)
       hasCommittedChange = true
     }
-    try wiring.prepareReplay(resumes: resumes, rereads: !resumes && !replayed.isEmpty, isChanged: change != nil)
+    try wiring.prepareReplay(
+      resumes: resumes, rereads: !resumes && !replayed.isEmpty, firstHeld: entry.record.firstHeldEntry,
+      isChanged: change != nil)
     try wiring.subscribe()
     try run.startTimers(of: entry.name, entry.record.settings, in: session)
     run.hub = try StreamHub.of(session)
@@ -266,6 +292,14 @@ final class GraphStart {
       caller.notify(
         "weir: the former checkpoint of \(entry.name) is not removed: \(ScriptError(error, at: .none).text)")
     }
+  }
+
+  private func firstHeldEntry(isChanged: Bool) -> Int {
+    guard let letters = run.deadLetters, let end = letters.log.table.cell.table?.endOffset else { return 0 }
+    guard resumes, !isChanged, let record = former?.record,
+      record.definition.steps.contains(where: { $0.method.role == .deadLetters && $0.name == letters.name })
+    else { return end }
+    return min(record.firstHeldEntry, end)
   }
 
   /// Graphs such as `a.orca_graph.b` and `orca_graph.a_b` name their subscriptions alike, and would share offsets.

@@ -9,6 +9,7 @@ import WeirTables
 ///     try letters.write(try letters.entries(for: rows, of: "bars_map_1", .failed, reason: "no zero"))
 ///
 /// A checkpoint syncs the table like any other output. The entries that a replay would add again are `expected`.
+/// Those of a function also hold their rows back from the replay, which would count them beside `resendOrcaFailedRows`.
 package final class DeadLetters: Sendable {
   package enum Kind: String {
     /// An input row that a step has failed on, or that a table has rejected.
@@ -23,6 +24,8 @@ package final class DeadLetters: Sendable {
     let offset: Int
     let step: String
     let reason: String
+    /// Whether its row has failed on the way to the present states, and in a step that still has this name.
+    let isHeld: Bool
   }
 
   package static let columnNames: [String] = ["time", "graph", "step", "kind", "reason", "row"]
@@ -33,6 +36,8 @@ package final class DeadLetters: Sendable {
   private let clock: any Clock
   /// By the JSON of their rows, newest first.
   private let expected: Mutex<[String: [Expected]]> = Mutex([:])
+  /// For each step, the number of those entries that are held.
+  private let heldCounts: Mutex<[String: Int]> = Mutex([:])
   private let mayBeRenamed: Atomic<Bool> = Atomic(false)
 
   package init(of graph: String, to table: EmbeddedValue, in session: SessionContext) {
@@ -87,9 +92,11 @@ package final class DeadLetters: Sendable {
   ///   - offset: that of the first entry since the checkpoint.
   ///   - earlier: the `expectedOffsets` of the checkpoint.
   ///   - limits: for some steps, the number of rows that they get again.
+  ///   - firstHeld: the offset of the first entry since the graph has started empty, or was changed.
   ///   - isChanged: whether the steps may have other names now.
   package func expect(
-    from offset: Int, and earlier: [Int], limits: [String: Int], isChanged: Bool, in session: SessionContext
+    from offset: Int, and earlier: [Int], limits: [String: Int], firstHeld: Int, isChanged: Bool,
+    in session: SessionContext
   ) throws {
     guard let stream = table.cell.table else { return }
     let listed: Set<Int> = Set(earlier)
@@ -98,30 +105,58 @@ package final class DeadLetters: Sendable {
       for index in 0..<columns[0].count where first + index >= offset || listed.contains(first + index) {
         guard columns[1].text(at: index) == graph else { continue }
         let entry: Expected = Expected(
-          offset: first + index, step: columns[2].text(at: index), reason: columns[4].text(at: index))
+          offset: first + index, step: columns[2].text(at: index), reason: columns[4].text(at: index),
+          isHeld: first + index >= firstHeld)
         found.append((columns[5].text(at: index), entry))
       }
     }
     var left: [String: Int] = limits
     var all: [String: [Expected]] = [:]
+    var counts: [String: Int] = [:]
     for (row, entry) in found.reversed() where left[entry.step] != 0 {
+      if entry.isHeld { counts[entry.step, default: 0] += 1 }
       left[entry.step]? -= 1
       all[row, default: []].append(entry)
     }
     mayBeRenamed.store(isChanged, ordering: .relaxed)
     expected.withLock { $0 = all }
+    heldCounts.withLock { $0 = counts }
   }
 
   package var expectedOffsets: [Int] { expected.withLock { $0.values.flatMap { $0.map(\.offset) } } }
 
-  package func endReplay() { expected.withLock { $0 = [:] } }
+  package func endReplay() {
+    expected.withLock { all in
+      all = [:]
+      heldCounts.withLock { $0 = [:] }
+    }
+  }
+
+  package func holdsRows(of step: String) -> Bool { heldCounts.withLock { $0[step] ?? 0 > 0 } }
+
+  /// Returns the rows without those that have failed in this step before the crash, and strikes their entries off.
+  func withoutHeldRows(_ rows: TableSnapshot, of step: String) throws -> TableSnapshot {
+    var others: TableSnapshot = rows
+    try others.keep(
+      (0..<rows.rowCount).filter { row in
+        !take(RowJSON.object(row, of: rows)) { entries in entries.lastIndex { $0.isHeld && $0.step == step } }
+      })
+    return others
+  }
 
   private func takeExpected(_ row: String, step: String, reason: String) -> Bool {
+    take(row) { entries in
+      let own: Int? = entries.lastIndex { $0.step == step }
+      return own == nil && mayBeRenamed.load(ordering: .relaxed) ? entries.lastIndex { $0.reason == reason } : own
+    }
+  }
+
+  /// Removes one of the expected entries of a row.
+  /// - Returns: false if there is none, or if `choose` finds none.
+  private func take(_ row: String, choose: ([Expected]) -> Int?) -> Bool {
     expected.withLock { all in
-      var index: Int? = all[row]?.lastIndex { $0.step == step }
-      if index == nil, mayBeRenamed.load(ordering: .relaxed) { index = all[row]?.lastIndex { $0.reason == reason } }
-      guard let index else { return false }
-      all[row]?.remove(at: index)
+      guard let index = all[row].flatMap(choose), let entry = all[row]?.remove(at: index) else { return false }
+      if entry.isHeld { heldCounts.withLock { $0[entry.step]? -= 1 } }
       return true
     }
   }

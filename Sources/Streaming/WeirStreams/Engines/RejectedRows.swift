@@ -22,6 +22,8 @@ final class RejectedRows {
   private let failures: MetricFailures
   private var groups: [Group] = []
 
+  var holdsRows: Bool { letters.holdsRows(of: engine) }
+
   init(of engine: String, inputs: [TableSnapshot], _ failures: MetricFailures, to letters: DeadLetters) {
     self.letters = letters
     self.engine = engine
@@ -29,6 +31,8 @@ final class RejectedRows {
     self.failures = failures
     failures.dropped = []
   }
+
+  func withoutHeldRows(_ rows: TableSnapshot) throws -> TableSnapshot { try letters.withoutHeldRows(rows, of: engine) }
 
   /// Forgets the rows of a batch that was taken back.
   func takeBack() {
@@ -52,8 +56,13 @@ final class RejectedRows {
   /// - Parameter places: the row of each item that was computed; nil for all rows in order.
   func addFailures(_ columns: [Vector], at places: [Int]? = nil) throws {
     var seen: Set<Int> = []
+    try addFailures(columns, at: places) { seen.insert($0).inserted }
+  }
+
+  /// - Parameter isNew: whether an item needs an entry. A row that has two would be sent again twice.
+  func addFailures(_ columns: [Vector], at places: [Int]?, isNew: (Int) -> Bool) throws {
     for (item, reason) in takeFailures() {
-      guard let item, seen.insert(item).inserted else { continue }
+      guard let item, isNew(item) else { continue }
       try add(columns, at: [places?[item] ?? item], input: 0, .failed, reason)
     }
   }

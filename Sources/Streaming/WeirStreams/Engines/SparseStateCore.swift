@@ -139,10 +139,13 @@ final class SparseStateCore: EngineCore, SavedStates {
       own.isEmpty
         ? nil : try part.program.prepare(try rows.columns.map { try $0.gather(own) }, BatchGroups(rowCount: own.count))
     }
+    var recorded: Set<Int> = []
     let values: [Vector?] = try parts.indices.map { part in
       guard let own = prepared[part] else { return nil }
       let column: Vector = try parts[part].program.run(own, results.failures)[0]
-      try results.rejected?.addFailures(rows.columns, at: rowsOfPart[part])
+      try results.rejected?.addFailures(rows.columns, at: rowsOfPart[part]) {
+        recorded.insert(rowsOfPart[part][$0]).inserted
+      }
       return column
     }
     places.removeAll { prepared[$0.part]?.failedRows.contains($0.index) == true }

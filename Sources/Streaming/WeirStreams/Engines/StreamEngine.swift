@@ -305,12 +305,32 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       rowCounts[input] += rows.rowCount
       return true
     } otherwise: { results in
-      do { try core.take(rows, input: input, at: clock, results) } catch {
-        try takeOneByOne(rows, input: input, results, after: error)
-      }
+      try takeBatch(rows, input: input, results)
       rowCounts[input] += rows.rowCount
     }
     return rows.rowCount
+  }
+
+  @inline(__always)
+  private func takeBatch(_ rows: TableSnapshot, input: Int, _ results: EngineResults) throws {
+    if rejected != nil, try takeInReplay(rows, results) { return }
+    do { try core.take(rows, input: input, at: clock, results) } catch {
+      try takeOneByOne(rows, input: input, results, after: error)
+    }
+  }
+
+  /// Gives a function only the rows that it has not failed on before a crash. Other cores need all rows, because some
+  /// of their states have counted the failed ones.
+  /// - Returns: false, with nothing done, if the replay has no such rows left.
+  @inline(never)
+  private func takeInReplay(_ rows: TableSnapshot, _ results: EngineResults) throws -> Bool {
+    guard engineKind == .function, let rejected, rejected.holdsRows else { return false }
+    let others: TableSnapshot = try rejected.withoutHeldRows(rows)
+    guard others.rowCount > 0 else { return true }
+    do { try core.take(others, input: 0, at: clock, results) } catch {
+      try takeOneByOne(others, input: 0, results, after: error)
+    }
+    return true
   }
 
   /// Drops only the failing rows of a refused batch that a restart may replay, because a replay has other batches. So
@@ -441,9 +461,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       if singleRows[input] == nil { singleRows[input] = try SingleRow(like: inputs[input]) }
       try singleRows[input]?.write(values)
       guard let row = singleRows[input]?.batch else { return }
-      do { try core.take(row, input: input, at: clock, results) } catch {
-        try takeOneByOne(row, input: input, results, after: error)
-      }
+      try takeBatch(row, input: input, results)
       rowCounts[input] += 1
     }
     return true
@@ -506,7 +524,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   static func converted(_ column: Vector, like model: Vector) throws -> Vector {
     if column.type == model.type, column.scale == model.scale, column.storage == model.storage { return column }
     let converted = try model.emptyLike(capacity: column.count)
-    try converted.append(contentsOf: column)
+    try converted.append(contentsOf: column.asNulls(like: model) ?? column)
     return converted
   }
 
