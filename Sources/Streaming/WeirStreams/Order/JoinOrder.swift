@@ -37,6 +37,10 @@ final class JoinOrder: Sendable {
   private let fedByScript: Atomic<Int> = Atomic(0)
   private let newestLeft: Atomic<Int64> = Atomic(.min)
   private let newestRight: Atomic<Int64> = Atomic(.min)
+  /// The latest time that any parallel copy of the join has got during the last replay.
+  let newestOfCopies: Atomic<Int64> = Atomic(.min)
+  /// Whether the timers have yet to be set by that time.
+  private let owesTimers: Atomic<Bool> = Atomic(false)
 
   /// The inputs that may still get stored rows.
   var behind: Inputs {
@@ -49,6 +53,29 @@ final class JoinOrder: Sendable {
   /// Whether the rows that one batch releases are sorted by time.
   func sorts(inReplay isReplay: Bool) -> Bool {
     feedsEngine.load(ordering: .relaxed) || isReplay && feedsWindows.load(ordering: .relaxed)
+  }
+
+  /// The same for the left rows before some ends. A stored row may still wait when its replay is over.
+  func sorts(before ends: [(place: Int, index: Int)], of side: JoinSide, inReplay isReplay: Bool) -> Bool {
+    guard ends.count > 1, sorts(inReplay: true) else { return false }
+    if sorts(inReplay: isReplay) { return true }
+    let stored: Int64 = newest(0)
+    return ends.contains { place, index in
+      let first: Int = side.queues[place].first
+      return first < index && side.queues[place].entries[first].time <= stored
+    }
+  }
+
+  /// Whether the join has to set its timers by `newestOfCopies`, and then to call `didSetTimers`.
+  var areTimersDue: Bool { owesTimers.load(ordering: .acquiring) && behind.isEmpty }
+
+  func didSetTimers() { owesTimers.store(false, ordering: .relaxed) }
+
+  /// Records that all parallel copies have got their stored rows.
+  func endCopies(at time: Int64) {
+    guard time > newestOfCopies.load(ordering: .relaxed) else { return }
+    newestOfCopies.store(time, ordering: .relaxed)
+    owesTimers.store(true, ordering: .releasing)
   }
 
   /// The latest time that an input has got during the last replay.
@@ -72,6 +99,7 @@ final class JoinOrder: Sendable {
     fed.store(fedByScript.load(ordering: .relaxed), ordering: .relaxed)
     newestLeft.store(.min, ordering: .relaxed)
     newestRight.store(.min, ordering: .relaxed)
+    newestOfCopies.store(.min, ordering: .relaxed)
   }
 
   func set(replaying: Inputs, awaited: Inputs) {

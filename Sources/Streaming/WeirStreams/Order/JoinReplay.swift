@@ -46,6 +46,8 @@ final class JoinReplay {
   var awaited: JoinOrder.Inputs = []
   /// The lanes that get the results next. Those of a `CopyMerger` wait for the other copies of the join.
   var lanes: [DispatchLane] = []
+  /// The number of parts up to these lanes. It tells the copies of the join from the other joins before a merger.
+  var laterPartCount: Int = 0
   /// The origin whose next statement waits for the last results.
   var origin: RowOrigin?
   /// The time at which a task began to release the rows that the join has held back; nil before the end.
@@ -82,9 +84,21 @@ final class JoinReplay {
       if isCancelled { lanes = [] } else { feeds = [] }
       awaited = []
     }
+    if feeds.isEmpty, awaited.isEmpty, !endCopies(in: hub) { return false }
     order.set(replaying: feeds.reduce([]) { $0.union($1.inputs) }, awaited: awaited)
     if feeds.isEmpty, awaited.isEmpty { endTime = hub.now }
     return endTime != nil
+  }
+
+  /// Gives all parallel copies the same time. The timers of a copy with quiet keys would otherwise fire too late.
+  /// - Returns: false while another copy gets stored rows.
+  private func endCopies(in hub: StreamHub) -> Bool {
+    guard let lane = lanes.first else { return true }
+    let copies: [JoinReplay] = hub.replays.filter { $0.laterPartCount == laterPartCount && $0.lanes.first === lane }
+    guard copies.allSatisfy(\.feeds.isEmpty) else { return false }
+    let time: Int64 = copies.reduce(.min) { max($0, $1.order.newest(0), $1.order.newest(1)) }
+    for copy in copies { copy.order.endCopies(at: time) }
+    return true
   }
 
   private func advance(_ feed: Feed, in hub: StreamHub) -> Progress {

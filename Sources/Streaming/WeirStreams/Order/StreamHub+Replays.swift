@@ -72,6 +72,7 @@ extension StreamHub {
       replay.feeds.append(feed)
       replay.awaited = replay.awaited.subtracting(feed.inputs).union(missing)
       replay.lanes = next.compactMap { $0.object as? DispatchLane }.filter(\.isOfMerger)
+      replay.laterPartCount = next.count
       replay.origin = RowOrigin.current
       _ = replay.advance(in: self)
     }

@@ -173,7 +173,7 @@ final class AsofJoinCore: SavedCore, OrderedJoin {
   private func give(_ due: Due, inReplay isReplay: Bool, _ results: EngineResults) throws {
     guard !due.left.isEmpty else { return }
     var due = due
-    if due.leftEnds.count > 1, order.sorts(inReplay: isReplay),
+    if order.sorts(before: due.leftEnds, of: sides[0], inReplay: isReplay),
       let positions = try sides[0].timeOrder(of: due.left, column: tables.sides[0].time)
     {
       due.left = positions.map { due.left[$0] }
@@ -207,7 +207,7 @@ final class AsofJoinCore: SavedCore, OrderedJoin {
     if isSorted {
       if behind.contains(.left) { horizon.left = min(horizon.left, order.newest(0)) }
       horizon.right = horizon.left
-      let now: Int64 = behind.isEmpty ? max(order.newest(0), newestRight) : horizon.left
+      let now: Int64 = behind.isEmpty ? newestStored : horizon.left
       let unit: Int64 = max(tables.timeColumn().type.nanosecondsPerUnit, 1)
       if let timeouts { horizon.expired = now.clampedDifference(timeouts.nanoseconds / unit) }
     }
@@ -226,30 +226,18 @@ final class AsofJoinCore: SavedCore, OrderedJoin {
     pollTime = isHolding ? clock.monotonicNanoseconds() + JoinOrder.pollNanoseconds : nil
   }
 
-  /// Leaves each row only the time that it would still have to wait in a live feed.
+  /// The time that a replay has reached at its end.
+  private var newestStored: Int64 { max(order.newest(0), newestRight, order.newestOfCopies.load(ordering: .relaxed)) }
+
   private func ageTimers(_ clock: any Clock) {
-    var places: [Int] = []
-    var times: [Int64] = []
-    for (place, queue) in sides[0].queues.enumerated() {
-      for index in queue.indices {
-        places.append(place)
-        times.append(queue.entries[index].time)
-      }
-    }
-    timeouts = timeouts.map { JoinTimeouts(nanoseconds: $0.nanoseconds) }
-    let now: Int64 = clock.monotonicNanoseconds()
-    let newest: Int64 = max(order.newest(0), newestRight)
-    let unit: Int64 = tables.timeColumn().type.nanosecondsPerUnit
-    for index in JoinOrder.positions(of: times) ?? Array(times.indices) {
-      let age: Int64 = max(newest.clampedDifference(times[index]), 0).clampedProduct(unit)
-      timeouts?.add(places[index], through: times[index], now: now.clampedDifference(age))
-    }
+    let (newest, unit): (Int64, Int64) = (newestStored, tables.timeColumn().type.nanosecondsPerUnit)
+    timeouts?.age(rowsOf: sides[0], newest: newest, unit: unit, now: clock.monotonicNanoseconds())
   }
 
   // MARK: Time
 
   var usesClock: Bool { timeouts != nil }
-  var wakeTime: Int64? { pollTime.map { order.behind.isEmpty ? 0 : $0 } ?? timeouts?.next }
+  var wakeTime: Int64? { order.areTimersDue ? 0 : pollTime.map { order.behind.isEmpty ? 0 : $0 } ?? timeouts?.next }
 
   func resumeTimers(at clock: any Clock) {
     plan(Array(sides[0].queues.indices), clock)
@@ -267,6 +255,10 @@ final class AsofJoinCore: SavedCore, OrderedJoin {
 
   func wake(at clock: any Clock, _ results: EngineResults) throws {
     let behind: JoinOrder.Inputs = order.behind
+    if behind.isEmpty, order.areTimersDue {
+      order.didSetTimers()
+      ageTimers(clock)
+    }
     let isReplay: Bool = !behind.isEmpty || isHoldingBack
     // The timers wait for the end of a replay.
     let expired: [Int: Int64] = behind.isEmpty ? timeouts?.takeExpired(now: clock.monotonicNanoseconds()) ?? [:] : [:]

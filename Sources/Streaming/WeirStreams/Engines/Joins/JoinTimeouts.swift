@@ -35,6 +35,24 @@ struct JoinTimeouts {
     return expired
   }
 
+  /// Leaves each row only the time that it would still have to wait in a live feed that has reached `newest`.
+  /// - Parameter unit: of the times, in nanoseconds.
+  mutating func age(rowsOf side: JoinSide, newest: Int64, unit: Int64, now: Int64) {
+    var places: [Int] = []
+    var times: [Int64] = []
+    for (place, queue) in side.queues.enumerated() {
+      for index in queue.indices {
+        places.append(place)
+        times.append(queue.entries[index].time)
+      }
+    }
+    self = JoinTimeouts(nanoseconds: nanoseconds)
+    for index in JoinOrder.positions(of: times) ?? Array(times.indices) {
+      let age: Int64 = max(newest.clampedDifference(times[index]), 0).clampedProduct(unit)
+      add(places[index], through: times[index], now: now.clampedDifference(age))
+    }
+  }
+
   /// Forgets rows that wait no longer.
   mutating func forget(where isSettled: (_ place: Int, _ time: Int64) -> Bool) {
     while first < entries.count, isSettled(entries[first].place, entries[first].time) { removeFirst() }

@@ -3,6 +3,9 @@ import WeirRuntime
 import WeirTables
 
 /// Joins each left row with one right row of its key, and keeps it until there is one.
+///
+/// While stored right rows are on their way, a left row with an old key would overtake one with a new key. Before a
+/// window, all left rows therefore wait for these.
 final class LeftSemiJoinCore: SavedCore, OrderedJoin {
   let order = JoinOrder()
   let resultColumns: [Vector]
@@ -14,6 +17,10 @@ final class LeftSemiJoinCore: SavedCore, OrderedJoin {
   private var groups: JoinGroups
   /// The left rows that wait, and the one right row of each group.
   private var sides: [JoinSide]
+  /// Whether left rows may wait although their group has a right row.
+  private var isHoldingBack = false
+  /// The time of the next look at a replay that holds rows back.
+  private var pollTime: Int64 = 0
 
   /// - Parameters:
   ///   - takesLatest: of several right rows with one key the latest counts, not the first.
@@ -37,10 +44,50 @@ final class LeftSemiJoinCore: SavedCore, OrderedJoin {
     for side in sides.indices { try sides[side].collectGarbage() }
     var batch = try JoinBatch(rows, groups: try groups.ids(of: rows, input: input), time: nil)
     for side in sides.indices { sides[side].makeQueues(groups.count) }
-    order.note([], input: input)
+    // The right input counts as the earlier one, so that its stored rows are read first.
+    order.note(input == 0 ? [1] : [0], input: input)
     // Rows that match none would wait for ever.
     try batch.keep(batch.groups.indices.filter { groups.canMatch[batch.groups[$0]] })
+    if input == 0, !isHoldingBack, awaitsRightRows {
+      isHoldingBack = true
+      pollTime = clock.monotonicNanoseconds() + JoinOrder.pollNanoseconds
+    }
     if input == 0 { try takeLeft(batch, results) } else { try takeRight(batch, results) }
+  }
+
+  // MARK: Replays
+
+  private var awaitsRightRows: Bool {
+    order.behind.contains(.right) && order.feedsWindows.load(ordering: .relaxed) && !takesLatest
+  }
+
+  /// The groups with rows on both sides.
+  private var matchedGroups: [Int] {
+    sides[0].queues.indices.filter { !sides[0].queues[$0].isEmpty && !sides[1].queues[$0].isEmpty }
+  }
+
+  var usesClock: Bool { !takesLatest }
+  var wakeTime: Int64? { isHoldingBack ? (awaitsRightRows ? pollTime : 0) : nil }
+
+  func wake(at clock: any Clock, _ results: EngineResults) throws {
+    pollTime = clock.monotonicNanoseconds() + JoinOrder.pollNanoseconds
+    guard !awaitsRightRows else { return }
+    // Rows whose metrics fail are gone, so that they do not fail again and again.
+    defer { finish(matchedGroups) }
+    try giveWaiting(of: matchedGroups, results)
+  }
+
+  /// Gives the left rows that wait for some groups, or all that a replay has held back.
+  private func release(_ groups: [Int], _ results: EngineResults) throws {
+    guard !isHoldingBack || !awaitsRightRows else { return }
+    let due: [Int] = isHoldingBack ? matchedGroups : groups
+    try giveWaiting(of: due, results)
+    finish(due)
+  }
+
+  private func finish(_ groups: [Int]) {
+    for group in groups { sides[0].drop(before: sides[0].queues[group].count, in: group) }
+    isHoldingBack = false
   }
 
   // MARK: Snapshots
@@ -58,9 +105,18 @@ final class LeftSemiJoinCore: SavedCore, OrderedJoin {
     try groups.decode(&reader)
     for side in sides.indices { try sides[side].decode(&reader) }
     try metrics.decode(try reader.group())
+    guard sides[0].queues.count == sides[1].queues.count else { throw RunningFunction.damaged }
+    isHoldingBack = !matchedGroups.isEmpty
   }
 
   private func takeLeft(_ batch: JoinBatch, _ results: EngineResults) throws {
+    if isHoldingBack {
+      try sides[0].append(batch.rows, to: batch.groups, groups: batch.groups, times: batch.times)
+      do { return try release([], results) } catch {
+        sides[0].takeBack(batch.groups)
+        throw error
+      }
+    }
     let matched = batch.groups.indices.filter { !sides[1].queues[batch.groups[$0]].isEmpty }
     try give(
       ChosenRows(columns: batch.rows.columns, rows: matched), groups: matched.map { batch.groups[$0] }, results)
@@ -77,20 +133,19 @@ final class LeftSemiJoinCore: SavedCore, OrderedJoin {
     var batch = batch
     try batch.keep(chosen.values.sorted())
     try sides[1].append(batch.rows, to: batch.groups, groups: batch.groups, times: batch.times)
-    do {
-      let waiting = batch.groups.flatMap { group in
-        let queue = sides[0].queues[group]
-        return queue.entries[queue.indices].map { (row: $0.row, group: group) }
-      }.sortedInline { $0.row < $1.row }
-      try give(ChosenRows(columns: sides[0].columns, rows: waiting.map(\.row)), groups: waiting.map(\.group), results)
-    } catch {
+    do { try release(batch.groups, results) } catch {
       sides[1].takeBack(batch.groups)
       throw error
     }
-    for group in batch.groups {
-      sides[0].drop(before: sides[0].queues[group].count, in: group)
-      sides[1].drop(before: sides[1].queues[group].count - 1, in: group)
-    }
+    for group in batch.groups { sides[1].drop(before: sides[1].queues[group].count - 1, in: group) }
+  }
+
+  private func giveWaiting(of groups: [Int], _ results: EngineResults) throws {
+    let waiting = groups.flatMap { group in
+      let queue = sides[0].queues[group]
+      return queue.entries[queue.indices].map { (row: $0.row, group: group) }
+    }.sortedInline { $0.row < $1.row }
+    try give(ChosenRows(columns: sides[0].columns, rows: waiting.map(\.row)), groups: waiting.map(\.group), results)
   }
 
   /// - Parameter groups: of the left rows.

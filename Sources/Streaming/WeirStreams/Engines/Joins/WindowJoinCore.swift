@@ -275,7 +275,7 @@ final class WindowJoinCore: SavedCore, OrderedJoin {
   private func give(_ due: Due, _ results: EngineResults) throws {
     guard !due.left.isEmpty else { return }
     var due = due
-    if due.leftEnds.count > 1, order.sorts(inReplay: !order.behind.isEmpty),
+    if order.sorts(before: due.leftEnds, of: sides[0], inReplay: !order.behind.isEmpty),
       let positions = try sides[0].timeOrder(of: due.left, column: tables.sides[0].time)
     {
       due.left = positions.map { due.left[$0] }
