@@ -241,7 +241,7 @@ var targets: [Target] = [
     "WeirFlinkInput", in: "ScaleOut", standard,
     imports: ["WeirQueries", "WeirRuntime", "WeirAnalytics", "WeirTables", "WeirHost"]),
   module(
-    "WeirFlink", in: "ScaleOut", cold,
+    "WeirFlink", in: "ScaleOut", hot + compact,
     imports: [
       "WeirServer", "WeirWire", "WeirSeries", "WeirStreams", "WeirQueries", "WeirRuntime", "WeirAnalytics",
       "WeirSyntax", "WeirTables", "WeirHost", "WeirFlinkInput",
