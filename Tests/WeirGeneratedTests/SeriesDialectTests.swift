@@ -59,7 +59,8 @@ private struct DialectTrial {
   }
 
   private func time(_ second: Int) -> String {
-    [10 + second / 3600, second / 60 % 60, second % 60].map { ($0 < 10 ? "0" : "") + String($0) }.joined(separator: ":")
+    let parts: [Int] = [10 + second / 3600, second / 60 % 60, second % 60]
+    return parts.map { (part: Int) -> String in part < 10 ? "0\(part)" : "\(part)" }.joined(separator: ":")
   }
 
   private func list(_ value: (Row) -> String) -> String { "[" + rows.map(value).joined(separator: ", ") + "]" }
