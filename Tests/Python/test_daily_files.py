@@ -180,7 +180,7 @@ def test_bad_null_marks_are_rejected():
         ("k=2/part", "w,v\n1,10\n"),
         ("b.txt", "w\tv\n1\t10\n".encode("utf-16")),
         ("b.csv.1", "v\n10\n"),
-        ("b.gz", gzip.compress(b"v\n10\n")),
+        ("b.gz", gzip.compress(b"v\n10\n", mtime=0)),
         ("x/y/b.jsonl", '{"v": 10}\n'),
         ("b.json", '[{"v": 10}]'),
     ],
