@@ -26,13 +26,23 @@ struct RangePruning {
   /// Those of some partitions whose `extremes` admit all tests.
   func narrow(_ partitions: [Int], by tests: [PartitionPruning.Test]) throws -> [Int] {
     var left: [Int] = partitions
-    for test in tests where left.count > 1 && Shortcut.pruning.isOn {
+    for test in tests where left.count > 1 && Shortcut.pruning.isOn && !matchesMidnight(test) {
       guard let ranges = try view.extremes(of: test.target.column, in: left) else { continue }
       // The query reports a comparison that fails.
       guard let mask = try? mask(test, ranges.low, ranges.high) else { continue }
       left = left.indices.filter { mask[$0] }.map { left[$0] }
     }
     return left
+  }
+
+  /// Whether a test equates timestamps with dates. Its warning comes from the rows that do not match.
+  private func matchesMidnight(_ test: PartitionPruning.Test) -> Bool {
+    guard test.target.function == nil, DateComparison.timestamps.contains(view.shape.columns[test.target.column].type)
+    else { return false }
+    return switch test.test {
+    case .equal(let given), .isIn(let given): given.type == .date
+    default: false
+    }
   }
 
   /// Nil for a test that says nothing about ranges.
