@@ -110,6 +110,24 @@ def test_a_checkpoint_on_request_and_a_batch_larger_than_the_cache() -> None:
         assert run(weir, "exec row from orca_table.failed") == ['{"id":null}']
 
 
+def test_the_entry_of_a_renamed_step_outlasts_two_replays() -> None:
+    def graph(steps: str) -> str:
+        return f"""{FUNCTIONS}
+        g = createStreamGraph("g").setDeadLetterTable("failed")
+        out = g.source(`ticks, `id`time`v, [LONG, LONG, LONG], asyncWrite=false){steps}.map(checked)
+          .reactiveStateEngine(<[id, cumcount(id) as n]>).keyedSink(`counts, `id)
+        g.submit({{"enable": true}})
+        flushStreaming()"""
+
+    with Process() as weir:
+        run(weir, f"{graph('')}\nfeed(0, 1 2 3, 1 13 1); flushStreaming()")
+        for _ in range(2):
+            weir.restart(kill=True)
+            run(weir, graph(".map(t -> t)"))
+            assert run(weir, "exec n from orca_table.counts") == [1, 2]
+            assert run(weir, "exec count(*) from orca_table.failed") == 1
+
+
 @pytest.mark.optimised
 @pytest.mark.parametrize("seed", seeds(12))
 def test_outputs_after_kills(seed: int) -> None:

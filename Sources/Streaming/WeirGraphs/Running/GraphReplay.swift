@@ -41,12 +41,10 @@ final class GraphReplay: Sendable {
   var mayRepeatKeys: Bool { hasLostKeys.load(ordering: .relaxed) }
 
   /// Reads the rows that the subscriptions may cause again. Called before they begin.
-  /// - Parameters:
-  ///   - sharedOutputs: the tables that an engine writes, and not only subscriptions.
-  ///   - isChanged: whether the steps may have other names than in the last run.
+  /// - Parameter sharedOutputs: the tables that an engine writes, and not only subscriptions.
   func begin(
     _ backlogs: [Backlog], of run: GraphRun, resumes: Bool, rereads: Bool, sharedOutputs: Set<String>, firstHeld: Int,
-    isChanged: Bool, in session: SessionContext
+    in session: SessionContext
   ) throws {
     var marks: [String: [Int]] = state.withLock { $0.marks }
     let hasBacklog: Bool = resumes && backlogs.contains { $0.rowCount > 0 }
@@ -79,8 +77,7 @@ final class GraphReplay: Sendable {
       let mark: [Int] = marks[letters.name] ?? []
       try letters.log.expect(
         from: mark.first ?? 0, and: Array(mark.dropFirst()),
-        limits: straightCounts.filter { !sharedOutputs.contains($0.key) }, firstHeld: firstHeld, isChanged: isChanged,
-        in: session)
+        limits: straightCounts.filter { !sharedOutputs.contains($0.key) }, firstHeld: firstHeld, in: session)
     }
     let next: State = State(
       marks: marks, gates: run.gates, letters: run.deadLetters, backlogs: backlogs, recalled: recalled,

@@ -408,7 +408,7 @@ final class GraphWiring {
   /// - Parameters:
   ///   - rereads: whether a graph without a checkpoint reads earlier rows.
   ///   - firstHeld: the `firstHeldEntry` of the graph's record.
-  func prepareReplay(resumes: Bool, rereads: Bool, firstHeld: Int, isChanged: Bool) throws {
+  func prepareReplay(resumes: Bool, rereads: Bool, firstHeld: Int) throws {
     guard !run.gates.isEmpty || run.deadLetters != nil else { return }
     let destinations: [String] = try plan.layout().destinations.compactMap(\.self)
     var backlogs: [GraphReplay.Backlog] = []
@@ -428,7 +428,7 @@ final class GraphWiring {
     }
     try run.replay.begin(
       backlogs, of: run, resumes: resumes, rereads: rereads, sharedOutputs: Set(shared), firstHeld: firstHeld,
-      isChanged: isChanged, in: session)
+      in: session)
   }
 
   func subscribe() throws {

@@ -280,8 +280,7 @@ final class GraphStart {
       hasCommittedChange = true
     }
     try wiring.prepareReplay(
-      resumes: resumes, rereads: !resumes && !replayed.isEmpty, firstHeld: entry.record.firstHeldEntry,
-      isChanged: change != nil)
+      resumes: resumes, rereads: !resumes && !replayed.isEmpty, firstHeld: entry.record.firstHeldEntry)
     try wiring.subscribe()
     try run.startTimers(of: entry.name, entry.record.settings, in: session)
     run.hub = try StreamHub.of(session)

@@ -38,7 +38,6 @@ package final class DeadLetters: Sendable {
   private let expected: Mutex<[String: [Expected]]> = Mutex([:])
   /// For each step, the number of those entries that are held.
   private let heldCounts: Mutex<[String: Int]> = Mutex([:])
-  private let mayBeRenamed: Atomic<Bool> = Atomic(false)
 
   package init(of graph: String, to table: EmbeddedValue, in session: SessionContext) {
     self.graph = graph
@@ -93,10 +92,8 @@ package final class DeadLetters: Sendable {
   ///   - earlier: the `expectedOffsets` of the checkpoint.
   ///   - limits: for some steps, the number of rows that they get again.
   ///   - firstHeld: the offset of the first entry since the graph has started empty, or was changed.
-  ///   - isChanged: whether the steps may have other names now.
   package func expect(
-    from offset: Int, and earlier: [Int], limits: [String: Int], firstHeld: Int, isChanged: Bool,
-    in session: SessionContext
+    from offset: Int, and earlier: [Int], limits: [String: Int], firstHeld: Int, in session: SessionContext
   ) throws {
     guard let stream = table.cell.table else { return }
     let listed: Set<Int> = Set(earlier)
@@ -118,7 +115,6 @@ package final class DeadLetters: Sendable {
       left[entry.step]? -= 1
       all[row, default: []].append(entry)
     }
-    mayBeRenamed.store(isChanged, ordering: .relaxed)
     expected.withLock { $0 = all }
     heldCounts.withLock { $0 = counts }
   }
@@ -146,8 +142,8 @@ package final class DeadLetters: Sendable {
 
   private func takeExpected(_ row: String, step: String, reason: String) -> Bool {
     take(row) { entries in
-      let own: Int? = entries.lastIndex { $0.step == step }
-      return own == nil && mayBeRenamed.load(ordering: .relaxed) ? entries.lastIndex { $0.reason == reason } : own
+      // An entry from before a change may have a former name of the step.
+      entries.lastIndex { $0.step == step } ?? entries.lastIndex { !$0.isHeld && $0.reason == reason }
     }
   }
 
