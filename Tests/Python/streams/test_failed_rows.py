@@ -50,6 +50,21 @@ def test_a_served_graph_leaves_a_failed_row_to_its_entry(server):
     assert ann.run("exec count(*) from orca_table.failed") == 2
 
 
+def test_a_row_that_fails_in_the_metrics_of_an_engine_counts_once(server):
+    session, _ = start(server, DOWN)
+    session.run("""def isDown() { return objByName(`service).isDown[0] }
+    def checked(id) { if (id < 0 && isDown()) throw "down"; return id }
+    g = createStreamGraph("sums").setDeadLetterTable("failed")
+    g.source("ticks", [`id], [INT], asyncWrite=false).reactiveStateEngine(<[checked(id) as id, cumcount(id) as n]>)
+      .keyedSink("counts", `n)
+    g.submit({"enable": true})
+    for (id in [1 -1 2, [-2]]) { appendOrcaStreamTable("ticks", table(id)); flushStreaming() }""")
+    session, _ = start(server, UP)
+    assert counts(session) == [[1, 1], [2, 2]]
+    session.run(RESEND)
+    assert counts(session) == [[1, 1], [2, 2], [-1, 3], [-2, 4]]
+
+
 def test_the_entries_of_a_dropped_graph_hold_no_row_back(server):
     session, _ = start(server, DOWN)
     session.run(f'{FUNCTIONS}{SUBMIT}; feed([-1]); dropStreamGraph("sums"); update service set isDown = false')

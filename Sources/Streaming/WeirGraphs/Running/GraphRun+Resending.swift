@@ -39,7 +39,7 @@ extension GraphRun {
     return failure
   }
 
-  /// A function would take a row that is sent during the replay for one of the replay, and skip it.
+  /// A step would take a row that is sent during the replay for one of the replay, and skip it.
   private func requireEndedReplay(of graph: String, in session: SessionContext) throws {
     func holdsRows() -> Bool { engines.contains { deadLetters?.log.holdsRows(of: $0.name) == true } }
     guard holdsRows() else { return }

@@ -9,13 +9,13 @@ import WeirTables
 ///     try letters.write(try letters.entries(for: rows, of: "bars_map_1", .failed, reason: "no zero"))
 ///
 /// A checkpoint syncs the table like any other output. The entries that a replay would add again are `expected`.
-/// Those of a function also hold their rows back from the replay, which would count them beside `resendOrcaFailedRows`.
+/// Those of failed rows also hold them back from the replay, which would count them beside `resendOrcaFailedRows`.
 package final class DeadLetters: Sendable {
   package enum Kind: String {
-    /// An input row that a step has failed on, or that a table has rejected.
+    /// An input row that a step has failed on, or that a table has rejected. No metric has counted it.
     case failed
     case late
-    /// A result that could not be computed, such as that of a window. It has no single input row.
+    /// A result that could not be computed, such as that of a window. States have counted its rows.
     case result
   }
 
@@ -24,8 +24,11 @@ package final class DeadLetters: Sendable {
     let offset: Int
     let step: String
     let reason: String
-    /// Whether its row has failed on the way to the present states, and in a step that still has this name.
-    let isHeld: Bool
+    let isFailed: Bool
+    /// Whether it was written on the way to the present states, and so by a step that still has this name.
+    let isCurrent: Bool
+
+    var isHeld: Bool { isFailed && isCurrent }
   }
 
   package static let columnNames: [String] = ["time", "graph", "step", "kind", "reason", "row"]
@@ -103,7 +106,7 @@ package final class DeadLetters: Sendable {
         guard columns[1].text(at: index) == graph else { continue }
         let entry: Expected = Expected(
           offset: first + index, step: columns[2].text(at: index), reason: columns[4].text(at: index),
-          isHeld: first + index >= firstHeld)
+          isFailed: columns[3].text(at: index) == Kind.failed.rawValue, isCurrent: first + index >= firstHeld)
         found.append((columns[5].text(at: index), entry))
       }
     }
@@ -143,7 +146,7 @@ package final class DeadLetters: Sendable {
   private func takeExpected(_ row: String, step: String, reason: String) -> Bool {
     take(row) { entries in
       // An entry from before a change may have a former name of the step.
-      entries.lastIndex { $0.step == step } ?? entries.lastIndex { !$0.isHeld && $0.reason == reason }
+      entries.lastIndex { $0.step == step } ?? entries.lastIndex { !$0.isCurrent && $0.reason == reason }
     }
   }
 

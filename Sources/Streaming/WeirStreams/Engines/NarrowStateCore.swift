@@ -79,7 +79,7 @@ final class NarrowStateCore: SavedCore {
       if hasFilter, part === parts[0] { kept = try RowConditions.rows(values.removeLast()) }
       kept = rows.withoutFailures(kept)
     }
-    try results.rejected?.addFailures(rows.columns)
+    try results.rejected?.addFailures(rows.columns, as: .result)
     try results.add(try narrowed(keyColumns.map { rows.columns[$0] } + values, kept ?? Array(0..<rows.rowCount)))
   }
 

@@ -66,7 +66,7 @@ final class ReactiveStateCore: SavedCore {
     for (part, rows) in zip(parts, prepared) {
       for column in try part.run(rows, results.failures) { values.append(column) }
     }
-    try results.rejected?.addFailures(rows.columns)
+    try results.rejected?.addFailures(rows.columns, as: .result)
     var kept = hasFilter ? try RowConditions.rows(values.removeLast()) : nil
     for (part, rows) in zip(parts, prepared) {
       kept = rows.withoutFailures(kept)

@@ -5,7 +5,7 @@ import WeirTables
 /// The rows that an engine drops in one call, on their way to the `DeadLetters` of its graph.
 ///
 ///     try results.rejected?.addLate(rows.columns, at: late, input: 0)
-///     try results.rejected?.addFailures(rows.columns)
+///     try results.rejected?.addFailures(rows.columns, as: .result)
 ///
 /// Nothing is recorded before `write`, because a core that throws takes its batch back.
 final class RejectedRows {
@@ -53,17 +53,19 @@ final class RejectedRows {
   }
 
   /// Adds the rows of the failures since the last call.
-  /// - Parameter places: the row of each item that was computed; nil for all rows in order.
-  func addFailures(_ columns: [Vector], at places: [Int]? = nil) throws {
+  /// - Parameters:
+  ///   - places: the row of each item that was computed; nil for all rows in order.
+  ///   - kind: `.result` if states have counted the rows, so that they must not be sent again.
+  func addFailures(_ columns: [Vector], at places: [Int]? = nil, as kind: DeadLetters.Kind) throws {
     var seen: Set<Int> = []
-    try addFailures(columns, at: places) { seen.insert($0).inserted }
+    try addFailures(columns, at: places, as: kind) { seen.insert($0).inserted }
   }
 
-  /// - Parameter isNew: whether an item needs an entry. A row that has two would be sent again twice.
-  func addFailures(_ columns: [Vector], at places: [Int]?, isNew: (Int) -> Bool) throws {
+  /// - Parameter isNew: whether an item needs an entry. A row has at most one.
+  func addFailures(_ columns: [Vector], at places: [Int]?, as kind: DeadLetters.Kind, isNew: (Int) -> Bool) throws {
     for (item, reason) in takeFailures() {
       guard let item, isNew(item) else { continue }
-      try add(columns, at: [places?[item] ?? item], input: 0, .failed, reason)
+      try add(columns, at: [places?[item] ?? item], input: 0, kind, reason)
     }
   }
 

@@ -143,7 +143,7 @@ final class SparseStateCore: EngineCore, SavedStates {
     let values: [Vector?] = try parts.indices.map { part in
       guard let own = prepared[part] else { return nil }
       let column: Vector = try parts[part].program.run(own, results.failures)[0]
-      try results.rejected?.addFailures(rows.columns, at: rowsOfPart[part]) {
+      try results.rejected?.addFailures(rows.columns, at: rowsOfPart[part], as: .result) {
         recorded.insert(rowsOfPart[part][$0]).inserted
       }
       return column

@@ -106,7 +106,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   private let scalarTypes: [ScalarTypes]
   /// The number of values in a row; nil for a join, which takes no rows without their side.
   private let rowWidth: Int?
-  /// Whether the core may get rows as scalars: timings count batches, and only batches are undone.
+  /// Whether the core may get rows as scalars: timings count batches, only batches are undone, and only a batch tells
+  /// a dead-letter table whether states have counted a row that fails.
   private let takesScalars: Bool
   private let results = EngineResults()
   /// Nil unless its graph has a dead-letter table.
@@ -170,7 +171,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     (snapshots, fingerprint, pipeline) = (definition.snapshots, definition.fingerprint, definition.pipeline)
     rowWidth = definition.kind.isJoin ? nil : definition.inputs.first?.columns.count
     takesScalars =
-      Shortcut.singleRows.isOn && core.takesRows && !definition.output.isTimed
+      Shortcut.singleRows.isOn && core.takesRows && !definition.output.isTimed && pipelineNode.owner?.deadLetters == nil
       && (!definition.origin.isFatal || definition.output.hasTypes(of: core))
     if let letters = pipelineNode.owner?.deadLetters {
       results.rejected = RejectedRows(of: name, inputs: inputs, results.failures, to: letters)
@@ -319,12 +320,12 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     }
   }
 
-  /// Gives a function only the rows that it has not failed on before a crash. Other cores need all rows, because some
-  /// of their states have counted the failed ones.
+  /// Gives the core only the rows that it has not failed on before a crash. A join needs all rows, because it has kept
+  /// the failed ones.
   /// - Returns: false, with nothing done, if the replay has no such rows left.
   @inline(never)
   private func takeInReplay(_ rows: TableSnapshot, _ results: EngineResults) throws -> Bool {
-    guard engineKind == .function, let rejected, rejected.holdsRows else { return false }
+    guard !engineKind.isJoin, let rejected, rejected.holdsRows else { return false }
     let others: TableSnapshot = try rejected.withoutHeldRows(rows)
     guard others.rowCount > 0 else { return true }
     do { try core.take(others, input: 0, at: clock, results) } catch {
@@ -430,7 +431,6 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       do { outcome = try core.takeRow(values) } catch {
         // Some states may have taken the row, so no restart must replay it.
         _ = snapshots?.took(0, message: message)
-        if rejected != nil { try reject(values, error) }
         throw error
       }
       if case .refused = outcome {
@@ -443,14 +443,6 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       return try waits.collecting { try output.write(row, count: count, of: core, clock) }
     }
     return isTaken
-  }
-
-  @inline(never)
-  private func reject(_ values: UnsafePointer<Cell>, _ error: any Error) throws {
-    var row: SingleRow = try SingleRow(like: inputs[0])
-    try row.write(values)
-    try rejected?.add(row.batch.columns, input: 0, failedBy: error)
-    try rejected?.write()
   }
 
   /// - Returns: false, with nothing done, for values that are not one element each.

@@ -45,7 +45,7 @@ final class PairMetrics: SavedStates {
       columns[index] = index < shift ? try left.column(index) : try right.column(index - shift)
     }
     let (values, kept) = try program.run(columns, pairs, results.failures)
-    try results.rejected?.addFailures(left.columns, at: left.rows)
+    try results.rejected?.addFailures(left.columns, at: left.rows, as: .failed)
     let all = leading + values
     try results.add(try kept.map { kept in try all.map { try $0.gather(kept) } } ?? all)
   }

@@ -288,7 +288,7 @@ final class WindowJoinCore: SavedCore, OrderedJoin {
       (one.left, one.groups, one.windows) = ([due.left[index]], [due.groups[index]], [due.windows[index]])
       try compute(one, results)
     }
-    try results.rejected?.addFailures(sides[0].columns, at: due.left)
+    try results.rejected?.addFailures(sides[0].columns, at: due.left, as: .failed)
   }
 
   private func compute(_ due: Due, _ results: EngineResults) throws {

@@ -160,7 +160,7 @@ final class AnomalyCore: SavedCore {
     let ofWindows = try windowConditions(batch, results.failures)
     try results.rejected?.addFailedResults()
     let (ofRows, hasWindow) = try rowConditions(batch, rows, results.failures)
-    try results.rejected?.addFailures(rows.columns, at: batch.kept)
+    try results.rejected?.addFailures(rows.columns, at: batch.kept, as: .result)
     try results.rejected?.addLate(rows.columns, at: batch.late)
     var found = Anomalies()
     var window = 0
