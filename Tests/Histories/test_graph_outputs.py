@@ -128,7 +128,47 @@ def test_the_entry_of_a_renamed_step_outlasts_two_replays() -> None:
             assert run(weir, "exec count(*) from orca_table.failed") == 1
 
 
-@pytest.mark.optimised
+def test_a_step_that_inherits_a_name_does_not_take_its_entry() -> None:
+    def graph(steps: str) -> str:
+        return f"""{FUNCTIONS}
+        def other(rows) {{ if (any(rows.v == 13)) throw "odd"; return rows }}
+        g = createStreamGraph("g").setDeadLetterTable("failed")
+        ticks = g.source(`ticks, `id`time`v, [LONG, LONG, LONG], asyncWrite=false){steps}
+        a = ticks.map(checked); b = ticks.map(other); out = a.sink(`a); out = b.sink(`b)
+        g.submit({{"enable": true}})
+        flushStreaming()"""
+
+    with Process() as weir:
+        run(weir, f"{graph('')}\nfeed(0, [1], [13]); flushStreaming()")
+        weir.restart(kill=True)
+        run(weir, graph(".map(t -> t)"))
+        assert run(weir, "exec string(reason) from orca_table.failed order by reason") == ["odd", "unlucky"]
+
+
+def test_an_entry_that_the_replay_does_not_need_hides_no_later_failure() -> None:
+    def graph(bad: int) -> str:
+        return f"""{FUNCTIONS}
+        share table([{bad}] as bad) as service
+        def tested(v) {{ if (v == objByName(`service).bad[0]) throw "down"; return v }}
+        g = createStreamGraph("g").setDeadLetterTable("failed")
+        out = g.source(`ticks, `id`time`v, [LONG, LONG, LONG], asyncWrite=false)
+          .reactiveStateEngine(<tested(cummax(v)) as high>).sink(`highs)
+        g.submit({{"enable": true}})
+        flushStreaming()"""
+
+    with Process() as weir:
+        run(weir, f"{graph(13)}\nfeed(0, [1], [13]); flushStreaming()")
+        weir.restart(kill=True)
+        run(weir, graph(0))
+        deadline = time.monotonic() + 60
+        while not run(weir, 'size(getOrcaCheckpointJobInfo("g"))'):
+            assert time.monotonic() < deadline
+            time.sleep(0.1)
+        run(weir, "update service set bad = 13\nfeed(0, [1], [13]); flushStreaming()")
+        assert run(weir, "exec count(*) from orca_table.failed") == 2
+
+
+@pytest.mark.optimised(except_every=8)
 @pytest.mark.parametrize("seed", seeds(12))
 def test_outputs_after_kills(seed: int) -> None:
     chance = random.Random(f"outputs {seed}")

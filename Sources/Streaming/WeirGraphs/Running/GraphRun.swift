@@ -47,6 +47,8 @@ final class GraphRun: @unchecked Sendable {
   /// The engine of `SavedVariables`; nil for a run without checkpoints.
   var anchor: Engine?
   private(set) var checkpointTimer: GraphTimer?
+  /// Takes checkpoints until one ends the replay. Before that, a new row may be taken for an equal one that has failed.
+  private var replayTimer: GraphTimer?
   private let history: Mutex<[Checkpoint]> = Mutex([])
   /// The hub of its subscriptions; nil before they exist.
   var hub: StreamHub?
@@ -54,6 +56,7 @@ final class GraphRun: @unchecked Sendable {
   private let isOwnerDeleted: Atomic<Bool> = Atomic(false)
 
   private static let checkpointsMax: Int = 1000
+  private static let pauseInReplayMilliseconds: Int = 1000
   private static let patienceMilliseconds: Int = 3000
 
   /// The latest checkpoints of the timer and of `takeOrcaCheckpoint`, oldest first.
@@ -96,6 +99,14 @@ final class GraphRun: @unchecked Sendable {
       _ = try? self?.takeCheckpoint(hub, clock)
     }
     try checkpointTimer?.start(at: session.site)
+    guard let letters = deadLetters?.log, !letters.expectedOffsets.isEmpty else { return }
+    replayTimer = GraphTimer(graph, every: Self.pauseInReplayMilliseconds, cancellation: Cancellation()) {
+      [weak self] in
+      if (try? self?.takeCheckpoint(hub, clock)) == nil || letters.expectedOffsets.isEmpty {
+        self?.replayTimer?.pause()
+      }
+    }
+    try replayTimer?.start(at: session.site)
   }
 
   /// Takes a checkpoint, waits until it is durable, and adds it to `checkpoints`.
@@ -124,6 +135,7 @@ final class GraphRun: @unchecked Sendable {
   func endTimers(waits: Bool = true) {
     for timer in timers.values { timer.end(waits: waits) }
     checkpointTimer?.end(waits: waits)
+    replayTimer?.end(waits: waits)
   }
 
   /// Takes a checkpoint. It waits longer for a slow batch than `end`, which cannot save after it has interrupted one.

@@ -145,8 +145,9 @@ package final class DeadLetters: Sendable {
 
   private func takeExpected(_ row: String, step: String, reason: String) -> Bool {
     take(row) { entries in
-      // An entry from before a change may have a former name of the step.
-      entries.lastIndex { $0.step == step } ?? entries.lastIndex { !$0.isCurrent && $0.reason == reason }
+      // An entry from before a change has a former name of its step, which another step may have now.
+      entries.lastIndex { $0.step == step && ($0.isCurrent || $0.reason == reason) }
+        ?? entries.lastIndex { !$0.isCurrent && $0.reason == reason } ?? entries.lastIndex { $0.step == step }
     }
   }
 
