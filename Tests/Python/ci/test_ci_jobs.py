@@ -50,7 +50,6 @@ def test_each_job_calls_its_tests_without_a_selection():
     ]
 
 
-@pytest.mark.optimised
 def test_the_two_jobs_run_every_test(checked):
     everything = collected(sys.executable, "-m", "pytest", "Tests/Python", "Tests/Histories")
     assert everything - checked
