@@ -51,6 +51,7 @@ def figures(rows: list[Row]) -> dict[Path, dict[str, int]]:
         "In # of them, at least nine tenths": nearly_whole,
         "and in #, printed results": states[RIGHT],
         "Of the others, # need": states[NEEDS],
+        "feature, and # stop": states[STOPS],
     }
     manual: dict[str, int] = {
         "| right | # |": states[RIGHT],
