@@ -14,15 +14,13 @@ final class WaitingStatements {
 
   /// Each statement may become a step, and a step that reads rows back visits all later steps.
   private static let statementsMax: Int = 1024
-  /// A statement with so many rows pays for a step of its own.
-  private static let stepRowsMin: Int = 256
 
   /// Notes a statement that has only added rows, if these may wait.
   /// - Parameter ignoring: returns the streams with `ignore expired 1` that read a table; nil if the store has none.
   ///   A row that one of them may ignore does not wait, so that its statement gets the notice.
   func admit(_ change: SeriesChange, ignoring: ((_ table: Int32) -> [SeriesStream])?) -> Bool {
     let store: RowStore = change.store
-    guard ends.count < Self.statementsMax, change.inserted.count < Self.stepRowsMin else { return false }
+    guard ends.count < Self.statementsMax else { return false }
     if let ignoring {
       let column: Vector = store.columns[0]
       defer { withExtendedLifetime(column) {} }

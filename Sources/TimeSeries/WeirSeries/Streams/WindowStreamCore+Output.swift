@@ -60,8 +60,9 @@ extension WindowStreamCore {
     collectChanges()
     let hasPassedMore: Bool = output.closing.first.map { $0.time < limit } ?? false
     guard hasPassedMore || !agenda.changes.isEmpty else { return false }
-    return try Set(knownPartitions(of: input.inserted, now: now)).contains { partition in
-      guard partition >= 0, case let place = book.firstOpenPlace(in: partition, limit),
+    var seen: Set<Int> = []
+    return try knownPartitions(of: input.inserted, now: now).contains { partition in
+      guard partition >= 0, seen.insert(partition).inserted, case let place = book.firstOpenPlace(in: partition, limit),
         place < book.windowCount(of: partition)
       else { return false }
       let window: SeriesWindow = book.window(place, of: partition)

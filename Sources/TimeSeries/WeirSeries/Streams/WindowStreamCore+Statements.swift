@@ -129,6 +129,7 @@ extension WindowStreamCore {
     let lead: Int64 = program.closesWithLastRow ? 1 : 0
     var numbers: PartitionNumbers = PartitionNumbers()
     var arrivals: [Arrival] = []
+    arrivals.reserveCapacity(rows.count)
     var statement: Int = 0
     encoded.words.withUnsafeBufferPointer { words in
       encoded.keys.withUnsafeBufferPointer { keys in

@@ -83,10 +83,18 @@ final class PartitionFinder {
       try encoder.forEachKey(rows.batch(now: now)) { _, key in found.append(numbers.knownNumber(of: key) ?? -1) }
       return found
     }
-    let children = Set(rows.tables).sorted()
-    let batch = RowBatch(try columns(of: children.map { Int($0) }, family), count: children.count, now: 0)
+    var children: [Int] = []
+    var distinct: PartitionNumbers = PartitionNumbers()
+    let places: [Int] = rows.tables.withUnsafeBufferPointer { tables in
+      tables.indices.map { row in
+        let place: Int = distinct.number(of: UnsafeBufferPointer(rebasing: tables[row...row]))
+        if place == children.count { children.append(Int(tables[row])) }
+        return place
+      }
+    }
+    let batch = RowBatch(try columns(of: children, family), count: children.count, now: 0)
     try encoder.forEachKey(batch) { _, key in found.append(numbers.knownNumber(of: key) ?? -1) }
-    return rows.tables.map { table in found[children.partitionPoint(where: { $0 < table })] }
+    return places.map { found[$0] }
   }
 
   /// The ordinals of the children by the number of their partition, as far as it has one.
