@@ -9,7 +9,6 @@
 
 The ratio is to the best peer of the line. ClickHouse has the usual codecs (Delta for times and serial numbers, ZSTD).
 Checksums of all columns must agree with DuckDB's after each load, in each exported file, and after the changes.
-Weir's Parquet needs libduckdb.so: in $WEIR_DUCKDB, or conda-forge's `libduckdb` beside the virtual environment.
 Exit 1 if an answer differs, or if a group misses --goal or --worst.
 """
 
@@ -40,7 +39,6 @@ LAST_DAY = "2024-06-04"
 NAMES = pl.Series(names := [f"k{600000 + k}" for k in range(KEYS)], dtype=pl.Enum(names))
 BATCH, TIMES = 100, {"append": 40, "upsert": 20, "update": 8, "delete": 8}
 GROUPS = ["size", "bulk", "changes", "first"]
-LIBRARIES = pathlib.Path(sys.prefix).parent / "libduckdb/lib"
 # The names of each type in Weir, DuckDB, ClickHouse and TDengine
 TYPES = {
     pl.Datetime: ("TIMESTAMP", "timestamp_ms", "DateTime64(3)", "timestamp"),
@@ -497,8 +495,6 @@ def ask_clickhouse(job: Job) -> Costs:
 
 def main() -> int:
     args = stepwise.options(__doc__, GROUPS).parse_args()
-    if "WEIR_DUCKDB" not in os.environ and LIBRARIES.exists():  # this build needs the C++ library that comes with it
-        stepwise.ENVIRONMENT.update(WEIR_DUCKDB=f"{LIBRARIES}/libduckdb.so", LD_PRELOAD=f"{LIBRARIES}/libstdc++.so.6")
     ratios, wrong = {group: {} for group in GROUPS}, 0
     print(f"{'':42}{'Weir':>9}{'DuckDB':>9}{'ClickH.':>9}{'Parquet':>9}{'ratio':>8}   KB written by Weir, DuckDB")
     with tempfile.TemporaryDirectory() as shared:
