@@ -50,7 +50,9 @@ def test_each_job_calls_its_tests_without_a_selection():
     ]
 
 
+@pytest.mark.optimised
 def test_the_two_jobs_run_every_test(checked):
+    """Collecting the tests of the second job loads its library."""
     everything = collected(sys.executable, "-m", "pytest", "Tests/Python", "Tests/Histories")
     assert everything - checked
     assert everything - checked - collected(".ci/pytest", "optimised") == set()
