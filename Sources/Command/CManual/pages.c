@@ -219,6 +219,96 @@ static const WeirManualPage pages[] = {
   {"performance", (const unsigned char[]){
 #embed "../../../docs/performance.md" suffix(, 0)
   }},
+  {"reference/language", (const unsigned char[]){
+#embed "../../../docs/reference/language.md" suffix(, 0)
+  }},
+  {"reference/warnings", (const unsigned char[]){
+#embed "../../../docs/reference/warnings.md" suffix(, 0)
+  }},
+  {"reference/queries", (const unsigned char[]){
+#embed "../../../docs/reference/queries.md" suffix(, 0)
+  }},
+  {"reference/files", (const unsigned char[]){
+#embed "../../../docs/reference/files.md" suffix(, 0)
+  }},
+  {"reference/tdengine", (const unsigned char[]){
+#embed "../../../docs/reference/tdengine.md" suffix(, 0)
+  }},
+  {"reference/create-stream", (const unsigned char[]){
+#embed "../../../docs/reference/create-stream.md" suffix(, 0)
+  }},
+  {"reference/streams", (const unsigned char[]){
+#embed "../../../docs/reference/streams.md" suffix(, 0)
+  }},
+  {"reference/graphs", (const unsigned char[]){
+#embed "../../../docs/reference/graphs.md" suffix(, 0)
+  }},
+  {"reference/backtests", (const unsigned char[]){
+#embed "../../../docs/reference/backtests.md" suffix(, 0)
+  }},
+  {"reference/clusters", (const unsigned char[]){
+#embed "../../../docs/reference/clusters.md" suffix(, 0)
+  }},
+  {"reference/storage", (const unsigned char[]){
+#embed "../../../docs/reference/storage.md" suffix(, 0)
+  }},
+  {"reference/recovery", (const unsigned char[]){
+#embed "../../../docs/reference/recovery.md" suffix(, 0)
+  }},
+  {"reference/resources", (const unsigned char[]){
+#embed "../../../docs/reference/resources.md" suffix(, 0)
+  }},
+  {"reference/command", (const unsigned char[]){
+#embed "../../../docs/reference/command.md" suffix(, 0)
+  }},
+  {"reference/tools", (const unsigned char[]){
+#embed "../../../docs/reference/tools.md" suffix(, 0)
+  }},
+  {"reference/console", (const unsigned char[]){
+#embed "../../../docs/reference/console.md" suffix(, 0)
+  }},
+  {"reference/python", (const unsigned char[]){
+#embed "../../../docs/reference/python.md" suffix(, 0)
+  }},
+  {"reference/swift", (const unsigned char[]){
+#embed "../../../docs/reference/swift.md" suffix(, 0)
+  }},
+  {"reference/server", (const unsigned char[]){
+#embed "../../../docs/reference/server.md" suffix(, 0)
+  }},
+  {"reference/serve-dolphindb", (const unsigned char[]){
+#embed "../../../docs/reference/serve-dolphindb.md" suffix(, 0)
+  }},
+  {"reference/serve-tdengine", (const unsigned char[]){
+#embed "../../../docs/reference/serve-tdengine.md" suffix(, 0)
+  }},
+  {"reference/rights", (const unsigned char[]){
+#embed "../../../docs/reference/rights.md" suffix(, 0)
+  }},
+  {"reference/dolphindb", (const unsigned char[]){
+#embed "../../../docs/reference/dolphindb.md" suffix(, 0)
+  }},
+  {"reference/remote", (const unsigned char[]){
+#embed "../../../docs/reference/remote.md" suffix(, 0)
+  }},
+  {"reference/odbc-mysql", (const unsigned char[]){
+#embed "../../../docs/reference/odbc-mysql.md" suffix(, 0)
+  }},
+  {"reference/connections", (const unsigned char[]){
+#embed "../../../docs/reference/connections.md" suffix(, 0)
+  }},
+  {"reference/dask", (const unsigned char[]){
+#embed "../../../docs/reference/dask.md" suffix(, 0)
+  }},
+  {"reference/flink", (const unsigned char[]){
+#embed "../../../docs/reference/flink.md" suffix(, 0)
+  }},
+  {"reference/search", (const unsigned char[]){
+#embed "../../../docs/reference/search.md" suffix(, 0)
+  }},
+  {"reference/wide-tables", (const unsigned char[]){
+#embed "../../../docs/reference/wide-tables.md" suffix(, 0)
+  }},
   {0, 0},
 };
 
