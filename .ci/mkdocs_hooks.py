@@ -48,13 +48,13 @@ def on_config(config):
 
 
 def moves() -> dict[str, dict[str, str]]:
-    """Returns the new addresses by the old page and the old anchor, which is empty for a whole page."""
+    """Returns the new addresses, relative to the old page, by that page and its anchor (empty for a whole page)."""
     found: dict[str, dict[str, str]] = {}
     for line in MOVED.read_text().splitlines():
         if not line.startswith("#"):
             old, new = line.split()
             page, _, anchor = old.partition("#")
-            found.setdefault(page, {})[anchor] = new
+            found.setdefault(page, {})[anchor] = "../" * page.count("/") + new
     return found
 
 
@@ -79,6 +79,8 @@ def on_files(files, config):
         text = markdown_of(source)
         if not source.is_relative_to(DOCS):
             content = with_site_links(text, source)
+            if anchors := moves().get(site_path(source)):
+                content += redirects(anchors)
             files.append(
                 File.generated(config, site_path(source), content=content, inclusion=InclusionLevel.NOT_IN_NAV)
             )

@@ -1,4 +1,4 @@
-"""The setting `portable` and DolphinDB's error codes: each code in WeirAdmin's Rules.md has a statement here."""
+"""The setting `portable` and DolphinDB's error codes: each code in the reference has a statement here."""
 
 import json
 import re
@@ -286,8 +286,8 @@ def errors(folder: Path, statements: list[str], *options: str) -> dict[str, str]
     return {text: error for text, error in zip(statements, found, strict=True) if error}
 
 
-def test_the_article_lists_these_codes():
-    page = (Path(__file__).parents[2] / "Sources/Extensions/WeirAdmin/WeirAdmin.docc/Rules.md").read_text()
+def test_the_reference_lists_these_codes():
+    page = (Path(__file__).parents[2] / "docs/reference/dolphindb.md").read_text()
     rules = page.partition("| rule | DolphinDB rejects |")[2].partition("\n\n")[0]
     named = [name for cell in re.findall(r"^\| (.*?) \|", rules, re.MULTILINE) for name in cell.split(", ")]
     assert sorted(named) == sorted(RULES)

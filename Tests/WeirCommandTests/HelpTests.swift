@@ -86,7 +86,8 @@ import WeirHost
   /// A new page must be added to `Sources/Command/CManual/pages.c`.
   @Test func theExecutableHasEveryPageOfTheManual() throws {
     let (disk, folder) = (LocalDisk(), FilePath.parent(of: #filePath) + "/../../docs")
-    for name in try disk.list(folder) where name.hasSuffix(".md") && !["reference.md", "README.md"].contains(name) {
+    let names: [String] = try disk.list(folder) + disk.list(folder + "/reference").map { "reference/" + $0 }
+    for name in names where name.hasSuffix(".md") && !["reference.md", "README.md"].contains(name) {
       let lines = ManualSection.all.filter { $0.page + ".md" == name }.flatMap(\.lines)
       let isSame = try lines.joined(separator: "\n").utf8.elementsEqual(disk.contents(of: "\(folder)/\(name)"))
       #expect(isSame, "\(name)")

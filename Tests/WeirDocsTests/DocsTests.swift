@@ -61,6 +61,14 @@ import WeirRuntime
     }
   }
 
+  /// Neither `.manual` nor the wheel has the source tree, so a user's fact must not stand there.
+  @Test(arguments: try Page.all() + Page.outsideTheManual)
+  func onlyTheFooterLinksIntoTheSources(page: Page) throws {
+    var lines: [String] = try page.lines()
+    if lines.last?.hasPrefix("For contributors: ") == true { lines.removeLast() }
+    #expect(try PagePart.parse(lines).flatMap(\.links).filter { $0.split(separator: "/").contains("Sources") } == [])
+  }
+
   @Test func theTableOfContentsListsEveryPage() throws {
     let contents = Page(name: "docs/README.md")
     let listed = try PagePart.parse(contents.lines()).flatMap(\.links).map { "docs/" + $0 } + [contents.name]

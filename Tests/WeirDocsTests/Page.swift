@@ -14,12 +14,16 @@ struct Page: Sendable, CustomTestStringConvertible {
 
   /// The pages of which only the links are checked.
   static let outsideTheManual: [Page] = [
-    Page(name: "CHANGELOG.md"), Page(name: "docs/earlier/upgrading.md"), Page(name: "examples/README.md"),
-  ]
+    "CHANGELOG.md", "docs/earlier/stored.md", "docs/earlier/upgrading.md", "examples/README.md",
+  ].map(Page.init)
 
   static func all() throws -> [Page] {
-    let names = try Repository.disk.list(Repository.root + "/docs").filter { $0.hasSuffix(".md") }.sorted()
-    return [Page(name: "README.md")] + names.map { Page(name: "docs/" + $0) }
+    let names: [String] = try ["docs/", "docs/reference/"].flatMap { folder in
+      try Repository.disk.list(Repository.root + "/" + folder).filter { $0.hasSuffix(".md") }.sorted().map {
+        folder + $0
+      }
+    }
+    return (["README.md"] + names).map(Page.init)
   }
 
   /// The pages whose path contains `WEIR_PAGES`; all when it is not set.

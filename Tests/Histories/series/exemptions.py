@@ -25,7 +25,7 @@ def forbids_reader(reader: Definition, upstreams: list[Definition]) -> bool:
 def needs_statement_before_wait(reader: Definition, upstreams: list[Definition]) -> bool:
     """A `max_delay` begins when its rows come, and a script runs timers only at a time-series statement.
 
-    So the output of one timer starts the next one later if nothing is read between two waits (`StreamRules.md`).
+    So the output of one timer starts the next one later if nothing is read between two waits (see the reference).
     """
     return reader.has_delay and any(map(_is_timed, upstreams))
 
@@ -43,7 +43,7 @@ def forbids_expired_row(streams: list[Definition], database: Database, table: st
     """A virtual table joins the expired rows of its sources only until a flush, unless a window retains them.
 
     No window retains rows from before its stream. TDengine rejects expired rows ("Data Ingestion"), and
-    `StreamRules.md` has Weir's rule.
+    The reference has Weir's rule.
     """
     virtual = [each for each in streams if each.is_on_virtual_table]
     if time >= database.first_kept or all(each.has_windows and not each.has_earlier_rows for each in virtual):
@@ -55,8 +55,8 @@ def forbids_expired_row(streams: list[Definition], database: Database, table: st
 def needs_flush_before_stream(database: Database) -> bool:
     """Rows older than `keep` are visible until a flush, so the history of a new stream would depend on flushes.
 
-    TDengine rejects such rows ("Data Ingestion"); `StreamRules.md` has Weir's rule. A virtual table also joins them
-    with the expired rows of its other sources that no flush has removed yet (`StreamRules.md`).
+    TDengine rejects such rows ("Data Ingestion"); the reference has Weir's rule. A virtual table also joins them
+    with the expired rows of its other sources that no flush has removed yet (see the reference).
     """
     has_expired_rows = any(row.time < database.first_kept for row in database.rows.values())
     return bool(database.too_old) or (database.virtual is not None and has_expired_rows)
@@ -65,7 +65,7 @@ def needs_flush_before_stream(database: Database) -> bool:
 def may_change_expired(stream: Definition, key: tuple, change: Change, first_kept: int, limit: int) -> bool:
     """Only windows become final. Without them a row gives the result at its time, or the points up to its neighbours.
 
-    `StreamRules.md` has these rules for `keep`; TDengine's manual defines `interp` by the rows beside a point. It
+    The reference has these rules for `keep`; TDengine's manual defines `interp` by the rows beside a point. It
     defines `fill(next)` and `fill(linear)` by the window after a gap, which still grows if it ends after `limit`.
     """
     if stream.kind == "interval" and stream.fill in ("next", "linear") and not change.deleted:

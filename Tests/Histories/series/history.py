@@ -441,7 +441,7 @@ class StreamCheck:
         return repeated
 
     def _is_beside_change(self, stream: Definition, cause: Change, key: tuple, computed: set) -> bool:
-        """Whether a state window is written again for rows of its neighbours (`StreamRules.md`)."""
+        """Whether a state window is written again for rows of its neighbours (see the reference)."""
         model, (partition, start) = self.models[stream.name], key
         rows = [row for row in cause.inserted if stream.partition(row) == partition]
         states = {row.s for row in model.rows_of(partition) if row.time == start}

@@ -77,7 +77,7 @@ extension FunctionSearch {
     common.add(matching.strengths(in: section.lines[0]), weight: Self.focus(section.lines[0], halvingAt: 100))
     common.add(matching.strengths(in: section.page[...]), weight: section.address == section.page ? 0.5 : 0.2)
     let lines: [Substring] = section.lines.dropFirst().filter { line in
-      !line.isEmpty && !line.hasPrefix("```") && !line.hasPrefix("<!--") && !line.hasPrefix("For contributors")
+      !line.isEmpty && !["```", "<!--", "Reference: ", "For contributors: "].contains(where: line.hasPrefix)
     }
     let matches: [(line: Substring, strengths: [Double])] = lines.compactMap { line in
       matching.strengths(in: line).map { (line, $0) }
