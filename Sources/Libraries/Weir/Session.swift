@@ -111,7 +111,6 @@ public final class Session {
     runCount += 1
     defer {
       runCount -= 1
-      if workspace == nil, runCount == 0, !context.site.isClosed { context.cancellation.reset() }
       if workspace == nil { release() }
     }
     do {
@@ -128,8 +127,7 @@ public final class Session {
   /// with an error. It keeps the workspace until its loop ends or it is released.
   public func close() {
     finishFeeds()
-    // The engines of the session share its cancellation, and go on until the workspace ends.
-    if runCount > 0 { context.cancellation.request() } else { context.cancellation.reset() }
+    if runCount > 0 { context.cancellation.request() }
     workspace?.didRelease(context, isRunning: runCount > 0)
     workspace = nil
     release()

@@ -21,7 +21,7 @@ public final class Workspace: Sendable {
   private let isDrained = Atomic(false)
   private let releasedSessions = Mutex<[ReleasedSession]>([])
 
-  /// A session that was closed or released. Its engines may keep it, and they share its cancellation.
+  /// A session that was closed or released. Its engines may keep it, and its cancellation with it.
   private struct ReleasedSession: @unchecked Sendable {
     // Unchecked: only the end of the workspace uses the session, when its engines have stopped.
     weak var context: SessionContext?
@@ -74,7 +74,7 @@ public final class Workspace: Sendable {
     site.drain(waitsForJobs: waitsForJobs, until: cancellation)
   }
 
-  /// Has the engines of a session stopped, and its definitions removed, when the workspace ends.
+  /// Has a session stopped, and its definitions removed, when the workspace ends.
   /// - Parameter isRunning: whether a script still uses the definitions. The session then removes them itself.
   func didRelease(_ context: SessionContext, isRunning: Bool = false) {
     let session = ReleasedSession(context: isRunning ? nil : context, cancellation: context.cancellation)

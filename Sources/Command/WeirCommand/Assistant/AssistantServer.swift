@@ -196,7 +196,6 @@ final class AssistantServer: Sendable {
     }
     let isOpen = calls.withLock { calls in
       calls.running = nil
-      // Engines that the session has made share its cancellation, and work between the calls.
       tools.cancellation.reset()
       return calls.open.remove(id.serialized) != nil
     }

@@ -8,7 +8,7 @@ package enum StopFlag {
   package typealias Flag = UnsafeMutablePointer<Atomic<Bool>>
 
   /// Nil when the task cannot be stopped.
-  static var ofThisTask: Flag? { TaskContext.current.pointee.stopFlag }
+  package static var ofThisTask: Flag? { TaskContext.current.pointee.stopFlag }
 
   /// Whether this task was asked to stop.
   package static var isRaised: Bool { ofThisTask?.pointee.load(ordering: .relaxed) ?? false }

@@ -177,6 +177,8 @@ package struct ExecutionState {
   private func rest() {
     session._withUnsafeGuaranteedRef { session in
       if session.host.isSimulated { session.host.clock.sleep(nanoseconds: 1_000_000_000) }
+      // Another task in the same engine may have taken the hint that was meant for this one.
+      if session.cancellation.isRequested { session.cancellation.callAttention() }
     }
   }
 
@@ -194,14 +196,7 @@ package struct ExecutionState {
   ) throws {
     // A helper only stops.
     guard flag != attention else { return try Interruption.check() }
-    // Lowered first: a request that comes now raises it again.
-    attention.pointee.store(false, ordering: .sequentiallyConsistent)
-    if flag.pointee.load(ordering: .sequentiallyConsistent) {
-      attention.pointee.store(true, ordering: .relaxed)
-      if session._withUnsafeGuaranteedRef({ !$0.stopsWithTaskOnly }) || StopFlag.isRaised {
-        throw ExecutionState.interrupted
-      }
-    }
+    if session._withUnsafeGuaranteedRef({ $0.cancellation.confirmRequest() }) { throw ExecutionState.interrupted }
     session._withUnsafeGuaranteedRef { $0.synchronizeVectors() }
     try MemoryWatch.checkShortage()
   }

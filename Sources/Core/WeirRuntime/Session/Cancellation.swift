@@ -3,8 +3,13 @@ import WeirHost
 import WeirTables
 
 /// A request to stop the running statement, from another thread or a signal handler.
+///
+/// An engine outlives the statement that creates it, and runs on the task that brings its rows. Its sessions have a
+/// *borrowed* cancellation, which stands for that of the calling task.
 package final class Cancellation: @unchecked Sendable {
   // Unchecked: the pointer never changes, and what it points to is atomic.
+  typealias Flags = UnsafeMutablePointer<Atomic<Bool>>
+
   /// At an address of its own, so that kernels look at it without touching a reference count.
   let flag: UnsafeMutablePointer<Atomic<Bool>>
   /// What calls and loops look at: raised with `flag`, and when memory runs short.
@@ -14,26 +19,85 @@ package final class Cancellation: @unchecked Sendable {
   /// The address of the flags that are raised with these; 0 for none.
   private var follower: UnsafeMutablePointer<Atomic<UInt>> { Cancellation.follower(of: flag) }
 
-  package init() {
-    let block = UnsafeMutableRawPointer.allocate(
-      byteCount: Cancellation.followerOffset + MemoryLayout<Atomic<UInt>>.size, alignment: 8)
-    flag = block.bindMemory(to: Atomic<Bool>.self, capacity: 2)
-    attention = flag + 1
-    flag.initialize(to: Atomic(false))
-    attention.initialize(to: Atomic(false))
-    (block + Cancellation.followerOffset).initializeMemory(as: Atomic<UInt>.self, to: Atomic(0))
+  /// For a borrowed cancellation, that of the engine's creator, which gets only the calls of `exit`; else nil.
+  private let creator: Cancellation?
+  /// Whether it stops a whole stream graph and no single statement, so that the engines of the graph share it.
+  private let isLasting: Bool
+
+  /// The cancellation of a task that has no session, or whose session has borrowed it.
+  private static let lent: TaskLocal<Cancellation> = TaskLocal(isInherited: true)
+
+  package convenience init(isLasting: Bool = false) {
+    self.init(Cancellation.allocateFlags(), creator: nil, isLasting: isLasting)
+  }
+
+  private init(_ flags: Flags, creator: Cancellation?, isLasting: Bool) {
+    flag = flags
+    attention = flags + 1
+    self.creator = creator
+    self.isLasting = isLasting
     MemoryWatch.add(attention)
   }
 
   deinit {
     MemoryWatch.remove(attention)
-    Cancellation.retire(flag)
+    if isBorrowed { BorrowedFlags.giveBack(flag) } else { Cancellation.retire(flag) }
+  }
+
+  static func allocateFlags() -> Flags {
+    let block = UnsafeMutableRawPointer.allocate(
+      byteCount: followerOffset + MemoryLayout<Atomic<UInt>>.size, alignment: 8)
+    let flags: Flags = block.bindMemory(to: Atomic<Bool>.self, capacity: 2)
+    flags.initialize(to: Atomic(false))
+    (flags + 1).initialize(to: Atomic(false))
+    (block + followerOffset).initializeMemory(as: Atomic<UInt>.self, to: Atomic(0))
+    return flags
+  }
+
+  var isBorrowed: Bool { creator != nil }
+
+  /// The cancellation for a session of an engine that is created under this one.
+  func forEngine() -> Cancellation {
+    isLasting ? self : Cancellation(BorrowedFlags.take(), creator: creator ?? self, isLasting: false)
+  }
+
+  /// The cancellation that stops the calling task. It is never a borrowed one.
+  package static var ofTask: Cancellation? {
+    let lent: Cancellation? = lent.value
+    if let lent, lent.flag == StopFlag.ofThisTask { return lent }
+    guard let own = SessionContext.ofTask.value?.cancellation, !own.isBorrowed else { return lent }
+    return own
+  }
+
+  /// Runs `body`, which a request stops, together with the engines that it feeds.
+  /// - Precondition: this cancellation is not borrowed.
+  package func watching<Value: ~Copyable>(_ body: () throws -> Value) rethrows -> Value {
+    assert(!isBorrowed, "a task watches a borrowed cancellation")
+    return try Cancellation.lent.withValue(self) { try StopFlag.watching(flag, body) }
+  }
+
+  /// Runs the work of a session.
+  /// - Parameter lender: for a borrowed cancellation, the value of `ofTask` before the session was entered.
+  func governing<Value: ~Copyable>(lentBy lender: Cancellation?, _ body: () throws -> Value) rethrows -> Value {
+    guard isBorrowed else { return try StopFlag.watching(flag, body) }
+    guard let lender else { return try body() }
+    return try Cancellation.lent.withValue(lender, body)
+  }
+
+  /// Whether the session has to stop, after its attention was called. If so, the attention stays raised.
+  func confirmRequest() -> Bool {
+    // Lowered first: a request that comes now raises them again.
+    _ = attention.pointee.exchange(false, ordering: .sequentiallyConsistent)
+    if isBorrowed { _ = flag.pointee.exchange(false, ordering: .sequentiallyConsistent) }
+    guard isBorrowed ? StopFlag.isRaised : flag.pointee.load(ordering: .sequentiallyConsistent) else { return false }
+    if isBorrowed { Cancellation.raise(flag) } else { callAttention() }
+    return true
   }
 
   /// Where the follower stands behind the flags, in bytes.
   private static let followerOffset = 8
 
-  private static func follower(of flags: UnsafeMutablePointer<Atomic<Bool>>) -> UnsafeMutablePointer<Atomic<UInt>> {
+  static func follower(of flags: Flags) -> UnsafeMutablePointer<Atomic<UInt>> {
     (UnsafeMutableRawPointer(flags) + followerOffset).assumingMemoryBound(to: Atomic<UInt>.self)
   }
 
@@ -52,17 +116,23 @@ package final class Cancellation: @unchecked Sendable {
     UnsafeMutableRawPointer(flags).deallocate()
   }
 
-  package var isRequested: Bool { flag.pointee.load(ordering: .relaxed) }
+  package var isRequested: Bool { isBorrowed ? StopFlag.isRaised : flag.pointee.load(ordering: .relaxed) }
 
   package func request() {
-    flag.pointee.store(true, ordering: .relaxed)
-    attention.pointee.store(true, ordering: .releasing)
+    if let creator { return creator.request() }
+    Cancellation.raise(flag)
     Cancellation.request(follower.pointee.load(ordering: .acquiring))
   }
 
-  /// Raises the flags of a follower, and those that follow it in turn.
+  static func raise(_ flags: Flags) {
+    flags[0].store(true, ordering: .releasing)
+    flags[1].store(true, ordering: .releasing)
+  }
+
+  /// Raises the flags of a follower, and those that follow it in turn, and then the borrowed ones.
   /// - Parameter address: that of the flags; 0 for none.
   private static func request(_ address: UInt) {
+    defer { BorrowedFlags.raiseAll() }
     var address = address
     while let flags = UnsafeMutablePointer<Atomic<Bool>>(bitPattern: address) {
       let wasRaised = flags[0].exchange(true, ordering: .relaxed)
@@ -78,14 +148,21 @@ package final class Cancellation: @unchecked Sendable {
 
   /// Runs `body`, in which a request stops what `other` stops, too.
   package func whileFollowed<Value: ~Copyable>(by other: Cancellation, _ body: () throws -> Value) rethrows -> Value {
-    try withExtendedLifetime(other) {
+    if isBorrowed {
+      guard let lender = Cancellation.ofTask, lender !== other else {
+        return try other.governing(lentBy: nil, body)
+      }
+      return try lender.whileFollowed(by: other, body)
+    }
+    if other.isBorrowed { return try watching(body) }
+    return try withExtendedLifetime(other) {
       let outer = follower.pointee.exchange(UInt(bitPattern: other.flag), ordering: .acquiringAndReleasing)
       defer {
         follower.pointee.store(outer, ordering: .releasing)
         if isRequested { Cancellation.request(outer) }
       }
       if isRequested { other.request() }
-      return try StopFlag.watching(other.flag, body)
+      return try other.watching(body)
     }
   }
 
@@ -97,6 +174,7 @@ package final class Cancellation: @unchecked Sendable {
 
   /// Stops all statements, so that the process ends with `status`.
   package func requestExit(_ status: Int32) {
+    if let creator { return creator.requestExit(status) }
     self.status.store(status, ordering: .relaxed)
     request()
   }

@@ -41,7 +41,8 @@ extension SessionContext {
 
   /// Runs `body`, which may wait, as a task of the session's host; `cancellation` stops it.
   package func asTask<Value: ~Copyable>(_ body: () throws -> Value) rethrows -> Value {
-    try host.threads.asTask {
+    let lender: Cancellation? = cancellation.isBorrowed ? Cancellation.ofTask : nil
+    return try host.threads.asTask {
       try rowOrigin.actingByDefault {
         try SessionContext.ofTask.withValue(self) {
           try principal.takingOverTask {
@@ -49,7 +50,7 @@ extension SessionContext {
               try notices.actingByDefault {
                 defer { warnOfLosses() }
                 return try LossReceiver.ofTask.withValue(lossReceiver) {
-                  try StopFlag.watching(cancellation.flag, body)
+                  try cancellation.governing(lentBy: lender, body)
                 }
               }
             }

@@ -12,8 +12,6 @@ package final class SessionContext: TableReader {
   package var isRemote = false { didSet { principal.identity.isRemote = isRemote } }
   /// The connection that the session serves, or that started it; nil for a local session.
   package internal(set) var peer: RemotePeer?
-  /// Whether a cancellation counts only on a task that is itself asked to stop.
-  var stopsWithTaskOnly = false
   /// The first texts of a client's running request. Busy sessions beside it would push them out of `sources`.
   package var requestSources: [SourceText] = []
   package let catalog: FunctionCatalog

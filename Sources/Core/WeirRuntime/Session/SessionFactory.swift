@@ -10,7 +10,8 @@ import WeirTables
 /// | `init(inheriting:)` | jobs, handlers of subscriptions | yes | yes | yes | own |
 /// | `init(forCodeStoredBy:)` | views and streams on time-series tables | the author | none | none | own |
 /// | `init(forClient:)` | sessions on other nodes | yes | yes | none | own |
-/// | `helper(of:)` | `peach`, metrics and output handlers of engines | yes | yes | yes | shared |
+/// | `helper(of:)` | `peach`, `ploop` | yes | yes | yes | shared |
+/// | `engineHelper(of:)` | metrics and output handlers of engines | yes | yes | yes | that of the calling task |
 /// | `isolatedHelper(of:)` | `run`, `test`, `xdb`, partition functions | yes | yes | none | shared |
 ///
 /// "Modules" are the search directories. "Database" is the time-series database in use, its zone, and the schema
@@ -75,24 +76,24 @@ package struct SessionFactory: Sendable {
 
   /// A session that runs functions of `parent`, belongs to its job, and stops with it.
   package static func helper(of parent: SessionContext, output: any OutputSink) -> SessionContext {
-    SessionFactory(inheriting: parent).makeHelper(of: parent, output)
+    SessionFactory(inheriting: parent).makeHelper(of: parent, output, parent.cancellation)
   }
 
-  /// A helper for an engine, which runs on the task that appends rows. Cancelling the request of a client does not
-  /// stop the rows of other clients.
+  /// A helper that outlives the running statement of `parent`. It runs on the task that appends rows, and stops only
+  /// with that task.
   package static func engineHelper(of parent: SessionContext, output: any OutputSink) -> SessionContext {
-    let session = helper(of: parent, output: output)
-    session.stopsWithTaskOnly = parent.peer != nil
-    return session
+    SessionFactory(inheriting: parent).makeHelper(of: parent, output, parent.cancellation.forEngine())
   }
 
   /// A helper for code that must not depend on the database that `parent` uses.
   package static func isolatedHelper(of parent: SessionContext, output: any OutputSink) -> SessionContext {
-    SessionFactory(forClient: parent).makeHelper(of: parent, output)
+    SessionFactory(forClient: parent).makeHelper(of: parent, output, parent.cancellation)
   }
 
-  private func makeHelper(of parent: SessionContext, _ output: any OutputSink) -> SessionContext {
-    let session = makeSession(at: parent.site, output: output, cancellation: parent.cancellation)
+  private func makeHelper(
+    of parent: SessionContext, _ output: any OutputSink, _ cancellation: Cancellation
+  ) -> SessionContext {
+    let session = makeSession(at: parent.site, output: output, cancellation: cancellation)
     session.work(for: parent)
     return session
   }

@@ -17,6 +17,7 @@ final class SessionQueue: @unchecked Sendable {
     var waiting: [Turn] = []
     /// The turns that end the session. They are never refused, and the last one runs first.
     var endings: [Turn] = []
+    /// The turn that a cancellation stops; never one of `endings`.
     var running: Turn?
     var isServed = false
     var isClosed = false
@@ -40,7 +41,10 @@ final class SessionQueue: @unchecked Sendable {
     return try await withTaskCancellationHandler {
       try await withCheckedThrowingContinuation { continuation in
         enqueue(turn) { session in
-          continuation.resume(with: Result { try self.run(body, in: try session.get(), turn) })
+          let result = Result { try self.run(body, in: try session.get(), turn) }
+          // The turn ends before its caller goes on, who may close the session at once.
+          self.state.withLock { if $0.running === turn { $0.running = nil } }
+          continuation.resume(with: result)
         }
       }
     } onCancel: {
@@ -132,8 +136,9 @@ final class SessionQueue: @unchecked Sendable {
   }
 
   private func next(_ state: inout State) -> Work? {
-    state.running = state.waiting.isEmpty ? state.endings.popLast() : state.waiting.removeFirst()
-    state.isServed = state.running != nil
-    return state.running?.work.take()
+    state.running = state.waiting.isEmpty ? nil : state.waiting.removeFirst()
+    let turn: Turn? = state.running ?? state.endings.popLast()
+    state.isServed = turn != nil
+    return turn?.work.take()
   }
 }

@@ -133,7 +133,6 @@ package final class RemoteSession: @unchecked Sendable {
       if state.login?.user != user { state.login = (user, endingCount) }
       state.needsLogin = isGuest && server.site.logins.areRequired
       if context.cancellation.exitStatus != nil { state.hasExited = true }
-      // Engines that the session has made share its cancellation, and outlive it.
       context.cancellation.reset()
     }
   }

@@ -139,7 +139,7 @@ final class EventEngine: ReportingEngine, TextRepresentable, @unchecked Sendable
           }
         }
       }
-      guard let outer = EngineLock.cancellationOfTask else { return try work(body) }
+      guard let outer = Cancellation.ofTask else { return try work(body) }
       try outer.whileFollowed(by: session.cancellation) { try work(body) }
     }
   }

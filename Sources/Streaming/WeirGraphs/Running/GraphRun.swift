@@ -33,7 +33,7 @@ final class GraphRun: @unchecked Sendable {
   var deadLetters: (name: String, log: DeadLetters)?
   var gates: [OutputGate] { owner?.gates ?? [] }
   /// Stops the functions of the graph.
-  let cancellation: Cancellation = Cancellation()
+  let cancellation: Cancellation = Cancellation(isLasting: true)
   var engines: [Engine] = []
   var subscriptions: [GraphSubscription] = []
   var writers: [TableWriter] = []

@@ -19,6 +19,10 @@ final class EngineClock: @unchecked Sendable {
   /// Stops the scripts that a wake runs.
   private let cancellation = Cancellation()
   private var isEnding = false
+  /// The alarm whose engine is being woken.
+  private var ringing: Alarm?
+  /// Stops that wake, after its engine was dropped or the script has ended.
+  private var patience: PendingTimer?
 
   /// A time at which an engine is not overdue yet. It is corrected when it comes first and the engine's is later.
   private final class Alarm: MinHeapElement {
@@ -62,8 +66,22 @@ final class EngineClock: @unchecked Sendable {
     }
   }
 
+  /// A wake of the engine that is under way has a second to end, because it keeps all other engines waiting.
   func forget(_ engine: any NamedEngine) {
-    monitor.withLock { if let alarm = alarms.removeValue(forKey: ObjectIdentifier(engine)) { set(alarm, to: nil) } }
+    monitor.withLock {
+      guard let alarm = alarms.removeValue(forKey: ObjectIdentifier(engine)) else { return }
+      set(alarm, to: nil)
+      if alarm === ringing { stopWake() }
+    }
+  }
+
+  /// Stops the wake that is under way after a second; at once when there is no thread for the timer.
+  /// - Precondition: the monitor is held.
+  private func stopWake() {
+    guard patience == nil else { return }
+    do {
+      patience = try host.startTimer(after: StreamHub.patienceNanoseconds) { [cancellation] in cancellation.request() }
+    } catch { cancellation.request() }
   }
 
   func wakeTimeChanged(of engine: any NamedEngine) {
@@ -79,10 +97,11 @@ final class EngineClock: @unchecked Sendable {
     let running = monitor.withLock {
       defer { task = nil }
       isEnding = true
+      // A stream engine may be writing the results of a window.
+      if ringing?.engine is StreamEngine { stopWake() } else { cancellation.request() }
       monitor.wakeAll()
       return task
     }
-    cancellation.request()
     running?.join()
     cancellation.reset()
   }
@@ -100,7 +119,9 @@ final class EngineClock: @unchecked Sendable {
     isEnding = false
     do {
       task = try host.threads.start(name: "weir engines", stackBytes: sessionStackBytes) { [self] in
-        EngineLock.cancellationOfClock.withValue(cancellation) { while let alarm = nextDue() { wake(alarm) } }
+        EngineLock.cancellationOfClock.withValue(cancellation) {
+          while let alarm = nextDue() { cancellation.watching { wake(alarm) } }
+        }
       }
     } catch { throw KernelError(.io, "a thread for engines cannot be started: \(error)") }
   }
@@ -109,6 +130,9 @@ final class EngineClock: @unchecked Sendable {
   /// - Returns: nil at the end of the script.
   private func nextDue() -> Alarm? {
     monitor.withLock {
+      ringing = nil
+      patience.take()?.cancel()
+      cancellation.reset()
       while !isEnding {
         guard let next = order.first, let time = next.time else {
           monitor.wait()
@@ -119,7 +143,10 @@ final class EngineClock: @unchecked Sendable {
           continue
         }
         let now = host.clock.monotonicNanoseconds()
-        if time <= now { return next }
+        if time <= now {
+          ringing = next
+          return next
+        }
         monitor.wait(milliseconds: Int((time - now) / 1_000_000) + 1)
       }
       return nil

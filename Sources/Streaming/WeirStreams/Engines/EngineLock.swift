@@ -10,11 +10,6 @@ package final class EngineLock: @unchecked Sendable {
   /// Set on the task of the `EngineClock`, which has no session.
   static let cancellationOfClock = TaskLocal<Cancellation>()
 
-  /// The cancellation that stops the calling task.
-  package static var cancellationOfTask: Cancellation? {
-    SessionContext.ofTask.value?.cancellation ?? cancellationOfClock.value
-  }
-
   private let lock = TableLock()
   private let waits = PostponedWaits()
 

@@ -34,6 +34,9 @@ final class HandlerRunner: @unchecked Sendable {
   private var builtinCall: PartialFunction?
   /// Whether the handler is a function that is not known to be a built-in.
   private let isScript: Atomic<Bool>
+  /// Whether the handler only appends to a table or a stream engine.
+  private let onlyAppends: Atomic<Bool> = Atomic(false)
+  private let isFiltering: Atomic<Bool> = Atomic(false)
   private var hasReportedLostTable = false
   /// Whether the handler is an engine that may run scripts, which `cancellation` has to stop.
   private let feedsScripts: Bool
@@ -53,7 +56,11 @@ final class HandlerRunner: @unchecked Sendable {
       if case .target(let value) = request.handler { value.cell.rowTarget is any ReportingEngine } else { false }
     self.session = SessionFactory(inheriting: session).makeSession(
       at: session.site, output: HandlerOutput(topic, subscriber: session), cancellation: cancellation)
+    if case .target = request.handler { onlyAppends.store(!feedsScripts, ordering: .relaxed) }
   }
+
+  /// Whether `unsubscribeTable` waits for the running call however long it takes.
+  var isAwaitedToEnd: Bool { onlyAppends.load(ordering: .relaxed) && !isFiltering.load(ordering: .relaxed) }
 
   var mayRunScript: Bool { isScript.load(ordering: .relaxed) }
   var hasFilter: Bool { filter != nil }
@@ -63,6 +70,8 @@ final class HandlerRunner: @unchecked Sendable {
   /// - Throws: what the filter throws.
   func filtered(_ block: MessageBlock) throws -> MessageBlock {
     guard let filter else { return block }
+    isFiltering.store(true, ordering: .relaxed)
+    defer { isFiltering.store(false, ordering: .relaxed) }
     return try asSubscriber { try filter.apply(to: block, in: session) }
   }
 
@@ -89,6 +98,7 @@ final class HandlerRunner: @unchecked Sendable {
     (handlerFunction, handler) = (try call.makeFunction(in: session), nil)
     builtinCall = (handlerFunction as? PartialFunction).flatMap { $0.target is BuiltinFunction ? $0 : nil }
     isScript.store(builtinCall == nil, ordering: .relaxed)
+    onlyAppends.store(builtinCall?.firstArgument?.cell.fedEngine != nil, ordering: .relaxed)
   }
 
   /// The table or engine of a handler such as `t` or `append!{t}`.
@@ -103,7 +113,7 @@ final class HandlerRunner: @unchecked Sendable {
   private func asSubscriber<Value>(_ body: () throws -> Value) throws -> Value {
     try session.principal.acting {
       try source.require(.read)
-      return try body()
+      return try cancellation.watching(body)
     }
   }
 

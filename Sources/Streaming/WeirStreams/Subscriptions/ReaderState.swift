@@ -16,6 +16,10 @@ struct ReaderState {
   var isProcessing = false
   var calls: [Call] = []
   var hasReportedOverflow = false
+  /// The origin of the session that has subscribed.
+  var owner: RowOrigin?
+  /// The first failure of a handler with rows of that session, whose results the reader may lack.
+  var gap: String?
   /// Whether the reader takes no rows besides the queued ones.
   var isFinished = false
   /// The functions to call when there are rows, or when the subscription ends.

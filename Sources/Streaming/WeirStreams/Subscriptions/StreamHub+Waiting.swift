@@ -89,7 +89,9 @@ extension StreamHub {
   package func finish(isWanted: Bool) -> [ScriptError] {
     defer {
       unsubscribeAll()
-      close(monitor.withLock { lanes })
+      let lanes: [DispatchLane] = monitor.withLock { self.lanes }
+      close(lanes)
+      for lane in lanes { lane.cancellation.request() }
     }
     if isWanted {
       // Ctrl-C ends the waiting, and with it the subscriptions.

@@ -129,6 +129,9 @@ extension StreamHub {
       ended = endedReplays()
       if subscription.counts.failedCalls > failedCalls {
         noteFailure(subscription.failureSummary, as: subscription.number)
+        if let error = subscription.counts.lastError {
+          warnReaders(ofFailed: "the handler of \(subscription.topic)", error, for: origin, reading: subscription.table)
+        }
       }
       worker.busySince = nil
       if !isQuiet { monitor.wakeAll() }

@@ -22,6 +22,8 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   private(set) var pooledCount = 0
   /// In the order in which they were made.
   var subscriptions: [Subscription] { topics.values.sorted { $0.number < $1.number } }
+  /// The subscriptions that have a `StreamReader`.
+  private(set) var readers: [Subscription] = []
   /// The subscriptions of clients in other processes.
   var publications: [Publication] = []
   let workers: [StreamWorker]
@@ -278,6 +280,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
     actions[subscription.tableName, default: [:]][subscription.actionName, default: []].append(subscription)
     subscription.worker.subscriptionCount += 1
     if schedule.isPooled(subscription) { pooledCount += 1 }
+    if subscription.hasReader { readers.append(subscription) }
     schedule.update(subscription)
   }
 
@@ -294,6 +297,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
     if actions[table]?.isEmpty == true { actions[table] = nil }
     subscription.worker.subscriptionCount -= 1
     if schedule.isPooled(subscription) { pooledCount -= 1 }
+    if subscription.hasReader { readers.removeAll { $0 === subscription } }
     monitor.wakeAll()
   }
 
@@ -323,19 +327,27 @@ package final class StreamHub: SiteService, @unchecked Sendable {
 
   func hasSubscription(_ topic: String) -> Bool { monitor.withLock { topics[topic] != nil } }
 
-  /// Ends a subscription: rows that wait are dropped. A handler that runs has a second to finish, then it is stopped.
+  /// Ends a subscription: rows that wait are dropped. A function that runs has a second to finish, then it is stopped.
+  /// A table or an engine is stopped only when the wait for it is interrupted.
   /// - Parameter reason: for a host program that has subscribed.
   /// - Returns: false when there is no such subscription.
   /// - Throws: `.interrupted` while it waits for the handler.
   func unsubscribe(_ topic: String, because reason: String = "a script has unsubscribed it") throws -> Bool {
     try monitor.withLock { topics[topic]?.pipelineNode.owner }?.requireControl(of: topic)
-    if let node = monitor.withLock({ topics[topic]?.pipelineNode }) { try awaitFirstCalls(around: node) }
-    // The rows that the pipeline has queued for the subscription belong to the checkpoint.
-    if let node = monitor.withLock({ topics[topic].flatMap { $0.pipelineNode.owesRows ? $0.pipelineNode : nil } }) {
-      try awaitCheckpoints(of: node, storesOffsets: true)
+    do {
+      if let node = monitor.withLock({ topics[topic]?.pipelineNode }) { try awaitFirstCalls(around: node) }
+      // The rows that the pipeline has queued for the subscription belong to the checkpoint.
+      if let node = monitor.withLock({ topics[topic].flatMap { $0.pipelineNode.owesRows ? $0.pipelineNode : nil } }) {
+        try awaitCheckpoints(of: node, storesOffsets: true)
+      }
+    } catch {
+      // The checkpoint may be waiting for a call that never returns. The wait below is then interrupted too.
+      guard StopFlag.isRaised, monitor.withLock({ topics[topic]?.isBusy == true }) else { throw error }
     }
+    var queuedRowCount: Int = 0
     let found: Subscription? = monitor.withLock {
       guard let found = topics[topic] else { return nil }
+      queuedRowCount = found.queueDepth()
       found.endSource(with: StreamHub.ended(found.tableName, because: reason))
       forget(found)
       return found
@@ -345,16 +357,38 @@ package final class StreamHub: SiteService, @unchecked Sendable {
     defer { removeEndedSubscriptions { $0 === subscription && !$0.progress.hasFile } }
     subscription.table.remove(subscription)
     subscription.remote?.end()
-    let deadline = now + StreamHub.patienceNanoseconds
-    try wait(looksAtClock: true) {
-      guard let server = subscription.server, server !== StreamWorker.current.value else { return true }
-      if now >= deadline { subscription.runner.cancellation.request() }
-      return false
-    }
+    try awaitLastCall(of: subscription, queuedRowCount: queuedRowCount)
     releaseOffsets()
     if !StreamHub.isInsideNode { try wait(looksAtClock: false) { !subscription.progress.awaitsReceivers } }
     try awaitCheckpoints(of: subscription.pipelineNode, storesOffsets: true)
     return true
+  }
+
+  /// Waits for the running call of a subscription that has ended. A call that has to be stopped gets a notice.
+  /// - Parameter queuedRowCount: the rows that the subscription has dropped.
+  private func awaitLastCall(of subscription: Subscription, queuedRowCount: Int) throws {
+    let deadline: Int64 = now + StreamHub.patienceNanoseconds
+    var lostCount: Int?
+    func stop() {
+      lostCount = lostCount ?? queuedRowCount + subscription.unhandledRowCount()
+      subscription.runner.cancellation.request()
+    }
+    defer {
+      if let lostCount {
+        let rows: String = lostCount == 1 ? "1 row is" : "\(lostCount) rows are"
+        notify("weir: the handler of \(subscription.topic) is stopped, and \(rows) lost")
+      }
+    }
+    do {
+      try wait(looksAtClock: true) {
+        guard let server = subscription.server, server !== StreamWorker.current.value else { return true }
+        if now >= deadline, !subscription.runner.isAwaitedToEnd { stop() }
+        return false
+      }
+    } catch {
+      monitor.withLock { if subscription.isBusy { stop() } }
+      throw error
+    }
   }
 
   /// Ends the subscriptions of tables that other sites published, and forgets their offsets.

@@ -43,6 +43,7 @@ package final class StreamReader: @unchecked Sendable {
       remote: remote)
     self.hub = hub
     subscription = try hub.add(request, in: session)
+    hub.monitor.withLock { subscription.reader.owner = session.rowOrigin }
   }
 
   /// Waits for rows, and takes all that are queued.
@@ -154,8 +155,8 @@ package final class StreamReader: @unchecked Sendable {
     let gap = gap ?? (subscription.remote?.isBehind == true ? "a node has rows that it has not sent" : nil)
     subscription.table.remove(subscription)
     hub.monitor.withLock {
-      if let gap {
-        let text = "the subscription to `\(subscription.tableName)` may lack its last rows: \(gap)"
+      if let lack = gap.map({ "its last rows: \($0)" }) ?? subscription.reader.gap.map({ "rows: \($0)" }) {
+        let text = "the subscription to `\(subscription.tableName)` may lack \(lack)"
         subscription.endSource(with: KernelError(.runtime, text))
       }
       subscription.reader.isFinished = true
@@ -175,4 +176,16 @@ package final class StreamReader: @unchecked Sendable {
 
   /// Stops asking another node for rows. It may wait for the cluster.
   package func disconnect() { subscription.remote?.end() }
+}
+
+extension StreamHub {
+  /// Records a failure for the readers whose session has written its rows. A handler may write to any table, so only
+  /// the readers of its own source are known to be complete.
+  /// - Precondition: called under the monitor.
+  func warnReaders(ofFailed receiver: String, _ error: ScriptError, for origin: RowOrigin?, reading source: Table? = nil) {
+    for subscription in readers where subscription.reader.gap == nil && subscription.table !== source {
+      guard let owner = subscription.reader.owner, origin?.belongs(to: owner) == true else { continue }
+      subscription.reader.gap = "\(receiver) failed: \(error.text)"
+    }
+  }
 }

@@ -58,7 +58,7 @@ final class StreamWatch: Sendable {
   ///   - obeysStatement: false during replay, which has to reach the end of the journal.
   ///   - hasGrace: false for work that its statement can take back.
   init(obeysStatement: Bool, hasGrace: Bool = true) {
-    let statement = obeysStatement ? SessionContext.ofTask.value?.cancellation : nil
+    let statement = obeysStatement ? Cancellation.ofTask : nil
     let work = Work(statement, graceLookCount: hasGrace ? Self.graceLookCount : 0)
     self.work = work
     let needsThread = Self.state.withLock { state in

@@ -23,6 +23,8 @@ final class DispatchLane: @unchecked Sendable {
   /// Adds the microseconds that the rows took, and the moment at which they are written.
   private let isTimed: Bool
   let rowsMax: Int
+  /// Stops the metrics of a receiving engine when the site ends.
+  let cancellation: Cancellation = Cancellation()
   private var blocks: [Block] = []
   private(set) var rowCount = 0
   var isClosed = false
@@ -119,7 +121,8 @@ final class DispatchLane: @unchecked Sendable {
       try PipelineOutputs.write(columns, to: target) { _ = try target.cell.rowTarget?.append(columns) }
     }
     try PipelineNode.current.withValue(pipelineNode) {
-      if let author { try author.acting(append) } else { try append() }
+      let watched = { try self.target.cell.fedEngine == nil ? append() : self.cancellation.watching(append) }
+      if let author { try author.acting(watched) } else { try watched() }
     }
     if let refusal = pipelineNode.outputs.takeFailure() { throw refusal }
   }
@@ -217,6 +220,7 @@ extension StreamHub {
       monitor.wakeAll()
       if let failure {
         lane.failureCount += 1
+        warnReaders(ofFailed: "a receiver of the engine \(lane.engine)", failure, for: origin)
         let times = lane.failureCount == 1 ? "once" : "\(lane.failureCount) times"
         let text = "a receiver of the engine \(lane.engine) failed \(times), at last with: \(failure.text)"
         noteFailure(ScriptError(failure.kind, text, at: .none, cause: failure.cause), as: -lane.pipelineNode.number)

@@ -27,7 +27,7 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
   /// - Throws: `.name` when there is no such table.
   package init(_ name: QualifiedName, in session: SessionContext) throws {
     site = SeriesSite.of(session)
-    let own = SessionFactory.helper(of: session, output: SilentOutput())
+    let own = SessionFactory.engineHelper(of: session, output: SilentOutput())
     (self.session, self.name, scope) = (own, name, site.scope(of: [name], in: own))
     let found = try site.withLock(on: scope) { [site] in try site.tableOrFamily(name, in: own, for: .describe) }
     target = found
