@@ -85,6 +85,12 @@ import Weir
     #expect(first == 1.5 && price == 7.5)
   }
 
+  @Test func policies() throws {
+    let restricted = try Session(policy: Policy(folders: ["exports"], timeLimit: .seconds(60)))
+    try restricted.evaluate("sum(1..10)")
+    expectError(.value, "policy") { try restricted.evaluate("setMaxMemSize(8)") }
+  }
+
   @Test func functions() throws {
     let session = Session()
     if case .number(let number) = 2.5.scalarElement { print(number) }

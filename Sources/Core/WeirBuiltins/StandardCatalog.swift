@@ -30,7 +30,7 @@ package enum StandardCatalog {
     FunctionTopic("Random numbers, distributions and tests", random).forEveryone,
     FunctionTopic("Charts", charts).forEveryone,
     FunctionTopic("Making vectors, matrices and dictionaries", copies).forEveryone,
-    FunctionTopic("Jobs", jobs).forEveryone,
+    FunctionTopic("Jobs", jobs.callable(by: .jobOwners)),
     FunctionTopic("Servers and clients", logging).forEveryone,
     FunctionTopic("Tables", sharing).forEveryone,
     FunctionTopic("Sessions, modules and classes", system, definitions, classes, modules).forEveryone,

@@ -6,7 +6,7 @@ package enum AdminCatalog {
   package static var `extension`: LanguageExtension {
     let topics = [
       FunctionTopic("Databases and data sources", databaseBackups, backupStatus, catalogs).forEveryone,
-      FunctionTopic("Jobs", runningJobs, scheduledJobs).forEveryone,
+      FunctionTopic("Jobs", runningJobs, scheduledJobs.callable(by: .unrestricted)).forEveryone,
       FunctionTopic("Servers and clients", nodes, server, serverSettings, serverStatus, shell).forEveryone,
       FunctionTopic("Users and rights", users),
       FunctionTopic("Sessions, modules and classes", functionViews).forEveryone,

@@ -37,11 +37,12 @@ public final class Session {
     self.init(workspace: workspace, output: output)
   }
 
-  /// A session in the workspace of `other`, with its time zone; beside a closed session it is closed too. To make it on
-  /// another thread, hand over a `Workspace`.
+  /// A session in the workspace of `other`, with its time zone and its policy; beside a closed session it is closed
+  /// too. To make it on another thread, hand over a `Workspace`.
   public convenience init(beside other: Session, output: @escaping (String) -> Void = { print($0) }) {
     self.init(workspace: other.workspace ?? Workspace(), output: output)
     context.timeSeriesZone = other.context.timeSeriesZone
+    context.policy = other.context.restriction
     if other.workspace == nil { close() }
   }
 
@@ -114,11 +115,13 @@ public final class Session {
       if workspace == nil { release() }
     }
     do {
-      return try TimeLimit.watching(timeLimit, context.cancellation, on: context.host) {
-        guard let caller = SessionContext.ofTask.value, caller !== context else { return try body() }
-        return try caller.cancellation.whileFollowed(by: context.cancellation, body)
+      return try context.withTimeLimit {
+        try TimeLimit.watching(timeLimit, context.cancellation, on: context.host) {
+          guard let caller = SessionContext.ofTask.value, caller !== context else { return try body() }
+          return try caller.cancellation.whileFollowed(by: context.cancellation, body)
+        }
       }
-    } catch { throw error as? WeirError ?? WeirError(error, in: context) }
+    } catch { throw error as? WeirError ?? WeirError(context.explainingExpiry(error), in: context) }
   }
 
   /// Ends the session: a running script stops, and variables and functions are gone. Later calls throw a `WeirError` of

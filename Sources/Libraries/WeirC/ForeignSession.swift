@@ -45,6 +45,8 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
   let rowOrigin: RowOrigin
   /// The session's zone, as the last task has left it.
   private let zone = Mutex<TimeZone?>(nil)
+  /// The session's policy, as the last task has left it.
+  let policy = Mutex<SessionPolicy?>(nil)
   /// The losses of imports on other threads, which the next task passes to the session.
   private let importLosses = Mutex<Set<ImportLoss>>([])
   private let processID = SystemProcess.id
@@ -77,6 +79,9 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
     let inherited: TimeZone? = parent?.zone.withLock { $0 }
     session.context.timeSeriesZone = inherited
     zone.withLock { $0 = inherited }
+    let inheritedPolicy: SessionPolicy? = parent?.policy.withLock { $0 }
+    session.context.policy = inheritedPolicy
+    policy.withLock { $0 = inheritedPolicy }
     _ = try Host.system.threads.start(name: "weir session", stackBytes: sessionStackBytes) { self.serve() }
   }
 
@@ -140,6 +145,10 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
       }
       return task.outcome != nil
     }
+  }
+
+  func isOverdue(_ task: ForeignTask) -> Bool {
+    !isInherited && monitor.withLock { task === running && cancellation.hasExpired }
   }
 
   /// - Parameter task: nil for the one that runs; in a closed session, for the wait at the end of the workspace.
@@ -206,6 +215,7 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
       }
     }
     zone.withLock { $0 = session?.context.timeSeriesZone }
+    if let context = session?.context { policy.withLock { $0 = context.restriction } }
     monitor.withLock {
       task.outcome = outcome
       if running === task { running = nil }

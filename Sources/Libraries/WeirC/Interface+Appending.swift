@@ -3,6 +3,7 @@ import Synchronization
 import Weir
 import WeirArrow
 import WeirHost
+import WeirRuntime
 import WeirTables
 
 // The functions of weir.h that append Arrow streams. The header documents them.
@@ -15,17 +16,24 @@ private final class ForeignAppender: ForeignObject, @unchecked Sendable {
   /// Nil before the first batch.
   private var instantColumns: Set<String>?
   private let hasFailed = Atomic(false)
+  /// The end of the policy's time limit, which holds for all batches together, and the error after it.
+  private let limit: (end: Deadline, text: String)?
   /// A larger batch is copied in parts.
   private static let partRows = 1 << 16
 
   init(_ table: ForeignValue, in session: ForeignSession) throws {
     self.session = session
     append = BatchAppend(to: try table.value(for: session.origin))
+    limit = session.policy.withLock { policy in
+      guard let policy, let seconds = policy.seconds else { return nil }
+      return (Deadline(after: Int64(min(seconds, 1e9) * 1e9)), policy.expiryText)
+    }
   }
 
   /// - Returns: false at the end of the stream.
   func addBatch(of stream: UnsafeMutablePointer<ArrowArrayStream>) throws -> Bool {
     do {
+      try checkLimit()
       if instantColumns == nil { try perform { [self] in instantColumns = try append.instantColumns(in: $0) } }
       var times: ArrowTimes = try session.arrowTimes()
       var utcColumns: Set<String> = []
@@ -62,8 +70,11 @@ private final class ForeignAppender: ForeignObject, @unchecked Sendable {
     guard !hasFailed.load(ordering: .relaxed) else {
       throw KernelError(.runtime, "an earlier batch has failed, so the appender can only be closed")
     }
+    try checkLimit()
     return try session.start(work)
   }
+
+  private func checkLimit() throws { if let limit, limit.end.isOver { throw KernelError(.interrupted, limit.text) } }
 }
 
 @c @implementation

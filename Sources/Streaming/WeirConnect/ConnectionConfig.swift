@@ -44,9 +44,12 @@ struct ConnectionConfig {
   func flag(_ key: String) throws -> Bool? { try number(key, in: 0...1).map { $0 == 1 } }
 
   /// The path of a file that a library opens, past the file rules of the host.
-  /// - Throws: `.unsupported` in a remote session, `.io` for a missing file.
+  /// - Throws: `.unsupported` for a client of a server, `.io` for a missing or forbidden file.
   func file(_ key: String) throws -> String? {
     guard let path = try string(key) else { return nil }
+    if session.restriction != nil {
+      do { return try session.host.disk.canonical(path) } catch { throw KernelError(converting: error) }
+    }
     try session.requireLocal("name a file in `config`, as \"\(key)\" does")
     guard try session.host.disk.exists(path) else { throw KernelError(.io, "there is no file '\(path)'") }
     return path

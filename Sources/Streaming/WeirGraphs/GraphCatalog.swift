@@ -19,7 +19,8 @@ package enum GraphCatalog {
       return true
     }
     let functions: [Builtin] = (control + tables + engines + status).map(\.givingWay)
-    return Extension(topics: [FunctionTopic("Stream graphs", functions).forEveryone], hooks: [.graphs(hooks)])
+    let topic: FunctionTopic = FunctionTopic("Stream graphs", functions.callable(by: .unrestricted))
+    return Extension(topics: [topic], hooks: [.graphs(hooks)])
   }
 
   /// Starts the graphs that the clients of a server have submitted. Errors are reported, and leave their files.

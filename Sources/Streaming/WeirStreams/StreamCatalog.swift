@@ -7,10 +7,14 @@ package enum StreamCatalog {
   }
 
   package static let declarations: [Builtin] = [
-    subscriptions,
+    subscriptions.callable(by: .jobOwners),
     cachePurging,
     persistence,
     streamTables,
+    engineFamilies.callable(by: .jobOwners),
+  ].flatMap { $0 }
+
+  private static let engineFamilies: [Builtin] = [
     engines,
     windowEngines,
     timeBucketEngine,

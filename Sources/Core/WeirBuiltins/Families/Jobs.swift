@@ -48,7 +48,7 @@ extension StandardCatalog {
     },
     Builtin("xdb(siteAlias|host, [port], [userId], [password], [enableSSL=false])") { call in
       .function(try naming(call.name) { try connect(call) })
-    },
+    }.callable(by: .everyone),
   ]
 
   private static func connect(_ call: borrowing Call) throws -> Function {

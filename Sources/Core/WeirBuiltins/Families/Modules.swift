@@ -14,7 +14,7 @@ extension StandardCatalog {
       try call.session.modules.save(
         try call.string(0), from: directory, overwriting: try call.bool(2, default: false), on: call.session.host.disk)
       return .missing
-    },
+    }.callable(by: .unrestricted),
     Builtin("loadModuleFromScript(moduleNamespace, moduleScript, [reload=false])") { call in
       let names = try call.strings(0)
       let texts = try call.strings(1)
@@ -33,7 +33,7 @@ extension StandardCatalog {
       let (text, overwrites) = (try call.string(0), try call.bool(1, default: false))
       let session = call.session
       return .string(try naming(call.name) { try session.modules.upload(text, overwriting: overwrites, session) })
-    }.givingWay,
+    }.givingWay.callable(by: .unrestricted),
     Builtin("clearCachedModules()") { call in
       call.session.modules.clear()
       return .missing

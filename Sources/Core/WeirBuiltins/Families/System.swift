@@ -37,7 +37,7 @@ extension StandardCatalog {
       guard (0...255).contains(status) else { throw call.invalid(0, "must be 0 to 255") }
       guard call.session.job == nil else { throw KernelError.unsupported("exit: a job cannot end the process") }
       // In the session of a client, `exit` ends the connection.
-      if call.session.peer == nil { try call.session.requireLocal("end the process") }
+      if call.session.peer == nil, call.session.restriction == nil { try call.session.requireLocal("end the process") }
       call.session.cancellation.requestExit(Int32(status))
       throw Interruption.error
     },
@@ -48,7 +48,9 @@ extension StandardCatalog {
       return .string(DiagnosticRenderer.render(error, in: call.session.sources))
     },
     Builtin("matchedRowCount()") { call in .int(call.session.matchedRowCount) },
-    Builtin("version()") { call in .string(call.session.isRemote ? WeirVersion.textForClients : WeirVersion.text) },
+    Builtin("version()") { call in
+      .string(call.session.policy?.isRestricting == false ? WeirVersion.textForClients : WeirVersion.text)
+    },
     Builtin("undef(obj, [objType])") { call in
       try undefine(try call.strings(0), kind: call.int(1, default: 0), in: call.session)
       return .missing

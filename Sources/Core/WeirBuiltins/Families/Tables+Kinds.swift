@@ -49,7 +49,7 @@ extension StandardCatalog {
       let seconds = try call.int(1)
       guard seconds > 0 else { throw call.invalid(1, "must be positive") }
       return .table(try CachedRows.makeTable(try call.function(0), retentionSeconds: seconds, in: call.session))
-    },
+    }.callable(by: .unrestricted),
   ]
 
   /// The arguments of `mvccTable` behind those that tell the columns.

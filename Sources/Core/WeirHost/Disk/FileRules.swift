@@ -1,6 +1,6 @@
 import CLibrary
 
-/// The files that remote sessions may use. The empty value allows none.
+/// The files that a session with a policy may use. The empty value allows none.
 package struct FileRules: Sendable {
   package enum Access: Sendable {
     case read, write
@@ -22,13 +22,15 @@ package struct FileRules: Sendable {
 
   private var grants: [(root: Names, grant: Grant)] = []
   private var protected: [Names] = []
+  private let refusal: String?
 
   /// `PATH_MAX` of Linux. It also limits the recursion of `resolve`.
   private static let pathBytesMax = 4096
   private static let linksMax = 40
   private static let (slash, dot) = (UInt8(ascii: "/"), UInt8(ascii: "."))
 
-  package init() {}
+  /// - Parameter refusal: the reason in the errors of `check`; nil for that of a server.
+  package init(refusal: String? = nil) { self.refusal = refusal }
 
   /// Opens everything below a directory.
   package mutating func allow(_ grant: Grant, below directory: String, on disk: any Disk) throws(HostError) {
@@ -48,7 +50,7 @@ package struct FileRules: Sendable {
     _ path: String, for access: Access, followsLink: Bool = true, on disk: any Disk
   ) throws(HostError) -> String {
     guard let names = try? Self.resolved(path, followsLink: followsLink, on: disk), allows(access, to: names) else {
-      throw HostError(access == .read ? "read" : "write", path: path, code: HostError.notAllowed)
+      throw HostError(access == .read ? "read" : "write", path: path, code: HostError.notAllowed, detail: refusal)
     }
     return Self.text(names)
   }

@@ -8,13 +8,14 @@ package struct HostError: CausedError, Equatable, CustomStringConvertible {
   package var path: String
   /// The value of `errno`.
   package var code: Int32
-  /// The reason of a failed transfer, which no `errno` tells.
+  /// The reason of a failed transfer or a refusal, which no `errno` tells.
   private var detail: String?
 
   /// The code of a path that `FileRules` refuse. No `errno` is negative.
   package static let notAllowed: Int32 = -1
 
-  package init(_ operation: String, path: String, code: Int32) {
+  package init(_ operation: String, path: String, code: Int32, detail: String? = nil) {
+    self.detail = detail
     self.operation = operation
     self.path = path
     self.code = code
@@ -59,7 +60,7 @@ package struct HostError: CausedError, Equatable, CustomStringConvertible {
 
   /// The same for the file that a temporary one was to become, which nobody else knows.
   package func naming(_ path: String, for temporary: String) -> HostError {
-    self.path == temporary ? HostError(operation, path: path, code: code) : self
+    self.path == temporary ? HostError(operation, path: path, code: code, detail: detail) : self
   }
 
   /// Whether the device has failed, as at a bad sector.

@@ -17,6 +17,7 @@ final class AccountAction: Action {
   }
 
   private func carryOut(in session: SessionContext) throws {
+    try session.requireUnrestricted(to: "change accounts")
     let users = session.site.users
     // A name without quotes is in small letters, unless `createUser` has made it with capitals.
     let written = statement.user.text

@@ -4,10 +4,11 @@ import WeirTables
 ///
 ///     static let logging = [writeLog, setLogLevel.callable(by: .operators)].callable(by: .everyone)
 ///
-/// `BuiltinFunction` enforces the declaration. Access to a table, a file or another user's job is checked where that
+/// `BuiltinFunction` enforces the declaration. A restricting `SessionPolicy` admits only the functions for `everyone`,
+/// and with `jobs` those for `jobOwners`. Access to a table, a file or another user's job is checked where that
 /// object is reached.
 package struct Callers: Sendable {
-  package enum Group: Sendable { case everyone, operators, administrators }
+  package enum Group: Sendable { case everyone, jobOwners, unrestricted, operators, administrators }
   package typealias Condition = @Sendable (borrowing Call) throws -> Bool
 
   package let group: Group
@@ -15,6 +16,10 @@ package struct Callers: Sendable {
   private let condition: Condition?
 
   package static var everyone: Callers { Callers(group: .everyone, condition: nil) }
+  /// For functions of jobs, subscriptions and engines: all users, unless their policy has no `jobs`.
+  package static var jobOwners: Callers { Callers(group: .jobOwners, condition: nil) }
+  /// For functions that store code, or change accounts or settings: all users without a restricting policy.
+  package static var unrestricted: Callers { Callers(group: .unrestricted, condition: nil) }
   /// Administrators, and all users if the setting `openFunctions` lists the function.
   package static var operators: Callers { Callers(group: .operators, condition: nil) }
   package static var administrators: Callers { Callers(group: .administrators, condition: nil) }
@@ -36,7 +41,9 @@ package struct Callers: Sendable {
 
   private func check(_ call: borrowing Call, of name: String) throws {
     let session: SessionContext = call.session
-    guard !session.isAdministrator, try condition?(call) != false else { return }
+    guard group != .jobOwners else { return try session.requireJobs(to: "call \(name)") }
+    try session.requireUnrestricted(to: "call \(name)")
+    guard group != .unrestricted, !session.isAdministrator, try condition?(call) != false else { return }
     guard group == .operators else { return try session.requireAdministrator(name) }
     guard !session.site.settings.configuration.openFunctions.contains(name) else { return }
     try session.requireAdministrator(name, hint: "the setting `openFunctions=\(name)` allows it for all users")

@@ -91,6 +91,7 @@ extension SessionContext {
   /// Changes the user. A local session accepts any name that no script has made; a remote one only the accounts.
   /// - Throws: `.value` for a wrong password.
   package func logIn(_ name: String, password: String) throws {
+    try requireUnrestricted(to: "log in")
     if isRemote { return try completeLogin(as: name, isVerified: site.logins.verifies(name, password: password)) }
     try site.users.checkLocalLogin(name, password: password)
     user = name

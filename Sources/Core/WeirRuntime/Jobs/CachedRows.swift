@@ -38,7 +38,7 @@ package final class CachedRows: ReadPreparation {
       return true
     }
     guard isMine else { return }
-    if session.principal.identity.name != author.identity.name, AccessGate.isActive {
+    if session.principal.identity.name != author.identity.name && AccessGate.isActive || session.restriction != nil {
       session = author.makeSession(at: session.site, output: session.output, cancellation: session.cancellation)
       session.measureStack()
     }

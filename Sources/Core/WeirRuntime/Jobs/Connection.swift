@@ -21,7 +21,10 @@ package final class Connection: Function, @unchecked Sendable {
     let output = ConnectionOutput()
     if session.site.names.contains(address) {
       self.init(to: address, SessionFactory.isolatedHelper(of: session, output: output), output, isBeside: true)
-    } else if let remote = try session.site.network?.makeSession(at: address, for: session, output: output) {
+      return
+    }
+    try session.requireUnrestricted(to: "connect to `\(address)`")
+    if let remote = try session.site.network?.makeSession(at: address, for: session, output: output) {
       self.init(to: address, remote, output)
     } else {
       let names = session.site.names.sorted() + (session.site.network?.nodeNames ?? [])

@@ -115,7 +115,7 @@ package final class Job: @unchecked Sendable {
     let state: State
     do {
       try session.checkCancellation()
-      state = .done(try Parcel(try request.call.run(in: session)))
+      state = .done(try Parcel(try session.withTimeLimit { try request.call.run(in: session) }))
     } catch { state = .failed(ScriptError(error, at: .none)) }
     if let whenOver = request.whenOver { report(state, to: whenOver, in: session, on: board) }
     return state
@@ -306,6 +306,8 @@ package final class JobBoard: @unchecked Sendable {
   /// A job that was stopped tells so alike, whether it ran or waited.
   fileprivate func canceledOrNot(_ job: Job, _ state: Job.State) -> Job.State {
     guard case .failed(let error) = state, error.kind == .interrupted else { return state }
+    // The error of a time limit names the limit.
+    if job.request.call.factory.restriction != nil, !job.cancellation.isRequested { return state }
     return canceled(job)
   }
 

@@ -136,7 +136,7 @@ package final class ModuleLibrary {
 
   /// Gives a notice for each loaded module whose file has been edited, once for each edit.
   package func reportEdits(to session: SessionContext) {
-    for module in all where module.file?.checkForEdit(on: session.host.disk) == true {
+    for module in all where module.file?.checkForEdit(on: session.moduleDisk) == true {
       session.notify(
         "weir: the module `\(module.name)` has been edited, and the old code is still in use; "
           + "type `.reload` at the prompt, or call `clearCachedModules()` before `use`")
@@ -151,7 +151,7 @@ package final class ModuleLibrary {
   /// - Throws: the errors of `load`. All modules then keep their old code.
   package func reload(_ session: SessionContext) throws -> [Module] {
     let fromFiles = all.filter { $0.file != nil }
-    for module in fromFiles { _ = module.file?.checkForEdit(on: session.host.disk) }
+    for module in fromFiles { _ = module.file?.checkForEdit(on: session.moduleDisk) }
     guard fromFiles.contains(where: { $0.file?.isEdited == true }) else { return [] }
     let before = (loaded, imported)
     for module in fromFiles { loaded[module.name] = nil }
@@ -180,10 +180,10 @@ package final class ModuleLibrary {
     do {
       for candidate in directories.map({ FilePath.join($0, file) }) {
         if let text = try analysis?.textOfFile(candidate) { return session.addSource(text, name: candidate) }
-        if try analysis == nil || session.host.disk.exists(candidate) { break }
+        if try analysis == nil || session.moduleDisk.exists(candidate) { break }
       }
-      if let found = try self.file(path, [ModuleLibrary.textEnding, ModuleLibrary.packedEnding], session.host.disk) {
-        let opened = try ModuleFile(found, on: session.host.disk)
+      if let found = try self.file(path, [ModuleLibrary.textEnding, ModuleLibrary.packedEnding], session.moduleDisk) {
+        let opened = try ModuleFile(found, on: session.moduleDisk)
         origin = opened
         let bytes = opened.bytes
         let isPacked = found.hasSuffix(ModuleLibrary.packedEnding)

@@ -18,7 +18,8 @@ extension SessionContext {
 
   func source(of unit: StoredUnit, text: String? = nil) -> SourceText {
     sources.add(
-      text ?? unit.text, name: unit.sourceName, isRemote: unit.header.isRemote, legacy: unit.header.legacy, origin: unit
+      text ?? unit.text, name: unit.sourceName, policy: unit.header.isRemote ? site.clientPolicy : nil,
+      legacy: unit.header.legacy, origin: unit
     )
   }
 

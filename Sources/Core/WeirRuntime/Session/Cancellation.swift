@@ -14,6 +14,9 @@ package final class Cancellation: @unchecked Sendable {
   let flag: UnsafeMutablePointer<Atomic<Bool>>
   /// What calls and loops look at: raised with `flag`, and when memory runs short.
   let attention: UnsafeMutablePointer<Atomic<Bool>>
+  let limit: Atomic<LimitState> = Atomic(.none)
+  /// Whether `request` has raised the flags, and not only the end of a time limit.
+  let wasRequested: Atomic<Bool> = Atomic(false)
   /// The exit status that a script requested; -1 for none.
   private let status = Atomic<Int32>(-1)
   /// The address of the flags that are raised with these; 0 for none.
@@ -120,6 +123,11 @@ package final class Cancellation: @unchecked Sendable {
 
   package func request() {
     if let creator { return creator.request() }
+    wasRequested.store(true, ordering: .sequentiallyConsistent)
+    raise()
+  }
+
+  func raise() {
     Cancellation.raise(flag)
     Cancellation.request(follower.pointee.load(ordering: .acquiring))
   }
@@ -166,9 +174,12 @@ package final class Cancellation: @unchecked Sendable {
     }
   }
 
+  /// Withdraws a request. An expired time limit stays until its end.
   package func reset() {
+    defer { if hasExpired { raise() } }
+    wasRequested.store(false, ordering: .relaxed)
     flag.pointee.store(false, ordering: .relaxed)
-    attention.pointee.store(false, ordering: .relaxed)
+    attention.pointee.store(false, ordering: .sequentiallyConsistent)
     status.store(-1, ordering: .relaxed)
   }
 

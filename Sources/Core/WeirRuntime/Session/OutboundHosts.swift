@@ -23,10 +23,14 @@ package struct OutboundHosts: Sendable {
 
   package var isEmpty: Bool { entries.isEmpty }
 
+  func contains(_ address: ServerAddress) -> Bool {
+    let host = address.host.lowercased()
+    return entries.contains { $0.host == host && ($0.port ?? address.port) == address.port }
+  }
+
   /// - Throws: `.unsupported` for an address that is not listed.
   package func require(_ address: ServerAddress) throws {
-    let host = address.host.lowercased()
-    guard !entries.contains(where: { $0.host == host && ($0.port ?? address.port) == address.port }) else { return }
+    guard !contains(address) else { return }
     throw KernelError.unsupported("the setting outboundHosts does not list `\(address)`")
   }
 }
@@ -36,11 +40,15 @@ extension SessionContext {
   package var needsOutboundHosts: Bool { isRemote || site.settings.connector == nil }
 
   /// Checks an outgoing connection of `mqtt::` or `httpClient::`.
-  /// - Throws: `.unsupported` in a simulation, and for a host that this session may not reach.
+  /// - Throws: `.unsupported` in a simulation, and for a host that this session may not reach; for such a host
+  ///   `<NoPrivilege>` under a restricting policy.
   package func requireConnection(to address: ServerAddress) throws {
     guard !host.isSimulated else {
       throw KernelError.unsupported("a simulation (--simulate, or a simulated node) cannot connect to `\(address)`")
     }
-    if needsOutboundHosts { try site.settings.configuration.outboundHosts.require(address) }
+    if let restriction, !restriction.hosts.contains(address) {
+      throw SessionPolicy.refusal(to: "connect to `\(address)`")
+    }
+    if needsOutboundHosts { try (policy?.hosts ?? site.settings.configuration.outboundHosts).require(address) }
   }
 }

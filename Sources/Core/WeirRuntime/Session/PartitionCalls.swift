@@ -58,6 +58,7 @@ extension SessionContext {
         functions.append(nil)
         continue
       }
+      try requireUnrestricted(to: "store a partition function")
       var words = NameCollector()
       words.visit(try partitionCall(text))
       let named = words.names.filter { table.columnIndex($0) != nil }

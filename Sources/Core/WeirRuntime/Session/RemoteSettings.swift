@@ -16,13 +16,6 @@ package struct RemoteSettings: Sendable {
   package var addresses: Set<String> = []
 
   package init() {}
-
-  /// The host of remote sessions. A simulated disk needs no rules.
-  func guarding(_ host: Host) -> Host {
-    var host = host
-    if !(host.disk is MemoryDisk) { host.disk = GuardedDisk(host.disk, files) }
-    return host
-  }
 }
 
 /// One connection of a client. Jobs and handlers that its session starts keep the reference.
@@ -61,31 +54,34 @@ enum RemoteCode {
 }
 
 extension SessionContext {
-  /// - Throws: `.unsupported` in a remote session.
-  package func requireLocal(_ action: String) throws {
-    if isRemote { throw KernelError.unsupported("a remote session cannot \(action)") }
-  }
-
-  /// The body of a function. In a local session, a function that a remote session wrote keeps the remote rules.
+  /// The body of a function. In a local session, a function keeps the policy of the session that wrote it.
   func confined(_ body: Action?, of definition: FunctionDefinition) -> Action? {
-    guard let body, peer == nil, sources.isRemote(definition.span) else { return body }
-    return RemoteCodeAction(body)
+    guard let body, peer == nil, let author = sources.policy(of: definition.span),
+      author !== restriction || hasFunctionPolicy
+    else { return body }
+    return RemoteCodeAction(body, author)
   }
 }
 
 private final class RemoteCodeAction: Action {
   private let body: Action
+  private let policy: SessionPolicy
 
-  init(_ body: Action) {
+  init(_ body: Action, _ policy: SessionPolicy) {
     self.body = body
+    self.policy = policy
     super.init(span: body.span)
   }
 
   override func run(_ frame: Frame) throws -> Completion {
     let session = frame.session
     guard !session.isRemote else { return try body.run(frame) }
-    session.isRemote = true
-    defer { session.isRemote = false }
-    return try body.run(frame)
+    session.policy = policy
+    session.hasFunctionPolicy = true
+    defer {
+      session.policy = nil
+      session.hasFunctionPolicy = false
+    }
+    return try session.withTimeLimit { try body.run(frame) }
   }
 }

@@ -22,6 +22,7 @@ package final class ServerConnection: Function, @unchecked Sendable {
   }
 
   private static func checkAccess(to address: ServerAddress, from session: SessionContext) throws {
+    guard session.restriction == nil else { return try session.requireConnection(to: address) }
     try session.requireLocal("connect to another address, such as `\(address)`")
     guard session.host.isSimulated else { return }
     throw KernelError.unsupported("a simulation (--simulate, or a simulated node) cannot connect to `\(address)`")

@@ -50,7 +50,7 @@ extension SessionContext {
               try notices.actingByDefault {
                 defer { warnOfLosses() }
                 return try LossReceiver.ofTask.withValue(lossReceiver) {
-                  try cancellation.governing(lentBy: lender, body)
+                  try cancellation.governing(lentBy: lender) { try withTimeLimit(body) }
                 }
               }
             }
@@ -117,7 +117,7 @@ extension SessionContext {
   ) -> SourceText {
     scriptName = scriptName ?? name
     let source = sources.add(
-      text, name: name, linesBefore: linesBefore, isRemote: isRemote, legacy: legacy, reading: reading)
+      text, name: name, linesBefore: linesBefore, policy: policy, legacy: legacy, reading: reading)
     if peer != nil, requestSources.count < 8 { requestSources.append(source) }
     return source
   }

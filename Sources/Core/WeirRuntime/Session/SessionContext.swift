@@ -6,10 +6,10 @@ import WeirTables
 /// The state of a session: variables, functions, output and cancellation. Used by one thread at a time; only
 /// `cancellation` is thread-safe.
 package final class SessionContext: TableReader {
-  /// The host for the work of scripts. Services that keep files in the home directory use `site.host`.
-  package var host: Host { isRemote ? site.remoteHost : site.host }
-  /// Whether the rules for remote sessions hold: for files, logins and the process.
-  package var isRemote = false { didSet { principal.identity.isRemote = isRemote } }
+  /// The rules for files, hosts, logins and the process; nil for a local session.
+  package var policy: SessionPolicy? { didSet { principal.identity.isRemote = policy != nil } }
+  /// Whether `policy` holds only while a function of another session runs.
+  var hasFunctionPolicy = false
   /// The connection that the session serves, or that started it; nil for a local session.
   package internal(set) var peer: RemotePeer?
   /// The first texts of a client's running request. Busy sessions beside it would push them out of `sources`.

@@ -15,7 +15,7 @@ import WeirTables
 /// | `isolatedHelper(of:)` | `run`, `test`, `xdb`, partition functions | yes | yes | none | shared |
 ///
 /// "Modules" are the search directories. "Database" is the time-series database in use, its zone, and the schema
-/// catalog. Variables are never inherited; functions travel as `Definitions`. The rules for remote sessions are always
+/// catalog. Variables are never inherited; functions travel as `Definitions`. The `SessionPolicy` is always
 /// inherited, and so is the channel of notices.
 package struct SessionFactory: Sendable {
   private let catalog: FunctionCatalog
@@ -26,6 +26,8 @@ package struct SessionFactory: Sendable {
   private var clientZone: TimeZone?
   private var schemaCatalog = ""
   private var peer: RemotePeer?
+  /// Nil also for a remote session, which gets the policy of the site where it runs.
+  package private(set) var restriction: SessionPolicy?
   /// Nil gives each session a channel of its own.
   private var notices: NoticeChannel?
 
@@ -48,6 +50,7 @@ package struct SessionFactory: Sendable {
     self.init(catalog: client.catalog, moduleDirectories: client.modules.directories)
     identity = client.principal.identity
     peer = client.peer
+    restriction = client.restriction
     notices = client.notices
   }
 
@@ -55,6 +58,7 @@ package struct SessionFactory: Sendable {
   package init(forCodeStoredBy author: SessionContext) {
     self.init(catalog: author.catalog)
     identity = author.identityOfStoredCode
+    restriction = author.restriction
   }
 
   /// A factory of sessions that run functions of `parent`, with the settings that the parent has now.
@@ -105,7 +109,8 @@ package struct SessionFactory: Sendable {
     (session.timeSeriesDatabase, session.schemaCatalog) = (timeSeriesDatabase, schemaCatalog)
     session.timeSeriesZone = timeSeriesZone
     session.clientZone = clientZone
-    (session.isRemote, session.peer) = (identity.isRemote, peer)
+    session.policy = restriction ?? (identity.isRemote ? session.site.clientPolicy : nil)
+    session.peer = peer
     if let notices { session.notices = notices }
   }
 }

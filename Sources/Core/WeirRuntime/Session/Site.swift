@@ -9,8 +9,8 @@ import WeirTables
 /// simulation.
 package final class Site: Sendable {
   package let host: Host
-  /// The host of remote sessions, whose disk checks every path.
-  let remoteHost: Host
+  /// The policy of remote sessions.
+  let clientPolicy: SessionPolicy
   package let calendars: TradingCalendars
   package let shared = SharedObjects()
   package let sources = SourceLibrary()
@@ -49,7 +49,7 @@ package final class Site: Sendable {
     Site.prepareHome(settings, on: host.disk)
     SpareNotice.receiver.withLock { $0 = { SessionContext.ofTask.value?.site.notifyOnce([$0]) } }
     self.host = host
-    remoteHost = settings.remote.guarding(host)
+    clientPolicy = SessionPolicy(forClientsOf: settings, on: host.disk)
     users = settings.commonLogins?.users ?? UserDirectory(settings, on: host)
     logins = settings.commonLogins ?? RemoteLogins(password: settings.remote.password, users)
     let own = settings.configuration.localSite
@@ -116,6 +116,6 @@ extension SessionContext {
   package var databases: DatabaseCatalog {
     site.retention.start(at: site)
     let catalog = site.settings.commonDatabases ?? site.databases
-    return isRemote ? DatabaseCatalog(catalog, guardedBy: site.remoteHost.disk) : catalog
+    return policy.map { DatabaseCatalog(catalog, guardedBy: $0.disk) } ?? catalog
   }
 }

@@ -9,7 +9,7 @@ import WeirSyntax
 package final class SourceLibrary: Sendable {
   private struct Entry {
     weak var text: SourceText?
-    let isRemote: Bool
+    let policy: SessionPolicy?
   }
 
   private struct State {
@@ -28,9 +28,9 @@ package final class SourceLibrary: Sendable {
       return next
     }
 
-    mutating func keep(_ source: SourceText, isRemote: Bool) {
-      entries[source.file] = SourceLibrary.Entry(text: source, isRemote: isRemote)
-      if isRemote, recentBytes > SourceLibrary.recentBytesMax { (recent, oldest, recentBytes) = ([], 0, 0) }
+    mutating func keep(_ source: SourceText, policy: SessionPolicy?) {
+      entries[source.file] = SourceLibrary.Entry(text: source, policy: policy)
+      if policy != nil, recentBytes > SourceLibrary.recentBytesMax { (recent, oldest, recentBytes) = ([], 0, 0) }
       recentBytes += source.bytes.count
       if recent.count < SourceLibrary.recentMax {
         recent.append(source)
@@ -66,18 +66,21 @@ package final class SourceLibrary: Sendable {
   }
 
   /// Whether a remote session wrote the text that contains `span`.
-  func isRemote(_ span: SourceSpan) -> Bool {
-    span != .none && state.withLock { $0.entries[span.file]?.isRemote == true }
+  func isRemote(_ span: SourceSpan) -> Bool { policy(of: span) != nil }
+
+  /// The policy of the session that wrote the text that contains `span`.
+  func policy(of span: SourceSpan) -> SessionPolicy? {
+    span == .none ? nil : state.withLock { $0.entries[span.file]?.policy }
   }
 
   func add(
-    _ text: String, name: String, linesBefore: Int = 0, isRemote: Bool = false, legacy: LegacyRules = .current,
+    _ text: String, name: String, linesBefore: Int = 0, policy: SessionPolicy? = nil, legacy: LegacyRules = .current,
     reading: TextReading? = nil, origin: StoredUnit? = nil
   ) -> SourceText {
     let file = state.withLock { $0.takeNumber() }
     let source = SourceText(
       name: name, text: text, file: file, linesBefore: linesBefore, legacy: legacy, reading: reading, origin: origin)
-    state.withLock { $0.keep(source, isRemote: isRemote) }
+    state.withLock { $0.keep(source, policy: policy) }
     return source
   }
 }

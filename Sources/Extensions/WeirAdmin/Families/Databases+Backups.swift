@@ -38,24 +38,24 @@ extension AdminCatalog {
     },
     Builtin(
       "restore(backupDir, dbPath, tableName, partition, [force=false], [outputTable], [parallel=false], [snapshot=false], [keyPath])"
-    ) { call in .vector(try StringVector(try RestoreCall.partitions(call))) }.givingWay,
+    ) { call in .vector(try StringVector(try RestoreCall.partitions(call))) }.givingWay.callable(by: .unrestricted),
     Builtin("restoreDB(backupDir, dbPath, [newDBPath], [keyPath])") { call in
       let backup = try BackupCall.copies(call)
       let target = try call.string(2, default: backup.directory)
       let names = try backup.tableNames()
       _ = try RestoreCall.run(call, backup, names.map { .init($0, as: $0, .table) }, into: target)
       return .table(try RestoreCall.table(names.map { (target, $0) }))
-    },
+    }.callable(by: .unrestricted),
     Builtin("restoreTable(backupDir, dbPath, tableName, [newDBPath], [newTableName], [keyPath])") { call in
       let backup = try BackupCall.copies(call)
       let name = try call.string(2)
       let (target, newName) = (try call.string(3, default: backup.directory), try call.string(4, default: name))
       _ = try RestoreCall.run(call, backup, [.init(name, as: newName, .table)], into: target)
       return .table(try RestoreCall.table([(target, newName)]))
-    },
+    }.callable(by: .unrestricted),
     Builtin("migrate(backupDir, [backupDBPath], [backupTableName], [newDBPath], [newTableName], [keyPath])") { call in
       .table(try RestoreCall.migrate(call))
-    }.givingWay,
+    }.givingWay.callable(by: .unrestricted),
     Builtin("loadBackup(backupDir, dbPath, partition, tableName)") { call in
       let backup = try BackupCall.copies(call)
       return .table(Table(try backup.rows(of: try call.string(3), in: try BackupCall.partition(call, backup))))

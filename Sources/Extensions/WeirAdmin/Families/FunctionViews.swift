@@ -13,11 +13,11 @@ extension AdminCatalog {
         try call.session.addFunctionView(try call.function(0))
       }
       return .missing
-    },
+    }.callable(by: .unrestricted),
     Builtin("dropFunctionView(name, [isNamespace=false])") { call in
       try call.session.dropFunctionView(try call.string(0))
       return .missing
-    },
+    }.callable(by: .unrestricted),
     Builtin("getFunctionViews()") { call in
       let session = call.session
       let views = try session.site.functionViews.all(on: session.site.host.disk)

@@ -19,9 +19,9 @@ extension AdminCatalog {
       try naming(call.name) { try MemoryLimit.set(gigabytes: try call.double(0)) }
       return .missing
     }.callable(by: .operators),
-    withoutEffect("setTSDBCacheEngineSize(memSize)"),
-    withoutEffect("setOLAPCacheEngineSize(memSize)"),
-    withoutEffect("setMaxConnections(value)"),
+    withoutEffect("setTSDBCacheEngineSize(memSize)").callable(by: .unrestricted),
+    withoutEffect("setOLAPCacheEngineSize(memSize)").callable(by: .unrestricted),
+    withoutEffect("setMaxConnections(value)").callable(by: .unrestricted),
     withoutEffect("flushPKEYCache()").givingWay,
     Builtin("triggerPKEYCompaction(chunkId, [async=true])") { try CompactionCall.run($0) }.givingWay,
     withoutEffect("updatePKEYDeleteBitmap(chunkId)").givingWay,

@@ -5,7 +5,7 @@ import WeirTables
 // Users, groups and their rights.
 extension AdminCatalog {
   static let users: [Builtin] =
-    userSessions.callable(by: .everyone) + (userAccounts + userGroups + userRights).callable(by: .administrators)
+    userSessions.callable(by: .unrestricted) + (userAccounts + userGroups + userRights).callable(by: .administrators)
 
   // MARK: Sessions
 
@@ -29,7 +29,7 @@ extension AdminCatalog {
       tuple.push(.string(client?.address ?? "127.0.0.1"))
       tuple.push(.int(client?.port ?? 0))
       return .vector(tuple)
-    },
+    }.callable(by: .everyone),
     Builtin("getAuthenticatedUsers()") { call in
       .vector(try StringVector(call.session.user == "guest" ? [] : [call.session.user]))
     },
@@ -57,7 +57,7 @@ extension AdminCatalog {
       let (old, new) = (try call.string(0), try UserArguments.password(call, 1))
       try call.session.site.users.setPassword(of: call.session.user, to: new, old: old)
       return .missing
-    }.callable(by: .everyone),
+    }.callable(by: .unrestricted),
     Builtin("resetPwd(userId, newPwd)") { call in
       let password = try UserArguments.password(call, 1)
       try call.session.site.users.setPassword(of: try call.string(0), to: password)
@@ -78,7 +78,7 @@ extension AdminCatalog {
         try Table(
           names: ["user", "IP"],
           columns: [try StringVector(names), try StringVector(names.map { _ in "*" })]))
-    }.callable(by: .everyone),
+    }.callable(by: .unrestricted),
     limit("setMaxJobPriority(userId, maxPriority)", 0...8),
     limit("setMaxJobParallelism(userId, maxParallelism)", 1...64),
   ]
@@ -139,14 +139,14 @@ extension AdminCatalog {
     Builtin("getDBAccess(dbUrl)") { call in
       let rights = ["DB_READ", "DB_INSERT", "DB_UPDATE", "DB_DELETE", "DBOBJ_CREATE", "DBOBJ_DELETE", "DB_MANAGE"]
       return .table(try AccessTable.holders(call, rights, of: try DatabasePaths.database(call, 0).directory))
-    }.callable(by: .everyone),
+    }.callable(by: .unrestricted),
     Builtin("getTableAccess(dbUrl, table)") { call in
       let table = try call.session.databases.table(try call.string(1), in: try DatabasePaths.database(call, 0))
       return .table(
         try AccessTable.holders(
           call, ["TABLE_READ", "TABLE_INSERT", "TABLE_UPDATE", "TABLE_DELETE"],
           of: table.database.directory + "/" + (table.name ?? "")))
-    }.callable(by: .everyone),
+    }.callable(by: .unrestricted),
   ]
 }
 

@@ -62,6 +62,6 @@ package enum WideCatalog {
       let now = call.session.host.clock.wallMicroseconds()
       return .table(Table(try onDisk { try table.changes(from: start, before: end, now: now) }))
     },
-    Builtin("runDataxJob(job, [parameters], [strict=false])") { try DataxCall.run($0) },
+    Builtin("runDataxJob(job, [parameters], [strict=false])") { try DataxCall.run($0) }.callable(by: .unrestricted),
   ]
 }

@@ -107,9 +107,9 @@ typedef struct weir_options {
 /* Opens a session in a new workspace. `options` may be NULL. The session runs scripts on a thread of its own. */
 int weir_open(const weir_options *options, weir_session **session);
 /* Opens another session in the workspace of `other`: they share databases, shared tables, subscriptions and jobs.
- * It starts with the time zone that the last task of `other` has left. */
+ * It starts with the time zone that the last task of `other` has left, and has the policy of `other`. */
 int weir_open_beside(weir_session *other, weir_session **session);
-/* weir_open_beside for an independent user of the workspace, which inherits nothing from `other`. */
+/* weir_open_beside for an independent user of the workspace, which inherits nothing from `other`, no policy either. */
 int weir_join(weir_session *other, weir_session **session);
 /* Stops the running script, and makes later calls fail. Waits up to `milliseconds`, and tells whether the session has
  * ended. The workspace ends with its last session; after that no callback is called. Before that its jobs may end and
@@ -126,6 +126,20 @@ void weir_interrupt(weir_session *session);
 void weir_set_busy_timeout(weir_session *session, int milliseconds);
 /* Tells the session that the program will remove its home, so that it does not warn of tables that are not stored. */
 void weir_set_temporary_home(weir_session *session);
+
+/* The limits of a session that runs the scripts of your users. Zero is the default of each member. */
+typedef struct weir_policy {
+  const char *const *folders; /* the directories below which scripts may use files, up to a NULL */
+  const char *const *hosts;   /* `host` or `host:port` that scripts may connect to, up to a NULL */
+  bool jobs;                  /* allows jobs, subscriptions and engines, which inherit the policy */
+  double time_limit;          /* seconds for each task, appender, job and message; 0: no limit */
+} weir_policy;
+
+/* Puts the later scripts of a session under a policy. Call it before the first script of a user. It fails with the
+ * cause "no-privilege" for a session that has a policy. */
+int weir_set_policy(weir_session *session, const weir_policy *policy);
+/* Tells whether a task still runs although its policy's time limit is over, as when it waits for a callback. */
+bool weir_is_overdue(weir_task *task);
 
 /* Callers of one session take turns. `result` may be NULL. */
 

@@ -14,6 +14,7 @@ from ._batches import Batches
 from ._errors import Error, Interrupted, ParseError
 from ._errors import Warning as Warning
 from ._paths import get_include, get_library_dir
+from ._policy import Policy
 from ._session import Session, connect, default_session, run, sql
 from ._subscription import Subscription
 from ._values import Chart, Matrix, Table, Value, Vector
@@ -26,6 +27,7 @@ __all__ = [
     "Interrupted",
     "Matrix",
     "ParseError",
+    "Policy",
     "Session",
     "Subscription",
     "Table",

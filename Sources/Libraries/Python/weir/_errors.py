@@ -37,7 +37,7 @@ class ParseError(Error):
 
 
 class Interrupted(Error):
-    """A script was stopped by its `timeout` or by `Session.interrupt`."""
+    """A script was stopped by its `timeout`, by the `time_limit` of its policy, or by `Session.interrupt`."""
 
     __module__ = "weir"
 

@@ -81,6 +81,8 @@ _PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "interrupt": (None, _P),
     "set_busy_timeout": (None, _P, c_int),
     "set_temporary_home": (None, _P),
+    "set_policy": (c_int, _P, _P),
+    "is_overdue": (c_bool, _P),
     "start": (Task, _P, c_char_p),
     "start_cell": (Task, _P, c_char_p, _P, _P),
     "start_call": (Task, _P, c_char_p, _P, c_size_t),

@@ -19,6 +19,7 @@ from ._batches import Batches, feed
 from ._callbacks import Functions, SessionHandle
 from ._errors import Error, Interrupted, refusal
 from ._native import Handle, Statement, Task, c_string, check, lib, pointers
+from ._policy import Policy, restrict
 from ._query import Parameters, Query, caller_variables, duration_columns, midnight_columns
 from ._subscription import Subscription
 from ._values import PART_ROWS, Table, Value, to_python
@@ -46,6 +47,7 @@ class Session:
 
     def __init__(self, handle: SessionHandle, workspace: Workspace, warnings: bool = False) -> None:
         self._uses_warnings = warnings
+        self._policy: Policy | None = None
         self._handle, self._workspace = handle, workspace
         self._functions = Functions(handle, workspace.raised)
         self._subscriptions: set[Subscription] = set()
@@ -88,7 +90,7 @@ class Session:
         """Runs a query with a list of values for each `?`, or a dict of values for each `$name`.
 
         It may name the caller's pandas, Polars and Arrow frames as tables. A variable or shared table of the session
-        hides a frame of its name. Frames and values do not stay.
+        hides a frame of its name. Frames and values do not stay. A session with a policy sees no frames of the caller.
         """
         return to_python(self._sql(Query(query, parameters), caller_variables(), timeout))
 
@@ -119,7 +121,7 @@ class Session:
     def _sql(self, query: Query, scope: Mapping[str, object], timeout: float | None, is_large: bool = False) -> Handle:
         _check_timeout(timeout)
         with self._noticing():
-            found = query.frames(scope).items()
+            found = query.frames(scope if self._policy is None else {}).items()
             frames = {name: query.narrowed(name, frame) for name, frame in found if name not in self}
             query.warn(frames)
             query.warn_of_days(self._midnights | {name: midnight_columns(frame) for name, frame in frames.items()})
@@ -258,12 +260,27 @@ class Session:
     def _watch(self, topic: str, observer: Callable[[str], None]) -> None:
         self._perform(lib.weir_start_watch, c_string(topic, "a topic"), self._functions.make(observer))
 
-    def session(self) -> Session:
-        """Another session with this one's time zone. They share databases, shared tables, subscriptions and jobs."""
+    def session(self, *, policy: Policy | None = None) -> Session:
+        """Another session with this one's time zone. They share databases, shared tables, subscriptions and jobs.
+
+        `policy` limits its scripts. If this session has a policy, the new one has the same, and no other can be given.
+        """
         handle = self._workspace.enter(self._handle, inherits=True)
         if handle is None:
             raise _native.last_error()
-        return Session(handle, self._workspace, self._uses_warnings)
+        session: Session = Session(handle, self._workspace, self._uses_warnings)
+        session._policy = self._policy
+        try:
+            session._restrict(policy)
+        except BaseException:
+            session.close()
+            raise
+        return session
+
+    def _restrict(self, policy: Policy | None) -> None:
+        if policy is not None and policy != self._policy:
+            restrict(self._handle, policy)
+            self._policy = policy
 
     def interrupt(self) -> None:
         """Stops the running script, whose caller gets `Interrupted`."""
@@ -377,7 +394,7 @@ class Session:
                 self._callers.add(thread)
             with _subscription.handler_waits():
                 task = start(self._handle, *arguments)
-                is_late = not _wait(task, timeout, tick)
+                is_late = not _wait(task, timeout, tick, is_limited=self._policy is not None)
                 is_done = not is_late or self._stop(task)
         except BaseException:
             self._stop(task)
@@ -391,7 +408,11 @@ class Session:
         except Error as error:
             if not (is_late and isinstance(error, Interrupted)):
                 raise error from self._functions.cause(error)
-            late = f"the script was interrupted after its timeout of {timeout} s"
+            limit = self._policy and self._policy.time_limit
+            if timeout is None or (limit and limit < timeout):
+                late = f"the script was interrupted after the policy's time limit of {limit} s"
+            else:
+                late = f"the script was interrupted after its timeout of {timeout} s"
             raise Interrupted(f"{error}\n{late}", error.kind, late, error.line, error.column) from None
 
     def _stop(self, task: Task) -> bool:
@@ -408,11 +429,14 @@ def _check_timeout(timeout: float | None) -> None:
         raise ValueError(f"timeout must be a number of seconds that is not negative, got {timeout}")
 
 
-def _wait(task: Task, seconds: float | None, tick: Callable[[], None] | None = None) -> bool:
-    """Tells whether the task has ended in time. `tick` is called after each slice of the wait."""
+def _wait(task: Task, seconds: float | None, tick: Callable[[], None] | None = None, is_limited: bool = False) -> bool:
+    """Tells whether the task has ended in time. `tick` is called after each slice of the wait.
+
+    With `is_limited`, the wait also ends at the time limit of the session's policy.
+    """
     deadline = float("inf") if seconds is None else time.monotonic() + seconds
     while not lib.weir_wait(task, int(min(_SLICE_MILLISECONDS, max(deadline - time.monotonic(), 0) * 1000 + 1))):
-        if time.monotonic() >= deadline:
+        if time.monotonic() >= deadline or (is_limited and lib.weir_is_overdue(task)):
             return False
         if tick:
             tick()
@@ -434,6 +458,7 @@ def connect(
     timezone: str | None = None,
     *,
     warnings: bool = False,
+    policy: Policy | None = None,
 ) -> Session:
     """Opens a session in a new workspace.
 
@@ -441,7 +466,7 @@ def connect(
     searched by `use`. `config` is a configuration file, its lines `name=value`, or a dictionary of settings.
     While this process writes to `home` already, the session joins that workspace. `timezone` is the zone that all
     times with a zone are converted to, as after `set timezone`. With `warnings`, the warnings and notices of a call go
-    through the module `warnings` instead of `sys.stderr`.
+    through the module `warnings` instead of `sys.stderr`. `policy` limits the scripts of the session.
     """
     session = _open(home, read_only, module_dirs, config)
     session._uses_warnings = warnings
@@ -454,6 +479,7 @@ def connect(
                 if set(str(timezone)) & set("'\\\n"):
                     raise refusal("value", f"there is no time zone {timezone!r}")
                 session.run(f"set timezone '{timezone}'")
+        session._restrict(policy)
     except BaseException:
         session.close()
         raise

@@ -22,6 +22,16 @@ public final class AsyncSession: Sendable {
     queue = SessionQueue(session)
   }
 
+  /// A session whose scripts obey a policy: see ``Session/init(in:policy:output:)``. For the time limit, the body of
+  /// ``withSession(_:)`` is one call.
+  public init(
+    in workspace: Workspace? = nil, policy: Policy, output: @escaping @Sendable (String) -> Void = { print($0) }
+  ) throws {
+    let session = try Session(in: workspace, policy: policy, output: output)
+    origin = session.context.rowOrigin
+    queue = SessionQueue(session)
+  }
+
   deinit { queue.release() }
 
   /// Runs `body` with the session, while no other call does. The session must not leave `body`.

@@ -167,6 +167,7 @@ extension Session {
   package func deliverLastRows(of origin: RowOrigin) throws {
     let patience = context.site.settings.configuration.closeWaitMilliseconds
     try run {
+      context.cancellation.liftLimit()
       try context.enterFromOutside {
         try StreamHub.of(context).deliverLastRows(of: origin, patienceMilliseconds: patience)
       }

@@ -40,7 +40,7 @@ package enum WireCatalog {
         try ConsoleJobs.of(call.session.site).cancel(id, for: call.session)
       }
       return .missing
-    },
+    }.callable(by: .unrestricted),
     Builtin("generateTextFromTable(table, offset, length, [maxBytes=0], [delimiter], [header=true])") { call in
       let (table, offset, length) = (try call.table(0).snapshot, try call.int(1), try call.int(2))
       guard 0...table.rowCount ~= offset else { throw call.invalid(1, "must be from 0 to \(table.rowCount)") }

@@ -8,7 +8,7 @@ import WeirTables
 /// - Source: DolphinDB documentation, the plug-in Backtest.
 package enum BacktestCatalog {
   package static var `extension`: LanguageExtension {
-    Extension(topics: [FunctionTopic("Backtests", declarations).forEveryone])
+    Extension(topics: [FunctionTopic("Backtests", declarations.callable(by: .jobOwners))])
   }
 
   package static let declarations: [Builtin] = runs + orders + results

@@ -67,6 +67,7 @@ final class Strategy {
 
   /// Whether the caller has no other rights than the author. Without accounts, only the rules for clients differ.
   private func isAuthor(_ caller: SessionContext) -> Bool {
+    guard authorSessions.restriction === caller.restriction else { return false }
     let identity = caller.principal.identity
     return (identity.user == author.user || !AccessGate.isActive) && (identity.isRemote || !author.isRemote)
   }
@@ -76,6 +77,7 @@ extension Strategy.Binding {
   /// - Parameter arguments: the context first.
   func call(_ callback: Strategy.Callback, _ arguments: borrowing ArgumentSlab) throws {
     guard let function = functions[callback] else { return }
-    _ = try session.call(function, arguments.cells, count: min(arguments.count, function.parameters.most ?? .max))
+    let count: Int = min(arguments.count, function.parameters.most ?? .max)
+    try session.withTimeLimit { _ = try session.call(function, arguments.cells, count: count) }
   }
 }

@@ -9,7 +9,9 @@ import WeirTables
 /// - Source: DolphinDB documentation, the plug-in ODBC.
 package enum ODBCCatalog {
   package static var `extension`: LanguageExtension {
-    Extension(topics: [FunctionTopic("ODBC and MySQL", declarations, MySQLCatalog.declarations).forEveryone])
+    // A source of ODBC does not show which host or file it reaches.
+    let odbc: [Builtin] = declarations.callable(by: .unrestricted)
+    return Extension(topics: [FunctionTopic("ODBC and MySQL", odbc, MySQLCatalog.declarations).forEveryone])
   }
 
   /// The lowest level of the lines that these functions write to a site's `logFile`.

@@ -40,7 +40,7 @@ package enum MQTTCatalog {
     },
     .connecting(
       "mqtt::subscribe(host, port, topic, [parser], handler, [username], [password], [recvbufSize=20480], [config])"
-    ) { try subscribe($0) },
+    ) { try subscribe($0) }.callable(by: .jobOwners),
     .connecting("mqtt::unsubscribe(subscription)") { call in
       let board = MQTTBoard.of(call.session)
       let given = call[0].heapKind == .resource ? call[0].object as? MQTTSubscription : nil
@@ -49,9 +49,9 @@ package enum MQTTCatalog {
       else { throw KernelError(.name, "there is no subscription '\(id)'") }
       board.unsubscribe(found)
       return .missing
-    },
-    Builtin("mqtt::getSubscriberStat()") { try subscriberTable($0.session) },
-    Builtin("mqtt::getBadMessages()") { try badMessageTable($0.session) },
+    }.callable(by: .jobOwners),
+    Builtin("mqtt::getSubscriberStat()") { try subscriberTable($0.session) }.callable(by: .jobOwners),
+    Builtin("mqtt::getBadMessages()") { try badMessageTable($0.session) }.callable(by: .jobOwners),
     Builtin("mqtt::createJsonParser(colTypes, colNames)") {
       .function(try MessageParser($0, names: try $0.strings(1), delimiters: nil).function)
     },

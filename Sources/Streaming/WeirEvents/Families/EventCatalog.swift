@@ -8,7 +8,7 @@ import WeirTables
 /// - Source: DolphinDB documentation 3.00.5, "Complex Event Processing".
 package enum EventCatalog {
   package static var `extension`: LanguageExtension {
-    Extension(topics: [FunctionTopic("Events", declarations).forEveryone])
+    Extension(topics: [FunctionTopic("Events", declarations.callable(by: .jobOwners))])
   }
 
   package static let declarations: [Builtin] = engines + monitors + dataViews

@@ -51,7 +51,7 @@ enum GraphMethods {
         })
     }
     var functions: [String: Function] = [:]
-    for builtin in all { functions[builtin.name] = BuiltinFunction(builtin) }
+    for builtin in all { functions[builtin.name] = BuiltinFunction(builtin.callable(by: .unrestricted)) }
     for name in StepMethod.unbuilt {
       functions[name] = UnbuiltFunction(name: name, advice: "Weir has no such table or engine")
     }

@@ -126,6 +126,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   let lateRowCount = Atomic(0)
   /// The creator, whose rights apply to metrics and output whoever appends the rows.
   private let author: Principal
+  let confinement: EngineConfinement?
   /// The creator's name, or the administrator's once the creator's account is deleted.
   private let owner: @Sendable () -> String
   private let lineage = RowLineage()
@@ -159,6 +160,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     states = definition.statesBehind.isEmpty ? own : own.map { PipelineStates(parts: [$0] + definition.statesBehind) }
     user = session.user
     author = session.principal.copy()
+    confinement = EngineConfinement(of: session)
     let (users, creator) = (session.site.users, author.identity.name)
     let created: Int64? = users.user(creator)?.created
     owner = { created == nil || users.user(creator)?.created == created ? creator : UserDirectory.administrator }
@@ -415,7 +417,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   @inline(__always)
   private func takeScalars(_ values: UnsafePointer<Cell>, message: MessageID?) throws -> Bool {
     // Two copies, so that an engine outside of pipelines makes no closure.
-    try mayReachPipeline ? visit(with: values, message: message) : takeScalars(values, message: message, visits: false)
+    try needsVisit ? visit(with: values, message: message) : takeScalars(values, message: message, visits: false)
   }
 
   @inline(never)
@@ -529,7 +531,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   ) throws {
     var hasDropped = false
     var failure: (any Error)?
-    try running(visits: mayReachPipeline) {
+    try running(visits: needsVisit) {
       let checkpoint: Checkpoint? = origin.isFatal && rowCount > 0 && rejected == nil ? try makeCheckpoint() : nil
       defer {
         let dropCount: Int = core.droppedRowCount
@@ -585,7 +587,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   }
 
   /// Runs `body` as the only task and records its error. Then it waits for the queues that `body` has filled.
-  /// - Parameter visits: the value of `mayReachPipeline`.
+  /// - Parameter visits: the value of `needsVisit`.
   @inline(__always)
   private func running(visits: Bool, _ body: () throws -> PostponedWaits.Collected?) throws {
     let full: PostponedWaits.Collected?
@@ -604,6 +606,9 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   }
 
   @inline(__always)
+  private var needsVisit: Bool { mayReachPipeline || confinement != nil }
+
+  @inline(__always)
   private var mayReachPipeline: Bool {
     graph.isInUse.load(ordering: .relaxed)
       && (callsHandlers || pipelineNode.isMember.load(ordering: .relaxed) || PipelineNode.current.value != nil)
@@ -612,10 +617,15 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   @inline(never)
   private func visiting(_ body: () throws -> PostponedWaits.Collected?) throws -> PostponedWaits.Collected? {
     var full: PostponedWaits.Collected?
+    func step() throws { if let confinement { try confinement.run { full = try body() } } else { full = try body() } }
+    guard confinement == nil || mayReachPipeline else {
+      try hold(step)
+      return full
+    }
     try pipelineNode.hub.visit(pipelineNode) {
       try hold {
         try joinPipeline()
-        full = try body()
+        try step()
       }
     }
     return full

@@ -50,6 +50,7 @@ extension StreamCatalog {
       "addMetrics(engine, newMetrics, newMetricsSchema, [windowSize], [fill])", aliases: ["extendMetrics"]
     ) { call in
       guard let engine = call[0].engine else { throw call.expected(0, "a stream engine") }
+      try engine.requireNewCode(from: call.session)
       var new = AddedMetrics(codes: try call.metacode("newMetrics"), author: call.session)
       if call.isGiven("windowSize") {
         new.windowDuration = call[call.index(of: "windowSize")].durationValue
@@ -111,7 +112,7 @@ extension StreamCatalog {
       }
       if let engine { engine.protect() } else { try session.site.users.protect(object) }
       return .missing
-    },
+    }.callable(by: .unrestricted),
     Builtin("getStreamEngineList()") { call in
       let engines = StreamViewer(call.session).engines
       return .table(

@@ -26,7 +26,7 @@ extension StreamCatalog {
       }
     },
     Builtin("addReactiveMetrics(name, metricNames, metrics)") { call in
-      try EngineBoard.of(call.session).engine(try call.string(0)).requireReadableInput()
+      try EngineBoard.of(call.session).engine(try call.string(0)).requireNewCode(from: call.session)
       let (names, codes) = (try call.strings(1), try call.metacode("metrics"))
       guard names.count == codes.count else { throw call.invalid(1, "must have a name for each of the metrics") }
       try call.withNarrowCore { core in

@@ -14,7 +14,7 @@ extension StreamCatalog {
         arguments.inputs, into: arguments.output, sortColumns: arguments.sortColumns, in: call.session)
       try replay.run(arguments.pace)
       return .missing
-    },
+    }.callable(by: .everyone),
     Builtin("streamFilter(name, dummyTable, filter, [msgSchema], [timeColumn], [conditionColumn])") { call in
       let shape = try call.shape("dummyTable")
       let schemas = try call.schemas()

@@ -25,7 +25,7 @@ extension StreamCatalog {
       }
     },
     Builtin("updateRule(engineName, key, rules, [add=false])") { call in
-      try EngineBoard.of(call.session).engine(try call.string(0)).requireReadableInput()
+      try EngineBoard.of(call.session).engine(try call.string(0)).requireNewCode(from: call.session)
       let rules = try call.metacode("rules")
       let (key, adds) = (RuleCore.key(call[1]), try call.flag("add"))
       try call.withRules { try $0.set(rules, for: key, adds: adds) }

@@ -20,7 +20,7 @@ extension StreamCatalog {
       }
     },
     Builtin("addSparseReactiveMetrics(name, metrics)") { call in
-      try EngineBoard.of(call.session).engine(try call.string(0)).requireReadableInput()
+      try EngineBoard.of(call.session).engine(try call.string(0)).requireNewCode(from: call.session)
       try call.withSparseCore { core, keys in try core.add(try call.rules(keys: keys)) }
       return .missing
     },

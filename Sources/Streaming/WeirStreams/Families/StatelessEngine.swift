@@ -16,7 +16,7 @@ extension StreamCatalog {
       }
     },
     Builtin("addStatelessMetrics(name, metrics)") { call in
-      try EngineBoard.of(call.session).engine(try call.string(0)).requireReadableInput()
+      try EngineBoard.of(call.session).engine(try call.string(0)).requireNewCode(from: call.session)
       try call.withFormulas { core in try core.add(try call.formulas(keyCount: core.keyCount)) }
       return .missing
     },

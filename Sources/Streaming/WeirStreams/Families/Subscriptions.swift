@@ -10,6 +10,7 @@ extension StreamCatalog {
         + "[userId=\"\"], [password=\"\"], [udpMulticast=false], [changes=false])"
     ) { call in
       if let network = try SubscriptionArguments.groupNetwork(call, 14) {
+        try call.session.requireUnrestricted(to: "store a subscription in a Raft group")
         return try network.subscribe(call, byGroupAt: 14)
       }
       return .string(
@@ -111,7 +112,7 @@ extension StreamCatalog {
       try hub.flush(topic)
       try hub.awaitCheckpoints()
       return .missing
-    },
+    }.callable(by: .everyone),
     Builtin("setStreamingMode(mode)") { call in
       let mode = try call.string(0)
       guard mode == "sync" || mode == "async" else {
@@ -129,6 +130,6 @@ extension StreamCatalog {
       if let single { return .table(try status.table(single, call)) }
       for name in names { _ = try status.table(name, call) }
       return .dictionary(try status.dictionary(names))
-    }.selecting(StreamingStatus.names),
+    }.selecting(StreamingStatus.names).callable(by: .everyone),
   ]
 }

@@ -10,6 +10,7 @@ final class StreamingQuery: ReadPreparation, ChangeObserver {
   let user: String
   /// The user who wrote it, if that user has limited rights.
   private let author: String?
+  private let restriction: SessionPolicy?
   /// Milliseconds of local time.
   let registerTime: Int64
   /// The names of its sources.
@@ -37,6 +38,7 @@ final class StreamingQuery: ReadPreparation, ChangeObserver {
     (self.id, self.text, self.sources) = (id, text, sources)
     user = session.user
     author = session.identityOfStoredCode.author
+    restriction = session.restriction
     registerTime = session.host.clock.localNanoseconds() / 1_000_000
   }
 
@@ -104,7 +106,8 @@ final class StreamingQuery: ReadPreparation, ChangeObserver {
 
   /// The query runs in the session of its reader, so that of a limited user would get the rights of another.
   private func requireAuthor(_ session: SessionContext) throws {
-    guard let author, author != session.identityOfStoredCode.user else { return }
+    let hasOtherPolicy: Bool = restriction != nil && restriction !== session.restriction
+    guard hasOtherPolicy || author != nil && author != session.identityOfStoredCode.user else { return }
     throw KernelError.noPrivilege("The streaming SQL query '\(id)' is that of another user")
   }
 

@@ -116,6 +116,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
 
   /// - Throws: as `subscribe`.
   func add(_ request: SubscriptionRequest, in session: SessionContext) throws -> Subscription {
+    try session.requireJobs(to: "subscribe")
     try (session.output as? any EngineObserver)?.didSubscribe(SubscriptionOutline(request, in: session), in: session)
     let topic = request.topic(at: session.site)
     try PartNames.require(.subscription(table: request.tableName, action: request.actionName), at: site)

@@ -182,7 +182,9 @@ extension StreamHub {
   /// Records a failure for the readers whose session has written its rows. A handler may write to any table, so only
   /// the readers of its own source are known to be complete.
   /// - Precondition: called under the monitor.
-  func warnReaders(ofFailed receiver: String, _ error: ScriptError, for origin: RowOrigin?, reading source: Table? = nil) {
+  func warnReaders(
+    ofFailed receiver: String, _ error: ScriptError, for origin: RowOrigin?, reading source: Table? = nil
+  ) {
     for subscription in readers where subscription.reader.gap == nil && subscription.table !== source {
       guard let owner = subscription.reader.owner, origin?.belongs(to: owner) == true else { continue }
       subscription.reader.gap = "\(receiver) failed: \(error.text)"

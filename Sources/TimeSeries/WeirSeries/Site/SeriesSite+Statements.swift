@@ -39,6 +39,7 @@ extension SeriesSite: TimeSeriesStatements {
   package func run(
     _ written: Statement, _ variables: CapturedVariables, in session: SessionContext
   ) throws -> Cell {
+    if written.changesStoredCode { try session.requireUnrestricted(to: "store, change or drop code in a database") }
     let statement = try ParameterLiterals(variables).replacing(in: written)
     if case .maintainDatabase(let maintenance) = statement.kind, maintenance.work != .alter {
       _ = try runAlone(statement, variables, in: session)
@@ -338,6 +339,17 @@ extension Statement {
     switch kind {
     case .use, .describe, .show, .resetQueryCache: true
     case .createStream(let create): create.isExplained
+    default: false
+    }
+  }
+
+  /// Whether it creates, controls or drops a stream, a view, a topic or a TSMA.
+  fileprivate var changesStoredCode: Bool {
+    switch kind {
+    case .createStream(let create): !create.isExplained
+    case .createNamed(let create): create.kind != "index"
+    case .pauseStream, .resumeStream, .recalculateStream: true
+    case .drop(let drop): [.stream, .view, .topic, .tsma].contains(drop.kind)
     default: false
     }
   }
