@@ -214,6 +214,7 @@ final class TimerAction: Action {
     let clock = frame.session.host.clock
     let start = clock.monotonicNanoseconds()
     for _ in 0..<times {
+      try frame.state.pointee.checkTurn()
       let completion = try body.run(frame)
       if completion == .returned { return .returned }
     }
