@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 
-@pytest.mark.parametrize("name", ["python.md", "dbapi.md", "../README.md"])
+@pytest.mark.parametrize("name", ["python.md", "dbapi.md", "policies.md", "../README.md"])
 def test_the_page(name, tmp_path, monkeypatch):
     page = Path(__file__).parents[2] / "docs" / name
     monkeypatch.chdir(tmp_path)

@@ -159,6 +159,9 @@ static const WeirManualPage pages[] = {
   {"embedding", (const unsigned char[]){
 #embed "../../../docs/embedding.md" suffix(, 0)
   }},
+  {"policies", (const unsigned char[]){
+#embed "../../../docs/policies.md" suffix(, 0)
+  }},
   {"serve", (const unsigned char[]){
 #embed "../../../docs/serve.md" suffix(, 0)
   }},
