@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 #include <langinfo.h>
+#include <limits.h>
 #include <locale.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -40,6 +41,17 @@ static FILE *duplicate(int descriptor, const char *mode) {
   return stream;
 }
 
+// Ctrl-C discards the waiting input, so a blocking read after poll could sleep through that Ctrl-C. The terminal is
+// opened again, because a duplicate would share O_NONBLOCK with the shell. After `su` that may not be permitted.
+static FILE *open_without_blocking(int descriptor) {
+  char path[PATH_MAX];
+  bool has_path = ttyname_r(descriptor, path, sizeof path) == 0;
+  int own = has_path ? open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC) : -1;
+  FILE *stream = duplicate(own < 0 ? descriptor : own, "r");
+  if (own >= 0) close(own);
+  return stream;
+}
+
 static bool is_usable(struct weir_edit *editor) {
   return editor->input != NULL && editor->output != NULL && editor->errors != NULL && editor->wake >= 0 &&
          editor->history != NULL;
@@ -68,8 +80,8 @@ struct weir_edit *weir_edit_open(int descriptor) {
   if (!isatty(descriptor) || !weir_edit_use_utf8()) return NULL;
   struct weir_edit *editor = calloc(1, sizeof *editor);
   if (editor == NULL) return NULL;
+  editor->input = open_without_blocking(descriptor);
   // A terminal is open for writing too, and the prompt belongs there even when the output goes elsewhere.
-  editor->input = duplicate(descriptor, "r");
   editor->output = duplicate(descriptor, "w");
   editor->errors = duplicate(descriptor, "w");
   editor->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
