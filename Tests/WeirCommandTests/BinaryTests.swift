@@ -18,15 +18,24 @@ import WeirHost
     #expect(try terminal.waitForExit() == 0)
   }
 
+  /// Ctrl-C discards the keys that the editor is just about to read.
+  @Test func ctrlCAmidTypedKeysIsNotLost() throws {
+    let terminal = try Executable.prompt()
+    for _ in 0..<20 {
+      terminal.type(String(repeating: "x", count: 1000))
+      try terminal.expect("xxx")
+      terminal.type("\u{3}")
+      try terminal.expect("^C\r\nweir> ")
+    }
+  }
+
   @Test func ctrlCStopsAStatementAndTheSessionGoesOn() throws {
     let terminal = try Executable.prompt()
     terminal.type("kept = 41\n")
     try terminal.expect("weir> ")
     for _ in 0..<20 {
-      terminal.type("do { 1 } while(true)\n")
-      try terminal.expect("while(true)")
-      // The statement has no output; whether it has begun or not, the key has to bring the prompt back.
-      SystemClock().sleep(nanoseconds: 20_000_000)
+      terminal.type("print(\"begun\"); do { 1 } while(true)\n")
+      try terminal.expect("\nbegun\r\n")
       terminal.type("\u{3}")
       try terminal.expect("weir> ", withinSeconds: 60)
     }
@@ -158,8 +167,7 @@ import WeirHost
     let terminal = try PseudoTerminal()
     let command = "ulimit -s \(stackKiB); exec \(Executable.path) -"
     try terminal.start("/bin/sh", ["-c", command], environment: ["TERM": "xterm"])
-    // It waits for the script; there is nothing on the screen to tell when.
-    SystemClock().sleep(nanoseconds: 300_000_000)
+    try terminal.typeAndAwaitReading("// the first line")
     terminal.type("\u{3}")
     #expect(try terminal.waitForExit() == 130)
   }
@@ -243,16 +251,20 @@ import WeirHost
     let terminal = try Executable.prompt()
     terminal.type("share streamTable(1:0, [`a], [INT]) as s; subscribeTable(tableName=`s, handler=def (m) { print(m) })\n")
     try terminal.expect("weir> ")
-    terminal.type("def later() { sleep(500); insert into s values(7) }; submitJob(`j, `j, later)\n")
+    let sandbox = try Sandbox()
+    let waiting = "do { sleep(5) } while (!exists(\"\(sandbox.path)/typed\"))"
+    terminal.type("def later() { \(waiting); insert into s values(7) }; submitJob(`j, `j, later)\n")
     try terminal.expect("weir> ")
     terminal.type("1 + 1")
+    try terminal.expect("1 + 1")
+    try sandbox.disk.write([], to: sandbox.path + "/typed")
     try terminal.expect("\r\u{1B}[J")
     try terminal.expect("7")
     try terminal.expect("weir> 1 + 1")
     terminal.type("\n")
     try terminal.expect("\n2\r\nweir> ")
     terminal.type("\u{4}")
-    #expect(try terminal.waitForExit() == 0)
+    #expect(try withExtendedLifetime(sandbox) { try terminal.waitForExit() } == 0)
   }
 
   @Test func aLongTableShowsItsEndsAndItsSize() throws {

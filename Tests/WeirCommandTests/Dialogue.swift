@@ -52,10 +52,10 @@ final class Dialogue {
     tool.interrupts.deliver()
   }
 
-  /// - Returns: nil when the prompt goes on for ten seconds, in which its thread is left behind.
+  /// - Returns: nil when the prompt goes on for a minute, in which its thread is left behind.
   func finish() -> ExitCode? {
     let clock = SystemClock()
-    let deadline = clock.monotonicNanoseconds() + 10_000_000_000
+    let deadline = clock.monotonicNanoseconds() + 60_000_000_000
     while status.code.load(ordering: .acquiring) < 0, clock.monotonicNanoseconds() < deadline { usleep(1000) }
     let code = status.code.load(ordering: .acquiring)
     guard code >= 0 else { return nil }

@@ -20,8 +20,12 @@ import WeirHost
     "numbers = \"[\" + concat(string(1..n), \",\") + \"]\"",
   ]
 
+  /// A Ctrl-C that comes before the statement has begun does not stop it, so an endless one says when it has.
+  static let begun = "print(\"begun\"); "
+
   static let statements = [
-    "do { 1 } while(true)", "x = sort(rand(1.0, 50000000))", "x = isort(v)", "x = repeat(\"ab,\", 20000000)",
+    begun + "do { 1 } while(true)", "x = sort(rand(1.0, 50000000))", "x = isort(v)",
+    "x = repeat(\"ab,\", 20000000)",
     "x = split(text, \",\")", "x = rand(100.0, 50000000)",
     "x = cumsum(rand(100, 50000000))", "x = select avg(v) from t group by k;",
     "x = select med(v), mode(j) from t group by k, j;", "x = select sum(v) from t pivot by k, j;",
@@ -76,10 +80,11 @@ import WeirHost
   ) throws -> Int64 {
     terminal.type(statement + "\n")
     try terminal.expect("\u{1B}[?2004l")
+    if statement.hasPrefix(Self.begun) { try terminal.expect("\nbegun\r\n") }
     SystemClock().sleep(nanoseconds: delay)
     let before = try ProcessorTime(of: child)
     terminal.type("\u{3}")
-    try terminal.expect("weir> ", withinSeconds: 20)
+    try terminal.expect("weir> ")
     return try ProcessorTime(of: child).busiest(since: before) / 1_000_000
   }
 
@@ -87,8 +92,8 @@ import WeirHost
   @Test func ctrlCEndsASimulationThatSpins() throws {
     let terminal = try Executable.prompt(["--simulate=3"])
     for _ in 0..<3 {
-      terminal.type("getJobReturn(submitJob(\"spin\", \"\", def() { do { 1 } while (true) }), true)\n")
-      try terminal.expect("\u{1B}[?2004l")
+      terminal.type(Self.begun + "getJobReturn(submitJob(\"spin\", \"\", def() { do { 1 } while (true) }), true)\n")
+      try terminal.expect("\nbegun\r\n")
       SystemClock().sleep(nanoseconds: 200_000_000)
       terminal.type("\u{3}")
       try terminal.expect("interrupted")
@@ -137,7 +142,7 @@ import WeirHost
       try terminal.expect("\u{1B}[?2004l")
       SystemClock().sleep(nanoseconds: Int64(1 + turn * turn * 3) * 1_000_000)
       terminal.type("\u{3}")
-      try terminal.expect("weir> ", withinSeconds: 20)
+      try terminal.expect("weir> ")
       // Where the change came to its end first, the key meets the prompt behind it and brings another one.
       SystemClock().sleep(nanoseconds: 100_000_000)
       terminal.type("iif(\(holds), \"whole\", \"torn\") + \(turn)\n")

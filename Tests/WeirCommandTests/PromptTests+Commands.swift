@@ -167,6 +167,7 @@ extension PromptTests {
     let dialogue = try Dialogue()
     dialogue.terminal.type("slow\n")
     try dialogue.terminal.expect(" s, Ctrl-C stops")
+    dialogue.press()
     // The line is gone before the result comes.
     try dialogue.terminal.expect("\r\u{1B}[Kdone\r\nweir> ")
     dialogue.terminal.type("\u{4}")

@@ -47,11 +47,14 @@ final class PseudoTerminal {
     var attributes = posix_spawnattr_t()
     posix_spawnattr_init(&attributes)
     defer { posix_spawnattr_destroy(&attributes) }
-    // POSIX_SPAWN_SETSID, which Swift's view of the C library leaves out, and an empty signal mask.
-    posix_spawnattr_setflags(&attributes, 0x80 | Int16(POSIX_SPAWN_SETSIGMASK))
-    var noSignals = sigset_t()
-    sigemptyset(&noSignals)
-    posix_spawnattr_setsigmask(&attributes, &noSignals)
+    // 0x80 is POSIX_SPAWN_SETSID, which Swift's view of the C library leaves out. The threads of the test runner block
+    // signals, and a runner in the background ignores Ctrl-C. The program must inherit neither.
+    posix_spawnattr_setflags(&attributes, 0x80 | Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF))
+    var signals = sigset_t()
+    sigemptyset(&signals)
+    posix_spawnattr_setsigmask(&attributes, &signals)
+    sigfillset(&signals)
+    posix_spawnattr_setsigdefault(&attributes, &signals)
 
     let words = CStrings([program] + arguments)
     let variables = CStrings(environment.map { "\($0)=\($1)" }.sorted())
@@ -79,6 +82,18 @@ final class PseudoTerminal {
         throw Failure(description: "expected \(text.debugDescription), the screen shows \(screen.debugDescription)")
       }
     }
+  }
+
+  /// Types a line at a terminal that echoes it, and waits until the program has read it.
+  func typeAndAwaitReading(_ line: String) throws {
+    type(line + "\n")
+    try expect(line + "\r\n")
+    var unread = pollfd(fd: programSide, events: Int16(POLLIN), revents: 0)
+    for _ in 0..<60_000 {
+      if poll(&unread, 1, 0) == 0 { return }
+      SystemClock().sleep(nanoseconds: 1_000_000)
+    }
+    throw Failure(description: "the program does not read \(line.debugDescription)")
   }
 
   /// The exit status of the program, or minus the signal that killed it.

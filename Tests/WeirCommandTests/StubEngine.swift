@@ -4,8 +4,8 @@ import WeirRuntime
 
 /// An interpreter of nine words, to drive the command without the real one.
 ///
-/// `show X`, `print X`, `fail X`, `wait` (until it is interrupted), `args`, `tall` (40 lines), `slow` (more than a
-/// second), `plot(X)` (another text each time); a statement per line or semicolon. An open parenthesis wants more
+/// `show X`, `print X`, `fail X`, `wait` (until it is interrupted), `args`, `tall` (40 lines), `slow` (succeeds at
+/// Ctrl-C), `plot(X)` (another text each time); a statement per line or semicolon. An open parenthesis wants more
 /// input.
 final class StubEngine: Engine {
   private let isInterrupted = Atomic(false)
@@ -81,7 +81,7 @@ final class StubEngine: Engine {
     case "show": output.show(rendered(rest, output))
     case "tall": output.show(rendered((1...40).map { "line \($0)" }.joined(separator: "\n"), output))
     case "slow":
-      settings.host.clock.sleep(nanoseconds: 1_300_000_000)
+      while !isInterrupted.load(ordering: .relaxed) { settings.host.clock.sleep(nanoseconds: 1_000_000) }
       output.show(rendered("done", output))
     case "print": output.print(rest, jsonValue: json(rest))
     case "args": output.show(rendered(settings.arguments.joined(separator: ","), output))

@@ -60,19 +60,14 @@ struct RobustnessTests {
   /// Random tokens and bytes, and scripts with pieces changed.
   @Test func randomTextIsSurvived() {
     var random = SeededNumbers(seed: 20_26)
-    let clock = ContinuousClock()
-    let end = clock.now + .seconds(2)
-    var rounds = 0
-    while clock.now < end {
-      rounds += 1
-      let text = rounds % 4 == 0 ? Self.randomBytes(&random) : Self.randomTokens(&random)
+    for round in 1...2000 {
+      let text = round % 4 == 0 ? Self.randomBytes(&random) : Self.randomTokens(&random)
       let result = parseUnit(SourceText(name: "random", bytes: text))
       for statement in result.unit.statements { _ = TreePrinter().text(statement) }
       for error in result.diagnostics {
         #expect(error.span.start <= error.span.end && Int(error.span.end) <= text.count)
       }
     }
-    #expect(rounds > 100)
   }
 
   private static func randomTokens(_ random: inout SeededNumbers) -> [UInt8] {

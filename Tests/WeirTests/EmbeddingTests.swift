@@ -1,3 +1,4 @@
+import Synchronization
 import Testing
 import Weir
 import WeirHost
@@ -144,11 +145,16 @@ import WeirHost
     let session = Session()
     let canceller = session.canceller
     for script in ["do { 1 } while(true)", "sort(rand(1.0, 50000000))"] {
+      // A cancellation before the start of a script has no effect, and the thread cannot see that start.
+      let isOver = Atomic(false)
       let thread = try Host.system.threads.start(name: "canceller", stackBytes: 1 << 20) {
-        SystemClock().sleep(nanoseconds: 100_000_000)
-        canceller.cancel()
+        while !isOver.load(ordering: .relaxed) {
+          SystemClock().sleep(nanoseconds: 100_000_000)
+          canceller.cancel()
+        }
       }
       #expect(#expect(throws: WeirError.self) { try session.evaluate(script) }?.kind == "interrupted")
+      isOver.store(true, ordering: .relaxed)
       thread.join()
     }
     #expect(try session.evaluate("1 + 1")?.integer == 2)

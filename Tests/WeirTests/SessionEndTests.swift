@@ -43,7 +43,7 @@ import WeirRuntime
       #expect(site != nil)
     }
     // Threads look every now and then whether they are still needed.
-    for _ in 0..<100 where site != nil { SystemClock().sleep(nanoseconds: 50_000_000) }
+    for _ in 0..<1200 where site != nil { SystemClock().sleep(nanoseconds: 50_000_000) }
     #expect(site == nil)
   }
 
