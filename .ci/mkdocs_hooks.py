@@ -5,6 +5,7 @@ a page of the site. The markers of the documentation tests are removed from code
 `mkdocs-moved.txt` leads on to its new page.
 """
 
+import functools
 import os
 import re
 from pathlib import Path
@@ -44,9 +45,11 @@ def on_config(config):
             for title, path in re.findall(r"\[([^]]+)\]\(([^)]+)\)", line):
                 title = title.replace("`", "")
                 pages.append({title[0].upper() + title[1:]: site_path((DOCS / path).resolve())})
+    sections["Functions"] = [f"functions/{page.name}" for page in sorted((DOCS / "functions").iterdir())]
     config.nav = [{"Contents": "README.md"}] + [{title: pages} for title, pages in sections.items()]
 
 
+@functools.cache
 def moves() -> dict[str, dict[str, str]]:
     """Returns the new addresses, relative to the old page, by that page and its anchor (empty for a whole page)."""
     found: dict[str, dict[str, str]] = {}
@@ -55,6 +58,11 @@ def moves() -> dict[str, dict[str, str]]:
             old, new = line.split()
             page, _, anchor = old.partition("#")
             found.setdefault(page, {})[anchor] = "../" * page.count("/") + new
+    # The index of the functions once had their descriptions too.
+    index: str = (DOCS / "reference.md").read_text()
+    for link, anchor in re.findall(r"\]\((functions/[^#]+#([^)]+))\)", index):
+        if not re.search(f"(?im)^## {anchor}$", index):
+            found.setdefault("reference.md", {}).setdefault(anchor, link)
     return found
 
 

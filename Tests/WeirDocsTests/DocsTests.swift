@@ -53,7 +53,7 @@ import WeirRuntime
       let anchors =
         try known[path]
         ?? Repository.text(of: path).lines.filter { $0.hasPrefix("#") }.map { heading in
-          heading.lowercased().filter { $0.isLetter || $0.isNumber || $0 == " " || $0 == "-" }.dropFirst()
+          heading.lowercased().filter { $0.isLetter || $0.isNumber || " -_".contains($0) }.dropFirst()
             .replacing(" ", with: "-")
         }
       known[path] = anchors
@@ -72,7 +72,15 @@ import WeirRuntime
   @Test func theTableOfContentsListsEveryPage() throws {
     let contents = Page(name: "docs/README.md")
     let listed = try PagePart.parse(contents.lines()).flatMap(\.links).map { "docs/" + $0 } + [contents.name]
-    #expect(try Page.all().dropFirst().map(\.name).filter { !listed.contains($0) } == [])
+    let guides: [String] = try Page.all().dropFirst().map(\.name).filter { !$0.hasPrefix("docs/functions/") }
+    #expect(guides.filter { !listed.contains($0) } == [])
+  }
+
+  /// A new topic needs a page with its title and the marker `generated: functions: TITLE`.
+  @Test func eachTopicOfFunctionsHasAPage() throws {
+    let index: String = try GeneratedText.named("reference").joined()
+    let linked: Set<String> = Set(index.parts(between: "](functions/", and: "#"))
+    #expect(try linked == Set(Repository.disk.list(Repository.root + "/docs/functions")))
   }
 
   @Test func theIndexOfTheExamplesListsEveryScript() throws {

@@ -17,7 +17,7 @@ enum GeneratedText {
       ["| rule | limit |", "|---|---|"] + PortabilityRule.all.map { "| \($0.limit.name) | \($0.limit.text) |" }
     case "settings": settings()
     case "fixed settings": fixedSettings()
-    default: throw PageError(description: "there is no generated text `\(name)`")
+    default: try functions(named: name)
     }
   }
 
@@ -31,34 +31,46 @@ enum GeneratedText {
     }
   }
 
+  /// The index of the pages in `docs/functions/`.
   private static func reference() -> [String] {
     let all = LanguageCatalog.declarations
-    var lines = ["\(all.count) functions, and \(all.flatMap(\.aliases).count) other names for them.", ""]
-    lines += topics.map { "- [\($0.title)](#\(anchor($0.title)))" }
+    var lines = ["\(all.count) functions, and \(all.flatMap(\.aliases).count) other names for them."]
     for topic in topics {
-      lines += ["", "## \(topic.title)"]
-      let functions = topic.functions.compactMap { function in function.help.map { ($0, function.aliases) } }
-      lines += entries(functions, topic: topic.title) { LanguageCatalog.ownNames.contains($0) ? " (Weir only)" : "" }
+      let page: String = "functions/\(anchor(topic.title)).md"
+      lines += ["", "## \(topic.title)", "", index(of: topic.functions.map(\.name), on: page)]
     }
-    return lines
+    let series: [String] = SeriesFunctionDeclaration.all.map(\.name).sorted()
+    return lines + ["", "## Functions of time-series queries", "", index(of: series, on: "functions/tdengine-sql.md")]
   }
 
-  /// The shared sections that the functions use, then the functions with their aliases.
-  /// - Parameter mark: returns the remark that follows a name.
-  private static func entries(
-    _ functions: [(FunctionHelp, [String])], topic: String, mark: (String) -> String
-  ) -> [String] {
-    var lines: [String] = []
-    var seen: Set<String> = []
-    for section in functions.flatMap({ $0.0.sections }) where seen.insert(section.heading).inserted {
-      lines += ["", "### \(topic): \(section.heading)"] + description(of: section)
+  private static func index(of names: [String], on page: String) -> String {
+    names.map { "[`\($0)`](\(page)#\(anchor($0)))" }.joined(separator: "\n")
+  }
+
+  /// The text `functions: TITLE`, which has the functions of one topic.
+  private static func functions(named name: String) throws -> [String] {
+    guard let topic = topics.first(where: { "functions: " + $0.title == name }) else {
+      throw PageError(description: "there is no generated text `\(name)`")
     }
+    let functions = topic.functions.compactMap { function in function.help.map { ($0, function.aliases) } }
+    return entries(functions) { LanguageCatalog.ownNames.contains($0) ? " (Weir only)" : "" }
+  }
+
+  /// The functions with their aliases and examples, then the shared sections that they use.
+  /// - Parameter mark: returns the remark that follows a name.
+  private static func entries(_ functions: [(FunctionHelp, [String])], mark: (String) -> String) -> [String] {
+    var lines: [String] = []
     for (help, aliases) in functions {
-      lines += ["", "### \(help.name)", "", "`\(help.heading)`\(mark(help.name))"] + description(of: help)
-      var notes = references(of: help, topic: topic)
+      lines += ["", "## \(help.name)", "", "`\(help.heading)`\(mark(help.name))"] + description(of: help)
+      var notes = references(of: help)
       let otherNames = aliases.map { "`\($0)`" + mark($0) }.joined(separator: ", ")
       if !aliases.isEmpty { notes.append("Also called \(otherNames).") }
       if !notes.isEmpty { lines += ["", notes.joined(separator: " ")] }
+      for example in help.examples { lines += ["", "```dos"] + example.text.lines + ["```"] }
+    }
+    var seen: Set<String> = []
+    for section in functions.flatMap({ $0.0.sections }) where seen.insert(section.heading).inserted {
+      lines += ["", "## Shared: \(section.heading)"] + description(of: section)
     }
     return lines
   }
@@ -69,7 +81,7 @@ enum GeneratedText {
   }
 
   /// A sentence for each shared section, with the parameters that the function takes from it.
-  private static func references(of help: FunctionHelp, topic: String) -> [String] {
+  private static func references(of help: FunctionHelp) -> [String] {
     let own = help.parameters.flatMap(\.names)
     var remaining = help.allParameters.flatMap(\.names).filter { !own.contains($0) }
     return help.sections.map { section -> String in
@@ -77,7 +89,7 @@ enum GeneratedText {
       let taken = remaining.filter { described.contains($0) }
       remaining.removeAll { described.contains($0) }
       let subject = taken.isEmpty ? "See also" : "For \(code(taken)), see"
-      return "\(subject) [\(section.heading)](#\(anchor(topic + " " + section.heading)))."
+      return "\(subject) [\(section.heading)](#\(anchor("shared " + section.heading)))."
     }
   }
 
@@ -107,7 +119,7 @@ enum GeneratedText {
   private static func seriesFunctions() -> [String] {
     let declarations = SeriesFunctionDeclaration.all.sorted { $0.name < $1.name }
     let functions = declarations.compactMap { function in function.help.map { ($0, function.aliases) } }
-    return entries(functions, topic: "Time-series queries") { _ in "" }
+    return entries(functions) { _ in "" }
   }
 
   private static func unbuiltFunctions() -> [String] {

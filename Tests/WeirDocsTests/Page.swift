@@ -14,11 +14,11 @@ struct Page: Sendable, CustomTestStringConvertible {
 
   /// The pages of which only the links are checked.
   static let outsideTheManual: [Page] = [
-    "CHANGELOG.md", "docs/earlier/stored.md", "docs/earlier/upgrading.md", "examples/README.md",
+    "CHANGELOG.md", "CONTRIBUTING.md", "docs/earlier/stored.md", "docs/earlier/upgrading.md", "examples/README.md",
   ].map(Page.init)
 
   static func all() throws -> [Page] {
-    let names: [String] = try ["docs/", "docs/reference/"].flatMap { folder in
+    let names: [String] = try ["docs/", "docs/reference/", "docs/functions/"].flatMap { folder in
       try Repository.disk.list(Repository.root + "/" + folder).filter { $0.hasSuffix(".md") }.sorted().map {
         folder + $0
       }
@@ -26,10 +26,10 @@ struct Page: Sendable, CustomTestStringConvertible {
     return (["README.md"] + names).map(Page.init)
   }
 
-  /// The pages whose path contains `WEIR_PAGES`; all when it is not set.
+  /// The pages whose path contains one of the comma-separated words of `WEIR_PAGES`; all when it is not set.
   static func chosen() throws -> [Page] {
-    guard let part = getenv("WEIR_PAGES").map({ String(cString: $0) }) else { return try all() }
-    return try all().filter { $0.name.firstRange(of: part) != nil }
+    guard let words = getenv("WEIR_PAGES").map({ String(cString: $0) }) else { return try all() }
+    return try all().filter { page in words.split(separator: ",").contains { page.name.firstRange(of: $0) != nil } }
   }
 }
 
