@@ -44,31 +44,24 @@ def figures(rows: list[Row]) -> dict[Path, dict[str, int]]:
     edited: int = sum("mend" in row.changes or "skip" in row.changes for row in ending)
     nearly_whole: int = sum(row.percent >= 90 for row in ending)
     readme: dict[str, int] = {
-        "Of # tutorials and modules that apply": len(rows) - states[CANNOT],
-        "apply, # run to their end": len(ending),
-        "Only # of these need no": unchanged,
-        "and # were edited or had blocks skipped": edited,
-        "In # of them, at least nine tenths": nearly_whole,
-        "and in #, printed results": states[RIGHT],
-        "Of the others, # need": states[NEEDS],
-        "feature, and # stop": states[STOPS],
+        "Of # of [DolphinDB's tutorials": len(rows) - states[CANNOT],
+        ", # run unchanged": unchanged,
+        "and # more run with edits": len(ending) - unchanged,
     }
     manual: dict[str, int] = {
-        "| right | # |": states[RIGHT],
-        "| ends but unchecked | # |": states[UNCHECKED],
-        "| needs a feature that is not implemented | # |": states[NEEDS],
-        "| stops | # |": states[STOPS],
-        "| cannot apply | # |": states[CANNOT],
+        "printed results agree | # |": states[RIGHT],
+        "has no results to compare | # |": states[UNCHECKED],
+        "Weir does not implement | # |": states[NEEDS],
+        "or a different result | # |": states[STOPS],
+        "does not apply to Weir | # |": states[CANNOT],
         "Of the # that run to their end": len(ending),
-        "choice of blocks or excuse | # |": unchanged,
-        "with mended or skipped blocks | # |": edited,
-        "only with a choice of blocks or an excuse | # |": len(ending) - unchanged - edited,
+        "| none | # |": unchanged,
+        "blocks were skipped | # |": edited,
+        "difference is accepted | # |": len(ending) - unchanged - edited,
         "In # of them, at least nine tenths": nearly_whole,
         "and in # less than half": sum(row.percent < 50 for row in ending),
-        "For # of the unchecked ones": sum(row.has_assertions and row.state == UNCHECKED for row in ending),
-        "Of those that are right, # have an excuse": sum(
-            "excuse" in row.changes and row.state == RIGHT for row in ending
-        ),
+        "For # of those without results": sum(row.has_assertions and row.state == UNCHECKED for row in ending),
+        "results agree, # have an accepted": sum("excuse" in row.changes and row.state == RIGHT for row in ending),
     }
     return {ROOT / "README.md": readme, ROOT / "docs/dolphindb.md": manual}
 

@@ -1,6 +1,6 @@
 // The manual, for `.search` and `.manual`. The compiler reads the files of `docs/`, so no copy can be out of date, and
-// a change of a page compiles only this file again. `reference.md` is left out: `.help` has its content.
-// So is `README.md`, the table of contents: `.manual` lists the pages.
+// a change of a page compiles only this file again. `reference.md` and `functions/` are left out: `.help` has their
+// content. So is `README.md`, the table of contents: `.manual` lists the pages.
 #include "CManual.h"
 
 #pragma clang diagnostic ignored "-Wc23-extensions"
@@ -57,6 +57,9 @@ static const WeirManualPage pages[] = {
   {"tables", (const unsigned char[]){
 #embed "../../../docs/tables.md" suffix(, 0)
   }},
+  {"select", (const unsigned char[]){
+#embed "../../../docs/select.md" suffix(, 0)
+  }},
   {"queries", (const unsigned char[]){
 #embed "../../../docs/queries.md" suffix(, 0)
   }},
@@ -77,6 +80,9 @@ static const WeirManualPage pages[] = {
   }},
   {"streams", (const unsigned char[]){
 #embed "../../../docs/streams.md" suffix(, 0)
+  }},
+  {"engines", (const unsigned char[]){
+#embed "../../../docs/engines.md" suffix(, 0)
   }},
   {"events", (const unsigned char[]){
 #embed "../../../docs/events.md" suffix(, 0)
@@ -311,6 +317,12 @@ static const WeirManualPage pages[] = {
   }},
   {"reference/wide-tables", (const unsigned char[]){
 #embed "../../../docs/reference/wide-tables.md" suffix(, 0)
+  }},
+  {"earlier/upgrading", (const unsigned char[]){
+#embed "../../../docs/earlier/upgrading.md" suffix(, 0)
+  }},
+  {"earlier/stored", (const unsigned char[]){
+#embed "../../../docs/earlier/stored.md" suffix(, 0)
   }},
   {0, 0},
 };
