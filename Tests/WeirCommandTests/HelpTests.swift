@@ -57,10 +57,38 @@ import WeirHost
     ("top 3 per group", ".manual queries#the-top-rows-of-each-group"), ("storing my tables", ".manual keeping-data"),
     ("Renamed xyzzy columns?", ".help rename!"), ("rolling_max", ".help mmax"),
     ("delete a stored table", ".help dropTable"), ("replace value with null", ".help nullIf"),
+    ("list child tables", ".help show"),
   ]) func aPhraseIsRankedByItsWords(query: String, entry: String) throws {
     let entries: [Substring] = try output(".search \(query)").split(separator: "\n").filter { $0.hasPrefix(".") }
     #expect(entries.prefix(3).contains { $0.hasPrefix(entry) }, "\(entries)")
     #expect(!entries.prefix(3).contains(".help restoreTable"))
+  }
+
+  @Test(
+    arguments: [
+      ("where windows begin", "streams#where-windows-begin"), ("weekly sum", "pandas-and-sql"),
+      ("percent of total", "pandas-and-sql"), ("device name in stream target", "create-stream#one-result-table"),
+      ("cgroup by", "select#cgroup-by"), ("select clauses", "select"), ("dropTable", "keeping-data"),
+      ("session window engine example", "engines#session"), ("replay recorded rows", "engines#replay"),
+      ("change create stream", "create-stream#changing-a-stream"), ("_wend session", "create-stream#the-end-of-a"),
+      ("query without a table dialect", "language#"), ("arrow types", "reference/python#arrows-types"),
+    ].sampled(every: 6))
+  func aSubjectIsAmongTheFirstSections(query: String, address: String) throws {
+    let found: [Substring] = try output(".search \(query)").split(separator: "\n").filter { $0.hasPrefix(".manual ") }
+    #expect(found.prefix(2).contains { $0.hasPrefix(".manual " + address) }, "\(found)")
+  }
+
+  @Test func aPageShowsTheWordsOfItsLinksAndThenTheirAddresses() throws {
+    let text: String = try output(".manual reference/graphs\n.manual backups")
+    #expect(text.contains("limits of stream graphs and of changing them.\n"))
+    #expect(text.contains("\nSee also: graphs, changing-graphs") && text.contains("reference/recovery#backups"))
+    #expect(!text.contains("](") && !text.contains("**"))
+  }
+
+  @Test func noPageShowsTheTargetOfALink() {
+    let prose = ManualSection.all.sampled(every: 10).flatMap { ManualText([$0]).lines }.filter { !$0.isCode }
+    #expect(prose.count > 100)
+    #expect(prose.map(\.text).filter { $0.contains(".md)") || $0.contains(".md#") || $0.contains("](#") } == [])
   }
 
   @Test func describesParametersBeforeTheExample() throws {
@@ -86,7 +114,9 @@ import WeirHost
   /// A new page must be added to `Sources/Command/CManual/pages.c`.
   @Test func theExecutableHasEveryPageOfTheManual() throws {
     let (disk, folder) = (LocalDisk(), FilePath.parent(of: #filePath) + "/../../docs")
-    let names: [String] = try disk.list(folder) + disk.list(folder + "/reference").map { "reference/" + $0 }
+    let names: [String] = try ["", "reference/", "earlier/"].flatMap { part in
+      try disk.list(folder + "/" + part).map { part + $0 }
+    }
     for name in names where name.hasSuffix(".md") && !["reference.md", "README.md"].contains(name) {
       let lines = ManualSection.all.filter { $0.page + ".md" == name }.flatMap(\.lines)
       let isSame = try lines.joined(separator: "\n").utf8.elementsEqual(disk.contents(of: "\(folder)/\(name)"))

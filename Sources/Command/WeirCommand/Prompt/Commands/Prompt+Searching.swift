@@ -39,7 +39,7 @@ extension Prompt {
       let (command, line): (String, Substring) =
         switch hit {
         case .function(let entry): (".help \(entry.name)", entry.summary[...])
-        case .section(let section, let line): (".manual \(section.address)", line)
+        case .section(let section, let line): (".manual \(section.address)", ManualText.withoutMarkup(line).text[...])
         }
       return command + "\n" + TextWidth.cut("  \(line.drop { $0 == " " })", to: min(width, 160))
     }.joined(separator: "\n")
@@ -67,14 +67,7 @@ extension Prompt {
       let advice = nearest.map { "did you mean `\($0)`?" } ?? ".manual lists the pages"
       return complain("the manual has no `\(address)`; \(advice)")
     }
-    var (lines, isCode) = ([String](), false)
-    for line in sections.flatMap(\.lines) where !line.hasPrefix("<!--") {
-      if line.hasPrefix("```") {
-        isCode.toggle()
-      } else {
-        lines += isCode ? ["    \(line)"] : TextWidth.wrapped(String(line), to: width)
-      }
-    }
-    say(lines.dropLast(lines.last == "" ? 1 : 0).joined(separator: "\n"))
+    let lines = ManualText(sections).lines.flatMap { $0.isCode ? [$0.text] : TextWidth.wrapped($0.text, to: width) }
+    say(lines.joined(separator: "\n"))
   }
 }

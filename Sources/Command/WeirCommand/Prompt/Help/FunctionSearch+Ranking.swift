@@ -26,7 +26,8 @@ extension FunctionSearch {
 
   /// Returns the entries that have any term, the best first. A function whose name is the query leads.
   func hits(in functions: [FunctionEntry]) -> [Hit] {
-    let candidates: [Candidate] = (functions.map(candidate) + ManualSection.all.map(candidate)).filter { !$0.isEmpty }
+    let sections: [ManualSection] = ManualSection.all.filter { !$0.page.hasPrefix("earlier/") }
+    let candidates: [Candidate] = (functions.map(candidate) + sections.map(candidate)).filter { !$0.isEmpty }
     let rarities: [Double] = terms.indices.map { term in
       let count: Int = candidates.count { $0[0].evidence.terms[term] > 0 }
       return 1 / Double(count + 20).squareRoot().squareRoot()
@@ -38,6 +39,8 @@ extension FunctionSearch {
         // The root prefers some evidence of all terms to strong evidence of a few.
         var score: Double = zip(evidence.terms, rarities).reduce(0) { $0 + $1.0.squareRoot() * $1.1 }
         if case .function(let function) = hit, function.name.lowercased() == query { score = .infinity }
+        // A guide comes before a corner case that matches as well.
+        if case .section(let section, _) = hit, section.page.hasPrefix("reference/") { score *= 0.9 }
         if score > best.score { best = (score, index, hit) }
       }
       ranked.append(best)

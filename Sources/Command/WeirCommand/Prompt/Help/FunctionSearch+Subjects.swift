@@ -19,6 +19,8 @@ extension FunctionSearch {
       "createSimCluster haStreamTable getStreamingLeader getRaftStatus"
     ),
     ("csv tsv excel xlsx json jsonl gzip file load save", "loadText saveText"),
+    ("standard deviation", "std"),
+    ("list child tables", "show"),
     ("delete", "dropTable dropDatabase dropPartition"),
     ("replace placeholder sentinel value null", "nullIf nullFill"),
     ("permission privilege access", "grant deny revoke getUserAccess"),

@@ -9,14 +9,15 @@ extension FunctionSearch {
     let search = FunctionSearch(query)
     guard !search.isEmpty else { return nil }
     let entries = FunctionEntry.languageTopics + SessionInspection(session: session).functions().filter(\.isBuiltIn)
-    let page = ManualSection.at(query).flatMap(\.lines).filter { !$0.hasPrefix("<!--") }
+    let page = ManualText(ManualSection.at(query)).lines.map(\.text)
     let hits: [Hit] =
       page.isEmpty
       ? first(search.hits(in: entries), functions: 12, sections: 5)
       : entries.filter { $0.name == query }.map(Hit.function)
     var parts = hits.enumerated().map { index, hit -> String in
       switch hit {
-      case .section(let section, let line): return "Manual, address `\(section.address)`: \(line)"
+      case .section(let section, let line):
+        return "Manual, address `\(section.address)`: \(ManualText.withoutMarkup(line).text)"
       case .function(let entry):
         var lines = [entry.signature, entry.summary]
         guard index < 4 else { return lines.joined(separator: "\n") }
