@@ -1,4 +1,5 @@
-# A tag such as v0.6.0 builds the static binary and the wheel, tries both, and attaches them to a release.
+# A tag such as v0.6.0 builds the static binary and the wheel, and tries both. When the tests have passed too, it
+# attaches them to a release.
 name: release
 
 on:
@@ -9,6 +10,9 @@ permissions:
   contents: read
 
 jobs:
+  test:
+    uses: ./.github/workflows/test.yml
+
   build:
     runs-on: ubuntu-latest
     container: swift:6.3-bookworm
@@ -48,7 +52,7 @@ jobs:
         run: .ci/pip-install dist/weirdb-*.whl
 
   publish:
-    needs: try
+    needs: [test, try]
     runs-on: ubuntu-latest
     timeout-minutes: 15
     permissions:

@@ -1,10 +1,11 @@
-# Runs `.ci/run` on each pull request, with one job for each of its two builds.
+# Runs `.ci/run` on each pull request and before each release, with one job for each of its two builds.
 name: test
 
 on:
   pull_request:
   push:
     branches: [main]
+  workflow_call:
 
 permissions:
   contents: read

@@ -18,6 +18,14 @@ READY = re.compile(r"ready wire=127\.0\.0\.1:(\d+)(?: tablestore=127\.0\.0\.1:(\
 os.environ.update(no_proxy="*", NO_PROXY="*")
 
 
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
+    """Reports a program that is older than its sources, because a plain `pytest` builds nothing."""
+    sources = (path for path in (Path(__file__).parents[2] / "Sources").rglob("*") if path.suffix in (".swift", ".c"))
+    newest = max(sources, key=lambda path: path.stat().st_mtime)
+    if BINARY.exists() and BINARY.stat().st_mtime < newest.stat().st_mtime:
+        terminalreporter.line(f"{BINARY} is older than {newest.name}; `.ci/pytest` builds first", yellow=True)
+
+
 class Server:
     """One `weir serve`. `directory` is its working directory and holds its home."""
 

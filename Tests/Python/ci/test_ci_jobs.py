@@ -21,6 +21,7 @@ def collected(*command):
     environment = {name: value for name, value in os.environ.items() if name != "PYTHONPATH"}
     # Test files load the library when they are collected, and only this job's exists.
     environment["WEIR_LIBRARY"] = str(library_path())
+    environment["WEIR_IS_BUILT"] = "1"
     command = [*command, "--collect-only", "--quiet"]
     run = subprocess.run(command, cwd=ROOT, env=environment | {"WEIR_PYTHON": sys.executable}, capture_output=True)
     assert run.returncode == 0, run.stdout.decode() + run.stderr.decode()
