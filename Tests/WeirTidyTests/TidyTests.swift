@@ -82,9 +82,9 @@ import Testing
   @Test func everyPathForContributorsExists() {
     let files = RepositoryFile.all()
     let paths = NamedPaths(among: files)
-    let guides = files.filter { ["ARCHITECTURE.md", "Tests/README.md"].contains($0.path) }
+    let guides = files.filter { ["ARCHITECTURE.md", "CONTRIBUTING.md", "Tests/README.md"].contains($0.path) }
     let codeMaps = files.filter { $0.path.hasSuffix(".docc/CodeMap.md") }
-    #expect(guides.count == 2 && !codeMaps.isEmpty)
+    #expect(guides.count == 3 && !codeMaps.isEmpty)
     for map in codeMaps {
       let isLinked = guides.contains { $0.text.contains("](\(map.path))") }
       #expect(isLinked, "ARCHITECTURE.md has no link to \(map.path)")
