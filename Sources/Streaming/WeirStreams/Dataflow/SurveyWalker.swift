@@ -1,0 +1,212 @@
+import WeirRuntime
+import WeirSyntax
+import WeirTables
+
+/// The pass of a `CodeSurvey` over one function or expression.
+struct SurveyWalker: TreeWalker {
+  typealias Traits = CodeSurvey.Traits
+
+  /// A variable has the traits of all values that were assigned to it.
+  var variables: [String: Traits] = [:]
+  /// The traits of the columns; nil outside of queries.
+  var columns: Traits?
+  private let survey: CodeSurvey
+  private let code: FunctionCode?
+  /// The traits of the nodes that were walked.
+  private var seen: Traits = []
+  private var returned: Traits = []
+
+  init(_ survey: CodeSurvey, code: FunctionCode?) {
+    self.survey = survey
+    self.code = code
+  }
+
+  mutating func traits(of expression: Expression?) -> Traits {
+    guard let expression else { return .computed }
+    return measure { $0.collect(from: expression) }
+  }
+
+  mutating func result(of function: FunctionDefinition) -> Traits {
+    for parameter in function.parameters where variables[parameter.name.text] == nil {
+      variables[parameter.name.text] = .computed
+    }
+    for parameter in function.parameters { _ = traits(of: parameter.defaultValue) }
+    let outer: Traits = exchange(&returned, with: [])
+    if case .expression(let body) = function.body { returned = traits(of: body) }
+    if case .block(let body) = function.body { _ = measure { walker in body.forEach { walker.collect(from: $0) } } }
+    return exchange(&returned, with: outer)
+  }
+
+  private mutating func measure(_ body: (inout SurveyWalker) -> Void) -> Traits {
+    let outer: Traits = exchange(&seen, with: [])
+    body(&self)
+    return exchange(&seen, with: outer)
+  }
+
+  // MARK: Expressions
+
+  mutating func walk(_ function: inout FunctionDefinition) { seen.formUnion(result(of: function).union(.computed)) }
+
+  mutating func walk(_ expression: inout Expression) throws {
+    guard survey.hasRoom else { return }
+    if let call = WrittenCall(expression) { return seen.formUnion(result(of: call.callee, call.arguments)) }
+    switch expression.kind {
+    case .constant(.string(let literal)): seen.formUnion(survey.add(string: literal.text))
+    case .constant: break
+    case .constants(let constants): for case .string(let literal) in constants { _ = survey.add(string: literal.text) }
+    case .name(let name): seen.formUnion(traits(of: name))
+    case .embedded(let value as EmbeddedValue): seen.formUnion(survey.add(value.cell))
+    case .partial(let callee, let arguments): seen.formUnion(result(of: callee, arguments))
+    case .methodPartial(let target, let method, let arguments):
+      seen.formUnion(result(of: Expression(.name(method), span: .none), [Argument(value: target)] + arguments))
+    default:
+      let outer: Traits = exchange(&seen, with: .computed)
+      try mapChildren(of: &expression)
+      switch expression.kind {
+      case .index: seen = seen.subtracting(.counted).union(.rearranged)
+      case .pair, .binary(.range, _, _): seen.remove(.counted)
+      case .over where columns?.contains(.batch) == true: seen.insert(.aggregated)
+      default: break
+      }
+      seen.formUnion(outer)
+    }
+  }
+
+  private func traits(of name: Name) -> Traits {
+    if let known = variables[name.text] { return known }
+    // A column hides a built-in of its name.
+    if let function = function(named: name), columns == nil || function is ScriptFunction {
+      return survey.call(function, with: []).union(columns ?? [])
+    }
+    survey.names.insert(name.text)
+    guard let shared = survey.session.shared.value(name.text), shared.table == nil else { return columns ?? .computed }
+    return survey.add(shared).union(columns ?? [])
+  }
+
+  private func function(named name: Name) -> Function? {
+    let key: String = (name.modulePath + [name.key]).joined(separator: "::")
+    let session: SessionContext = survey.session
+    guard let bound = code?.functions[key] else {
+      return session.function(named: key) ?? (code == nil ? session.globals.value(key)?.function : nil)
+    }
+    // A new definition of a callee changes its callers.
+    return bound is ScriptFunction && bound.name == key ? session.functions[key] ?? bound : bound
+  }
+
+  private mutating func result(of callee: Expression, _ arguments: [Argument]) -> Traits {
+    var known: Function?
+    if case .name(let name) = callee.kind, variables[name.text] == nil { known = function(named: name) }
+    if case .embedded(let value as EmbeddedValue) = callee.kind { known = value.cell.function }
+    var given: [Traits] = []
+    for argument in arguments {
+      let index: Int = argument.keyword.flatMap { known?.parameters.index(of: $0.text) } ?? given.count
+      while given.count <= index { given.append(.computed) }
+      given[index] = traits(of: argument.value)
+    }
+    guard let known else { return given.reduce(traits(of: callee).union([.computed, .rearranged])) { $0.union($1) } }
+    if CodeSurvey.sorts.contains(known.name) { for argument in arguments { noteSortKey(argument.value) } }
+    let result: Traits = survey.call(known, with: given, columns: columns)
+    if known.changesArguments { change(arguments.first?.value, to: result) }
+    return result
+  }
+
+  private func noteSortKey(_ key: Expression?) {
+    key?.forEachPart { part in
+      if case .name(let name) = part.kind { survey.sortKeys.insert(name.text.lowercased()) }
+      if case .member(_, let member) = part.kind { survey.sortKeys.insert(member.columnName?.lowercased() ?? "") }
+      if case .constant(.string(let literal)) = part.kind { survey.sortKeys.insert(literal.text.lowercased()) }
+      return true
+    }
+  }
+
+  // MARK: Queries
+
+  mutating func walk(_ query: inout SelectStatement) throws {
+    for common in query.commonTables { variables[common.name.text] = measure { $0.collect(from: common.query) } }
+    let source: Traits = traits(of: query.source)
+    var rest: SelectStatement = query
+    rest.source = nil
+    rest.commonTables = []
+    let outer: (Traits, Traits?) = (exchange(&seen, with: source), exchange(&columns, with: source))
+    try mapChildren(of: &rest)
+    noteSortKey(query.order.first?.expression)
+    let isGrouped: Bool = query.grouping.contains { $0.kind != .context }
+    if !source.contains(.batch) {
+      seen.insert(.rearranged)
+    } else if isGrouped || query.isDistinct || query.top != nil || query.limit != nil {
+      seen.formUnion([.rearranged, .aggregated])
+    } else if !query.grouping.isEmpty || !query.order.isEmpty || !query.setOperations.isEmpty {
+      seen.formUnion([.rearranged, .reordered])
+    }
+    seen.formUnion(outer.0)
+    columns = outer.1
+  }
+
+  /// A join has the order of its left table.
+  private mutating func traits(of source: TableSource?) -> Traits {
+    var joined: (left: Traits, right: Traits, isRight: Bool)
+    switch source?.kind {
+    case nil: return .computed
+    case .table(let table):
+      let outer: Traits? = columns.take()
+      defer { columns = outer }
+      return traits(of: table).union(.computed)
+    case .product(let left, let right): joined = (traits(of: left), traits(of: right), false)
+    case .join(let kind, let left, let right, let condition, _):
+      joined = (traits(of: left), traits(of: right), kind == .right)
+      let outer: Traits? = exchange(&columns, with: joined.left.union(joined.right))
+      joined.left.formUnion(traits(of: condition).subtracting(.batch))
+      columns = outer
+    }
+    let isReordered: Bool = (joined.isRight ? joined.left : joined.right).contains(.batch)
+    return joined.left.union(joined.right).union(isReordered ? [.rearranged, .reordered] : .rearranged)
+  }
+
+  // MARK: Statements
+
+  mutating func walk(_ statement: inout Statement) throws {
+    var changed: Expression?
+    switch statement.kind {
+    case .assignment(let assignment):
+      let value: Traits = traits(of: assignment.value).union(assignment.operation == nil ? [] : .computed)
+      for target in assignment.targets {
+        guard case .name(let name) = target.kind else {
+          change(target, to: value.union(traits(of: target)))
+          continue
+        }
+        variables[name.text, default: []].formUnion(value)
+      }
+      return
+    case .returnValues(let values):
+      for value in values { returned.formUnion(traits(of: value)) }
+      return
+    case .ifElse(let branches, _):
+      for branch in branches { returned.formUnion(traits(of: branch.condition).intersection(.volatile)) }
+    case .forIn(let names, let source, _):
+      let element: Traits = traits(of: source).union([.computed, .rearranged])
+      for name in names { variables[name.text] = element }
+    case .insert(let insert): changed = insert.targets.first?.table
+    case .update(let update): changed = update.table
+    case .delete(let delete): changed = delete.table
+    default: break
+    }
+    guard let changed else { return try mapChildren(of: &statement) }
+    let table: Traits = traits(of: changed).union(.computed)
+    let outer: Traits? = exchange(&columns, with: table)
+    seen = []
+    try mapChildren(of: &statement)
+    columns = outer
+    change(changed, to: table.contains(.batch) ? seen : seen.union(.rearranged))
+  }
+
+  /// Notes a change in place. The value may be a shared variable, through which later results see it.
+  private mutating func change(_ target: Expression?, to traits: Traits) {
+    survey.mutates = true
+    returned.formUnion(traits.intersection(.volatile))
+    switch target?.kind {
+    case .name(let name): variables[name.text]?.formUnion(traits)
+    case .index(let base, _), .member(let base, _): change(base, to: traits)
+    default: break
+    }
+  }
+}
