@@ -70,4 +70,9 @@ package enum Warning: String, CaseIterable, Sendable {
   case nullColumn = "null-column"
   case changedColumns = "changed-columns"
   case skippedFiles = "skipped-files"
+  case unrepeatableStep = "unrepeatable-step"
+  case resultOrder = "result-order"
+  case resultLoss = "result-loss"
+  case editedState = "edited-state"
+  case sourceGap = "source-gap"
 }

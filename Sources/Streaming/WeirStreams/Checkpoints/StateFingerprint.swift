@@ -12,6 +12,13 @@ package struct StateFingerprint: Sendable {
   var signature: [String] = []
   /// Empty for such a snapshot.
   private(set) var values: [String: String] = [:]
+  /// The functions and arguments whose change lets a state resume with a warning. Empty before format 10.
+  private var advisories: [String: String] = [:]
+
+  /// The exemptions that decide the times or the keys of results.
+  private static let keyArguments: Set<String> = [
+    "useWindowStartTime", "useSessionStartTime", "metricNames", "useSystemTime",
+  ]
 
   /// The arguments that affect only later rows, or that are no part of a computation. A kind of engine may qualify one.
   private static let exemptions: Set<String> = [
@@ -34,6 +41,7 @@ package struct StateFingerprint: Sendable {
 
   /// Precedes each value in the header of a snapshot.
   private static let mark: String = "weirarg1:"
+  private static let advisoryMark: String = "weiradv1:"
   private static let inputNames: [String] = ["input columns", "right input columns"]
 
   init() {}
@@ -53,14 +61,21 @@ package struct StateFingerprint: Sendable {
       values[name] = columns.joined() + (kind == .reactiveStateless ? "." : "")
     }
     let declaration: String = call.session.catalog.function(call.name)?.declaration.signature ?? ""
+    for name in Self.keyArguments where call.hasParameter(name) {
+      let isGiven: Bool = call.isGiven(name) && !call[call.index(of: name)].isVoid
+      advisories["`\(name)`"] =
+        isGiven ? try Self.text(of: call[call.index(of: name)]) : Self.defaultText(of: name, in: declaration)
+    }
     for index in 0..<call.count where call.has(index) && !call[index].isVoid {
       let name: String = call.parameterName(index)
       guard !Self.exemptions.contains(name), !Self.exemptions.contains("\(kind.rawValue).\(name)") else { continue }
-      if name.hasPrefix("metrics") {
+      advisories["`\(name)`"] = nil
+      if name.hasPrefix("metrics") || name == "filter" {
         let data: MetricValues = try MetricValues(inCallsOf: call[index], of: kind, over: inputs, in: call.session)
-        values[name] = "\(call.codeText(call[index])) with \(data.checksum)"
-      } else if name == "filter" {
-        values[name] = call.codeText(call[index])
+        values[name] = call.codeText(call[index]) + (name == "filter" ? "" : " with \(data.checksum)")
+        for (function, checksum) in data.functionChecksums {
+          advisories["definition of `\(function)`"] = String(checksum)
+        }
       } else {
         let value: String = try Self.text(of: call[index])
         if value != Self.defaultText(of: name, in: declaration) { values[name] = value }
@@ -73,17 +88,29 @@ package struct StateFingerprint: Sendable {
   init(header: [String]) throws {
     for entry in header {
       let start: Substring = entry.prefix(Self.mark.count)
-      guard start.dropLast(2) == Self.mark.dropLast(2), start.last == ":" else {
+      guard [Self.mark, Self.advisoryMark].contains(where: { $0.dropLast(2) == start.dropLast(2) }), start.last == ":"
+      else {
         signature.append(entry)
         continue
       }
-      guard start == Self.mark else { throw KernelError(.io, "the snapshot was written by a newer Weir") }
+      guard start == Self.mark || start == Self.advisoryMark else {
+        throw KernelError(.io, "the snapshot was written by a newer Weir")
+      }
       let name: Substring = entry.dropFirst(start.count).prefix { $0 != "=" }
-      values[String(name)] = String(entry[name.endIndex...].dropFirst())
+      let value: String = String(entry[name.endIndex...].dropFirst())
+      if start == Self.mark { values[String(name)] = value } else { advisories[String(name)] = value }
     }
   }
 
-  var header: [String] { signature + values.keys.sorted().map { "\(Self.mark)\($0)=\(values[$0] ?? "")" } }
+  var header: [String] {
+    signature + values.keys.sorted().map { "\(Self.mark)\($0)=\(values[$0] ?? "")" }
+      + advisories.keys.sorted().map { "\(Self.advisoryMark)\($0)=\(advisories[$0] ?? "")" }
+  }
+
+  /// The functions and arguments that were different for a stored state, which still fits.
+  func edits(since stored: StateFingerprint) -> [String] {
+    advisories.keys.sorted().filter { name in stored.advisories[name].map { $0 != advisories[name] } ?? false }
+  }
 
   /// The names of all that keeps a stored state from belonging to this engine. An input may have gained columns.
   func differences(from stored: StateFingerprint) -> [String] {

@@ -10,18 +10,27 @@ extension StreamEngine {
     let restored = try snapshots.restore(states, of: pipelineNode, fingerprint: fingerprint, notify: notify)
     toleratedDropCount = core.droppedRowCount
     restoredDropCount = core.droppedRowCount
-    guard let (counts, changed) = restored else { return }
+    guard let (counts, changed, edits) = restored else { return }
     if counts.count == rowCounts.count { rowCounts = counts }
     resumeTimers()
+    if !edits.isEmpty {
+      try warnOfResumedState(
+        .editedState, "resumes a state that was computed with another \(edits.joined(separator: " and "))",
+        hint: "its next results mix both meanings; give the engine a new name to start it empty")
+    }
     guard !changed.isEmpty else { return }
     let names: String = changed.map { "`\($0)`" }.joined(separator: ", ")
     let predicate = "resumes a snapshot that was taken with another \(names), so its next results may be wrong"
     let hint = "restore the former arguments, or remove the snapshot from \(snapshots.directory) and replay the input"
+    try warnOfResumedState(.changedState, predicate, hint: hint)
+  }
+
+  private func warnOfResumedState(_ warning: Warning, _ predicate: String, hint: String) throws {
     // Only the call that creates an engine can fail at once.
     guard pipelineNode.hub.monitor.withLock({ pipelineNode.isInGraph }) else {
-      return try origin.warn(.changedState, "the engine `\(name)` \(predicate)", hint: hint)
+      return try origin.warn(warning, "the engine `\(name)` \(predicate)", hint: hint)
     }
-    warn(.changedState, predicate, hint: hint)
+    warn(warning, predicate, hint: hint)
   }
 
   /// Starts the timers of restored states. They wait at least a second, so that the script can connect the output.

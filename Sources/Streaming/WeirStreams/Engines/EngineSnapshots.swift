@@ -85,11 +85,12 @@ final class EngineSnapshots {
 
   /// Gives a new engine the states of the last snapshot, if there is one.
   /// - Parameter notify: gets the notice about metrics whose states were wrong.
-  /// - Returns: the rows that each input had taken, and the changed arguments that release 0.7.0 did not compare.
+  /// - Returns: the rows that each input had taken, the changed arguments that release 0.7.0 did not compare, and
+  ///   the edits of `StateFingerprint`.
   /// - Throws: `.io` for a damaged file, `.value` for the snapshot of another engine.
   func restore(
     _ states: any SavedStates, of node: PipelineNode, fingerprint: StateFingerprint, notify: (String) -> Void
-  ) throws -> (rowCounts: [Int], changed: [String])? {
+  ) throws -> (rowCounts: [Int], changed: [String], edits: [String])? {
     guard let (record, columns) = try contents.take() ?? file.read() else { return nil }
     let saved = try SnapshotHeader(of: columns)
     // An engine without states, such as a rule engine, can misread nothing.
@@ -131,6 +132,7 @@ final class EngineSnapshots {
       node.record = present
       (node.status.message, node.status.time) = (numbers[0], numbers[1])
     }
-    return (numbers[2...].map { Int($0) }, changed)
+    let hasRows: Bool = columns.count > 2 && numbers[2...].contains { $0 > 0 }
+    return (numbers[2...].map { Int($0) }, changed, hasRows ? fingerprint.edits(since: saved.fingerprint) : [])
   }
 }

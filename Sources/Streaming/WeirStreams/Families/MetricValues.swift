@@ -7,13 +7,22 @@ import WeirTables
 /// change while the engine runs.
 final class MetricValues {
   /// FNV-1a.
-  private(set) var checksum: UInt64 = 0xcbf2_9ce4_8422_2325
+  private(set) var checksum: UInt64 = MetricValues.emptyChecksum
   /// The variables of the session that the metrics name.
   private(set) var globalNames: [String] = []
   private let session: SessionContext
   private let columns: Set<String>
   /// Whether the engine may keep the arguments of any function of a script, for the rows of a window.
   private var hasWindows: Bool = true
+  /// Has visited the calls that may have a state.
+  private lazy var survey: CodeSurvey = CodeSurvey(in: session)
+
+  private static let emptyChecksum: UInt64 = 0xcbf2_9ce4_8422_2325
+
+  /// The checksums of the named functions in the calls that may have a state.
+  var functionChecksums: [(name: String, checksum: UInt64)] {
+    survey.definitions.filter { !$0.name.isEmpty }.map { ($0.name, Self.checksum(Self.emptyChecksum, adding: $0.text)) }
+  }
 
   init(of call: borrowing Call, over inputs: [TableSnapshot]) throws {
     session = call.session
@@ -47,6 +56,7 @@ final class MetricValues {
         default: if isStateless(part) { return true }
         }
         try addData(in: part, code.variables)
+        survey.add(part, code.variables)
         return false
       }
     }
@@ -83,8 +93,10 @@ final class MetricValues {
     }
   }
 
-  private func add(_ text: String) {
-    for byte in Array(text.utf8) + [0xff] { checksum = (checksum ^ UInt64(byte)) &* 0x100_0000_01b3 }
+  private func add(_ text: String) { checksum = Self.checksum(checksum, adding: text) }
+
+  private static func checksum(_ start: UInt64, adding text: String) -> UInt64 {
+    (Array(text.utf8) + [0xff]).reduce(start) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
   }
 
   @inline(never)
