@@ -254,7 +254,7 @@ final class GraphPlan {
     case .source: return try GraphTables.declaredShape(values, in: session)
     case .sourceByName: return try readColumns(of: GraphTables.of(session).table(step.name, in: session), step)
     case .buffer:
-      guard let table = try GraphTables.of(session).find(step.name, in: session) else { return try inputs(of: step)[0] }
+      guard let table = try GraphTables.of(session).find(step.name, in: session) else { return try newBuffer(step) }
       let (own, input): (TableSnapshot, TableSnapshot) = (try table.shape(), try inputs(of: step)[0])
       guard input.names.count > own.names.count else { return try readColumns(of: table, step) }
       // The table has to gain the further columns.
@@ -285,6 +285,14 @@ final class GraphPlan {
       }
       return try Self.shape(try names.all(of: step.method, count: columns.count), columns)
     }
+  }
+
+  /// The columns of a buffer that does not exist yet. An earlier step may create it, and a later start finds its types.
+  private func newBuffer(_ step: GraphStep) throws -> TableSnapshot {
+    let own: TableSnapshot = try inputs(of: step)[0]
+    let creator: Int? = shapes.indices.first { definition.steps[$0].table == step.table }
+    guard let types = creator.flatMap({ shapes[$0]?.columns }), types.count == own.columns.count else { return own }
+    return TableSnapshot(differentNames: own.names, columns: types)
   }
 
   private func readColumns(of table: EmbeddedValue, _ step: GraphStep) throws -> TableSnapshot {
